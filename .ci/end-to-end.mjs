@@ -57,6 +57,7 @@ const TESTS = [
   ['drift', 'simulations/end-to-end/drift'],
   ['upgrades', 'simulations/end-to-end/upgrades'],
   ['install', 'runtime/cli/install/install-agent'],
+  ['git', 'runtime/cli/configuration-from-git'],
   ['openapi', 'runtime/cli/documented-responses'],
 ]
 

@@ -9,7 +9,12 @@ import { SOURCES_MEDIA_TYPE } from '../core/contract/rest-terms.ts'
 import { MANIFEST_BYTES_MAX, refuseTooManyBytes } from '../core/manifest/manifest-bounds.ts'
 import type { ManifestSource } from '../core/manifest/manifest-document.ts'
 import type { Body } from './client/client.ts'
+import type { CliIo } from './cli-io.ts'
+import type { ExpandedSource } from './entries-from.ts'
+import { repositoryGuard } from './manifest-folders.ts'
+import type { PruneFlags } from './prune-options.ts'
 import { readText, textOf } from './text-file.ts'
+import { isWithin } from '../platform/sources/disk/is-within.ts'
 
 const MANIFEST = /\.(ya?ml|json)$/i
 /** Only manifests that match are parsed locally. Central parses the rest. */
@@ -21,43 +26,83 @@ const NEVER_SEARCHED = new Set(['.git', 'node_modules'])
 const OTHER_TOOL_FILES = new RegExp(
   `^(${[
     '\\..*',
+    '.+\\.schema\\.json',
     '(package|package-lock|composer|deno|renovate|biome|[tj]sconfig(\\..+)?)\\.json',
     '((docker-)?compose(\\..+)?|pnpm-.+|.+-pipelines|buildspec|cloudbuild|codecov|mkdocs)\\.ya?ml',
   ].join('|')})$`,
 )
 /**
- * Matches our `apiVersion` only at the top level of a document, because a CI workflow may contain an indented manifest
- * in a script.
+ * Matches our `apiVersion` or a ConfigSet only at the top level of a document, because a CI workflow may contain an
+ * indented manifest in a script.
  */
-const OUR_VERSION = /(^\W{0,3}(?<![ \t#])apiVersion'?|"apiVersion")\s*:\s*["']?konor/m
+const OUR_VERSION = /(^\W{0,3}(?<![ \t#])apiVersion'?|"apiVersion")\s*:\s*["']?konor|^kind: ConfigSet\s*$/m
+
+interface LoadOptions {
+  /** Missing manifests cause deletions, so an empty file, an empty subdirectory or a broken link is an error. */
+  readonly isPruning?: boolean
+  readonly note?: (text: string) => void
+}
+
+interface Search {
+  readonly isPruning: boolean
+  refuseEscape(path: string): void
+}
 
 /**
  * Reads the manifests that `-f` names: a file, `-` for standard input, or a directory. A directory yields its .yaml,
  * .yml and .json files in name order. Files of other tools are skipped unless they have our `apiVersion`. An empty
- * directory is an error and never means "delete everything".
+ * directory is an error and never means "delete everything". The files of `entriesFrom` become entries.
  */
-export async function readManifests(named: readonly string[]): Promise<readonly ManifestSource[]> {
-  const sources = (await Promise.all(named.map(sourcesIn))).flat()
+export async function loadManifests(
+  named: readonly string[],
+  { isPruning = false, note = () => {} }: LoadOptions = {},
+): Promise<readonly ExpandedSource[]> {
+  const search = { isPruning, refuseEscape: repositoryGuard() }
+  const found = (await Promise.all(named.map(name => sourcesIn(name, search)))).flat()
   // Check the size locally, because central may close the connection before an oversized body is fully sent.
+  refuseTooManyBytes(found)
+  const sources = found.some(({ text }) => text.includes('entriesFrom'))
+    ? await (await import('./entries-from.ts')).withEntriesFrom(found, named, note)
+    : found
   refuseTooManyBytes(sources)
-  return sources
+  const blank = isPruning ? sources.find(({ text }) => text.trim() === '') : undefined
+  if (blank === undefined) return sources
+  throw new KonorError('KONOR_CLI_USAGE', `cannot prune, because ${blank.file} is empty`, {
+    help: 'Nothing was changed. Remove the file, or check the program that writes it.',
+  })
+}
+
+/** Like `loadManifests`, with only the fields that central accepts. */
+export async function readManifests(
+  named: readonly string[],
+  options: LoadOptions = {},
+): Promise<readonly ManifestSource[]> {
+  return (await loadManifests(named, options)).map(({ file, text }) => ({ file, text }))
 }
 
 /**
  * Builds the request body from the manifests and their offers' modules. It keeps file names, so that errors can cite
  * file and line.
  */
-export async function manifestBody(named: readonly string[]): Promise<Body> {
-  const read = await readManifests(named)
-  const sources = read.some(({ text }) => OFFER.test(text)) ? await withOffers(read, named) : read
+export async function manifestBody(
+  { file: named = [], prune }: PruneFlags,
+  io: Pick<CliIo, 'note'>,
+): Promise<Body> {
+  const note = (text: string): void => io.note(`warning: ${text}`)
+  const sources = await withOffers(
+    await readManifests(named, { isPruning: prune !== undefined, note }),
+    named,
+  )
   return { type: SOURCES_MEDIA_TYPE, text: JSON.stringify({ sources }) }
 }
 
-async function withOffers(
+/** Attaches the modules of the offers to their manifests. */
+export async function withOffers(
   read: readonly ManifestSource[],
   named: readonly string[],
 ): Promise<readonly ManifestSource[]> {
-  const { isWithin, withModules } = await import('../platform/sources/disk/offer-modules.ts')
+  if (!read.some(({ text }) => OFFER.test(text))) return read
+  const { withModules } = await import('../platform/sources/disk/offer-modules.ts')
   const packed = read.map(source => (OFFER.test(source.text) ? withModules(source) : { source, folders: [] }))
   const folders = packed.flatMap(one => one.folders)
   // `-f catalog/` also finds the YAML and JSON files of the modules in that folder.
@@ -72,10 +117,10 @@ async function withOffers(
   return sources
 }
 
-async function sourcesIn(name: string): Promise<readonly ManifestSource[]> {
+async function sourcesIn(name: string, search: Search): Promise<readonly ManifestSource[]> {
   try {
     if (name === '-') return [{ file: 'stdin', text: textOf(await buffer(process.stdin), 'standard input') }]
-    const files = statSync(name).isDirectory() ? filesIn(name, []) : [name]
+    const files = statSync(name).isDirectory() ? filesIn(name, search, []) : [name]
     if (files.length === 0)
       throw new KonorError('KONOR_CLI_USAGE', `${name} contains no .yaml, .yml or .json file`)
     return files.map(file => ({ file, text: readText(file, 'the manifest') }))
@@ -86,21 +131,33 @@ async function sourcesIn(name: string): Promise<readonly ManifestSource[]> {
 }
 
 /** Follows symlinks, except in cycles. `within` holds the real paths of the ancestor directories. */
-function filesIn(directory: string, within: readonly string[], isForeignFolder = false): string[] {
+function filesIn(
+  directory: string,
+  search: Search,
+  within: readonly string[],
+  isForeignFolder = false,
+): string[] {
   const real = realpathSync(directory)
   if (within.includes(real)) return []
-  return readdirSync(directory)
+  const names = readdirSync(directory)
+  if (search.isPruning && !isForeignFolder && within.length > 0 && names.length === 0)
+    throw new KonorError('KONOR_CLI_USAGE', `cannot prune, because the directory ${directory} is empty`, {
+      help: 'Nothing was changed. Remove the directory. If it is a Git submodule, check it out.',
+    })
+  return names
     .filter(name => !LEFTOVER.test(name) && !NEVER_SEARCHED.has(name))
     .sort()
     .flatMap(name => {
       const path = join(directory, name)
       const isForeign = isForeignFolder || OTHER_TOOL_FILES.test(name)
-      const found = statSync(path, { throwIfNoEntry: MANIFEST.test(name) && !isForeign })
-      if (found?.isDirectory() === true) return filesIn(path, [...within, real], isForeign)
+      const found = statSync(path, {
+        throwIfNoEntry: (search.isPruning || MANIFEST.test(name)) && !isForeign,
+      })
+      if (found?.isDirectory() === true) return filesIn(path, search, [...within, real], isForeign)
       if (found === undefined || !MANIFEST.test(name)) return []
-      return !isForeign || (found.isFile() && found.size <= MANIFEST_BYTES_MAX && hasOurVersion(path))
-        ? [path]
-        : []
+      if (isForeign && !(found.isFile() && found.size <= MANIFEST_BYTES_MAX && hasOurVersion(path))) return []
+      search.refuseEscape(path)
+      return [path]
     })
 }
 

@@ -22,7 +22,7 @@ function folderWith(t: ExecutionContext, files: Readonly<Record<string, string |
 }
 
 async function sent(path: string): Promise<readonly ManifestSource[]> {
-  return JSON.parse((await manifestBody([path])).text).sources
+  return JSON.parse((await manifestBody({ file: [path] }, { note() {} })).text).sources
 }
 
 test('an offer includes its module and the modules it calls, but no state, in any file encoding', async t => {

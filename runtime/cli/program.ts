@@ -40,6 +40,7 @@ import { declareSource } from './commands/source.ts'
 import { declareToken } from './commands/token.ts'
 import { declareUi } from './commands/ui.ts'
 import { declareUp } from './commands/up.ts'
+import { declareValidate } from './commands/validate.ts'
 import { declareVersion } from './commands/version.ts'
 import { declareWait } from './commands/wait.ts'
 import { declareWatch } from './commands/watch.ts'
@@ -62,6 +63,7 @@ const COMMAND_GROUPS: Readonly<Record<string, readonly DeclareCliCommand[]>> = {
     declareApply,
     declareDiff,
     declarePlan,
+    declareValidate,
     declareConfig,
     declareDelete,
     declareRequest,

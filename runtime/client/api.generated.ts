@@ -352,6 +352,7 @@ export interface Diff {
     readonly path: string
     readonly changes: ReadonlyArray<EntryDiff>
   }>
+  readonly pruned?: ReadonlyArray<string>
   readonly documents?: ReadonlyArray<{
     readonly address: string
     readonly changes: ReadonlyArray<EntryDiff>
@@ -1858,6 +1859,15 @@ export interface PutConfigPathKeyBody {
   readonly seal?: boolean
 }
 
+export interface PostImportBody {
+  readonly changes: ReadonlyArray<{
+    /** A ConfigSet path: one or more names, each preceded by `/`, for example `/teams/payments`. */
+    readonly path: string
+    readonly set: { readonly [key: string]: unknown }
+    readonly seal?: ReadonlyArray<string>
+  }>
+}
+
 export interface HistoryPage {
   readonly items: ReadonlyArray<History>
   /** the cursor for the next page */
@@ -2409,6 +2419,16 @@ export interface PostSealRenewalAnswer {
   readonly left: number
   /** open change requests with values under an older key, which a renewal skips. Returned only if no job was started */
   readonly requests?: ReadonlyArray<string>
+}
+
+export interface PostSealValuesBody {
+  /** A ConfigSet path: one or more names, each preceded by `/`, for example `/teams/payments`. */
+  readonly path: string
+  readonly entries: { readonly [key: string]: unknown }
+}
+
+export interface PostSealValuesAnswer {
+  readonly entries: { readonly [key: string]: unknown }
 }
 
 export interface PostSessionBody {
@@ -3021,6 +3041,10 @@ export interface PostApplyParameters {
   readonly onFailure?: "keep" | "rollback-all" | undefined
   /** abort the current rollout instead of waiting for it */
   readonly supersede?: boolean | undefined
+  /** also delete the ConfigSets at or below this path that the manifests do not declare */
+  readonly prune?: string | undefined
+  /** prune even if more than half of these ConfigSets are deleted */
+  readonly forcePrune?: boolean | undefined
   readonly body: Manifest | ReadonlyArray<Manifest> | string | ManifestSources
 }
 
@@ -3044,6 +3068,10 @@ export interface PostPlanParameters {
   readonly index?: string | undefined
   /** perform a linearizable read */
   readonly fresh?: boolean | undefined
+  /** also delete the ConfigSets at or below this path that the manifests do not declare */
+  readonly prune?: string | undefined
+  /** prune even if more than half of these ConfigSets are deleted */
+  readonly forcePrune?: boolean | undefined
   readonly body: Manifest | ReadonlyArray<Manifest> | string | ManifestSources
 }
 
@@ -3052,6 +3080,10 @@ export interface PostDiffParameters {
   readonly index?: string | undefined
   /** perform a linearizable read */
   readonly fresh?: boolean | undefined
+  /** also delete the ConfigSets at or below this path that the manifests do not declare */
+  readonly prune?: string | undefined
+  /** prune even if more than half of these ConfigSets are deleted */
+  readonly forcePrune?: boolean | undefined
   readonly body: Manifest | ReadonlyArray<Manifest> | string | ManifestSources
 }
 
@@ -3256,6 +3288,14 @@ export interface DeleteConfigPathKeyParameters {
   /** the ConfigSet path. Slashes do not need to be encoded */
   readonly path: string
   readonly key: string
+}
+
+export interface PostImportParameters {
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
+  readonly index?: string | undefined
+  /** perform a linearizable read */
+  readonly fresh?: boolean | undefined
+  readonly body: PostImportBody
 }
 
 export interface GetHistoryPathParameters {
@@ -3934,6 +3974,14 @@ export interface PostSealRenewalParameters {
   readonly index?: string | undefined
   /** perform a linearizable read */
   readonly fresh?: boolean | undefined
+}
+
+export interface PostSealValuesParameters {
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
+  readonly index?: string | undefined
+  /** perform a linearizable read */
+  readonly fresh?: boolean | undefined
+  readonly body: PostSealValuesBody
 }
 
 export interface PostSessionParameters {
@@ -4820,6 +4868,8 @@ export interface Operations {
   putConfigPathKey(parameters: PutConfigPathKeyParameters, options?: VersionedWriteOptions): Promise<Job>
   /** `DELETE /api/v1/config/{path}/{key}`: Remove one key */
   deleteConfigPathKey(parameters: DeleteConfigPathKeyParameters, options?: VersionedWriteOptions): Promise<Job>
+  /** `POST /api/v1/import`: Set keys in several ConfigSets in one job. Their other keys remain unchanged */
+  postImport(parameters: PostImportParameters, options?: WriteOptions): Promise<Job>
   /** `GET /api/v1/history/{path}`: List the versions of a ConfigSet, newest first */
   getHistoryPath(parameters: GetHistoryPathParameters, options?: CallOptions): Promise<HistoryPage>
   /** `GET /api/v1/comparison`: Compare the head versions of ConfigSets or the committed values of groups, key by key */
@@ -4956,6 +5006,8 @@ export interface Operations {
   deleteSealKeysId(parameters: DeleteSealKeysIdParameters, options?: WriteOptions): Promise<void>
   /** `POST /api/v1/seal/renewal`: Re-encrypt sealed values with the newest key, and seal the values that their schemas require */
   postSealRenewal(parameters?: PostSealRenewalParameters, options?: WriteOptions): Promise<PostSealRenewalAnswer>
+  /** `POST /api/v1/seal/values`: Encrypt values for the manifest of a ConfigSet, without storing them */
+  postSealValues(parameters: PostSealValuesParameters, options?: WriteOptions): Promise<PostSealValuesAnswer>
   /** `POST /api/v1/session`: Sign in a browser and set a session cookie */
   postSession(parameters: PostSessionParameters, options?: WriteOptions): Promise<PostSessionAnswer>
   /** `GET /api/v1/session`: Get the current session */
@@ -5200,6 +5252,7 @@ export const ROUTES: Readonly<Record<keyof Operations | keyof Streams, Route>> =
   getConfigPathKey: {"method":"GET","path":"/api/v1/config/{path}/{key}","takesIndex":true},
   putConfigPathKey: {"method":"PUT","path":"/api/v1/config/{path}/{key}"},
   deleteConfigPathKey: {"method":"DELETE","path":"/api/v1/config/{path}/{key}"},
+  postImport: {"method":"POST","path":"/api/v1/import"},
   getHistoryPath: {"method":"GET","path":"/api/v1/history/{path}","takesIndex":true},
   getComparison: {"method":"GET","path":"/api/v1/comparison","takesIndex":true},
   postPromotionsPreview: {"method":"POST","path":"/api/v1/promotions/preview"},
@@ -5268,6 +5321,7 @@ export const ROUTES: Readonly<Record<keyof Operations | keyof Streams, Route>> =
   postSealKeys: {"method":"POST","path":"/api/v1/seal/keys","happensAgain":true},
   deleteSealKeysId: {"method":"DELETE","path":"/api/v1/seal/keys/{id}"},
   postSealRenewal: {"method":"POST","path":"/api/v1/seal/renewal"},
+  postSealValues: {"method":"POST","path":"/api/v1/seal/values"},
   postSession: {"method":"POST","path":"/api/v1/session","happensAgain":true},
   getSession: {"method":"GET","path":"/api/v1/session","takesIndex":true},
   deleteSession: {"method":"DELETE","path":"/api/v1/session"},

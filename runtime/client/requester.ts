@@ -5,6 +5,7 @@ import { causeCode, errorOfResponse, timedOut, unexpected, unreachable, wasNever
 import { KnownCentrals } from './known-centrals.ts'
 import { RemoteError } from './remote-error.ts'
 import { backoffMs, pause, retryAfterMs, type RetryRule } from './retry-rules.ts'
+import { messageHeaders } from '../core/contract/change-message.ts'
 
 export type Query = Readonly<Record<string, string | number | boolean | undefined>>
 
@@ -145,7 +146,7 @@ class Exchange<Answer> {
       accept: 'application/json',
       ...headers,
       ...(method === 'GET' ? {} : { 'idempotency-key': idempotencyKey ?? newIdempotencyKey(random) }),
-      ...(message ? { 'konor-message': encodeURIComponent(message) } : {}),
+      ...messageHeaders(message ?? ''),
       ...(body === undefined ? {} : { 'content-type': body.type }),
       ...request.headers,
     }

@@ -37,11 +37,20 @@ export function singleLine(text: string): string {
   return visibleText(text.replaceAll(/\r?\n/g, ' | '))
 }
 
+/** A change message keeps its lines. The bar shows that they are not lines of our output. */
+function indentedLines(message: string): string {
+  return visibleText(message).replaceAll('\n', '\n  | ')
+}
+
 /** Returns a copy of a response in which all free text is safe to print. */
 export function withPrintableText<Answer>(answer: Answer, field = ''): Answer {
   if (typeof answer === 'string') return (TEXT_FIELDS.has(field) ? singleLine(answer) : answer) as Answer
   if (typeof answer !== 'object' || answer === null || VALUE_FIELDS.has(field)) return answer
   if (Array.isArray(answer)) return answer.map((item: unknown) => withPrintableText(item, field)) as Answer
-  const fields = Object.entries(answer).map(([name, value]) => [name, withPrintableText(value, name)])
+  const hasAuthor = 'by' in answer || 'actor' in answer
+  const fields = Object.entries(answer).map(([name, value]) => [
+    name,
+    hasAuthor && name === 'message' ? indentedLines(String(value)) : withPrintableText(value, name),
+  ])
   return Object.fromEntries(fields) as Answer
 }

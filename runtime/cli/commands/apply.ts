@@ -11,8 +11,9 @@ import { openSession, type Session } from '../session.ts'
 import { addExamples } from '../command-help.ts'
 import { findHeld, refuseHeld, printHeld } from '../output/held-text.ts'
 import { printWarnings } from '../cli-io.ts'
+import { type PruneFlags, pruneQuery, addPruneOptions } from '../prune-options.ts'
 
-interface ApplyOptions {
+interface ApplyOptions extends PruneFlags {
   readonly file: readonly string[]
   readonly wait?: boolean
   readonly dryRun?: boolean
@@ -43,11 +44,12 @@ export function declareApply(program: Command): void {
     .action(async (options: ApplyOptions, command: Command) => {
       const session = await openSession(command)
       const client = session.client()
-      const body = await manifestBody(options.file)
+      const body = await manifestBody(options, session.io)
       const query = {
         plan: options.plan?.replace(/^plan\//, ''),
         onFailure: options.onFailure,
         supersede: options.supersede,
+        ...pruneQuery(options),
       }
       if (options.dryRun === true) {
         await dryRun(session, body, { ...query, dryRun: true })
@@ -63,10 +65,12 @@ export function declareApply(program: Command): void {
       await finishWrite(session, client, job, options)
       if (options.wait === true) await refuseHeld(session, client, held)
     })
+  addPruneOptions(subcommand)
   addExamples(subcommand, {
     examples: [
       ['konor apply -f payments.yaml --wait', 'Apply a file and wait for the rollout'],
       ['konor apply -f manifests/ --dry-run', 'Preview the changes in a directory'],
+      ['konor apply -f shop/ --prune /shop --wait', 'Also delete the ConfigSets whose files are gone'],
       ['cat group.yaml | konor apply -f -', 'Apply from standard input'],
     ],
     next: 'konor rollout status GROUP, or konor get jobs.',

@@ -14,10 +14,7 @@ import { renderDiff, renderFleetDiff } from '../output/render-diff.ts'
 import { openSession, type Session } from '../session.ts'
 import { setCompletionWords, addExamples } from '../command-help.ts'
 import { printWarnings } from '../cli-io.ts'
-
-interface DiffOptions {
-  readonly file?: readonly string[]
-}
+import { type PruneFlags, pruneQuery, addPruneOptions } from '../prune-options.ts'
 
 export function declareDiff(program: Command): void {
   const subcommand = program
@@ -30,8 +27,9 @@ export function declareDiff(program: Command): void {
     .argument('[kind]', '"deployment", to check one deployment for drift')
     .argument('[path]', 'deployment path')
     .action(
-      async (kind: string | undefined, path: string | undefined, options: DiffOptions, command: Command) => {
+      async (kind: string | undefined, path: string | undefined, options: PruneFlags, command: Command) => {
         const session = await openSession(command)
+        const query = pruneQuery(options)
         if (kind !== undefined) {
           if (kind === 'deployment' && path !== undefined && options.file === undefined)
             return diffDeployment(session, path)
@@ -41,8 +39,8 @@ export function declareDiff(program: Command): void {
           )
         }
         if (options.file === undefined) return diffFleet(session)
-        const body = await manifestBody(options.file)
-        const diff = await session.client(body).write<DiffView>('POST', '/api/v1/diff', { body })
+        const body = await manifestBody(options, session.io)
+        const diff = await session.client(body).write<DiffView>('POST', '/api/v1/diff', { body, query })
         const names = [
           ...diff.sets.map(({ path }) => `configset${path}`),
           ...(diff.documents ?? []).map(({ address }) => address),
@@ -58,6 +56,7 @@ export function declareDiff(program: Command): void {
         if (diff.changed) throw new ExitWith(1)
       },
     )
+  addPruneOptions(subcommand)
   setCompletionWords(subcommand, ['deployment'])
   addExamples(subcommand, {
     examples: [

@@ -5,6 +5,7 @@ import { renderPlan, printPlanEffects } from '../output/plan-text.ts'
 import { openSession } from '../session.ts'
 import { addExamples } from '../command-help.ts'
 import { printWarnings } from '../cli-io.ts'
+import { type PruneFlags, pruneQuery, addPruneOptions } from '../prune-options.ts'
 
 export function declarePlan(program: Command): void {
   const subcommand = program
@@ -14,14 +15,17 @@ export function declarePlan(program: Command): void {
       'Print the plan that applying the manifests would run. The same input always produces the same digest.',
     )
     .addOption(fileOption())
-    .action(async (options: { readonly file: readonly string[] }, command: Command) => {
+    .action(async (options: PruneFlags, command: Command) => {
       const session = await openSession(command)
-      const body = await manifestBody(options.file)
+      const body = await manifestBody(options, session.io)
+      const query = pruneQuery(options)
       const client = session.client(body)
-      const plan = await client.write<PlanView>('POST', '/api/v1/plan', { body })
+      const plan = await client.write<PlanView>('POST', '/api/v1/plan', { body, query })
       const isQuiet = session.settings.isOn('quiet')
       const needsDiff = !isQuiet || session.format === 'table'
-      const diff = needsDiff ? await client.write<DiffView>('POST', '/api/v1/diff', { body }) : undefined
+      const diff = needsDiff
+        ? await client.write<DiffView>('POST', '/api/v1/diff', { body, query })
+        : undefined
       const { stringify } = await import('yaml')
       await session.print({
         data: plan,
@@ -33,6 +37,7 @@ export function declarePlan(program: Command): void {
       await printPlanEffects(session, client, diff)
       printWarnings(session.io, diff)
     })
+  addPruneOptions(subcommand)
   addExamples(subcommand, {
     examples: [
       ['konor plan -f payments.yaml', 'Show the new versions and the keys that change in each group'],

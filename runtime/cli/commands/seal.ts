@@ -5,6 +5,7 @@ import { ExitWith } from '../run-program.ts'
 import { finishWrite } from '../follow-job.ts'
 import { renderTable } from '../output/print.ts'
 import { openSession, type Session } from '../session.ts'
+import { declareSealValue } from './seal-value.ts'
 import { addExamples } from '../command-help.ts'
 
 const ROUTE = '/api/v1/seal'
@@ -15,8 +16,9 @@ interface WaitOptions {
 
 /** Declares `konor seal`, which manages the keys for sealed values. */
 export function declareSeal(program: Command): void {
-  const seal = program.command('seal').summary('manage the encryption keys for sealed values')
-  seal.description('Show, rotate and remove the keys that encrypt sealed values.')
+  const seal = program.command('seal').summary('encrypt values, and manage their encryption keys')
+  seal.description('Encrypt values for manifests. Show, rotate and remove the keys that encrypt them.')
+  declareSealValue(seal)
 
   const status = seal
     .command('status')

@@ -123,7 +123,7 @@ function typed(
 }
 
 /** Converts only numbers and booleans. Embedded JSON stays a string, to preserve its whitespace. */
-function scalarIn(text: string): unknown {
+export function scalarIn(text: string): unknown {
   const value = /^["[{]/.test(text) ? text : typedValue(text)
   return typeof value === 'number' || typeof value === 'boolean' ? value : text
 }

@@ -16,6 +16,7 @@ import type { Column } from '../../core/kinds/column.ts'
 import { isLikelySecret } from '../../core/manifest/detect-secrets.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import { displayName } from '../../core/contract/display-name.ts'
+import { firstLineOf } from '../../core/contract/change-message.ts'
 
 /** Columns for resources that have no manifest. The name comes first and the time last. */
 
@@ -83,7 +84,7 @@ export const jobColumns: readonly Column<JobView>[] = [
   { title: 'CREATED', age: 'AGE', cell: job => job.createdAt },
   { title: 'REASON', cell: job => job.reason, wide: true },
   { title: 'TRACE', cell: job => job.traceId, wide: true },
-  { title: 'MESSAGE', cell: job => job.message, wide: true },
+  { title: 'MESSAGE', cell: job => firstLineOf(job.message ?? ''), wide: true },
 ]
 
 export const stepColumns: readonly Column<StepView>[] = [
@@ -134,7 +135,7 @@ export const auditColumns: readonly Column<AuditView>[] = [
   { title: 'CODE', cell: record => record.code, wide: true },
   { title: 'DETAIL', cell: record => JSON.stringify(record.detail), wide: true },
   { title: 'TIME', age: 'AGE', cell: record => record.at },
-  { title: 'MESSAGE', cell: record => record.message },
+  { title: 'MESSAGE', cell: record => firstLineOf(record.message ?? '') },
 ]
 
 export interface EntryRow {

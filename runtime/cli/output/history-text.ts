@@ -3,6 +3,7 @@ import type { CliIo } from '../cli-io.ts'
 import type { Column } from '../../core/kinds/column.ts'
 import { formatChange, formatChanges, type FormattedChange } from './change-text.ts'
 import { renderTable } from './print.ts'
+import { firstLineOf } from '../../core/contract/change-message.ts'
 
 type Io = Pick<CliIo, 'paint' | 'redacts'>
 
@@ -26,7 +27,10 @@ const columns: readonly Column<Row>[] = [
   { title: 'DIGEST', cell: ({ version }) => version.digest, wide: true },
 ]
 
-const messageColumn: Column<Row> = { title: 'MESSAGE', cell: ({ version }) => version.message }
+const messageColumn: Column<Row> = {
+  title: 'MESSAGE',
+  cell: ({ version }) => firstLineOf(version.message ?? ''),
+}
 
 /** Renders a path's versions: the author, the old and new value of each key, and the outcome. */
 export function renderHistory(versions: readonly HistoryView[], isWide: boolean, io: Io): string {

@@ -33,6 +33,7 @@ export function renderDiff(diff: DiffView, io: Io): string {
   const reported = new Set(diff.sets.flatMap(({ changes }) => changes.map(fingerprint)))
   const parts = [
     ...diff.sets.map(({ path, changes }) => section({ title: `configset${path}`, changes, path }, io)),
+    ...(diff.pruned ?? []).map(path => `${io.paint('red', `configset${path} is deleted`)}\n`),
     ...(diff.documents ?? []).map(({ address, changes }) =>
       section({ title: address, changes, path: address }, io),
     ),

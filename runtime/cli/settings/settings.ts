@@ -77,7 +77,7 @@ export const SETTINGS: readonly Setting[] = [
     type: 'text',
     value: 'text',
     inFile: false,
-    help: 'One-line reason for a change. The job, the audit log and the log of central record it.',
+    help: 'Reason for a change. The job, the audit log and the log of central record it. Tables show its first line.',
   },
   {
     name: 'no-color',

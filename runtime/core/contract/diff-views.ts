@@ -54,6 +54,7 @@ export const diffSchema = object(
     sets: array(object({ path: text(), changes: entriesDiff })),
   },
   {
+    pruned: array(text('a ConfigSet that `prune` deletes')),
     /** New or changed policies, groups and plain documents. */
     documents: array(object({ address: text(), changes: entriesDiff })),
     /** The engines' own plans for the Deployments among the manifests. */

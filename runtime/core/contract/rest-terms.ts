@@ -31,7 +31,6 @@ export const DENIED_PER_MINUTE_MAX = 120
 /** Time limit for receiving a whole request, so that a slow sender affects only itself. */
 export const REQUEST_RECEIVE_MS_MAX = 60_000
 export const URL_PATH_LENGTH_MAX = 3 * 1024
-export const MESSAGE_LENGTH_MAX = 200
 export const IDEMPOTENCY_KEY_LENGTH_MAX = 255
 
 /** Several manifest files in one body, so that errors can name the file: `{ sources: [{ file, text }] }`. */

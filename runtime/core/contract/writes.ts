@@ -22,8 +22,14 @@ export interface DeclarationWrites {
   /** Returns what `apply` would do now, or throws the same errors. Writes nothing. */
   dryRun(sources: readonly ManifestSource[], options: ApplyOptions, caller: Caller): Promise<DryRunView>
   /** Like `dryRun`, but also allows read-only callers, who see what it would do for others. */
-  preview(sources: readonly ManifestSource[], caller: Caller): Promise<DryRunView>
+  preview(
+    sources: readonly ManifestSource[],
+    caller: Caller,
+    options?: Pick<ApplyOptions, 'prune'>,
+  ): Promise<DryRunView>
   changeEntries(change: EntryChange, caller: Caller): Promise<JobView>
+  /** Sets keys of several distinct paths in one job. */
+  importEntries(changes: readonly ImportedEntries[], caller: Caller): Promise<JobView>
   /**
    * Deletes a resource by its kind (`group`) and its name or path. Without `force`, throws `KONOR_ENGINE_IN_USE` for a
    * ConfigSet that a group lists, a group that has nodes, or the only Namespace that protects a path.
@@ -153,6 +159,8 @@ export interface SealWrites {
    * Decrypts the sealed values in entries that were read from a path. The audit log records the caller and the keys.
    */
   reveal(path: string, entries: Entries, caller: Caller): Promise<Entries>
+  /** Encrypts entries for a path and stores nothing. Under one key, the same value always has the same ciphertext. */
+  sealValues(path: string, entries: Entries): Promise<Entries>
   sealStatus(): Promise<SealView>
   /** Adds the key that seals new values. Throws `KONOR_SEAL_RING_FIXED` if the key ring is not a file. */
   addSealKey(caller: Caller): Promise<SealKeyView>
@@ -246,7 +254,17 @@ export interface ApplyOptions {
   readonly onFailure?: 'keep' | 'rollback-all'
   /** Rolls back the rollouts in progress in the job's groups instead of waiting for them. */
   readonly supersede?: boolean
+  readonly prune?: PruneOptions
 }
+
+/** Deletes the ConfigSets at or below `prefix` that the manifests do not declare. */
+export interface PruneOptions {
+  readonly prefix: string
+  /** Confirms the deletion of more than half of them. */
+  readonly isForced: boolean
+}
+
+export type ImportedEntries = Pick<EntryChange, 'path' | 'set' | 'seal'>
 
 export interface EntryChange {
   readonly path: string

@@ -53,6 +53,8 @@ const BODIES: Readonly<Record<string, unknown>> = {
   'PUT config/{path}/{key}': { value: 3 },
   'POST promotions': promotion,
   'POST promotions/preview': promotion,
+  'POST import': { changes: [{ path: BANK.set, set: { limit: 3 } }] },
+  'POST seal/values': { path: BANK.set, entries: { limit: 3 } },
   'POST tokens': { group: BANK.group },
   'POST keys': { name: 'intruder', teams: [BANK.team] },
   'POST requests': change,

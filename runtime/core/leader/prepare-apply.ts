@@ -48,6 +48,7 @@ import type { Preparation, Prepared, PreparedOrder, JobRequest } from './prepara
 import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import { isSameLayering } from '../../../actors/vocabulary/layering.ts'
 import { refuseBadOrder } from './group-order.ts'
+import { prunedSets } from './pruned-sets.ts'
 
 /** How each job action treats sealed values. */
 const MODES: Readonly<Record<string, SealEntriesOptions['sealed']>> = {
@@ -61,6 +62,8 @@ export interface PreparedApply extends Prepared {
     readonly declared: readonly ManifestDocument[]
     readonly compiled: Compiled
     readonly orders?: readonly PreparedOrder[]
+    /** The paths that `prune` deletes. */
+    readonly removed?: readonly string[]
   }
 }
 
@@ -103,10 +106,12 @@ export function prepareApply(
   const plain = documentChanges(preparation.view, declared)
   const planned = plannedDocuments(preparation.view, plain, declared)
   const named = namedIn(preparation.view, request, pathRequests)
+  const pruned = prunedSets(preparation.view, request, declared)
+  const removed = pruned.map(({ path }) => path)
   const compiled = compileJob(preparation, {
     documents,
     touched: [],
-    removed: [],
+    removed,
     relayered: [],
     planned,
     adopted,
@@ -115,17 +120,16 @@ export function prepareApply(
     skipsWait: named.skipsWait,
   })
   refuseMovedPlan(compiled, request.options)
-  const touched = documents.flatMap(document => (document.kind === 'ConfigSet' ? [document.path] : []))
   const states = orders.flatMap(({ blob }) => blob ?? [])
   const body: DeclareBody = {
     job: jobOf(request, orders.length > 0 && orders.length === given.length ? 'deploy' : 'apply', compiled, {
-      touched,
+      touched: [...documents.flatMap(one => (one.kind === 'ConfigSet' ? one.path : [])), ...removed],
       ...(orders.length > 0 && { stacks: orders.map(({ path }) => path) }),
       relayered: relayeredBy(preparation, documents),
       ...(planned.length === 0 ? {} : { documents: planned }),
       ...named,
     }),
-    sets: withOrigin(preparation, request, changes),
+    sets: [...withOrigin(preparation, request, changes), ...pruned],
     groups: declaredGroups(documents),
     policies: declaredPolicies(preparation, documents),
     ...(references.length > 0 && { references }),
@@ -139,7 +143,7 @@ export function prepareApply(
   return {
     input: inputOf(request.caller, 'declare', body),
     blobs: [...blobs, ...offerBlobs(declared, plain), ...compiled.blobs, ...states],
-    from: { declared, compiled: compiled.compiled, orders },
+    from: { declared, compiled: compiled.compiled, orders, removed },
   }
 }
 

@@ -13,7 +13,7 @@ export function manifestSchema(kinds: readonly DocumentKind[]): Schema {
     required: ['apiVersion', 'kind', 'metadata', 'spec'],
     properties: { kind: { enum: kinds.map(({ kind }) => kind) } },
     allOf: kinds.map(one => ({
-      if: { properties: { kind: { const: one.kind } } },
+      if: { required: ['kind'], properties: { kind: { const: one.kind } } },
       then: documentSchema(one.kind === 'Policy' ? { ...one, spec: policySpec(one.spec) } : one),
     })),
     $defs: machineSchemas(),

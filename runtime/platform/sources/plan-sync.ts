@@ -7,6 +7,7 @@ import { addressOfDocument, type ManifestDocument } from '../../core/manifest/ma
 import { type BadFile, type CheckedFiles, type GoodFile, problemAt } from './check-files.ts'
 import { namespacesOf } from '../../core/governance/namespaces.ts'
 import { personOf } from '../../core/governance/person.ts'
+import { isMassDeletion } from '../../core/governance/mass-deletion.ts'
 
 export interface SyncPlan {
   /** Files whose documents conflict with no other file or source. */
@@ -31,7 +32,7 @@ export function planSync(
   const isGone = ([address, { file }]: (typeof before)[number]): boolean =>
     !places.has(address) && !bad.some(one => one.file === file || mayDeclare(one, address))
   const present = before.filter(([, { gone }]) => gone === undefined)
-  const isMostGone = present.filter(isGone).length * 2 > present.length
+  const isMostGone = isMassDeletion(present.filter(isGone).length, present.length)
   const owned = before.map((entry): (typeof before)[number] => {
     const [address, { gone, reason: _, ...place }] = entry
     if (!isGone(entry)) return [address, places.has(address) || gone === undefined ? place : entry[1]]

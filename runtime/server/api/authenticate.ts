@@ -6,10 +6,11 @@ import { apiKeyDigest } from '../../core/contract/access-views.ts'
 import type { VerifiedToken } from '../../core/identity/identity-provider.ts'
 import { digestOf, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import type { AuthenticatedCaller, Caller, CredentialHolder } from '../../core/contract/caller.ts'
-import { IDEMPOTENCY_KEY_LENGTH_MAX, MESSAGE_LENGTH_MAX } from '../../core/contract/rest-terms.ts'
+import { IDEMPOTENCY_KEY_LENGTH_MAX } from '../../core/contract/rest-terms.ts'
 import type { ApiContext } from './api-context.ts'
 import { recordAccessStep } from './route-access.ts'
 import { type BrowserSession, type Sessions, setSessionCookie } from './sessions/sessions.ts'
+import { joinedMessage } from '../../core/contract/change-message.ts'
 
 /** Safe methods, which need no CSRF token. */
 const SAFE_METHODS = new Set(['GET', 'HEAD'])
@@ -197,11 +198,9 @@ function idempotencyKeyOf(request: FastifyRequest): string | undefined {
 
 /** Non-ASCII text arrives percent-encoded. A `%` that encodes nothing, as in `50% more`, is preserved. */
 function messageOf({ headers }: FastifyRequest): Pick<Caller, 'message'> {
-  const message = unescape(String(headers['konor-message'] ?? '')).trim()
-  if (message === '') return {}
-  if (message.length <= MESSAGE_LENGTH_MAX && !/\p{Cc}/u.test(message)) return { message }
-  const expected = `header Konor-Message (--message): expected one line of at most ${MESSAGE_LENGTH_MAX} characters`
-  throw new KonorError('KONOR_API_INVALID_REQUEST', expected, { errors: [{ message: expected }] })
+  const decoded = (name: string): string => unescape(String(headers[name] ?? ''))
+  const message = joinedMessage(decoded('konor-message'), decoded('konor-message-body'))
+  return message === '' ? {} : { message }
 }
 
 /**

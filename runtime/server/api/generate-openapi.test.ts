@@ -78,7 +78,14 @@ test('each operation has a unique ID and lists its headers, so that clients can 
   t.notRegex(JSON.stringify(paths), /"properties":/, 'every object that is sent or answered has a name')
   const put = paths['/api/v1/config/{path}/{key}']?.['put']
   const headers = put?.parameters.filter(one => one.in === 'header').map(({ name }) => name)
-  t.deepEqual(headers, ['Prefer', 'Idempotency-Key', 'Konor-Message', 'If-Match', 'If-None-Match'])
+  t.deepEqual(headers, [
+    'Prefer',
+    'Idempotency-Key',
+    'Konor-Message',
+    'Konor-Message-Body',
+    'If-Match',
+    'If-None-Match',
+  ])
   t.true('Location' in (put?.responses['202']?.headers ?? {}))
   t.deepEqual(Object.keys(paths['/api/v1/apply']?.['post']?.requestBody?.content ?? {}), [
     'application/json',

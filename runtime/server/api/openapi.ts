@@ -114,6 +114,7 @@ function writeHeaders(method: string, config: FastifyContextConfig, operation: O
       'Konor-Message',
       'A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.',
     ),
+    header('Konor-Message-Body', 'The further lines of the reason, percent-encoded.'),
   ]
   if (!makesJob(operation)) return writes
   writes.unshift(

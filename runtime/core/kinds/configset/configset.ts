@@ -6,6 +6,7 @@ import { ENTRIES_MAX } from '../../manifest/manifest-bounds.ts'
 import type { ConfigSetDocument } from '../../manifest/manifest-document.ts'
 import type { Column } from '../column.ts'
 import { defineKind } from '../kind.ts'
+import { entriesFromSchema, UNREAD_ENTRIES_FROM } from './entries-from.ts'
 
 /** `checkEntries` validates keys and values, because a schema cannot express those rules. */
 const entries = {
@@ -21,15 +22,24 @@ export const configSet = defineKind<ConfigSetRow>({
   singular: 'configset',
   plural: 'configsets',
   namedBy: 'path',
-  spec: closed({ entries }),
-  read: ({ name: path, labels, spec, origin }: DocumentText<Pick<ConfigSetDocument, 'entries'>>) => ({
+  spec: closed({}, { entries, entriesFrom: entriesFromSchema }),
+  read: ({
+    name: path,
+    labels,
+    spec,
+    origin,
+  }: DocumentText<Partial<Pick<ConfigSetDocument, 'entries'>>>) => ({
     kind: 'ConfigSet',
     path,
     labels,
-    entries: spec.entries,
+    entries: spec.entries ?? {},
     origin,
   }),
-  check: (document: ConfigSetDocument, checks) => checks.entries(document.entries, ['spec', 'entries']),
+  check(document: ConfigSetDocument, checks, { spec }) {
+    if ('entriesFrom' in spec) return [UNREAD_ENTRIES_FROM]
+    if (!('entries' in spec)) return [{ pointer: '/spec', message: 'expected the field "entries"' }]
+    return checks.entries(document.entries, ['spec', 'entries'])
+  },
   components: {
     ConfigSet: configSetRowSchema,
     History: historySchema,

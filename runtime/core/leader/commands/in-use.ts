@@ -14,13 +14,18 @@ export const USERS_NAMED_MAX = 10
 
 /** Rejects the deletion of a path that groups list, because their processes would lose its keys. */
 export function refuseListedSet(view: StateView, path: string, audit: Audit): CommandResult | undefined {
-  const groups = groupsLayering(view, path)
-    .filter(({ sets }) => sets.includes(path))
-    .map(({ name }) => name)
+  const groups = groupsListing(view, path)
   if (groups.length === 0) return undefined
   const message = `${path} is listed by ${formatNames(groups, 'group')}, whose processes would lose its keys`
   const details = { groups: groups.slice(0, USERS_NAMED_MAX), count: groups.length }
   return refuse('KONOR_ENGINE_IN_USE', message, details, audit)
+}
+
+/** Returns the groups whose declaration lists a path. */
+export function groupsListing(view: StateView, path: string): readonly string[] {
+  return groupsLayering(view, path)
+    .filter(({ sets }) => sets.includes(path))
+    .map(({ name }) => name)
 }
 
 export function nodesIn(view: StateView, group: string): readonly string[] {
@@ -131,7 +136,7 @@ export function hasBelow(view: StateView, kind: 'stack' | 'configset', path: str
 }
 
 /** Formats a list, such as `the nodes n1, n2 and 40 more`. */
-function formatNames(names: readonly string[], what: string): string {
+export function formatNames(names: readonly string[], what: string): string {
   const more = names.length - USERS_NAMED_MAX
   const listed = names.slice(0, USERS_NAMED_MAX).join(', ')
   return `the ${what}${names.length === 1 ? '' : 's'} ${listed}${more > 0 ? ` and ${more} more` : ''}`

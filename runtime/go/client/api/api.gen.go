@@ -3459,7 +3459,8 @@ type Diff struct {
 		Joining []string `json:"joining"`
 		Leaving []string `json:"leaving"`
 	} `json:"nodes,omitempty"`
-	Sets []struct {
+	Pruned []string `json:"pruned,omitempty"`
+	Sets   []struct {
 		Changes []EntryDiff `json:"changes"`
 		Path    string      `json:"path"`
 	} `json:"sets"`
@@ -4272,10 +4273,14 @@ type GossipPreset string
 // Group defines model for Group.
 type Group struct {
 	// AbsentAfter how long a node can be offline before rollouts stop waiting for it
-	AbsentAfter *string   `json:"absentAfter,omitempty"`
-	Candidate   *Revision `json:"candidate,omitempty"`
-	Committed   *Revision `json:"committed"`
-	Counts      struct {
+	AbsentAfter *string `json:"absentAfter,omitempty"`
+	After       *struct {
+		Groups []string `json:"groups"`
+		Soak   *string  `json:"soak,omitempty"`
+	} `json:"after,omitempty"`
+	Candidate *Revision `json:"candidate,omitempty"`
+	Committed *Revision `json:"committed"`
+	Counts    struct {
 		Absent *int64 `json:"absent,omitempty"`
 
 		// Applied the number of nodes where at least one process acknowledged the committed revision
@@ -4333,6 +4338,17 @@ type Group struct {
 	} `json:"selector,omitempty"`
 	Sets  []string   `json:"sets"`
 	State GroupState `json:"state"`
+
+	// Waiting the change that is waiting for the groups in `after`
+	Waiting *struct {
+		Job string `json:"job"`
+
+		// Reason a sentence that describes what the change is waiting for
+		Reason string `json:"reason"`
+
+		// Until when the soak ends, omitted until it starts
+		Until *time.Time `json:"until,omitempty"`
+	} `json:"waiting,omitempty"`
 
 	// WentBack Use `rolledBack`.
 	// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
@@ -4554,6 +4570,11 @@ type Job struct {
 		// Digest SHA-256
 		Digest *string `json:"digest"`
 		Steps  []struct {
+			// After the groups that must run the change before this step starts, and for how long
+			After *struct {
+				Groups []string `json:"groups"`
+				SoakMs int64    `json:"soakMs"`
+			} `json:"after,omitempty"`
 			Attempts int64 `json:"attempts"`
 			Error    *struct {
 				Code    string `json:"code"`
@@ -5553,6 +5574,12 @@ type PostGroupsNameRolloutPromoteBody struct {
 	Wave *int64 `json:"wave,omitempty"`
 }
 
+// PostGroupsNameRolloutSkipWaitBody defines model for PostGroupsNameRolloutSkipWaitBody.
+type PostGroupsNameRolloutSkipWaitBody struct {
+	// Retry roll out the held paths, whatever the upstream groups run
+	Retry *bool `json:"retry,omitempty"`
+}
+
 // PostGroupsNameTokensAnswer defines model for PostGroupsNameTokensAnswer.
 type PostGroupsNameTokensAnswer struct {
 	// Address the address of central that is embedded in the token
@@ -5588,6 +5615,16 @@ type PostHooksGitAnswer struct {
 
 // PostHooksGitAnswerOutcome defines model for PostHooksGitAnswer.Outcome.
 type PostHooksGitAnswerOutcome string
+
+// PostImportBody defines model for PostImportBody.
+type PostImportBody struct {
+	Changes []struct {
+		// Path A ConfigSet path: one or more names, each preceded by `/`, for example `/teams/payments`.
+		Path string                     `json:"path"`
+		Seal []string                   `json:"seal,omitempty"`
+		Set  map[string]json.RawMessage `json:"set"`
+	} `json:"changes"`
+}
 
 // PostJobsIDCancelBody defines model for PostJobsIdCancelBody.
 type PostJobsIDCancelBody struct {
@@ -5859,6 +5896,19 @@ type PostSealRenewalAnswer struct {
 		Path   string `json:"path"`
 		Reason string `json:"reason"`
 	} `json:"skipped"`
+}
+
+// PostSealValuesAnswer defines model for PostSealValuesAnswer.
+type PostSealValuesAnswer struct {
+	Entries map[string]json.RawMessage `json:"entries"`
+}
+
+// PostSealValuesBody defines model for PostSealValuesBody.
+type PostSealValuesBody struct {
+	Entries map[string]json.RawMessage `json:"entries"`
+
+	// Path A ConfigSet path: one or more names, each preceded by `/`, for example `/teams/payments`.
+	Path string `json:"path"`
 }
 
 // PostSessionAnswer defines model for PostSessionAnswer.
@@ -6902,6 +6952,9 @@ type PostAdminRollbackParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // GetAdminStatusParams defines parameters for GetAdminStatus.
@@ -6943,6 +6996,9 @@ type PostAlertsTestParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // GetAnalyticsAnomaliesParams defines parameters for GetAnalyticsAnomalies.
@@ -7031,6 +7087,12 @@ type PostApplyParams struct {
 	// Supersede abort the current rollout instead of waiting for it
 	Supersede *bool `form:"supersede,omitempty" json:"supersede,omitempty"`
 
+	// Prune also delete the ConfigSets at or below this path that the manifests do not declare
+	Prune *string `form:"prune,omitempty" json:"prune,omitempty"`
+
+	// ForcePrune prune even if more than half of these ConfigSets are deleted
+	ForcePrune *bool `form:"forcePrune,omitempty" json:"forcePrune,omitempty"`
+
 	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
@@ -7039,6 +7101,9 @@ type PostApplyParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostApplyParamsOnFailure defines parameters for PostApply.
@@ -7087,6 +7152,9 @@ type PostAppsNodeNameRetryParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostAppsNodeNameRollbackParams defines parameters for PostAppsNodeNameRollback.
@@ -7102,6 +7170,9 @@ type PostAppsNodeNameRollbackParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostAppsNodeNameUnpinParams defines parameters for PostAppsNodeNameUnpin.
@@ -7117,6 +7188,9 @@ type PostAppsNodeNameUnpinParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // GetAuditParams defines parameters for GetAudit.
@@ -7192,6 +7266,9 @@ type PostCatalogNameRollbackParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // GetCatalogNameRolloutParams defines parameters for GetCatalogNameRollout.
@@ -7219,6 +7296,9 @@ type PostCatalogNameRolloutAbortParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostCatalogNameRolloutPauseParams defines parameters for PostCatalogNameRolloutPause.
@@ -7234,6 +7314,9 @@ type PostCatalogNameRolloutPauseParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostCatalogNameRolloutPromoteParams defines parameters for PostCatalogNameRolloutPromote.
@@ -7249,6 +7332,9 @@ type PostCatalogNameRolloutPromoteParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostCatalogNameRolloutResumeParams defines parameters for PostCatalogNameRolloutResume.
@@ -7264,6 +7350,9 @@ type PostCatalogNameRolloutResumeParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostCatalogNameRolloutRetryParams defines parameters for PostCatalogNameRolloutRetry.
@@ -7279,6 +7368,9 @@ type PostCatalogNameRolloutRetryParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostCatalogNameRolloutStartParams defines parameters for PostCatalogNameRolloutStart.
@@ -7294,6 +7386,9 @@ type PostCatalogNameRolloutStartParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // GetCentralsParams defines parameters for GetCentrals.
@@ -7318,6 +7413,9 @@ type PostCentralsAnnounceParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostCentralsHandOverParams defines parameters for PostCentralsHandOver.
@@ -7333,6 +7431,9 @@ type PostCentralsHandOverParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // GetChecksParams defines parameters for GetChecks.
@@ -7370,6 +7471,9 @@ type DeleteChecksNameParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 
 	// IfMatch The expected `ETag`, such as `"7"`. The response is 412 if it does not match.
 	IfMatch *string `json:"If-Match,omitempty"`
@@ -7460,6 +7564,9 @@ type DeleteConfigPathListParams struct {
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
+
 	// IfMatch The expected `ETag`, such as `"7"`. The response is 412 if it does not match.
 	IfMatch *string `json:"If-Match,omitempty"`
 
@@ -7521,6 +7628,9 @@ type PatchConfigPathListParams struct {
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
+
 	// IfMatch The expected `ETag`, such as `"7"`. The response is 412 if it does not match.
 	IfMatch *string `json:"If-Match,omitempty"`
 
@@ -7550,6 +7660,9 @@ type DeleteConfigPathKeyParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 
 	// IfMatch The expected `ETag`, such as `"7"`. The response is 412 if it does not match.
 	IfMatch *string `json:"If-Match,omitempty"`
@@ -7601,6 +7714,9 @@ type PutConfigPathKeyParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 
 	// IfMatch The expected `ETag`, such as `"7"`. The response is 412 if it does not match.
 	IfMatch *string `json:"If-Match,omitempty"`
@@ -7655,6 +7771,9 @@ type PostDeployParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostDeployPreviewParams defines parameters for PostDeployPreview.
@@ -7670,6 +7789,9 @@ type PostDeployPreviewParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // GetDeploymentsParams defines parameters for GetDeployments.
@@ -7735,6 +7857,9 @@ type DeleteDeploymentsPathParams struct {
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
+
 	// IfMatch The expected `ETag`, such as `"7"`. The response is 412 if it does not match.
 	IfMatch *string `json:"If-Match,omitempty"`
 
@@ -7770,6 +7895,9 @@ type PostDeploymentsPathRollbackParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostDeploymentsPathRolloutAbortParams defines parameters for PostDeploymentsPathRolloutAbort.
@@ -7788,6 +7916,9 @@ type PostDeploymentsPathRolloutAbortParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostDeploymentsPathRolloutPromoteParams defines parameters for PostDeploymentsPathRolloutPromote.
@@ -7806,6 +7937,9 @@ type PostDeploymentsPathRolloutPromoteParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostDeploymentsPathRolloutRetryParams defines parameters for PostDeploymentsPathRolloutRetry.
@@ -7824,6 +7958,9 @@ type PostDeploymentsPathRolloutRetryParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostDeploymentsPathStatePushParams defines parameters for PostDeploymentsPathStatePush.
@@ -7842,6 +7979,9 @@ type PostDeploymentsPathStatePushParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostDiffJSONBody defines body for PostDiff for application/json ContentType.
@@ -7857,11 +7997,20 @@ type PostDiffParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
+	// Prune also delete the ConfigSets at or below this path that the manifests do not declare
+	Prune *string `form:"prune,omitempty" json:"prune,omitempty"`
+
+	// ForcePrune prune even if more than half of these ConfigSets are deleted
+	ForcePrune *bool `form:"forcePrune,omitempty" json:"forcePrune,omitempty"`
+
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostDiffJSONBody1 defines model for PostDiffJSONBody.1.
@@ -7938,6 +8087,9 @@ type PostFreezeParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // GetGitopsHistoryParams defines parameters for GetGitopsHistory.
@@ -7985,6 +8137,9 @@ type PostGitopsSyncParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostGitopsSync200JSONResponseBody defines the 200 response body for PostGitopsSync for application/json ContentType.
@@ -8011,6 +8166,9 @@ type PostGossipRotationParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // GetGroupsParams defines parameters for GetGroups.
@@ -8048,6 +8206,9 @@ type DeleteGroupsNameParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 
 	// IfMatch The expected `ETag`, such as `"7"`. The response is 412 if it does not match.
 	IfMatch *string `json:"If-Match,omitempty"`
@@ -8179,6 +8340,9 @@ type PostGroupsNameRollbackParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostGroupsNameRolloutAbortParams defines parameters for PostGroupsNameRolloutAbort.
@@ -8197,6 +8361,9 @@ type PostGroupsNameRolloutAbortParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostGroupsNameRolloutKeepParams defines parameters for PostGroupsNameRolloutKeep.
@@ -8215,6 +8382,9 @@ type PostGroupsNameRolloutKeepParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostGroupsNameRolloutPauseParams defines parameters for PostGroupsNameRolloutPause.
@@ -8233,6 +8403,9 @@ type PostGroupsNameRolloutPauseParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostGroupsNameRolloutPromoteParams defines parameters for PostGroupsNameRolloutPromote.
@@ -8251,6 +8424,9 @@ type PostGroupsNameRolloutPromoteParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostGroupsNameRolloutResumeParams defines parameters for PostGroupsNameRolloutResume.
@@ -8269,6 +8445,9 @@ type PostGroupsNameRolloutResumeParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostGroupsNameRolloutRetryParams defines parameters for PostGroupsNameRolloutRetry.
@@ -8287,6 +8466,30 @@ type PostGroupsNameRolloutRetryParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
+}
+
+// PostGroupsNameRolloutSkipWaitParams defines parameters for PostGroupsNameRolloutSkipWait.
+type PostGroupsNameRolloutSkipWaitParams struct {
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
+	Index *string `form:"index,omitempty" json:"index,omitempty"`
+
+	// Fresh perform a linearizable read
+	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	Prefer *string `json:"Prefer,omitempty"`
+
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
+	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
+
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
+	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostGroupsNameTokensParams defines parameters for PostGroupsNameTokens.
@@ -8302,6 +8505,9 @@ type PostGroupsNameTokensParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // GetGroupsNameUndoParams defines parameters for GetGroupsNameUndo.
@@ -8342,6 +8548,27 @@ type PostHooksGitParams struct {
 
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+}
+
+// PostImportParams defines parameters for PostImport.
+type PostImportParams struct {
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
+	Index *string `form:"index,omitempty" json:"index,omitempty"`
+
+	// Fresh perform a linearizable read
+	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	Prefer *string `json:"Prefer,omitempty"`
+
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
+	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
+
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
+	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // GetJobsParams defines parameters for GetJobs.
@@ -8393,6 +8620,9 @@ type PostJobsIDCancelParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // GetJobsIDLogParams defines parameters for GetJobsIDLog.
@@ -8432,6 +8662,9 @@ type PostJobsIDRetryParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // GetKeysParams defines parameters for GetKeys.
@@ -8460,6 +8693,9 @@ type PostKeysParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostKeysRotationParams defines parameters for PostKeysRotation.
@@ -8475,6 +8711,9 @@ type PostKeysRotationParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // DeleteKeysIDParams defines parameters for DeleteKeysID.
@@ -8490,6 +8729,9 @@ type DeleteKeysIDParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostKeysIDAllowParams defines parameters for PostKeysIDAllow.
@@ -8505,6 +8747,9 @@ type PostKeysIDAllowParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // GetMomentParams defines parameters for GetMoment.
@@ -8554,6 +8799,9 @@ type DeleteNamespacesNameParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 
 	// IfMatch The expected `ETag`, such as `"7"`. The response is 412 if it does not match.
 	IfMatch *string `json:"If-Match,omitempty"`
@@ -8633,6 +8881,9 @@ type DeleteNodesNameParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // GetNodesNameParams defines parameters for GetNodesName.
@@ -8660,6 +8911,9 @@ type PostNodesNameDrainParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostNodesNameForgetParams defines parameters for PostNodesNameForget.
@@ -8675,6 +8929,9 @@ type PostNodesNameForgetParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // GetNodesNameHealthParams defines parameters for GetNodesNameHealth.
@@ -8709,6 +8966,9 @@ type PostNodesNameUndrainParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // GetOffersParams defines parameters for GetOffers.
@@ -8746,6 +9006,9 @@ type DeleteOffersNameParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 
 	// IfMatch The expected `ETag`, such as `"7"`. The response is 412 if it does not match.
 	IfMatch *string `json:"If-Match,omitempty"`
@@ -8800,11 +9063,20 @@ type PostPlanParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
+	// Prune also delete the ConfigSets at or below this path that the manifests do not declare
+	Prune *string `form:"prune,omitempty" json:"prune,omitempty"`
+
+	// ForcePrune prune even if more than half of these ConfigSets are deleted
+	ForcePrune *bool `form:"forcePrune,omitempty" json:"forcePrune,omitempty"`
+
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostPlanJSONBody1 defines model for PostPlanJSONBody.1.
@@ -8844,6 +9116,9 @@ type PostPoliciesCheckParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostPoliciesCheckJSONBody1 defines model for PostPoliciesCheckJSONBody.1.
@@ -8868,6 +9143,9 @@ type DeletePoliciesNameParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 
 	// IfMatch The expected `ETag`, such as `"7"`. The response is 412 if it does not match.
 	IfMatch *string `json:"If-Match,omitempty"`
@@ -8904,6 +9182,9 @@ type PostPromotionsParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostPromotionsPreviewParams defines parameters for PostPromotionsPreview.
@@ -8919,6 +9200,9 @@ type PostPromotionsPreviewParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // GetQuotasParams defines parameters for GetQuotas.
@@ -8990,6 +9274,9 @@ type PostRehearsalsParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // DeleteRehearsalsIDParams defines parameters for DeleteRehearsalsID.
@@ -9005,6 +9292,9 @@ type DeleteRehearsalsIDParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // GetRehearsalsIDParams defines parameters for GetRehearsalsID.
@@ -9057,6 +9347,9 @@ type PostRequestsParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // GetRequestsIDParams defines parameters for GetRequestsID.
@@ -9084,6 +9377,9 @@ type PutRequestsIDParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostRequestsIDApproveParams defines parameters for PostRequestsIDApprove.
@@ -9099,6 +9395,9 @@ type PostRequestsIDApproveParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // GetRequestsIDDiffParams defines parameters for GetRequestsIDDiff.
@@ -9123,6 +9422,9 @@ type PostRequestsIDPublishParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostRequestsIDRejectParams defines parameters for PostRequestsIDReject.
@@ -9138,6 +9440,9 @@ type PostRequestsIDRejectParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostRequestsIDSubmitParams defines parameters for PostRequestsIDSubmit.
@@ -9153,6 +9458,9 @@ type PostRequestsIDSubmitParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostRequestsIDWithdrawParams defines parameters for PostRequestsIDWithdraw.
@@ -9168,6 +9476,9 @@ type PostRequestsIDWithdrawParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // GetRulesParams defines parameters for GetRules.
@@ -9205,6 +9516,9 @@ type DeleteRulesNameParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 
 	// IfMatch The expected `ETag`, such as `"7"`. The response is 412 if it does not match.
 	IfMatch *string `json:"If-Match,omitempty"`
@@ -9261,6 +9575,9 @@ type DeleteSchemasNameParams struct {
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
+
 	// IfMatch The expected `ETag`, such as `"7"`. The response is 412 if it does not match.
 	IfMatch *string `json:"If-Match,omitempty"`
 
@@ -9299,6 +9616,9 @@ type PostSealKeysParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // DeleteSealKeysIDParams defines parameters for DeleteSealKeysID.
@@ -9314,6 +9634,9 @@ type DeleteSealKeysIDParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostSealRenewalParams defines parameters for PostSealRenewal.
@@ -9329,6 +9652,27 @@ type PostSealRenewalParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
+}
+
+// PostSealValuesParams defines parameters for PostSealValues.
+type PostSealValuesParams struct {
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
+	Index *string `form:"index,omitempty" json:"index,omitempty"`
+
+	// Fresh perform a linearizable read
+	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
+	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
+
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
+	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // GetSearchParams defines parameters for GetSearch.
@@ -9362,6 +9706,9 @@ type DeleteSessionParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // GetSessionParams defines parameters for GetSession.
@@ -9395,6 +9742,9 @@ type PostSessionCodesParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostSessionContinueParams defines parameters for PostSessionContinue.
@@ -9419,6 +9769,9 @@ type PostSessionTicketsParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // GetSignInParams defines parameters for GetSignIn.
@@ -9472,6 +9825,9 @@ type DeleteSourcesNameParams struct {
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
 
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
+
 	// IfMatch The expected `ETag`, such as `"7"`. The response is 412 if it does not match.
 	IfMatch *string `json:"If-Match,omitempty"`
 
@@ -9504,6 +9860,9 @@ type PostSourcesNameSyncParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // GetTeamsParams defines parameters for GetTeams.
@@ -9541,6 +9900,9 @@ type DeleteTeamsNameParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 
 	// IfMatch The expected `ETag`, such as `"7"`. The response is 412 if it does not match.
 	IfMatch *string `json:"If-Match,omitempty"`
@@ -9590,6 +9952,9 @@ type PostTeamsNameValidateParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostThawParams defines parameters for PostThaw.
@@ -9605,6 +9970,9 @@ type PostThawParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // GetTokensParams defines parameters for GetTokens.
@@ -9633,6 +10001,9 @@ type PostTokensParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // DeleteTokensIDParams defines parameters for DeleteTokensID.
@@ -9648,6 +10019,9 @@ type DeleteTokensIDParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // PostValidateDependenciesParams defines parameters for PostValidateDependencies.
@@ -9663,6 +10037,9 @@ type PostValidateDependenciesParams struct {
 
 	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
 	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
 // GetWhoamiParams defines parameters for GetWhoami.
@@ -9807,8 +10184,14 @@ type PostGitopsSyncJSONRequestBody = PostGitopsSyncBody
 // PostGroupsNameRollbackJSONRequestBody defines body for PostGroupsNameRollback for application/json ContentType.
 type PostGroupsNameRollbackJSONRequestBody = PostGroupsNameRollbackBody
 
+// PostGroupsNameRolloutSkipWaitJSONRequestBody defines body for PostGroupsNameRolloutSkipWait for application/json ContentType.
+type PostGroupsNameRolloutSkipWaitJSONRequestBody = PostGroupsNameRolloutSkipWaitBody
+
 // PostGroupsNameTokensJSONRequestBody defines body for PostGroupsNameTokens for application/json ContentType.
 type PostGroupsNameTokensJSONRequestBody = PostGroupsNameTokensBody
+
+// PostImportJSONRequestBody defines body for PostImport for application/json ContentType.
+type PostImportJSONRequestBody = PostImportBody
 
 // PostJobsIDCancelJSONRequestBody defines body for PostJobsIDCancel for application/json ContentType.
 type PostJobsIDCancelJSONRequestBody = PostJobsIDCancelBody
@@ -9876,6 +10259,9 @@ type PostRequestsIDSubmitJSONRequestBody = PostRequestsIDSubmitBody
 
 // PostRequestsIDWithdrawJSONRequestBody defines body for PostRequestsIDWithdraw for application/json ContentType.
 type PostRequestsIDWithdrawJSONRequestBody = PostRequestsIDWithdrawBody
+
+// PostSealValuesJSONRequestBody defines body for PostSealValues for application/json ContentType.
+type PostSealValuesJSONRequestBody = PostSealValuesBody
 
 // PostSessionJSONRequestBody defines body for PostSession for application/json ContentType.
 type PostSessionJSONRequestBody = PostSessionBody
@@ -11623,6 +12009,20 @@ type ClientInterface interface {
 	// Corresponds with POST /api/v1/groups/{name}/rollout/retry (the `PostGroupsNameRolloutRetry` operationId).
 	PostGroupsNameRolloutRetry(ctx context.Context, name string, params *PostGroupsNameRolloutRetryParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// PostGroupsNameRolloutSkipWaitWithBody Start a change that is waiting for the groups in `after`
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /api/v1/groups/{name}/rollout/skip-wait (the `PostGroupsNameRolloutSkipWait` operationId).
+	PostGroupsNameRolloutSkipWaitWithBody(ctx context.Context, name string, params *PostGroupsNameRolloutSkipWaitParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostGroupsNameRolloutSkipWait Start a change that is waiting for the groups in `after`
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /api/v1/groups/{name}/rollout/skip-wait (the `PostGroupsNameRolloutSkipWait` operationId).
+	PostGroupsNameRolloutSkipWait(ctx context.Context, name string, params *PostGroupsNameRolloutSkipWaitParams, body PostGroupsNameRolloutSkipWaitJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// PostGroupsNameTokensWithBody Create a join token for a group. The secret is returned only once
 	//
 	// Takes any type of body and a specified content type.
@@ -11651,6 +12051,20 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /api/v1/hooks/git (the `PostHooksGit` operationId).
 	PostHooksGit(ctx context.Context, params *PostHooksGitParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostImportWithBody Set keys in several ConfigSets in one job. Their other keys remain unchanged
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /api/v1/import (the `PostImport` operationId).
+	PostImportWithBody(ctx context.Context, params *PostImportParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostImport Set keys in several ConfigSets in one job. Their other keys remain unchanged
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /api/v1/import (the `PostImport` operationId).
+	PostImport(ctx context.Context, params *PostImportParams, body PostImportJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetJobs List jobs, newest first
 	//
@@ -12125,6 +12539,20 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /api/v1/seal/renewal (the `PostSealRenewal` operationId).
 	PostSealRenewal(ctx context.Context, params *PostSealRenewalParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostSealValuesWithBody Encrypt values for the manifest of a ConfigSet, without storing them
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /api/v1/seal/values (the `PostSealValues` operationId).
+	PostSealValuesWithBody(ctx context.Context, params *PostSealValuesParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostSealValues Encrypt values for the manifest of a ConfigSet, without storing them
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /api/v1/seal/values (the `PostSealValues` operationId).
+	PostSealValues(ctx context.Context, params *PostSealValuesParams, body PostSealValuesJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetSearch Search names, keys, values, users and jobs. Values that are sealed or look like secrets are excluded
 	//
@@ -14072,6 +14500,40 @@ func (c *Client) PostGroupsNameRolloutRetry(ctx context.Context, name string, pa
 	return c.Client.Do(req)
 }
 
+// PostGroupsNameRolloutSkipWaitWithBody Start a change that is waiting for the groups in `after`
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /api/v1/groups/{name}/rollout/skip-wait (the `PostGroupsNameRolloutSkipWait` operationId).
+func (c *Client) PostGroupsNameRolloutSkipWaitWithBody(ctx context.Context, name string, params *PostGroupsNameRolloutSkipWaitParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostGroupsNameRolloutSkipWaitRequestWithBody(c.Server, name, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PostGroupsNameRolloutSkipWait Start a change that is waiting for the groups in `after`
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /api/v1/groups/{name}/rollout/skip-wait (the `PostGroupsNameRolloutSkipWait` operationId).
+func (c *Client) PostGroupsNameRolloutSkipWait(ctx context.Context, name string, params *PostGroupsNameRolloutSkipWaitParams, body PostGroupsNameRolloutSkipWaitJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostGroupsNameRolloutSkipWaitRequest(c.Server, name, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // PostGroupsNameTokensWithBody Create a join token for a group. The secret is returned only once
 //
 // Takes any type of body and a specified content type.
@@ -14141,6 +14603,40 @@ func (c *Client) GetHistoryPath(ctx context.Context, path string, params *GetHis
 // Corresponds with POST /api/v1/hooks/git (the `PostHooksGit` operationId).
 func (c *Client) PostHooksGit(ctx context.Context, params *PostHooksGitParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewPostHooksGitRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PostImportWithBody Set keys in several ConfigSets in one job. Their other keys remain unchanged
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /api/v1/import (the `PostImport` operationId).
+func (c *Client) PostImportWithBody(ctx context.Context, params *PostImportParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostImportRequestWithBody(c.Server, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PostImport Set keys in several ConfigSets in one job. Their other keys remain unchanged
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /api/v1/import (the `PostImport` operationId).
+func (c *Client) PostImport(ctx context.Context, params *PostImportParams, body PostImportJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostImportRequest(c.Server, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -15445,6 +15941,40 @@ func (c *Client) PostSealRenewal(ctx context.Context, params *PostSealRenewalPar
 	return c.Client.Do(req)
 }
 
+// PostSealValuesWithBody Encrypt values for the manifest of a ConfigSet, without storing them
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /api/v1/seal/values (the `PostSealValues` operationId).
+func (c *Client) PostSealValuesWithBody(ctx context.Context, params *PostSealValuesParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostSealValuesRequestWithBody(c.Server, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PostSealValues Encrypt values for the manifest of a ConfigSet, without storing them
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /api/v1/seal/values (the `PostSealValues` operationId).
+func (c *Client) PostSealValues(ctx context.Context, params *PostSealValuesParams, body PostSealValuesJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostSealValuesRequest(c.Server, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // GetSearch Search names, keys, values, users and jobs. Values that are sealed or look like secrets are excluded
 //
 // Corresponds with GET /api/v1/search (the `GetSearch` operationId).
@@ -16507,6 +17037,17 @@ func NewPostAdminRollbackRequestWithBody(server string, params *PostAdminRollbac
 			req.Header.Set("Konor-Message", headerParam2)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam3 string
+
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam3)
+		}
+
 	}
 
 	return req, nil
@@ -16766,6 +17307,17 @@ func NewPostAlertsTestRequest(server string, params *PostAlertsTestParams) (*htt
 			}
 
 			req.Header.Set("Konor-Message", headerParam0)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam1)
 		}
 
 	}
@@ -17291,6 +17843,30 @@ func NewPostApplyRequestWithBody(server string, params *PostApplyParams, content
 
 		}
 
+		if params.Prune != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "prune", *params.Prune, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.ForcePrune != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "forcePrune", *params.ForcePrune, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -17337,6 +17913,17 @@ func NewPostApplyRequestWithBody(server string, params *PostApplyParams, content
 			}
 
 			req.Header.Set("Konor-Message", headerParam2)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam3 string
+
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam3)
 		}
 
 	}
@@ -17615,6 +18202,17 @@ func NewPostAppsNodeNameRetryRequest(server string, node string, name string, pa
 			req.Header.Set("Konor-Message", headerParam1)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
+		}
+
 	}
 
 	return req, nil
@@ -17734,6 +18332,17 @@ func NewPostAppsNodeNameRollbackRequestWithBody(server string, node string, name
 			req.Header.Set("Konor-Message", headerParam1)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
+		}
+
 	}
 
 	return req, nil
@@ -17838,6 +18447,17 @@ func NewPostAppsNodeNameUnpinRequest(server string, node string, name string, pa
 			}
 
 			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
 		}
 
 	}
@@ -18313,6 +18933,17 @@ func NewPostCatalogNameRollbackRequestWithBody(server string, name string, param
 			req.Header.Set("Konor-Message", headerParam1)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
+		}
+
 	}
 
 	return req, nil
@@ -18510,6 +19141,17 @@ func NewPostCatalogNameRolloutAbortRequestWithBody(server string, name string, p
 			req.Header.Set("Konor-Message", headerParam1)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
+		}
+
 	}
 
 	return req, nil
@@ -18620,6 +19262,17 @@ func NewPostCatalogNameRolloutPauseRequestWithBody(server string, name string, p
 			}
 
 			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
 		}
 
 	}
@@ -18734,6 +19387,17 @@ func NewPostCatalogNameRolloutPromoteRequestWithBody(server string, name string,
 			req.Header.Set("Konor-Message", headerParam1)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
+		}
+
 	}
 
 	return req, nil
@@ -18844,6 +19508,17 @@ func NewPostCatalogNameRolloutResumeRequestWithBody(server string, name string, 
 			}
 
 			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
 		}
 
 	}
@@ -18958,6 +19633,17 @@ func NewPostCatalogNameRolloutRetryRequestWithBody(server string, name string, p
 			req.Header.Set("Konor-Message", headerParam1)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
+		}
+
 	}
 
 	return req, nil
@@ -19068,6 +19754,17 @@ func NewPostCatalogNameRolloutStartRequestWithBody(server string, name string, p
 			}
 
 			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
 		}
 
 	}
@@ -19241,6 +19938,17 @@ func NewPostCentralsAnnounceRequestWithBody(server string, params *PostCentralsA
 			req.Header.Set("Konor-Message", headerParam1)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
+		}
+
 	}
 
 	return req, nil
@@ -19344,6 +20052,17 @@ func NewPostCentralsHandOverRequestWithBody(server string, params *PostCentralsH
 			}
 
 			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
 		}
 
 	}
@@ -19570,26 +20289,37 @@ func NewDeleteChecksNameRequest(server string, name string, params *DeleteChecks
 			req.Header.Set("Konor-Message", headerParam2)
 		}
 
-		if params.IfMatch != nil {
+		if params.KonorMessageBody != nil {
 			var headerParam3 string
 
-			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
 			if err != nil {
 				return nil, err
 			}
 
-			req.Header.Set("If-Match", headerParam3)
+			req.Header.Set("Konor-Message-Body", headerParam3)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam4 string
+
+			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam4)
 		}
 
 		if params.IfNoneMatch != nil {
-			var headerParam4 string
+			var headerParam5 string
 
-			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "If-None-Match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			headerParam5, err = runtime.StyleParamWithOptions("simple", false, "If-None-Match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
 			if err != nil {
 				return nil, err
 			}
 
-			req.Header.Set("If-None-Match", headerParam4)
+			req.Header.Set("If-None-Match", headerParam5)
 		}
 
 	}
@@ -20101,26 +20831,37 @@ func NewDeleteConfigPathListRequest(server string, path string, params *DeleteCo
 			req.Header.Set("Konor-Message", headerParam2)
 		}
 
-		if params.IfMatch != nil {
+		if params.KonorMessageBody != nil {
 			var headerParam3 string
 
-			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
 			if err != nil {
 				return nil, err
 			}
 
-			req.Header.Set("If-Match", headerParam3)
+			req.Header.Set("Konor-Message-Body", headerParam3)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam4 string
+
+			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam4)
 		}
 
 		if params.IfNoneMatch != nil {
-			var headerParam4 string
+			var headerParam5 string
 
-			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "If-None-Match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			headerParam5, err = runtime.StyleParamWithOptions("simple", false, "If-None-Match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
 			if err != nil {
 				return nil, err
 			}
 
-			req.Header.Set("If-None-Match", headerParam4)
+			req.Header.Set("If-None-Match", headerParam5)
 		}
 
 	}
@@ -20430,26 +21171,37 @@ func NewPatchConfigPathListRequestWithBody(server string, path string, params *P
 			req.Header.Set("Konor-Message", headerParam2)
 		}
 
-		if params.IfMatch != nil {
+		if params.KonorMessageBody != nil {
 			var headerParam3 string
 
-			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
 			if err != nil {
 				return nil, err
 			}
 
-			req.Header.Set("If-Match", headerParam3)
+			req.Header.Set("Konor-Message-Body", headerParam3)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam4 string
+
+			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam4)
 		}
 
 		if params.IfNoneMatch != nil {
-			var headerParam4 string
+			var headerParam5 string
 
-			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "If-None-Match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			headerParam5, err = runtime.StyleParamWithOptions("simple", false, "If-None-Match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
 			if err != nil {
 				return nil, err
 			}
 
-			req.Header.Set("If-None-Match", headerParam4)
+			req.Header.Set("If-None-Match", headerParam5)
 		}
 
 	}
@@ -20593,26 +21345,37 @@ func NewDeleteConfigPathKeyRequest(server string, path string, key string, param
 			req.Header.Set("Konor-Message", headerParam2)
 		}
 
-		if params.IfMatch != nil {
+		if params.KonorMessageBody != nil {
 			var headerParam3 string
 
-			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
 			if err != nil {
 				return nil, err
 			}
 
-			req.Header.Set("If-Match", headerParam3)
+			req.Header.Set("Konor-Message-Body", headerParam3)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam4 string
+
+			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam4)
 		}
 
 		if params.IfNoneMatch != nil {
-			var headerParam4 string
+			var headerParam5 string
 
-			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "If-None-Match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			headerParam5, err = runtime.StyleParamWithOptions("simple", false, "If-None-Match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
 			if err != nil {
 				return nil, err
 			}
 
-			req.Header.Set("If-None-Match", headerParam4)
+			req.Header.Set("If-None-Match", headerParam5)
 		}
 
 	}
@@ -20900,26 +21663,37 @@ func NewPutConfigPathKeyRequestWithBody(server string, path string, key string, 
 			req.Header.Set("Konor-Message", headerParam2)
 		}
 
-		if params.IfMatch != nil {
+		if params.KonorMessageBody != nil {
 			var headerParam3 string
 
-			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
 			if err != nil {
 				return nil, err
 			}
 
-			req.Header.Set("If-Match", headerParam3)
+			req.Header.Set("Konor-Message-Body", headerParam3)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam4 string
+
+			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam4)
 		}
 
 		if params.IfNoneMatch != nil {
-			var headerParam4 string
+			var headerParam5 string
 
-			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "If-None-Match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			headerParam5, err = runtime.StyleParamWithOptions("simple", false, "If-None-Match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
 			if err != nil {
 				return nil, err
 			}
 
-			req.Header.Set("If-None-Match", headerParam4)
+			req.Header.Set("If-None-Match", headerParam5)
 		}
 
 	}
@@ -21218,6 +21992,17 @@ func NewPostDeployRequestWithBody(server string, params *PostDeployParams, conte
 			req.Header.Set("Konor-Message", headerParam2)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam3 string
+
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam3)
+		}
+
 	}
 
 	return req, nil
@@ -21321,6 +22106,17 @@ func NewPostDeployPreviewRequestWithBody(server string, params *PostDeployPrevie
 			}
 
 			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
 		}
 
 	}
@@ -21643,26 +22439,37 @@ func NewDeleteDeploymentsPathRequest(server string, path string, params *DeleteD
 			req.Header.Set("Konor-Message", headerParam2)
 		}
 
-		if params.IfMatch != nil {
+		if params.KonorMessageBody != nil {
 			var headerParam3 string
 
-			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
 			if err != nil {
 				return nil, err
 			}
 
-			req.Header.Set("If-Match", headerParam3)
+			req.Header.Set("Konor-Message-Body", headerParam3)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam4 string
+
+			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam4)
 		}
 
 		if params.IfNoneMatch != nil {
-			var headerParam4 string
+			var headerParam5 string
 
-			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "If-None-Match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			headerParam5, err = runtime.StyleParamWithOptions("simple", false, "If-None-Match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
 			if err != nil {
 				return nil, err
 			}
 
-			req.Header.Set("If-None-Match", headerParam4)
+			req.Header.Set("If-None-Match", headerParam5)
 		}
 
 	}
@@ -21873,6 +22680,17 @@ func NewPostDeploymentsPathRollbackRequestWithBody(server string, path string, p
 			req.Header.Set("Konor-Message", headerParam2)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam3 string
+
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam3)
+		}
+
 	}
 
 	return req, nil
@@ -21994,6 +22812,17 @@ func NewPostDeploymentsPathRolloutAbortRequestWithBody(server string, path strin
 			}
 
 			req.Header.Set("Konor-Message", headerParam2)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam3 string
+
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam3)
 		}
 
 	}
@@ -22119,6 +22948,17 @@ func NewPostDeploymentsPathRolloutPromoteRequestWithBody(server string, path str
 			req.Header.Set("Konor-Message", headerParam2)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam3 string
+
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam3)
+		}
+
 	}
 
 	return req, nil
@@ -22240,6 +23080,17 @@ func NewPostDeploymentsPathRolloutRetryRequestWithBody(server string, path strin
 			}
 
 			req.Header.Set("Konor-Message", headerParam2)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam3 string
+
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam3)
 		}
 
 	}
@@ -22365,6 +23216,17 @@ func NewPostDeploymentsPathStatePushRequestWithBody(server string, path string, 
 			req.Header.Set("Konor-Message", headerParam2)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam3 string
+
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam3)
+		}
+
 	}
 
 	return req, nil
@@ -22444,6 +23306,30 @@ func NewPostDiffRequestWithBody(server string, params *PostDiffParams, contentTy
 
 		}
 
+		if params.Prune != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "prune", *params.Prune, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.ForcePrune != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "forcePrune", *params.ForcePrune, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -22479,6 +23365,17 @@ func NewPostDiffRequestWithBody(server string, params *PostDiffParams, contentTy
 			}
 
 			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
 		}
 
 	}
@@ -22980,6 +23877,17 @@ func NewPostFreezeRequest(server string, params *PostFreezeParams) (*http.Reques
 			req.Header.Set("Konor-Message", headerParam1)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
+		}
+
 	}
 
 	return req, nil
@@ -23288,6 +24196,17 @@ func NewPostGitopsSyncRequestWithBody(server string, params *PostGitopsSyncParam
 			req.Header.Set("Konor-Message", headerParam2)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam3 string
+
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam3)
+		}
+
 	}
 
 	return req, nil
@@ -23433,6 +24352,17 @@ func NewPostGossipRotationRequest(server string, params *PostGossipRotationParam
 			}
 
 			req.Header.Set("Konor-Message", headerParam0)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam1)
 		}
 
 	}
@@ -23659,26 +24589,37 @@ func NewDeleteGroupsNameRequest(server string, name string, params *DeleteGroups
 			req.Header.Set("Konor-Message", headerParam2)
 		}
 
-		if params.IfMatch != nil {
+		if params.KonorMessageBody != nil {
 			var headerParam3 string
 
-			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
 			if err != nil {
 				return nil, err
 			}
 
-			req.Header.Set("If-Match", headerParam3)
+			req.Header.Set("Konor-Message-Body", headerParam3)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam4 string
+
+			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam4)
 		}
 
 		if params.IfNoneMatch != nil {
-			var headerParam4 string
+			var headerParam5 string
 
-			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "If-None-Match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			headerParam5, err = runtime.StyleParamWithOptions("simple", false, "If-None-Match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
 			if err != nil {
 				return nil, err
 			}
 
-			req.Header.Set("If-None-Match", headerParam4)
+			req.Header.Set("If-None-Match", headerParam5)
 		}
 
 	}
@@ -24537,6 +25478,17 @@ func NewPostGroupsNameRollbackRequestWithBody(server string, name string, params
 			req.Header.Set("Konor-Message", headerParam2)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam3 string
+
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam3)
+		}
+
 	}
 
 	return req, nil
@@ -24645,6 +25597,17 @@ func NewPostGroupsNameRolloutAbortRequest(server string, name string, params *Po
 			}
 
 			req.Header.Set("Konor-Message", headerParam2)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam3 string
+
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam3)
 		}
 
 	}
@@ -24757,6 +25720,17 @@ func NewPostGroupsNameRolloutKeepRequest(server string, name string, params *Pos
 			req.Header.Set("Konor-Message", headerParam2)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam3 string
+
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam3)
+		}
+
 	}
 
 	return req, nil
@@ -24865,6 +25839,17 @@ func NewPostGroupsNameRolloutPauseRequest(server string, name string, params *Po
 			}
 
 			req.Header.Set("Konor-Message", headerParam2)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam3 string
+
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam3)
 		}
 
 	}
@@ -24977,6 +25962,17 @@ func NewPostGroupsNameRolloutPromoteRequest(server string, name string, params *
 			req.Header.Set("Konor-Message", headerParam2)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam3 string
+
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam3)
+		}
+
 	}
 
 	return req, nil
@@ -25085,6 +26081,17 @@ func NewPostGroupsNameRolloutResumeRequest(server string, name string, params *P
 			}
 
 			req.Header.Set("Konor-Message", headerParam2)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam3 string
+
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam3)
 		}
 
 	}
@@ -25197,6 +26204,151 @@ func NewPostGroupsNameRolloutRetryRequest(server string, name string, params *Po
 			req.Header.Set("Konor-Message", headerParam2)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam3 string
+
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam3)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewPostGroupsNameRolloutSkipWaitRequest calls the generic PostGroupsNameRolloutSkipWait builder with application/json body
+func NewPostGroupsNameRolloutSkipWaitRequest(server string, name string, params *PostGroupsNameRolloutSkipWaitParams, body PostGroupsNameRolloutSkipWaitJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewPostGroupsNameRolloutSkipWaitRequestWithBody(server, name, params, "application/json", bodyReader)
+}
+
+// NewPostGroupsNameRolloutSkipWaitRequestWithBody constructs an http.Request for the PostGroupsNameRolloutSkipWait method, with any body, and a specified content type
+func NewPostGroupsNameRolloutSkipWaitRequestWithBody(server string, name string, params *PostGroupsNameRolloutSkipWaitParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = pathSegment("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/api/v1/groups/" + pathParam0 + "/rollout/skip-wait"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Fresh != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.Prefer != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Prefer", *params.Prefer, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Prefer", headerParam0)
+		}
+
+		if params.IdempotencyKey != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", *params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Idempotency-Key", headerParam1)
+		}
+
+		if params.KonorMessage != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message", *params.KonorMessage, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message", headerParam2)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam3 string
+
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam3)
+		}
+
 	}
 
 	return req, nil
@@ -25307,6 +26459,17 @@ func NewPostGroupsNameTokensRequestWithBody(server string, name string, params *
 			}
 
 			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
 		}
 
 	}
@@ -25581,6 +26744,133 @@ func NewPostHooksGitRequest(server string, params *PostHooksGitParams) (*http.Re
 	req, err := http.NewRequest(http.MethodPost, queryURL.String(), nil)
 	if err != nil {
 		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewPostImportRequest calls the generic PostImport builder with application/json body
+func NewPostImportRequest(server string, params *PostImportParams, body PostImportJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewPostImportRequestWithBody(server, params, "application/json", bodyReader)
+}
+
+// NewPostImportRequestWithBody constructs an http.Request for the PostImport method, with any body, and a specified content type
+func NewPostImportRequestWithBody(server string, params *PostImportParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/api/v1/import"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Fresh != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.Prefer != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Prefer", *params.Prefer, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Prefer", headerParam0)
+		}
+
+		if params.IdempotencyKey != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", *params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Idempotency-Key", headerParam1)
+		}
+
+		if params.KonorMessage != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message", *params.KonorMessage, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message", headerParam2)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam3 string
+
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam3)
+		}
+
 	}
 
 	return req, nil
@@ -25915,6 +27205,17 @@ func NewPostJobsIDCancelRequestWithBody(server string, id string, params *PostJo
 			req.Header.Set("Konor-Message", headerParam2)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam3 string
+
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam3)
+		}
+
 	}
 
 	return req, nil
@@ -26183,6 +27484,17 @@ func NewPostJobsIDRetryRequest(server string, id string, params *PostJobsIDRetry
 			req.Header.Set("Konor-Message", headerParam2)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam3 string
+
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam3)
+		}
+
 	}
 
 	return req, nil
@@ -26378,6 +27690,17 @@ func NewPostKeysRequestWithBody(server string, params *PostKeysParams, contentTy
 			req.Header.Set("Konor-Message", headerParam1)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
+		}
+
 	}
 
 	return req, nil
@@ -26468,6 +27791,17 @@ func NewPostKeysRotationRequest(server string, params *PostKeysRotationParams) (
 			}
 
 			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
 		}
 
 	}
@@ -26569,6 +27903,17 @@ func NewDeleteKeysIDRequest(server string, id string, params *DeleteKeysIDParams
 			req.Header.Set("Konor-Message", headerParam1)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
+		}
+
 	}
 
 	return req, nil
@@ -26666,6 +28011,17 @@ func NewPostKeysIDAllowRequest(server string, id string, params *PostKeysIDAllow
 			}
 
 			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
 		}
 
 	}
@@ -26970,26 +28326,37 @@ func NewDeleteNamespacesNameRequest(server string, name string, params *DeleteNa
 			req.Header.Set("Konor-Message", headerParam2)
 		}
 
-		if params.IfMatch != nil {
+		if params.KonorMessageBody != nil {
 			var headerParam3 string
 
-			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
 			if err != nil {
 				return nil, err
 			}
 
-			req.Header.Set("If-Match", headerParam3)
+			req.Header.Set("Konor-Message-Body", headerParam3)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam4 string
+
+			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam4)
 		}
 
 		if params.IfNoneMatch != nil {
-			var headerParam4 string
+			var headerParam5 string
 
-			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "If-None-Match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			headerParam5, err = runtime.StyleParamWithOptions("simple", false, "If-None-Match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
 			if err != nil {
 				return nil, err
 			}
 
-			req.Header.Set("If-None-Match", headerParam4)
+			req.Header.Set("If-None-Match", headerParam5)
 		}
 
 	}
@@ -27458,6 +28825,17 @@ func NewDeleteNodesNameRequest(server string, name string, params *DeleteNodesNa
 			req.Header.Set("Konor-Message", headerParam1)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
+		}
+
 	}
 
 	return req, nil
@@ -27642,6 +29020,17 @@ func NewPostNodesNameDrainRequest(server string, name string, params *PostNodesN
 			req.Header.Set("Konor-Message", headerParam1)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
+		}
+
 	}
 
 	return req, nil
@@ -27752,6 +29141,17 @@ func NewPostNodesNameForgetRequestWithBody(server string, name string, params *P
 			}
 
 			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
 		}
 
 	}
@@ -27960,6 +29360,17 @@ func NewPostNodesNameUndrainRequest(server string, name string, params *PostNode
 			}
 
 			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
 		}
 
 	}
@@ -28186,26 +29597,37 @@ func NewDeleteOffersNameRequest(server string, name string, params *DeleteOffers
 			req.Header.Set("Konor-Message", headerParam2)
 		}
 
-		if params.IfMatch != nil {
+		if params.KonorMessageBody != nil {
 			var headerParam3 string
 
-			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
 			if err != nil {
 				return nil, err
 			}
 
-			req.Header.Set("If-Match", headerParam3)
+			req.Header.Set("Konor-Message-Body", headerParam3)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam4 string
+
+			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam4)
 		}
 
 		if params.IfNoneMatch != nil {
-			var headerParam4 string
+			var headerParam5 string
 
-			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "If-None-Match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			headerParam5, err = runtime.StyleParamWithOptions("simple", false, "If-None-Match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
 			if err != nil {
 				return nil, err
 			}
 
-			req.Header.Set("If-None-Match", headerParam4)
+			req.Header.Set("If-None-Match", headerParam5)
 		}
 
 	}
@@ -28516,6 +29938,30 @@ func NewPostPlanRequestWithBody(server string, params *PostPlanParams, contentTy
 
 		}
 
+		if params.Prune != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "prune", *params.Prune, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.ForcePrune != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "forcePrune", *params.ForcePrune, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -28551,6 +29997,17 @@ func NewPostPlanRequestWithBody(server string, params *PostPlanParams, contentTy
 			}
 
 			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
 		}
 
 	}
@@ -28771,6 +30228,17 @@ func NewPostPoliciesCheckRequestWithBody(server string, params *PostPoliciesChec
 			req.Header.Set("Konor-Message", headerParam1)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
+		}
+
 	}
 
 	return req, nil
@@ -28893,26 +30361,37 @@ func NewDeletePoliciesNameRequest(server string, name string, params *DeletePoli
 			req.Header.Set("Konor-Message", headerParam2)
 		}
 
-		if params.IfMatch != nil {
+		if params.KonorMessageBody != nil {
 			var headerParam3 string
 
-			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
 			if err != nil {
 				return nil, err
 			}
 
-			req.Header.Set("If-Match", headerParam3)
+			req.Header.Set("Konor-Message-Body", headerParam3)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam4 string
+
+			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam4)
 		}
 
 		if params.IfNoneMatch != nil {
-			var headerParam4 string
+			var headerParam5 string
 
-			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "If-None-Match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			headerParam5, err = runtime.StyleParamWithOptions("simple", false, "If-None-Match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
 			if err != nil {
 				return nil, err
 			}
 
-			req.Header.Set("If-None-Match", headerParam4)
+			req.Header.Set("If-None-Match", headerParam5)
 		}
 
 	}
@@ -29116,6 +30595,17 @@ func NewPostPromotionsRequestWithBody(server string, params *PostPromotionsParam
 			req.Header.Set("Konor-Message", headerParam2)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam3 string
+
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam3)
+		}
+
 	}
 
 	return req, nil
@@ -29219,6 +30709,17 @@ func NewPostPromotionsPreviewRequestWithBody(server string, params *PostPromotio
 			}
 
 			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
 		}
 
 	}
@@ -29731,6 +31232,17 @@ func NewPostRehearsalsRequestWithBody(server string, params *PostRehearsalsParam
 			req.Header.Set("Konor-Message", headerParam0)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam1)
+		}
+
 	}
 
 	return req, nil
@@ -29828,6 +31340,17 @@ func NewDeleteRehearsalsIDRequest(server string, id string, params *DeleteRehear
 			}
 
 			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
 		}
 
 	}
@@ -30195,6 +31718,17 @@ func NewPostRequestsRequestWithBody(server string, params *PostRequestsParams, c
 			req.Header.Set("Konor-Message", headerParam1)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
+		}
+
 	}
 
 	return req, nil
@@ -30392,6 +31926,17 @@ func NewPutRequestsIDRequestWithBody(server string, id string, params *PutReques
 			req.Header.Set("Konor-Message", headerParam1)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
+		}
+
 	}
 
 	return req, nil
@@ -30502,6 +32047,17 @@ func NewPostRequestsIDApproveRequestWithBody(server string, id string, params *P
 			}
 
 			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
 		}
 
 	}
@@ -30689,6 +32245,17 @@ func NewPostRequestsIDPublishRequestWithBody(server string, id string, params *P
 			req.Header.Set("Konor-Message", headerParam1)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
+		}
+
 	}
 
 	return req, nil
@@ -30799,6 +32366,17 @@ func NewPostRequestsIDRejectRequestWithBody(server string, id string, params *Po
 			}
 
 			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
 		}
 
 	}
@@ -30913,6 +32491,17 @@ func NewPostRequestsIDSubmitRequestWithBody(server string, id string, params *Po
 			req.Header.Set("Konor-Message", headerParam1)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
+		}
+
 	}
 
 	return req, nil
@@ -31023,6 +32612,17 @@ func NewPostRequestsIDWithdrawRequestWithBody(server string, id string, params *
 			}
 
 			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
 		}
 
 	}
@@ -31249,26 +32849,37 @@ func NewDeleteRulesNameRequest(server string, name string, params *DeleteRulesNa
 			req.Header.Set("Konor-Message", headerParam2)
 		}
 
-		if params.IfMatch != nil {
+		if params.KonorMessageBody != nil {
 			var headerParam3 string
 
-			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
 			if err != nil {
 				return nil, err
 			}
 
-			req.Header.Set("If-Match", headerParam3)
+			req.Header.Set("Konor-Message-Body", headerParam3)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam4 string
+
+			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam4)
 		}
 
 		if params.IfNoneMatch != nil {
-			var headerParam4 string
+			var headerParam5 string
 
-			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "If-None-Match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			headerParam5, err = runtime.StyleParamWithOptions("simple", false, "If-None-Match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
 			if err != nil {
 				return nil, err
 			}
 
-			req.Header.Set("If-None-Match", headerParam4)
+			req.Header.Set("If-None-Match", headerParam5)
 		}
 
 	}
@@ -31580,26 +33191,37 @@ func NewDeleteSchemasNameRequest(server string, name string, params *DeleteSchem
 			req.Header.Set("Konor-Message", headerParam2)
 		}
 
-		if params.IfMatch != nil {
+		if params.KonorMessageBody != nil {
 			var headerParam3 string
 
-			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
 			if err != nil {
 				return nil, err
 			}
 
-			req.Header.Set("If-Match", headerParam3)
+			req.Header.Set("Konor-Message-Body", headerParam3)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam4 string
+
+			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam4)
 		}
 
 		if params.IfNoneMatch != nil {
-			var headerParam4 string
+			var headerParam5 string
 
-			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "If-None-Match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			headerParam5, err = runtime.StyleParamWithOptions("simple", false, "If-None-Match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
 			if err != nil {
 				return nil, err
 			}
 
-			req.Header.Set("If-None-Match", headerParam4)
+			req.Header.Set("If-None-Match", headerParam5)
 		}
 
 	}
@@ -31834,6 +33456,17 @@ func NewPostSealKeysRequest(server string, params *PostSealKeysParams) (*http.Re
 			req.Header.Set("Konor-Message", headerParam0)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam1)
+		}
+
 	}
 
 	return req, nil
@@ -31933,6 +33566,17 @@ func NewDeleteSealKeysIDRequest(server string, id string, params *DeleteSealKeys
 			req.Header.Set("Konor-Message", headerParam1)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
+		}
+
 	}
 
 	return req, nil
@@ -32023,6 +33667,133 @@ func NewPostSealRenewalRequest(server string, params *PostSealRenewalParams) (*h
 			}
 
 			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewPostSealValuesRequest calls the generic PostSealValues builder with application/json body
+func NewPostSealValuesRequest(server string, params *PostSealValuesParams, body PostSealValuesJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewPostSealValuesRequestWithBody(server, params, "application/json", bodyReader)
+}
+
+// NewPostSealValuesRequestWithBody constructs an http.Request for the PostSealValues method, with any body, and a specified content type
+func NewPostSealValuesRequestWithBody(server string, params *PostSealValuesParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/api/v1/seal/values"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Fresh != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.IdempotencyKey != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", *params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Idempotency-Key", headerParam0)
+		}
+
+		if params.KonorMessage != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message", *params.KonorMessage, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
 		}
 
 	}
@@ -32217,6 +33988,17 @@ func NewDeleteSessionRequest(server string, params *DeleteSessionParams) (*http.
 			}
 
 			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
 		}
 
 	}
@@ -32456,6 +34238,17 @@ func NewPostSessionCodesRequest(server string, params *PostSessionCodesParams) (
 			req.Header.Set("Konor-Message", headerParam1)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
+		}
+
 	}
 
 	return req, nil
@@ -32625,6 +34418,17 @@ func NewPostSessionTicketsRequest(server string, params *PostSessionTicketsParam
 			}
 
 			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
 		}
 
 	}
@@ -32984,26 +34788,37 @@ func NewDeleteSourcesNameRequest(server string, name string, params *DeleteSourc
 			req.Header.Set("Konor-Message", headerParam2)
 		}
 
-		if params.IfMatch != nil {
+		if params.KonorMessageBody != nil {
 			var headerParam3 string
 
-			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
 			if err != nil {
 				return nil, err
 			}
 
-			req.Header.Set("If-Match", headerParam3)
+			req.Header.Set("Konor-Message-Body", headerParam3)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam4 string
+
+			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam4)
 		}
 
 		if params.IfNoneMatch != nil {
-			var headerParam4 string
+			var headerParam5 string
 
-			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "If-None-Match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			headerParam5, err = runtime.StyleParamWithOptions("simple", false, "If-None-Match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
 			if err != nil {
 				return nil, err
 			}
 
-			req.Header.Set("If-None-Match", headerParam4)
+			req.Header.Set("If-None-Match", headerParam5)
 		}
 
 	}
@@ -33188,6 +35003,17 @@ func NewPostSourcesNameSyncRequest(server string, name string, params *PostSourc
 			}
 
 			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
 		}
 
 	}
@@ -33414,26 +35240,37 @@ func NewDeleteTeamsNameRequest(server string, name string, params *DeleteTeamsNa
 			req.Header.Set("Konor-Message", headerParam2)
 		}
 
-		if params.IfMatch != nil {
+		if params.KonorMessageBody != nil {
 			var headerParam3 string
 
-			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
 			if err != nil {
 				return nil, err
 			}
 
-			req.Header.Set("If-Match", headerParam3)
+			req.Header.Set("Konor-Message-Body", headerParam3)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam4 string
+
+			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam4)
 		}
 
 		if params.IfNoneMatch != nil {
-			var headerParam4 string
+			var headerParam5 string
 
-			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "If-None-Match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			headerParam5, err = runtime.StyleParamWithOptions("simple", false, "If-None-Match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
 			if err != nil {
 				return nil, err
 			}
 
-			req.Header.Set("If-None-Match", headerParam4)
+			req.Header.Set("If-None-Match", headerParam5)
 		}
 
 	}
@@ -33742,6 +35579,17 @@ func NewPostTeamsNameValidateRequestWithBody(server string, name string, params 
 			req.Header.Set("Konor-Message", headerParam1)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
+		}
+
 	}
 
 	return req, nil
@@ -33832,6 +35680,17 @@ func NewPostThawRequest(server string, params *PostThawParams) (*http.Request, e
 			}
 
 			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
 		}
 
 	}
@@ -34029,6 +35888,17 @@ func NewPostTokensRequestWithBody(server string, params *PostTokensParams, conte
 			req.Header.Set("Konor-Message", headerParam1)
 		}
 
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
+		}
+
 	}
 
 	return req, nil
@@ -34126,6 +35996,17 @@ func NewDeleteTokensIDRequest(server string, id string, params *DeleteTokensIDPa
 			}
 
 			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
 		}
 
 	}
@@ -34231,6 +36112,17 @@ func NewPostValidateDependenciesRequestWithBody(server string, params *PostValid
 			}
 
 			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
 		}
 
 	}
@@ -35403,6 +37295,20 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /api/v1/groups/{name}/rollout/retry (the `PostGroupsNameRolloutRetry` operationId).
 	PostGroupsNameRolloutRetryWithResponse(ctx context.Context, name string, params *PostGroupsNameRolloutRetryParams, reqEditors ...RequestEditorFn) (*PostGroupsNameRolloutRetryResponse, error)
 
+	// PostGroupsNameRolloutSkipWaitWithBodyWithResponse Start a change that is waiting for the groups in `after`
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/groups/{name}/rollout/skip-wait (the `PostGroupsNameRolloutSkipWait` operationId).
+	PostGroupsNameRolloutSkipWaitWithBodyWithResponse(ctx context.Context, name string, params *PostGroupsNameRolloutSkipWaitParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostGroupsNameRolloutSkipWaitResponse, error)
+
+	// PostGroupsNameRolloutSkipWaitWithResponse Start a change that is waiting for the groups in `after`
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/groups/{name}/rollout/skip-wait (the `PostGroupsNameRolloutSkipWait` operationId).
+	PostGroupsNameRolloutSkipWaitWithResponse(ctx context.Context, name string, params *PostGroupsNameRolloutSkipWaitParams, body PostGroupsNameRolloutSkipWaitJSONRequestBody, reqEditors ...RequestEditorFn) (*PostGroupsNameRolloutSkipWaitResponse, error)
+
 	// PostGroupsNameTokensWithBodyWithResponse Create a join token for a group. The secret is returned only once
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -35437,6 +37343,20 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /api/v1/hooks/git (the `PostHooksGit` operationId).
 	PostHooksGitWithResponse(ctx context.Context, params *PostHooksGitParams, reqEditors ...RequestEditorFn) (*PostHooksGitResponse, error)
+
+	// PostImportWithBodyWithResponse Set keys in several ConfigSets in one job. Their other keys remain unchanged
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/import (the `PostImport` operationId).
+	PostImportWithBodyWithResponse(ctx context.Context, params *PostImportParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostImportResponse, error)
+
+	// PostImportWithResponse Set keys in several ConfigSets in one job. Their other keys remain unchanged
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/import (the `PostImport` operationId).
+	PostImportWithResponse(ctx context.Context, params *PostImportParams, body PostImportJSONRequestBody, reqEditors ...RequestEditorFn) (*PostImportResponse, error)
 
 	// GetJobsWithResponse List jobs, newest first
 	//
@@ -36011,6 +37931,20 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /api/v1/seal/renewal (the `PostSealRenewal` operationId).
 	PostSealRenewalWithResponse(ctx context.Context, params *PostSealRenewalParams, reqEditors ...RequestEditorFn) (*PostSealRenewalResponse, error)
+
+	// PostSealValuesWithBodyWithResponse Encrypt values for the manifest of a ConfigSet, without storing them
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/seal/values (the `PostSealValues` operationId).
+	PostSealValuesWithBodyWithResponse(ctx context.Context, params *PostSealValuesParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostSealValuesResponse, error)
+
+	// PostSealValuesWithResponse Encrypt values for the manifest of a ConfigSet, without storing them
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/seal/values (the `PostSealValues` operationId).
+	PostSealValuesWithResponse(ctx context.Context, params *PostSealValuesParams, body PostSealValuesJSONRequestBody, reqEditors ...RequestEditorFn) (*PostSealValuesResponse, error)
 
 	// GetSearchWithResponse Search names, keys, values, users and jobs. Values that are sealed or look like secrets are excluded
 	//
@@ -40183,6 +42117,70 @@ func (r PostGroupsNameRolloutRetryResponse) StatusCode() int {
 	return 0
 }
 
+// PostGroupsNameRolloutSkipWaitResponse200Headers the declared response headers of an HTTP 200 response for PostGroupsNameRolloutSkipWait
+type PostGroupsNameRolloutSkipWaitResponse200Headers struct {
+	KonorIndex        *string
+	Location          *string
+	PreferenceApplied *string
+}
+
+// PostGroupsNameRolloutSkipWaitResponse202Headers the declared response headers of an HTTP 202 response for PostGroupsNameRolloutSkipWait
+type PostGroupsNameRolloutSkipWaitResponse202Headers struct {
+	KonorIndex        *string
+	Location          *string
+	PreferenceApplied *string
+}
+
+// PostGroupsNameRolloutSkipWaitResponse422Headers the declared response headers of an HTTP 422 response for PostGroupsNameRolloutSkipWait
+type PostGroupsNameRolloutSkipWaitResponse422Headers struct {
+	KonorIndex        *string
+	Location          *string
+	PreferenceApplied *string
+}
+
+// PostGroupsNameRolloutSkipWaitResponseDefaultHeaders the declared response headers of an HTTP default response for PostGroupsNameRolloutSkipWait
+type PostGroupsNameRolloutSkipWaitResponseDefaultHeaders struct {
+	KonorIndex *string
+	RetryAfter *string
+}
+
+type PostGroupsNameRolloutSkipWaitResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Job
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Job
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Problem
+	// ApplicationProblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationProblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *PostGroupsNameRolloutSkipWaitResponse200Headers
+	// Headers202 the parsed response headers for an HTTP 202 response
+	Headers202 *PostGroupsNameRolloutSkipWaitResponse202Headers
+	// Headers422 the parsed response headers for an HTTP 422 response
+	Headers422 *PostGroupsNameRolloutSkipWaitResponse422Headers
+	// HeadersDefault the parsed response headers for an HTTP default response
+	HeadersDefault *PostGroupsNameRolloutSkipWaitResponseDefaultHeaders
+}
+
+// Status returns HTTPResponse.Status
+func (r PostGroupsNameRolloutSkipWaitResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PostGroupsNameRolloutSkipWaitResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
 // PostGroupsNameTokensResponse201Headers the declared response headers of an HTTP 201 response for PostGroupsNameTokens
 type PostGroupsNameTokensResponse201Headers struct {
 	KonorIndex *string
@@ -40337,6 +42335,70 @@ func (r PostHooksGitResponse) Status() string {
 
 // StatusCode returns HTTPResponse.StatusCode
 func (r PostHooksGitResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// PostImportResponse200Headers the declared response headers of an HTTP 200 response for PostImport
+type PostImportResponse200Headers struct {
+	KonorIndex        *string
+	Location          *string
+	PreferenceApplied *string
+}
+
+// PostImportResponse202Headers the declared response headers of an HTTP 202 response for PostImport
+type PostImportResponse202Headers struct {
+	KonorIndex        *string
+	Location          *string
+	PreferenceApplied *string
+}
+
+// PostImportResponse422Headers the declared response headers of an HTTP 422 response for PostImport
+type PostImportResponse422Headers struct {
+	KonorIndex        *string
+	Location          *string
+	PreferenceApplied *string
+}
+
+// PostImportResponseDefaultHeaders the declared response headers of an HTTP default response for PostImport
+type PostImportResponseDefaultHeaders struct {
+	KonorIndex *string
+	RetryAfter *string
+}
+
+type PostImportResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Job
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Job
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Problem
+	// ApplicationProblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationProblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *PostImportResponse200Headers
+	// Headers202 the parsed response headers for an HTTP 202 response
+	Headers202 *PostImportResponse202Headers
+	// Headers422 the parsed response headers for an HTTP 422 response
+	Headers422 *PostImportResponse422Headers
+	// HeadersDefault the parsed response headers for an HTTP default response
+	HeadersDefault *PostImportResponseDefaultHeaders
+}
+
+// Status returns HTTPResponse.Status
+func (r PostImportResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PostImportResponse) StatusCode() int {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.StatusCode
 	}
@@ -43136,6 +45198,46 @@ func (r PostSealRenewalResponse) StatusCode() int {
 	return 0
 }
 
+// PostSealValuesResponse200Headers the declared response headers of an HTTP 200 response for PostSealValues
+type PostSealValuesResponse200Headers struct {
+	KonorIndex *string
+}
+
+// PostSealValuesResponseDefaultHeaders the declared response headers of an HTTP default response for PostSealValues
+type PostSealValuesResponseDefaultHeaders struct {
+	KonorIndex *string
+	RetryAfter *string
+}
+
+type PostSealValuesResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *PostSealValuesAnswer
+	// ApplicationProblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationProblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *PostSealValuesResponse200Headers
+	// HeadersDefault the parsed response headers for an HTTP default response
+	HeadersDefault *PostSealValuesResponseDefaultHeaders
+}
+
+// Status returns HTTPResponse.Status
+func (r PostSealValuesResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PostSealValuesResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
 // GetSearchResponse200Headers the declared response headers of an HTTP 200 response for GetSearch
 type GetSearchResponse200Headers struct {
 	KonorIndex *string
@@ -45737,6 +47839,32 @@ func (c *ClientWithResponses) PostGroupsNameRolloutRetryWithResponse(ctx context
 	return ParsePostGroupsNameRolloutRetryResponse(rsp)
 }
 
+// PostGroupsNameRolloutSkipWaitWithBodyWithResponse Start a change that is waiting for the groups in `after`
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/groups/{name}/rollout/skip-wait (the `PostGroupsNameRolloutSkipWait` operationId).
+func (c *ClientWithResponses) PostGroupsNameRolloutSkipWaitWithBodyWithResponse(ctx context.Context, name string, params *PostGroupsNameRolloutSkipWaitParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostGroupsNameRolloutSkipWaitResponse, error) {
+	rsp, err := c.PostGroupsNameRolloutSkipWaitWithBody(ctx, name, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostGroupsNameRolloutSkipWaitResponse(rsp)
+}
+
+// PostGroupsNameRolloutSkipWaitWithResponse Start a change that is waiting for the groups in `after`
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/groups/{name}/rollout/skip-wait (the `PostGroupsNameRolloutSkipWait` operationId).
+func (c *ClientWithResponses) PostGroupsNameRolloutSkipWaitWithResponse(ctx context.Context, name string, params *PostGroupsNameRolloutSkipWaitParams, body PostGroupsNameRolloutSkipWaitJSONRequestBody, reqEditors ...RequestEditorFn) (*PostGroupsNameRolloutSkipWaitResponse, error) {
+	rsp, err := c.PostGroupsNameRolloutSkipWait(ctx, name, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostGroupsNameRolloutSkipWaitResponse(rsp)
+}
+
 // PostGroupsNameTokensWithBodyWithResponse Create a join token for a group. The secret is returned only once
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -45800,6 +47928,32 @@ func (c *ClientWithResponses) PostHooksGitWithResponse(ctx context.Context, para
 		return nil, err
 	}
 	return ParsePostHooksGitResponse(rsp)
+}
+
+// PostImportWithBodyWithResponse Set keys in several ConfigSets in one job. Their other keys remain unchanged
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/import (the `PostImport` operationId).
+func (c *ClientWithResponses) PostImportWithBodyWithResponse(ctx context.Context, params *PostImportParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostImportResponse, error) {
+	rsp, err := c.PostImportWithBody(ctx, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostImportResponse(rsp)
+}
+
+// PostImportWithResponse Set keys in several ConfigSets in one job. Their other keys remain unchanged
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/import (the `PostImport` operationId).
+func (c *ClientWithResponses) PostImportWithResponse(ctx context.Context, params *PostImportParams, body PostImportJSONRequestBody, reqEditors ...RequestEditorFn) (*PostImportResponse, error) {
+	rsp, err := c.PostImport(ctx, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostImportResponse(rsp)
 }
 
 // GetJobsWithResponse List jobs, newest first
@@ -46866,6 +49020,32 @@ func (c *ClientWithResponses) PostSealRenewalWithResponse(ctx context.Context, p
 		return nil, err
 	}
 	return ParsePostSealRenewalResponse(rsp)
+}
+
+// PostSealValuesWithBodyWithResponse Encrypt values for the manifest of a ConfigSet, without storing them
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/seal/values (the `PostSealValues` operationId).
+func (c *ClientWithResponses) PostSealValuesWithBodyWithResponse(ctx context.Context, params *PostSealValuesParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostSealValuesResponse, error) {
+	rsp, err := c.PostSealValuesWithBody(ctx, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostSealValuesResponse(rsp)
+}
+
+// PostSealValuesWithResponse Encrypt values for the manifest of a ConfigSet, without storing them
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/seal/values (the `PostSealValues` operationId).
+func (c *ClientWithResponses) PostSealValuesWithResponse(ctx context.Context, params *PostSealValuesParams, body PostSealValuesJSONRequestBody, reqEditors ...RequestEditorFn) (*PostSealValuesResponse, error) {
+	rsp, err := c.PostSealValues(ctx, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostSealValuesResponse(rsp)
 }
 
 // GetSearchWithResponse Search names, keys, values, users and jobs. Values that are sealed or look like secrets are excluded
@@ -54428,6 +56608,145 @@ func ParsePostGroupsNameRolloutRetryResponse(rsp *http.Response) (*PostGroupsNam
 	return response, nil
 }
 
+// ParsePostGroupsNameRolloutSkipWaitResponse parses an HTTP response from a PostGroupsNameRolloutSkipWaitWithResponse call
+func ParsePostGroupsNameRolloutSkipWaitResponse(rsp *http.Response) (*PostGroupsNameRolloutSkipWaitResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PostGroupsNameRolloutSkipWaitResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Job
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Job
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers PostGroupsNameRolloutSkipWaitResponse200Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Location"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.Location = &value
+		}
+		if values := rsp.Header.Values("Preference-Applied"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Preference-Applied", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.PreferenceApplied = &value
+		}
+		response.Headers200 = &headers
+	case rsp.StatusCode == 202:
+		var headers PostGroupsNameRolloutSkipWaitResponse202Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Location"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.Location = &value
+		}
+		if values := rsp.Header.Values("Preference-Applied"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Preference-Applied", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.PreferenceApplied = &value
+		}
+		response.Headers202 = &headers
+	case rsp.StatusCode == 422:
+		var headers PostGroupsNameRolloutSkipWaitResponse422Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Location"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.Location = &value
+		}
+		if values := rsp.Header.Values("Preference-Applied"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Preference-Applied", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.PreferenceApplied = &value
+		}
+		response.Headers422 = &headers
+	case true:
+		var headers PostGroupsNameRolloutSkipWaitResponseDefaultHeaders
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
 // ParsePostGroupsNameTokensResponse parses an HTTP response from a PostGroupsNameTokensWithResponse call
 func ParsePostGroupsNameTokensResponse(rsp *http.Response) (*PostGroupsNameTokensResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -54660,6 +56979,145 @@ func ParsePostHooksGitResponse(rsp *http.Response) (*PostHooksGitResponse, error
 		response.Headers200 = &headers
 	case true:
 		var headers PostHooksGitResponseDefaultHeaders
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParsePostImportResponse parses an HTTP response from a PostImportWithResponse call
+func ParsePostImportResponse(rsp *http.Response) (*PostImportResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PostImportResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Job
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Job
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers PostImportResponse200Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Location"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.Location = &value
+		}
+		if values := rsp.Header.Values("Preference-Applied"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Preference-Applied", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.PreferenceApplied = &value
+		}
+		response.Headers200 = &headers
+	case rsp.StatusCode == 202:
+		var headers PostImportResponse202Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Location"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.Location = &value
+		}
+		if values := rsp.Header.Values("Preference-Applied"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Preference-Applied", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.PreferenceApplied = &value
+		}
+		response.Headers202 = &headers
+	case rsp.StatusCode == 422:
+		var headers PostImportResponse422Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Location"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.Location = &value
+		}
+		if values := rsp.Header.Values("Preference-Applied"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Preference-Applied", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.PreferenceApplied = &value
+		}
+		response.Headers422 = &headers
+	case true:
+		var headers PostImportResponseDefaultHeaders
 		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
@@ -59374,6 +61832,69 @@ func ParsePostSealRenewalResponse(rsp *http.Response) (*PostSealRenewalResponse,
 		response.Headers202 = &headers
 	case true:
 		var headers PostSealRenewalResponseDefaultHeaders
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParsePostSealValuesResponse parses an HTTP response from a PostSealValuesWithResponse call
+func ParsePostSealValuesResponse(rsp *http.Response) (*PostSealValuesResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PostSealValuesResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest PostSealValuesAnswer
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers PostSealValuesResponse200Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		response.Headers200 = &headers
+	case true:
+		var headers PostSealValuesResponseDefaultHeaders
 		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {

@@ -7,6 +7,7 @@ import { Status } from '../../parts/status.tsx'
 import { Time } from '../../parts/time.tsx'
 import { pathHref, plural } from '../../parts/format-text.ts'
 import type { SetPage } from './set-page.ts'
+import { firstLineOf } from '../../../core/contract/change-message.ts'
 
 const VERSIONS_MAX = 20
 /** Versions shown for one key. Users mostly want the last change, and the page's values are below this list. */
@@ -103,7 +104,7 @@ function Versions({ versions, isOfKey = false }: VersionsProps) {
           </p>
           {message !== undefined && (
             <p>
-              <q>{message}</q>
+              <q>{firstLineOf(message)}</q>
             </p>
           )}
           {isOfKey && message === undefined && (

@@ -1,5 +1,4 @@
 import { useState } from 'preact/hooks'
-import { MESSAGE_LENGTH_MAX } from '../../../core/contract/rest-terms.ts'
 import type { EntryDiff } from '../../../core/contract/views.ts'
 import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
 import { navigate } from '../../app/route.ts'
@@ -16,6 +15,7 @@ import type { IsSecret } from './secrets.ts'
 import { valueOf } from './typed-value.ts'
 import type { Editing } from './use-edits.ts'
 import type { BaseVersion } from './base-version.tsx'
+import { MESSAGE_LENGTH_MAX } from '../../../core/contract/change-message.ts'
 
 interface ReviewProps {
   readonly start: BaseVersion

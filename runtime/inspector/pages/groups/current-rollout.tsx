@@ -7,6 +7,7 @@ import { RevisionChanges } from './revision-changes.tsx'
 import { RolloutActions } from './rollout-actions.tsx'
 import { RolloutCard } from './rollout-card.tsx'
 import { Held } from './config-status.tsx'
+import { firstLineOf } from '../../../core/contract/change-message.ts'
 
 /** Number of changed keys shown at the top of the page. The job's page shows all. */
 const KEYS_MAX = 8
@@ -54,7 +55,7 @@ function Author({ job, policy }: { readonly job: string; readonly policy: string
       By {data.by}, <Age at={data.createdAt} />
       {data.message !== undefined && (
         <>
-          : <q>{data.message}</q>
+          : <q>{firstLineOf(data.message)}</q>
         </>
       )}{' '}
       · policy {policy} ·{' '}

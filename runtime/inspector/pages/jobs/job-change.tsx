@@ -1,5 +1,6 @@
 import type { JobView } from '../../../core/contract/views.ts'
 import { namesText } from '../../parts/format-text.ts'
+import { firstLineOf } from '../../../core/contract/change-message.ts'
 
 /** Returns the groups and deployments of a job. */
 export function targetsOf({ groups, deployments = [] }: JobView): readonly string[] {
@@ -15,7 +16,8 @@ export function changeText(job: JobView): string {
 export function JobChange({ job }: { readonly job: JobView }) {
   return (
     <span class="reason">
-      <a href={`/jobs/${job.id}`}>{changeText(job)}</a> {job.message !== undefined && <q>{job.message}</q>}
+      <a href={`/jobs/${job.id}`}>{changeText(job)}</a>{' '}
+      {job.message !== undefined && <q>{firstLineOf(job.message)}</q>}
     </span>
   )
 }

@@ -109,7 +109,7 @@ export function JobPage({ id }: { readonly id: string }) {
           <>
             <p>
               <strong class="reason">{changeText(found)}</strong>{' '}
-              {found.message !== undefined && <q>{found.message}</q>}
+              {found.message !== undefined && <q class="whole-message">{found.message}</q>}
             </p>
             <p>
               Started by {found.by} at <Time at={found.createdAt} />

@@ -1,6 +1,7 @@
 import type { AlertNotification } from '../../../../actors/receiver/statechart.ts'
 import { pageOfSubject } from '../../../core/contract/inspector-sections.ts'
 import { cutText, oneLine } from '../chat-body.ts'
+import { firstLineOf } from '../../../core/contract/change-message.ts'
 
 /** With these limits, the longest notification fits in one Slack block without losing its advice. */
 const TITLE_LENGTH_MAX = 200
@@ -133,7 +134,10 @@ function eventLines({ count, summaries, changes }: AlertNotification): readonly 
     ...listed,
     ...(listed.length > 0 && unlisted > 0 ? [`• and ${unlisted} more: run konor get alerts`] : []),
     ...changes.map(({ job, by, message }) =>
-      cutText(`Changed by ${by} in job ${job}${message === null ? '' : `: “${message}”`}`, CHANGE_LENGTH_MAX),
+      cutText(
+        `Changed by ${by} in job ${job}${message === null ? '' : `: “${firstLineOf(message)}”`}`,
+        CHANGE_LENGTH_MAX,
+      ),
     ),
   ]
 }

@@ -2,6 +2,8 @@ import test, { type ExecutionContext } from 'ava'
 import fc from 'fast-check'
 import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { manifest, output, playedPlatform, deploymentAt } from './played-platform.test.kit.ts'
+import { contextAt } from '../../../core/kernel/actor-record.ts'
+import { configSetAddress } from '../../../../actors/vocabulary/address.ts'
 
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 150 : 4
 
@@ -252,4 +254,13 @@ test('for any operations, applies follow the graph and ready deployments have cu
     },
   )
   await t.notThrowsAsync(fc.assert(property, { numRuns: RUNS }))
+})
+
+test('pruning keeps the outputs of a deployment', async t => {
+  const { apply, core } = await playedPlatform(t)
+  const set = (path: string): string => manifest('ConfigSet', { path }, { entries: { a: 1 } })
+  await apply(deploymentAt('/shop/net', { id: 'one' }) + set('/shop/old'))
+  await core.apply(set('/shop/app'), { prune: { prefix: '/shop', isForced: true } })
+  const isDeleted = (path: string) => contextAt(core.leader.view, configSetAddress(path))?.head.deleted
+  t.deepEqual(['/shop/net', '/shop/old', '/shop/app'].map(isDeleted), [false, true, false])
 })

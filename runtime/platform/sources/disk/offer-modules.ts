@@ -1,5 +1,5 @@
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
-import { dirname, isAbsolute, join, posix, relative, resolve, sep } from 'node:path'
+import { dirname, join, posix, relative, resolve, sep } from 'node:path'
 import { ENGINES } from '../../../../actors/vocabulary/engine-plan.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { unreadableFile } from '../../../../actors/vocabulary/errors/unreadable-file.ts'
@@ -13,6 +13,7 @@ import {
   TERRAFORM_FILE,
   terraformFilesIn,
 } from '../../../lib/module-files/terraform-text.ts'
+import { isWithin } from './is-within.ts'
 
 /** Excludes Git history, downloaded providers, and state files, which hold secrets. */
 const EXCLUDED = /^\.git$|^\.terraform$|\.tfstate/
@@ -65,11 +66,6 @@ export function withModules(
     },
     folders: packed.flatMap(({ offer, folders }) => folders.map(folder => resolve(offer.base, folder))),
   }
-}
-
-export function isWithin(folder: string, path: string): boolean {
-  const relativePath = relative(folder, path)
-  return relativePath.split(sep)[0] !== '..' && !isAbsolute(relativePath)
 }
 
 /** Skips invalid documents. Central reports them together with all other errors. */

@@ -6,7 +6,8 @@ import { isKonorError, KonorError } from '../../../../actors/vocabulary/errors/k
 import { decodeText } from '../../../core/manifest/decode-text.ts'
 import { refuseTooManyBytes } from '../../../core/manifest/manifest-bounds.ts'
 import type { ManifestSource } from '../../../core/manifest/manifest-document.ts'
-import { isWithin, withModules } from './offer-modules.ts'
+import { withModules } from './offer-modules.ts'
+import { isWithin } from './is-within.ts'
 
 /** Limits for all files under the `path` of one source. */
 const SOURCE_FILES_MAX = 20_000

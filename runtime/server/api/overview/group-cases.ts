@@ -7,6 +7,7 @@ import { waveText } from '../../../core/contract/wave-text.ts'
 import type { NeedKind } from '../../../core/contract/need-kinds.ts'
 import { canKeepRunning } from '../../../core/kinds/group/held.ts'
 import { spreadOf } from '../../../core/kinds/group/spread.ts'
+import { firstLineOf } from '../../../core/contract/change-message.ts'
 
 /** A problem that needs attention. Cases with the same kind and cause form one item. */
 export interface Case {
@@ -119,7 +120,7 @@ export function withDetails(reads: StateReads, view: CaseView): CaseView {
   )
   return {
     ...(job && { job: job.id, by: job.by, at: job.finishedAt ?? job.createdAt }),
-    ...(job?.message !== undefined && { message: job.message }),
+    ...(job?.message !== undefined && { message: firstLineOf(job.message) }),
     ...rest,
     ...(nodes.length > 0 && { nodes }),
   }

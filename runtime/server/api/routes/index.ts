@@ -14,6 +14,7 @@ import { eventRoutes } from './events.ts'
 import { gitopsRoutes } from './gitops.ts'
 import { groupRoutes, rolloutRoutes } from './groups.ts'
 import { healthRoutes, metricsRoutes } from './health.ts'
+import { importRoutes } from './import.ts'
 import { jobRoutes } from './jobs.ts'
 import { kindRoutes } from './kinds.ts'
 import { manifestRoutes } from './manifests.ts'
@@ -44,6 +45,7 @@ export const routes: readonly DeclareRoutes[] = [
   rehearsalRoutes,
   jobRoutes,
   configRoutes,
+  importRoutes,
   historyRoutes,
   promotionRoutes,
   kindRoutes,

@@ -21,8 +21,15 @@ import type { ApplyOptions } from '../../../core/contract/writes.ts'
 import { dryRunSchema } from '../../../core/contract/diff-views.ts'
 import { fleetDiffSchema } from '../../../core/contract/fleet-views.ts'
 import { fileModeSchema } from '../../../core/manifest/schema-parts.ts'
+import { isPath } from '../../../../actors/vocabulary/names.ts'
+import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 
-interface ApplyQuery {
+interface PruneQuery {
+  readonly prune?: string
+  readonly forcePrune?: boolean
+}
+
+interface ApplyQuery extends PruneQuery {
   readonly dryRun?: boolean
   readonly plan?: Digest
   readonly onFailure?: 'keep' | 'rollback-all'
@@ -49,6 +56,17 @@ const body = closed({
 })
 const tag = 'manifests'
 
+const pruneQuery = {
+  prune: text('also delete the ConfigSets at or below this path that the manifests do not declare'),
+  forcePrune: { ...boolean, description: 'prune even if more than half of these ConfigSets are deleted' },
+}
+
+function pruneOptions({ prune: prefix, forcePrune = false }: PruneQuery): Pick<ApplyOptions, 'prune'> {
+  if (prefix === undefined) return {}
+  if (prefix === '/' || isPath(prefix.replace(/\/$/, ''))) return { prune: { prefix, isForced: forcePrune } }
+  throw new KonorError('KONOR_API_INVALID_REQUEST', 'prune: expected a path prefix, such as /teams/shop')
+}
+
 /** Routes for `apply`, `plan` and `diff`, which accept manifests as YAML or JSON. */
 export function manifestRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
@@ -63,6 +81,7 @@ export function manifestRoutes(app: FastifyInstance, context: ApiContext): void 
       plan: digest,
       onFailure: oneOf('keep', 'rollback-all'),
       supersede: { ...boolean, description: 'abort the current rollout instead of waiting for it' },
+      ...pruneQuery,
     }),
     body,
     answers: { ...jobResponses, 200: { anyOf: [ref('Job'), dryRunSchema] } },
@@ -78,6 +97,7 @@ export function manifestRoutes(app: FastifyInstance, context: ApiContext): void 
         ...(planDigest === undefined ? {} : { planDigest }),
         ...(onFailure === undefined ? {} : { onFailure }),
         ...(supersede === undefined ? {} : { supersede }),
+        ...pruneOptions(request.query),
       }
       if (dryRun === true) return dryRunResponse(context, request, sources, options)
       return respondWithJob(context, request, reply, await control.apply(sources, options, caller))
@@ -103,7 +123,7 @@ export async function dryRunResponse(
 
 function previewRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
-  app.post<{ Body: ManifestBody }>(
+  app.post<{ Body: ManifestBody; Querystring: PruneQuery }>(
     '/api/v1/plan',
     {
       config: { takesManifests: true, isPreview: true },
@@ -111,17 +131,22 @@ function previewRoutes(app: FastifyInstance, context: ApiContext): void {
         access: 'filtered-command',
         tag,
         summary: 'Compile manifests into a plan, and return it with its digest',
+        query: query(pruneQuery),
         body,
         answers: { 200: ref('Plan') },
       }),
     },
     async request => {
-      const { plan } = await control.preview(request.body.sources, callerOf(request))
+      const { plan } = await control.preview(
+        request.body.sources,
+        callerOf(request),
+        pruneOptions(request.query),
+      )
       return shownPlan(control, readerOf(context, request), plan)
     },
   )
 
-  app.post<{ Body: ManifestBody }>(
+  app.post<{ Body: ManifestBody; Querystring: PruneQuery }>(
     '/api/v1/diff',
     {
       config: { takesManifests: true, isPreview: true },
@@ -129,12 +154,17 @@ function previewRoutes(app: FastifyInstance, context: ApiContext): void {
         access: 'filtered-command',
         tag,
         summary: 'Show what manifests would change',
+        query: query(pruneQuery),
         body,
         answers: { 200: ref('Diff') },
       }),
     },
     async request => {
-      const { diff } = await control.preview(request.body.sources, callerOf(request))
+      const { diff } = await control.preview(
+        request.body.sources,
+        callerOf(request),
+        pruneOptions(request.query),
+      )
       return shownDiff(control, readerOf(context, request), diff)
     },
   )

@@ -1,12 +1,14 @@
 import type { FastifyInstance } from 'fastify'
 import type { ApiContext } from '../api-context.ts'
 import { readerOf } from '../consistency.ts'
-import { requireClusterWide } from '../guard-reads.ts'
+import { requireClusterWide, requirePathAccess } from '../guard-reads.ts'
 import { allRoutesHave } from '../route-facts.ts'
 import { callerOf } from '../authenticate.ts'
 import { routeSchema } from '../schemas/route-schema.ts'
-import { text } from '../../../core/manifest/json-schema.ts'
+import { anyValue, closed, mapOf, object, text } from '../../../core/manifest/json-schema.ts'
+import type { Entries } from '../../../core/manifest/manifest-document.ts'
 import { sealKeySchema, sealRenewalSchema, sealSchema } from '../../../core/contract/access-views.ts'
+import { pathSchema } from '../../../core/manifest/schemas.ts'
 
 const tag = 'seal'
 
@@ -63,6 +65,29 @@ export function sealRoutes(app: FastifyInstance, context: ApiContext): void {
   )
 
   renewalRoute(app, context)
+  valuesRoute(app, context)
+}
+
+/** A viewer may call this. It reveals no more than a diff, which also shows the ciphertext of a guessed value. */
+function valuesRoute(app: FastifyInstance, context: ApiContext): void {
+  app.post<{ Body: { readonly path: string; readonly entries: Entries } }>(
+    '/api/v1/seal/values',
+    {
+      config: { isPreview: true },
+      schema: routeSchema({
+        access: 'filtered',
+        tag,
+        summary: 'Encrypt values for the manifest of a ConfigSet, without storing them',
+        body: closed({ path: pathSchema, entries: mapOf(anyValue) }),
+        answers: { 200: object({ entries: mapOf(anyValue) }) },
+      }),
+    },
+    async request => {
+      const { path, entries } = request.body
+      requirePathAccess(readerOf(context, request), path)
+      return { entries: await context.control.sealValues(path, entries) }
+    },
+  )
 }
 
 function renewalRoute(app: FastifyInstance, { control }: ApiContext): void {

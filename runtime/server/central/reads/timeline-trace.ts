@@ -27,6 +27,7 @@ import { AUDIT_OUTPUT } from './folded-feed.ts'
 import { statusFacts } from './group-reads.ts'
 import { stateText } from './lookup.ts'
 import { reachText } from './rollout-view.ts'
+import { firstLineOf } from '../../../core/contract/change-message.ts'
 
 /** Maximum steps retained per node. A flapping node retains its first steps and its last. */
 const STEPS_MAX = 12
@@ -194,7 +195,7 @@ export class TimelineTrace {
     if (before === undefined) {
       // A rollback carries the job of an earlier change.
       const { by, message } = (kind !== 'restore' && job !== '' && contextAt(view, jobAddress(job))) || {}
-      decide({ action: 'start', ...(by && { by }), ...(message && { detail: message }) })
+      decide({ action: 'start', ...(by && { by }), ...(message && { detail: firstLineOf(message) }) })
     }
     asked.forEach(decide)
     if (policy === null) return
@@ -223,7 +224,11 @@ export class TimelineTrace {
       if (type !== AUDIT_OUTPUT || data['outcome'] !== 'accepted') return []
       const { action, actor, message } = data as { action: string; actor: string; message?: string }
       if (about[address]?.test(action) !== true) return []
-      return { action: action.slice(action.indexOf('.') + 1), by: actor, ...(message && { detail: message }) }
+      return {
+        action: action.slice(action.indexOf('.') + 1),
+        by: actor,
+        ...(message && { detail: firstLineOf(message) }),
+      }
     })
   }
 

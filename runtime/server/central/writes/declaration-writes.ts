@@ -1,6 +1,6 @@
 import { addressNamed } from '../../../../actors/vocabulary/address.ts'
 import { refuseUndeclaredChecks } from '../../../monitoring/checks/named-checks.ts'
-import type { ControlWrites } from '../../../core/contract/writes.ts'
+import type { ControlWrites, ImportedEntries } from '../../../core/contract/writes.ts'
 import { declaredGroups } from '../../../core/leader/documents-to-changes.ts'
 import { idempotencyOf, inputOf } from '../../../core/leader/input-of.ts'
 import {
@@ -14,7 +14,7 @@ import {
 import { ROLLBACK_ACTION } from '../../../core/leader/commands/declare-body.ts'
 import { idleSelectors, departureWarningsOf, movesOf } from '../../../core/leader/selection.ts'
 import { likelyMistakes } from '../../../core/governance/likely-mistakes.ts'
-import { readerOf } from '../../../core/governance/reader.ts'
+import { readerOf, hiddenFrom } from '../../../core/governance/reader.ts'
 import { parseManifests, type ReadManifests } from '../../../core/manifest/parse-manifests.ts'
 import { checkDocuments } from '../../../core/model-checker/check-documents.ts'
 import { layerWarnings } from './layer-warnings.ts'
@@ -32,10 +32,13 @@ import { jobRequest, submitJob, type WritesContext } from './writes-context.ts'
 import { type CheckSources, previewWrites } from './preview-writes.ts'
 import { withAttachedFiles } from './read-ahead.ts'
 import type { Preparation, Prepared, JobRequest } from '../../../core/leader/preparation.ts'
+import type { Caller } from '../../../core/contract/caller.ts'
+import { documentAt, editedSet, pathRequestOf } from '../../../core/leader/edited-set.ts'
+import type { JobView } from '../../../core/contract/job-views.ts'
 
 type DeclarationWrites = Pick<
   ControlWrites,
-  'apply' | 'checkPolicies' | 'dryRun' | 'preview' | 'changeEntries' | 'remove'
+  'apply' | 'checkPolicies' | 'dryRun' | 'preview' | 'changeEntries' | 'importEntries' | 'remove'
 >
 
 /** Writes and previews for manifests, single keys and deletions. */
@@ -95,6 +98,7 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
         ...(await plainSecretsLeft(leader, [{ path: change.path, entries: change.set }])),
       ])
     },
+    importEntries: (changes, caller) => importEntries(context, changes, caller),
     async remove(kind, name, ifMatchVersion, caller, { force = false } = {}) {
       const submission = jobRequest(context, caller, `${kind}.delete`)
       return submitJob(
@@ -104,6 +108,25 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
       )
     },
   }
+}
+
+async function importEntries(
+  context: WritesContext,
+  imported: readonly ImportedEntries[],
+  caller: Caller,
+): Promise<JobView> {
+  const changes = imported.map(change => ({ ...change, remove: [] }))
+  for (const { set } of changes) refuseInvalidEntries(set)
+  const named = changes.map(({ path, set }) => documentAt(path, {}, set))
+  const submission = jobRequest(context, caller, 'config.change')
+  const job = await submitJob(context, submission, preparation => {
+    // Authorize first, because an error about the running versions would reveal a hidden path.
+    if (hiddenFrom(preparation.view, caller.principal, named) !== undefined)
+      return prepareApply(preparation, submission, named)
+    const edited = changes.map(change => editedSet(preparation, change))
+    return prepareApply(preparation, submission, edited, changes.map(pathRequestOf))
+  })
+  return withWarnings(job, await plainSecretsLeft(context.leader, named))
 }
 
 /** Prepares the deletion of a declared resource. Rejects it while a document references the resource. */

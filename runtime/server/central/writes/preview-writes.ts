@@ -55,14 +55,14 @@ export function previewWrites(
   }
   return {
     dryRun,
-    async preview(sources, caller) {
-      if (caller.scopes.includes('admin')) return dryRun(sources, {}, caller)
+    async preview(sources, caller, options = {}) {
+      if (caller.scopes.includes('admin')) return dryRun(sources, options, caller)
       const documents = await check(sources, { scopes: ['admin'] })
       const made = await readOnlyPreview(
         leader,
         caller.principal,
         documents,
-        preparing(documents, caller).prepare,
+        preparing(documents, caller, options).prepare,
       )
       return completePreview(context, caller, documents, made)
     },

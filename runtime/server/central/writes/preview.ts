@@ -41,6 +41,7 @@ import { Evaluations } from '../../../core/leader/evaluations.ts'
 import { evaluateInline } from '../../../core/manifest/evaluation.ts'
 import type { Preparation } from '../../../core/leader/preparation.ts'
 import { specOfLayers } from '../../../../actors/vocabulary/layering.ts'
+import { documentAt } from '../../../core/leader/edited-set.ts'
 
 /**
  * Returns what applying these documents would change, even if the apply would be rejected. Users also review invalid
@@ -69,9 +70,9 @@ export function previewOf(
 function diffOf(
   preparation: Preparation,
   given: readonly ManifestDocument[],
-  { declared, compiled }: NonNullable<PreparedApply['from']>,
+  { declared, compiled, removed = [] }: NonNullable<PreparedApply['from']>,
 ): DiffView {
-  const sets = declared.flatMap(document => {
+  const sets = [...declared, ...removed.map(path => documentAt(path, {}, {}))].flatMap(document => {
     if (document.kind !== 'ConfigSet') return []
     const before = declaredSet(preparation, document.path)
     return [{ path: document.path, changes: changesIn(document.path, before.entries, document.entries) }]
@@ -101,6 +102,7 @@ function diffOf(
     changed,
     groups,
     sets,
+    ...(removed.length === 0 ? {} : { pruned: removed }),
     ...(documents.length === 0 ? {} : { documents }),
     ...(nodes.length === 0 ? {} : { nodes }),
     ...(warnings.length === 0 ? {} : { warnings }),

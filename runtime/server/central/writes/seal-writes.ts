@@ -4,7 +4,7 @@ import { isGoverned } from '../../../core/governance/access.ts'
 import { personOf } from '../../../core/governance/person.ts'
 import { viewDenied } from '../../../core/governance/reader.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
-import { editedSet } from '../../../core/leader/edited-set.ts'
+import { editedSet, withSealed } from '../../../core/leader/edited-set.ts'
 import { prepareApply } from '../../../core/leader/prepare-apply.ts'
 import { SEAL_ACTION } from '../../../core/leader/commands/declare-body.ts'
 import { contextOf } from '../../../core/kernel/actor-record.ts'
@@ -17,6 +17,7 @@ import { idempotencyOf } from '../../../core/leader/input-of.ts'
 import { withBlobs } from './preview.ts'
 import { jobRequest, submitJob, submitPlain, type WritesContext } from './writes-context.ts'
 import type { Preparation } from '../../../core/leader/preparation.ts'
+import { refuseInvalidEntries } from './refusals.ts'
 
 /** Maximum keys named per record. Matches the largest page of entries. */
 const KEYS_NAMED_MAX = 1_000
@@ -37,6 +38,11 @@ export function sealWrites(context: WritesContext): SealWrites {
       // The audit record must be durable before any value is revealed.
       await submitPlain(context, caller, 'reveal', { path, keys: keys.slice(0, KEYS_NAMED_MAX) })
       return seals.openAll(path, entries)
+    },
+    async sealValues(path, entries) {
+      refuseInvalidEntries(entries)
+      seals.ring.refresh()
+      return withSealed(seals, path, entries, Object.keys(entries))
     },
     async sealStatus() {
       seals.ring.refresh()

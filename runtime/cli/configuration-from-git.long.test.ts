@@ -1,0 +1,113 @@
+import { execFile } from 'node:child_process'
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import process from 'node:process'
+import { fileURLToPath } from 'node:url'
+import test, { type ExecutionContext } from 'ava'
+import { parse } from 'yaml'
+import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
+import { governed, manifests } from '../core/governance/central.test.kit.ts'
+import { CONFIG_MAPS, CONSUL_EXPORT } from './formats/exports.test.kit.ts'
+import type { RunResult } from './run-konor.test.kit.ts'
+
+const GUIDE = readFileSync(
+  new URL('../../../docs/guides/operate/configuration-from-git.md', import.meta.url),
+  'utf8',
+)
+const MAIN = fileURLToPath(new URL('main.js', import.meta.url))
+
+function blockWith(text: string): string {
+  const blocks = [...GUIDE.matchAll(/^```\w+\n(.*?)^```/gms)].map(([, block = '']) => block)
+  return blocks.find(block => block.includes(text)) ?? `echo the guide has no block with ${text}; exit 1`
+}
+
+/** Starts a central, and creates the guide's repository. `sh` runs a script there. */
+async function checkout(t: ExecutionContext) {
+  const central = await governed(t)
+  const cwd = tempDir(t)
+  mkdirSync(join(cwd, 'config'))
+  const write = (file: string, text: string): void => writeFileSync(join(cwd, file), text)
+  write('config/shop.yaml', blockWith('# config/shop.yaml'))
+  write('config/nginx.conf', 'server {}\n')
+  write('config/shop.env', 'PORT=8080\n')
+  const sh = (script: string, key = central.rootKey): Promise<RunResult> =>
+    new Promise(resolve => {
+      const env = { PATH: process.env['PATH'], HOME: cwd, KONOR_URL: central.url, KONOR_API_KEY: key }
+      const konor = `konor() { "${process.execPath}" "${MAIN}" "$@"; }`
+      const child = execFile('bash', ['-ec', `${konor}\n${script}`], { cwd, env }, (_, out, err) =>
+        resolve({ code: child.exitCode, out, err }),
+      )
+    })
+  const ok = async (script: string, key?: string): Promise<string> => {
+    const { code, out, err } = await sh(script, key)
+    t.is(code, 0, `${script}\n${err}`)
+    return out
+  }
+  return { ...central, cwd, write, sh, ok }
+}
+
+type Job = { readonly steps?: readonly { readonly run?: string }[]; readonly script?: readonly string[] }
+
+function scriptsOf(file: string): Readonly<Record<'diff' | 'apply', string>> {
+  const pipeline = parse(blockWith(file))
+  const { diff, apply }: Record<'diff' | 'apply', Job> = pipeline.jobs ?? pipeline
+  const textOf = ({ steps = [], script = steps.flatMap(({ run }) => run ?? []) }: Job) => script.join('\n')
+  return { diff: textOf(diff), apply: textOf(apply) }
+}
+
+test("the guide's pipelines diff with a read-only key, and apply and prune on merge", async t => {
+  const { first, cwd, write, sh, ok } = await checkout(t)
+  const { diff, apply } = scriptsOf('# .github/workflows')
+  t.deepEqual(scriptsOf('# .gitlab-ci.yml'), { diff, apply }, 'both pipelines run the same commands')
+  await first('POST', 'apply', manifests('Namespace /shop { roles: { admin: [shop-ci] }, approvals: 0 }'))
+  const [diffKey = '', applyKey = ''] = (await ok(blockWith('key create ci-diff'))).trim().split('\n')
+  write('password.txt', 'correct horse battery')
+  const sealed = await ok(blockWith('konor seal value'), diffKey)
+  write(
+    'config/shop.yaml',
+    blockWith('# config/shop.yaml').replace('  entries:\n', () => `  entries:\n    ${sealed}`),
+  )
+  write('config/old.yaml', manifests('ConfigSet /shop/old { entries: { a: 1 } }'))
+  await ok(`${blockWith('policy schema')}cp konor.schema.json config/`)
+  await ok(
+    "git init -q && git -c user.name=a -c user.email=a@example.com commit -q --allow-empty -m 'Open' -m 'Für alle.'",
+  )
+
+  const proposed = await ok(diff, diffKey)
+  t.regex(proposed, /^\+PORT: 8080$/m)
+  t.notRegex(proposed, /correct horse/)
+  t.regex((await sh(apply, diffKey)).err, /DENIED/)
+  await ok(apply, applyKey)
+  t.is((await first('GET', 'config/shop/prod/db-password?reveal=true')).body.value, 'correct horse battery')
+  t.regex(await ok(diff, diffKey), /no changes/)
+  const [version] = (await first('GET', 'history/shop/prod')).body.items
+  t.regex(version.message, /^\w+ Open\n\nFür alle\.$/)
+  t.regex(await ok('konor config history /shop/prod'), /^1 .* \w+ Open$/m)
+  t.regex((await sh(`konor job show ${version.job}`)).err, /Open\n {2}\| \n {2}\| Für alle\./)
+
+  rmSync(join(cwd, 'config/old.yaml'))
+  t.regex(await ok(diff, diffKey), /^configset\/shop\/old is deleted$/m)
+  write('config/broken.yaml', 'a: [')
+  t.like(await sh(apply, applyKey), { code: 2 })
+  t.is((await first('GET', 'config/shop/old/a')).status, 200)
+  rmSync(join(cwd, 'config/broken.yaml'))
+  await ok(apply, applyKey)
+  t.is((await first('GET', 'config/shop/old/a')).status, 404)
+  t.is((await first('GET', 'history/shop/prod')).body.items.length, 1)
+})
+
+test("the guide's imports are one job each, and their export applies without a change", async t => {
+  const { first, write, ok } = await checkout(t)
+  await first('PATCH', 'config/teams/shop/db/', { set: { kept: 1 } })
+  write('kv.json', CONSUL_EXPORT)
+  write('maps.yaml', CONFIG_MAPS)
+  const out = await ok(blockWith('consul kv export').replaceAll(/^(consul|kubectl) .*/gm, ''))
+  t.regex(out, /^\/teams\/shop\/db +port +number +5432$/m)
+  t.notRegex(out, /hunter2/)
+  t.is((await first('GET', 'jobs')).body.items.length, 3)
+  const db = JSON.parse(await ok('konor config get /teams/shop/db -o json'))
+  t.like(db, { kept: 1, port: 5432 })
+  t.truthy(db.password.$sealed)
+  t.is((await first('GET', 'config/teams/web/proxy/PORT')).body.value, 8080)
+  t.is(await ok('konor diff -f config/teams.yaml --prune /teams'), 'no changes\n')
+})

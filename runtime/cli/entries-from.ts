@@ -1,0 +1,164 @@
+// Replaces `spec.entriesFrom` with the entries that it names, so that central receives ordinary manifests.
+import { realpathSync, statSync } from 'node:fs'
+import { basename, dirname, isAbsolute, join } from 'node:path'
+import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { unreadableFile } from '../../actors/vocabulary/errors/unreadable-file.ts'
+import { type EntriesSource, entriesFromProblems } from '../core/kinds/configset/entries-from.ts'
+import { checkEntries } from '../core/manifest/check-entries.ts'
+import type { DocumentKind } from '../core/manifest/document-kind.ts'
+import { MANIFEST_BYTES_MAX } from '../core/manifest/manifest-bounds.ts'
+import type { ManifestSource } from '../core/manifest/manifest-document.ts'
+import { parseManifests } from '../core/manifest/parse-manifests.ts'
+import { Problems, refusalOf } from '../core/manifest/problems.ts'
+import type { ReadDocument } from '../core/manifest/read-document.ts'
+import { readDocuments } from '../core/manifest/read-documents.ts'
+import { KINDS } from '../kinds.ts'
+import { readImport } from './formats/read-import.ts'
+import type { Values } from './formats/read-values.ts'
+import { ManifestFolders } from './manifest-folders.ts'
+import { readText } from './text-file.ts'
+
+/** A manifest as it is sent. `written` is the user's text, if that differs. */
+export interface ExpandedSource extends ManifestSource {
+  readonly written?: string
+}
+
+interface WrittenSet {
+  readonly kind?: unknown
+  readonly spec?: { readonly entries?: Values; readonly entriesFrom?: readonly EntriesSource[] }
+}
+
+/** The kinds as a user writes them. Unlike central, these accept `entriesFrom`. */
+const WRITTEN_KINDS: readonly DocumentKind[] = KINDS.map((kind: DocumentKind): DocumentKind => {
+  if (kind.kind !== 'ConfigSet') return kind
+  return {
+    ...kind,
+    check(document, checks, text) {
+      const { entriesFrom, ...spec } = text.spec
+      const given = entriesFrom === undefined ? text : { ...text, spec: { entries: {}, ...spec } }
+      const problems = entriesFromProblems((entriesFrom ?? []) as readonly EntriesSource[])
+      return [...problems, ...(kind.check?.(document, checks, given) ?? [])]
+    },
+  }
+})
+
+/**
+ * Reads the files that the manifests name in `entriesFrom`. A file that a directory yielded is not a manifest if a
+ * ConfigSet names it. `named` are the arguments of `-f`. Throws `KONOR_MANIFEST_INVALID`.
+ */
+export async function withEntriesFrom(
+  found: readonly ManifestSource[],
+  named: readonly string[],
+  note: (text: string) => void,
+): Promise<readonly ExpandedSource[]> {
+  const reader = new EntriesReader(new ManifestFolders(named), note)
+  const expanded = new Map<ManifestSource, ExpandedSource>()
+  const broken: ManifestSource[] = []
+  for (const source of found.filter(({ text }) => text.includes('entriesFrom'))) {
+    let isBroken = false
+    const documents = readDocuments(source, () => (isBroken = true))
+    if (isBroken) broken.push(source)
+    else if (documents.some(one => sourcesOf(one) !== undefined))
+      expanded.set(source, await reader.expand(source, documents))
+  }
+  const isData = (source: ManifestSource): boolean =>
+    !expanded.has(source) && !['stdin', ...named].includes(source.file) && reader.hasRead(source.file)
+  // Report a broken manifest alone. The files that it names would otherwise appear as invalid manifests too.
+  for (const source of broken) if (!isData(source)) parseManifests([source], WRITTEN_KINDS)
+  return found.filter(source => !isData(source)).map(source => expanded.get(source) ?? source)
+}
+
+function sourcesOf({ value }: ReadDocument): readonly EntriesSource[] | undefined {
+  const { kind, spec } = (value ?? {}) as WrittenSet
+  return kind === 'ConfigSet' ? spec?.entriesFrom : undefined
+}
+
+/** Reads the files of one command, within one size limit. */
+class EntriesReader {
+  readonly #folders: ManifestFolders
+  readonly #note: (text: string) => void
+  readonly #read = new Set<string>()
+  #sizeBytes = 0
+
+  constructor(folders: ManifestFolders, note: (text: string) => void) {
+    this.#folders = folders
+    this.#note = note
+  }
+
+  hasRead(file: string): boolean {
+    return this.#read.has(realpathSync(file))
+  }
+
+  /** Rewrites each document as JSON on the line where it started, so that central's errors cite that line. */
+  async expand(source: ManifestSource, documents: readonly ReadDocument[]): Promise<ExpandedSource> {
+    const { file } = source
+    parseManifests([source], WRITTEN_KINDS)
+    const lines: string[] = []
+    for (const document of documents) {
+      for (const { line, pointer, message } of document.asides ?? [])
+        if (pointer.startsWith('/spec/entries/')) this.#note(`${file}:${line} ${pointer} is ${message}`)
+      while (lines.length < document.lineOf('') - 1) lines.push('')
+      lines.push(`--- ${JSON.stringify(await this.#expandDocument(file, document))}`)
+    }
+    return { file, text: `${lines.join('\n')}\n`, written: source.text }
+  }
+
+  async #expandDocument(manifest: string, document: ReadDocument): Promise<unknown> {
+    const sources = sourcesOf(document)
+    if (sources === undefined) return document.value
+    const entries = new Map<string, unknown>()
+    const problems = new Problems()
+    for (const [index, source] of sources.entries()) {
+      const pointer = `/spec/entriesFrom/${index}`
+      const refuse = (message: string): void =>
+        problems.add(manifest, () => document.lineOf(pointer), { pointer, message })
+      try {
+        const values = await this.#valuesOf(manifest, source)
+        for (const problem of checkEntries(values))
+          refuse(`${problem.pointer.slice(0, 100)}: ${problem.message}`)
+        for (const [key, value] of Object.entries(values)) entries.set(key, value)
+      } catch (thrown) {
+        if (!(thrown instanceof KonorError)) throw thrown
+        refuse(thrown.message)
+        if (this.#sizeBytes > MANIFEST_BYTES_MAX) break
+      }
+    }
+    if (problems.count > 0) throw refusalOf(problems)
+    const written = document.value as WrittenSet
+    return { ...written, spec: { entries: { ...Object.fromEntries(entries), ...written.spec?.entries } } }
+  }
+
+  async #valuesOf(manifest: string, source: EntriesSource): Promise<Values> {
+    const file = this.#admit(manifest, source.file ?? source.import ?? '')
+    if (source.file !== undefined) return { [source.key ?? basename(file)]: readText(file, 'the value') }
+    const { as, string: asText = false } = source
+    const [set, other] = await readImport(file, { as, asText, note: text => this.#note(`${file}: ${text}`) })
+    if (set !== undefined && other === undefined) return set.values
+    throw refusal(`${file} has the keys of several ConfigSets: split it into one file for each`)
+  }
+
+  /** Returns the path of a file that the manifest may read. */
+  #admit(manifest: string, name: string): string {
+    const file = join(dirname(manifest), name)
+    try {
+      const real = isAbsolute(name) ? undefined : this.#folders.locate(file)
+      if (real === undefined)
+        throw refusal(
+          `${name} is outside the applied directories: use a relative path that stays within those of -f`,
+        )
+      const stats = statSync(real)
+      if (!stats.isFile()) throw refusal(`${file} is not a regular file`)
+      this.#sizeBytes += stats.size
+      if (this.#sizeBytes > MANIFEST_BYTES_MAX)
+        throw refusal(`with ${file}, the files of entriesFrom exceed ${MANIFEST_BYTES_MAX / 2 ** 20} MiB`)
+      this.#read.add(real)
+      return file
+    } catch (cause) {
+      throw cause instanceof KonorError ? cause : unreadableFile(`cannot read ${file}`, cause)
+    }
+  }
+}
+
+function refusal(message: string): KonorError {
+  return new KonorError('KONOR_CLI_FILE_UNREADABLE', message)
+}

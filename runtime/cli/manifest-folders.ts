@@ -1,0 +1,50 @@
+// In a pull request, manifests and symbolic links are untrusted. They must not reach other files of the CI machine.
+import { existsSync, realpathSync, statSync } from 'node:fs'
+import { dirname, join, relative, resolve, sep } from 'node:path'
+import process from 'node:process'
+import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { isWithin } from '../platform/sources/disk/is-within.ts'
+
+/** The folders that `-f` names. A file stands for its folder, and standard input for the current directory. */
+export class ManifestFolders {
+  readonly #written: readonly string[]
+  readonly #real: readonly string[]
+
+  constructor(named: readonly string[]) {
+    this.#written = named.map(name =>
+      resolve(name === '-' ? '.' : statSync(name).isDirectory() ? name : dirname(name)),
+    )
+    const checkout = repositoryRoot() ?? process.cwd()
+    // The argument of `-f` can itself be a link that the pull request added.
+    this.#real = this.#written.flatMap(folder => (leaves(checkout, folder) ? [] : realpathSync(folder)))
+  }
+
+  /** Returns the real path of a file, or undefined if it is outside the folders or in Git's own data. */
+  locate(file: string): string | undefined {
+    if (!this.#written.some(folder => isWithin(folder, file))) return undefined
+    const real = realpathSync(file)
+    const isIn = (folder: string): boolean =>
+      isWithin(folder, real) && !relative(folder, real).toLowerCase().split(sep).includes('.git')
+    return this.#real.some(isIn) ? real : undefined
+  }
+}
+
+/** Returns a check for paths in the current Git repository. It throws if a link leads out of the repository. */
+export function repositoryGuard(): (path: string) => void {
+  const root = repositoryRoot()
+  return path => {
+    if (root === undefined || !leaves(root, path)) return
+    throw new KonorError('KONOR_CLI_FILE_UNREADABLE', `${path} links to a place outside the Git repository`, {
+      help: 'Nothing was changed. Remove the link, or name its target with another -f.',
+    })
+  }
+}
+
+function repositoryRoot(folder = process.cwd()): string | undefined {
+  if (existsSync(join(folder, '.git'))) return folder
+  return dirname(folder) === folder ? undefined : repositoryRoot(dirname(folder))
+}
+
+function leaves(root: string, path: string): boolean {
+  return isWithin(root, path) && !isWithin(root, realpathSync(path))
+}

@@ -1,0 +1,157 @@
+// Checks across the documents of one job. Central runs the same checks, with its state in place of missing documents.
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { builtInPolicies } from '../../../policies/built-in.ts'
+import { resolvePolicy } from '../../../policies/resolve-policy.ts'
+import { type Namespace, schemaPathFor } from '../../core/governance/namespaces.ts'
+import type { NamespaceSpec, SchemaSpec } from '../../core/governance/vocabulary.ts'
+import { isLikelySecret } from '../../core/manifest/detect-secrets.ts'
+import { resourcesNeededBy } from '../../core/manifest/document-references.ts'
+import { evaluateInline } from '../../core/manifest/evaluation.ts'
+import { pointerOf } from '../../core/manifest/json-pointer.ts'
+import {
+  addressOfDocument,
+  type ConfigSetDocument,
+  type Entries,
+  type ManifestDocument,
+  type PlainDocument,
+  plainOf,
+  type PolicyDocument,
+} from '../../core/manifest/manifest-document.ts'
+import { hintFor } from '../../core/manifest/nearest-name.ts'
+import { referencesIn } from '../../core/manifest/output-references.ts'
+import type { Problem } from '../../core/manifest/problems.ts'
+import { schemaViolationsOf } from '../../core/manifest/value-schema.ts'
+import { verifiedPolicies } from '../../core/model-checker/verified-policies.ts'
+import { refuseUnfitValues, withDefaults } from '../../platform/offers/form-values.ts'
+import { kindOf } from '../../../actors/vocabulary/address.ts'
+import { cycleThrough } from '../../core/kinds/group/order.ts'
+
+interface Remark extends Problem {
+  /** The document may still apply, for example because central has what the files lack. */
+  readonly isWarning?: boolean
+}
+
+export interface Finding extends Remark {
+  readonly document: ManifestDocument
+}
+
+type Documents = readonly ManifestDocument[]
+
+/** Returns the findings of all documents, in their order. */
+export async function findingsAmong(documents: Documents): Promise<readonly Finding[]> {
+  const declared = new Set<string>([
+    ...documents.map(addressOfDocument),
+    // A deployment publishes its outputs as the ConfigSet at its path.
+    ...plainOf(documents, 'deployment').map(({ name }) => `configset${name}`),
+  ])
+  const findings: Finding[] = []
+  for (const document of documents) {
+    const remarks = [...(await remarksOn(document, documents)), ...missingResources(document, declared)]
+    for (const remark of remarks) findings.push({ ...remark, document })
+  }
+  return findings
+}
+
+async function remarksOn(document: ManifestDocument, all: Documents): Promise<readonly Remark[]> {
+  switch (document.kind) {
+    case 'ConfigSet':
+      return [...schemaViolations(document, all), ...doubtfulEntries(document)]
+    case 'Group':
+      return orderCycles(document.name, all)
+    case 'Policy':
+      return policyRemarks(document, all)
+    case 'Plain':
+      return document.of === 'deployment' ? formViolations(document, all) : []
+  }
+}
+
+function missingResources(document: ManifestDocument, declared: ReadonlySet<string>): readonly Remark[] {
+  return resourcesNeededBy(document)
+    .filter(({ to }) => !declared.has(to))
+    .map(({ to, pointer }) => {
+      const builtIn = [...builtInPolicies.keys()].map(name => `policy/${name}`)
+      const similar = [...declared, ...builtIn].filter(one => one.startsWith(`${kindOf(to)}/`))
+      const message = `${to} is not in these files, so central must already have it${hintFor(to, similar)}`
+      return { pointer, message, isWarning: true }
+    })
+}
+
+function orderCycles(name: string, all: Documents): readonly Remark[] {
+  const before = new Map(
+    all.flatMap(one => (one.kind === 'Group' ? [[one.name, one.after?.groups ?? []]] : [])),
+  )
+  const cycle = cycleThrough(name, group => before.get(group) ?? [])
+  return cycle === undefined ? [] : [{ pointer: '/spec/after', message: `the groups form a cycle: ${cycle}` }]
+}
+
+function schemaViolations({ path, entries }: ConfigSetDocument, all: Documents): readonly Remark[] {
+  const above = plainOf(all, 'namespace')
+    .filter(({ name }) => `${path}/`.startsWith(`${name}/`))
+    .toSorted((one, other) => other.name.length - one.name.length)
+    .map(({ name, spec }): Namespace => ({ path: name, spec: spec as NamespaceSpec }))
+  const last = above.findIndex(({ spec }) => spec.inherit === false)
+  const at = schemaPathFor(last < 0 ? above : above.slice(0, last + 1), path)
+  const found = plainOf(all, 'schema').find(({ name }) => name === at)
+  if (found === undefined) return []
+  // Only central knows whether the value of a deprecated key is new, so every value counts as unchanged.
+  return schemaViolationsOf((found.spec as unknown as SchemaSpec).schema, entries, entries).map(problem => ({
+    pointer: `/spec/entries${problem.pointer}`,
+    message: `${problem.message} (schema ${found.name})`,
+  }))
+}
+
+function doubtfulEntries({ path, entries, origin: { asides = [] } }: ConfigSetDocument): readonly Remark[] {
+  const secrets = Object.keys(entries)
+    .filter(key => isLikelySecret(key, entries[key]))
+    .map(key => ({
+      pointer: pointerOf(['spec', 'entries', key]),
+      message: `looks like a secret in plain text: encrypt it with konor seal value ${path} KEY=@FILE`,
+    }))
+  return [...asides.filter(({ pointer }) => pointer.startsWith('/spec/entries/')), ...secrets].map(
+    ({ pointer, message }) => ({ pointer, message, isWarning: true }),
+  )
+}
+
+async function policyRemarks(policy: PolicyDocument, all: Documents): Promise<readonly Remark[]> {
+  const policies = all.filter(one => one.kind === 'Policy')
+  // A policy that only central has is assumed to end the chain.
+  const named = (name: string) =>
+    policies.find(one => one.name === name) ?? { name, uses: 'eventual', with: {} }
+  try {
+    resolvePolicy(policy, named)
+  } catch (thrown) {
+    return [{ pointer: '/spec/with/then', message: konorError(thrown).message }]
+  }
+  try {
+    const [checked] = (await verifiedPolicies([policy], async () => {})) as readonly PolicyDocument[]
+    const { bounded, remarks = [] } = checked ?? {}
+    const messages = [...(bounded === undefined ? [] : [`not fully verified: ${bounded}`]), ...remarks]
+    return messages.map(message => ({ pointer: '/spec/machine', message, isWarning: true }))
+  } catch (thrown) {
+    const { errors, message } = konorError(thrown)
+    return [{ pointer: errors[0]?.pointer ?? '/spec/scenarios', message }]
+  }
+}
+
+/** A deployment may stay on an older version of its offer, so a mismatch with this version is only a warning. */
+function formViolations({ spec }: PlainDocument, all: Documents): readonly Remark[] {
+  const offer = plainOf(all, 'offer').find(({ name }) => name === spec['uses'])
+  const form = offer?.spec['form'] as Entries | undefined
+  if (offer === undefined || form === undefined || spec['version'] !== undefined) return []
+  const values = withDefaults(form, spec['with'] ?? {}) as Entries
+  try {
+    refuseUnfitValues(evaluateInline, offer.name, form, values, { open: referencesIn(values).needs })
+    return []
+  } catch (thrown) {
+    return konorError(thrown).errors.map(({ pointer = '/spec/with', message }) => ({
+      pointer,
+      message: `${message} (form of offer ${offer.name})`,
+      isWarning: true,
+    }))
+  }
+}
+
+function konorError(thrown: unknown): KonorError {
+  if (thrown instanceof KonorError) return thrown
+  throw thrown
+}

@@ -1,0 +1,58 @@
+import test from 'ava'
+import { manifests } from '../../core/governance/central.test.kit.ts'
+import { directoryWith } from '../repository.test.kit.ts'
+import { runKonor } from '../run-konor.test.kit.ts'
+import { validateManifests } from './validate-manifests.ts'
+
+const RULES = manifests(
+  'Schema /shop/values { schema: { properties: { port: { type: integer } } } }',
+  'Namespace /shop { schema: /shop/values }',
+)
+
+test('konor validate exits with 2 and cites the line of a value that violates a Schema', async t => {
+  const spec = '\n  entriesFrom: [{ import: a.env }]\n  entries:\n    port: http'
+  const files = { 'rules.yaml': RULES, 'a.env': 'b=1', 'a.yaml': manifests(`ConfigSet /shop/a ${spec}`) }
+  const { code, err } = await runKonor(directoryWith(t, files), ['validate', '-f', '.'])
+  t.is(code, 2)
+  t.regex(err, /a\.yaml:7 \/spec\/entries\/port: expected an integer.*schema \/shop\/values/)
+})
+
+test('a Schema does not apply below a Namespace that does not inherit', async t => {
+  const own = manifests(
+    'Namespace /shop/b { inherit: false }',
+    'ConfigSet /shop/b { entries: { port: http } }',
+  )
+  const root = directoryWith(t, { 'rules.yaml': RULES, 'b.yaml': own })
+  t.is((await validateManifests([root], true)).resources.length, 4)
+})
+
+test('a missing resource and a plain secret are warnings, and errors with --strict', async t => {
+  const text = manifests(
+    'ConfigSet /shop { entries: { password: hunter2hunter2 } }',
+    'Group shop { sets: [/shop], policy: eventul }',
+  )
+  const root = directoryWith(t, { 'a.yaml': text })
+  const warnings = (await validateManifests([root], false)).warnings.join('\n')
+  t.regex(
+    warnings,
+    /a\.yaml:4 .*password: looks like a secret.*\n.*a\.yaml:9 .*policy\/eventul .*policy\/eventual/,
+  )
+  t.notRegex(warnings, /hunter2/)
+  await t.throwsAsync(validateManifests([root], true), { code: 'KONOR_MANIFEST_INVALID' })
+})
+
+test('validate rejects a cycle of policies', async t => {
+  const text = manifests('Policy a { uses: constrained, with: { every: 1m, then: a } }')
+  await t.throwsAsync(validateManifests([directoryWith(t, { 'a.yaml': text })], false), {
+    message: /a\.yaml:4 .*forms a cycle/,
+  })
+})
+
+test('validate names a cycle of groups across files', async t => {
+  const after = (name: string, other: string): string =>
+    manifests(`Group ${name} { sets: [/a], policy: eventual, after: { groups: [${other}] } }`)
+  const root = directoryWith(t, { 'a.yaml': after('a', 'b'), 'b.yaml': after('b', 'a') })
+  await t.throwsAsync(validateManifests([root], false), {
+    message: /a\.yaml:4 .*a comes after b, which comes after a/,
+  })
+})

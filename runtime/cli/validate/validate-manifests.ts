@@ -1,0 +1,51 @@
+import { type ErrorDetail, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { addressOfDocument, type ManifestDocument } from '../../core/manifest/manifest-document.ts'
+import { parseManifests } from '../../core/manifest/parse-manifests.ts'
+import { Problems, refusalOf } from '../../core/manifest/problems.ts'
+import type { ReadDocument } from '../../core/manifest/read-document.ts'
+import { readDocuments } from '../../core/manifest/read-documents.ts'
+import { KINDS } from '../../kinds.ts'
+import type { ExpandedSource } from '../entries-from.ts'
+import { loadManifests, withOffers } from '../manifest-files.ts'
+import { type Finding, findingsAmong } from './document-findings.ts'
+
+export interface Validation {
+  /** The address of each declared resource. */
+  readonly resources: readonly string[]
+  readonly warnings: readonly string[]
+}
+
+/** Runs every check that needs no central on the manifests that `-f` names. Throws `KONOR_MANIFEST_INVALID`. */
+export async function validateManifests(named: readonly string[], isStrict: boolean): Promise<Validation> {
+  const notes: string[] = []
+  const loaded = await loadManifests(named, { note: text => notes.push(text) })
+  const documents = parseManifests(await withOffers(loaded, named), KINDS)
+  const lineOf = writtenLines(loaded, documents)
+  const problems = new Problems()
+  const warnings: string[] = []
+  for (const finding of await findingsAmong(documents)) {
+    const { file } = finding.document.origin
+    const { pointer, message, isWarning = false } = finding
+    if (isStrict || !isWarning) problems.add(file, () => lineOf(finding), finding)
+    else warnings.push(`${file}:${lineOf(finding)} ${pointer}: ${message}`)
+  }
+  if (problems.count > 0) throw refusalOf(problems)
+  if (isStrict && notes.length > 0)
+    throw new KonorError('KONOR_MANIFEST_INVALID', `Nothing was changed: ${notes[0]}`, {
+      errors: notes.map((message): ErrorDetail => ({ message })),
+    })
+  return { resources: documents.map(addressOfDocument), warnings: [...notes, ...warnings] }
+}
+
+/** Returns a function that finds the line of a finding in the text that the user wrote. */
+function writtenLines(sources: readonly ExpandedSource[], documents: readonly ManifestDocument[]) {
+  const read = new Map<string, readonly ReadDocument[]>()
+  return ({ document, pointer }: Finding): number => {
+    const { file, line } = document.origin
+    const { text = '', written = text } = sources.find(source => source.file === file) ?? {}
+    const all = read.get(file) ?? readDocuments({ file, text: written }, () => {})
+    read.set(file, all)
+    const index = documents.filter(({ origin }) => origin.file === file).indexOf(document)
+    return all[index]?.lineOf(pointer) ?? line
+  }
+}

@@ -1,0 +1,52 @@
+import { array, boolean, closed, text } from '../../manifest/json-schema.ts'
+import type { Problem } from '../../manifest/problems.ts'
+
+/** Maximum number of files that one ConfigSet reads. */
+export const ENTRIES_FROM_MAX = 1_000
+
+/** One item of `spec.entriesFrom`. It has either `file` or `import`. */
+export interface EntriesSource {
+  readonly file?: string
+  readonly key?: string
+  readonly import?: string
+  readonly as?: string
+  readonly string?: boolean
+}
+
+const path = (description: string) => ({ ...text(description), minLength: 1, maxLength: 1_024 })
+
+export const entriesFromSchema = {
+  ...array(
+    closed(
+      {},
+      {
+        file: path('a text file to store as one value'),
+        key: text('the key for `file` (default: the name of the file)'),
+        import: path('a file whose keys are read as `konor config import` reads them'),
+        as: text('the format of `import`, if the file name does not indicate it'),
+        string: { ...boolean, description: 'treat every value of `import` as a string' },
+      },
+    ),
+  ),
+  maxItems: ENTRIES_FROM_MAX,
+  description:
+    'Files that the CLI reads, relative to this manifest. A later file overrides an earlier one, and `entries` overrides all.',
+}
+
+/** The CLI replaces `entriesFrom` with entries. A document that still has the field came from another client. */
+export const UNREAD_ENTRIES_FROM: Problem = {
+  pointer: '/spec/entriesFrom',
+  message: 'central cannot read files: apply this manifest with a current konor CLI, or use spec.entries',
+}
+
+export function entriesFromProblems(sources: readonly EntriesSource[]): readonly Problem[] {
+  return sources.flatMap((source, index) => {
+    const pointer = `/spec/entriesFrom/${index}`
+    if ((source.file === undefined) === (source.import === undefined))
+      return [{ pointer, message: 'expected either the field "file" or the field "import"' }]
+    const [other, fields] = source.file === undefined ? ['file', ['key']] : ['import', ['as', 'string']]
+    return fields
+      .filter(field => field in source)
+      .map(field => ({ pointer: `${pointer}/${field}`, message: `applies only together with "${other}"` }))
+  })
+}
