@@ -140,6 +140,28 @@ test('the first wave includes the one node that a change affects', async t => {
   t.like((await ask('GET', 'groups/shop')).body, { state: 'rolling', rollout: { wave: { index: 1 } } })
 })
 
+test('the evidence for a promotion from an override counts only the processes that received it', async t => {
+  const { ask, node } = await shop(t)
+  for (const { socketPath: socket } of [await node('eu-1', 'eu'), await node('us-1', 'us')]) {
+    const client = await connect({ group: 'shop', process: 'web', socket })
+    t.teardown(() => client.close())
+  }
+  await ask('PUT', 'config/shop/eu/limit', { value: 2 })
+  await pollUntil(
+    'both processes run it',
+    async () => (await ask('GET', 'groups/shop')).body.counts.applied === 2,
+  )
+  const run = await pollUntil('central knows the process', async () => {
+    const { body } = await ask('POST', 'promotions/preview', {
+      from: '/shop/eu',
+      to: '/shop/us',
+      keys: ['limit'],
+    })
+    return body.evidence.items[0].groups.find(({ processes }: { processes: number }) => processes > 0)
+  })
+  t.like(run, { group: 'shop', processes: 1, nodes: 1 })
+})
+
 test('a token with other labels moves a node to its new variant', async t => {
   const { node, start, token } = await shop(t)
   await (await node('mover', 'eu')).stop()

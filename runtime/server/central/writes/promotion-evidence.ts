@@ -20,6 +20,8 @@ import type { Preparation } from '../../../core/leader/preparation.ts'
 import type { RequestContent } from '../../../core/contract/writes.ts'
 import { readerOf, SEES_ALL } from '../../../core/governance/reader.ts'
 import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { type Bundled, bundleDigests, bundleFor } from '../../../../actors/vocabulary/layering.ts'
+import { boundTo } from '../../../core/leader/commands/machine-rights.ts'
 
 /** Maximum groups that the evidence names. */
 const GROUPS_MAX = 20
@@ -99,7 +101,7 @@ async function committedSince(
   { group, revision }: SourceGroup,
   keysIn: KeysIn,
 ): Promise<ReadonlyMap<string, number>> {
-  let unbroken = [...(await keysIn(revision.digest))]
+  let unbroken = [...(await keysInAny(revision, keysIn))]
   const since = new Map(unbroken.map(key => [key, revision.atMs]))
   let newer = revision
   let readBytes = 0
@@ -110,11 +112,18 @@ async function committedSince(
     if (!wasActive) continue
     readBytes += one.sizeBytes
     if (unbroken.length === 0 || readBytes > HISTORY_BYTES_MAX) break
-    const same = await keysIn(one.digest)
+    const same = await keysInAny(one, keysIn)
     unbroken = unbroken.filter(key => same.has(key))
     if (one.outcome === 'committed') for (const key of unbroken) since.set(key, one.atMs)
   }
   return since
+}
+
+/** With overrides, a value is in effect if any variant has it. */
+async function keysInAny(content: Bundled, keysIn: KeysIn): Promise<ReadonlySet<string>> {
+  const found = new Set<string>()
+  for (const digest of bundleDigests(content)) for (const key of await keysIn(digest)) found.add(key)
+  return found
 }
 
 /** Counts only processes on live nodes that report the revision which their node serves. */
@@ -122,7 +131,8 @@ function acknowledgedIn(view: StateView, group: GroupContext): Acknowledged {
   const found = new Map<Digest, Map<string, number>>()
   for (const record of view.listBelow(`sub/${group.name}/`)) {
     const { node, offline, active, known = [] } = contextOf(record)
-    const digest = group.revisions.find(({ revision }) => revision === active)?.digest
+    const content = group.revisions.find(({ revision }) => revision === active)
+    const digest = content && bundleFor(content, boundTo(view, node)).digest
     const count = known.filter(({ state, revision }) => state === 'running' && revision === active).length
     if (isDone(record) || offline || digest === undefined || count === 0) continue
     found.set(digest, (found.get(digest) ?? new Map<string, number>()).set(node, count))
