@@ -14,6 +14,7 @@ import type { StateView } from '../../kernel/kernel-state.ts'
 import { groupNamed } from '../state-queries.ts'
 import type { DeclareBody } from './declare-body.ts'
 import { checkNewMachines } from './group-rights.ts'
+import { isSameLayering } from '../../../../actors/vocabulary/layering.ts'
 
 /** Whether a principal has the roles to add a node to a group. */
 export function mayAddNodes(view: StateView, by: string, group: string, foldVersion = FOLD_VERSION): boolean {
@@ -61,6 +62,7 @@ function isRestricted(view: StateView, by: string, foldVersion: number): boolean
 
 function isChanged(before: GroupContext | undefined, declared: DeclareBody['groups'][number]): boolean {
   if (before === undefined) return false
+  if (!isSameLayering(before, declared)) return true
   const digestAt = (group: object, field: string) =>
     digestOf((group as Record<string, CborValue>)[field] ?? null)
   return Object.keys(declared).some(field => digestAt(declared, field) !== digestAt(before, field))
