@@ -1,19 +1,24 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Sighting } from '../cluster/simulated-process.ts'
 import { everWritten, type Evidence, revisionsIn, type Violation } from './evidence.ts'
+import { variantOfNode, markerKeyOf } from '../cluster/topology.ts'
+import { selects } from '../../actors/vocabulary/node-labels.ts'
 
 /**
  * Checks guarantee 2. Every snapshot that a process sees is one complete revision that its policy had already allowed.
  * No rollout starts during a freeze.
  */
 export function allowedRevisions(evidence: Evidence): Violation[] {
-  return [...mixedSnapshots(evidence), ...forbiddenRevisions(evidence), ...startedWhileFrozen(evidence)].map(
-    what => ({ promise: 2, what }),
-  )
+  return [
+    ...mixedSnapshots(evidence),
+    ...foreignOverrides(evidence),
+    ...forbiddenRevisions(evidence),
+    ...startedWhileFrozen(evidence),
+  ].map(what => ({ promise: 2, what }))
 }
 
-/** Checks that a revision has the same content everywhere, and that two keys written together are read together. */
-function mixedSnapshots({ sightings, restores }: Evidence): string[] {
+/** Checks that a revision has the same content in each variant, and that two keys written together stay together. */
+function mixedSnapshots({ topology, sightings, restores }: Evidence): string[] {
   // Central reuses revision numbers that a restore discarded, so the digest distinguishes those revisions.
   const forgotten = new Set(restores.flatMap(({ lost }) => lost.flatMap(revisionsIn)))
   const first = new Map<string, Sighting['snapshot']>()
@@ -22,13 +27,25 @@ function mixedSnapshots({ sightings, restores }: Evidence): string[] {
     const { values, digest, activation } = snapshot
     if (activation === 0) return []
     const name = `${snapshot.group}@${snapshot.revision}`
-    const key = forgotten.has(name) ? `${name} ${digest}` : name
+    const key = forgotten.has(name) ? `${name} ${digest}` : name + variantOfNode(topology, sighting.node)
     const known = first.get(key) ?? snapshot
     first.set(key, known)
     if (values['left'] !== values['right'])
       return [`${describeSighting(sighting)}: ${String(values['left'])} and ${String(values['right'])}`]
     const isSame = known.digest === digest && isDeepStrictEqual(known.values, values)
     return isSame ? [] : [`${describeSighting(sighting)}: another process saw different content`]
+  })
+}
+
+/** Checks that no process sees an override that is meant for other nodes. */
+function foreignOverrides({ topology, sightings }: Evidence): string[] {
+  return sightings.flatMap(sighting => {
+    const { group, values } = sighting.snapshot
+    const { overrides = [] } = topology.groups.find(({ name }) => name === group) ?? {}
+    const { labels = {} } = topology.nodes.find(({ name }) => name === sighting.node) ?? {}
+    return overrides
+      .filter(({ where, set }) => markerKeyOf(set) in values && !selects({ labels: where }, { labels }))
+      .map(({ set }) => `${describeSighting(sighting)}, with the override ${set} of other nodes`)
   })
 }
 

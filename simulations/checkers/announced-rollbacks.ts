@@ -2,6 +2,7 @@ import type { Sighting } from '../cluster/simulated-process.ts'
 import { describeSighting } from './allowed-revisions.ts'
 import { everWritten, type Evidence, type Violation } from './evidence.ts'
 import type { WireEntry } from './wire-history.ts'
+import { variantOfNode } from '../cluster/topology.ts'
 
 /**
  * Checks guarantee 4. The revisions that a process sees only increase, unless central ordered a rollback or the node
@@ -97,15 +98,15 @@ function reusedRevisions({ records }: Evidence): string[] {
   )
 }
 
-/** Checks that all messages in one journal timeline give a revision the same digest. */
-function changedDigests({ wire }: Evidence): string[] {
+/** Checks that all messages in one journal timeline give each variant of a revision the same digest. */
+function changedDigests({ topology, wire }: Evidence): string[] {
   const bundles = new Map<string, string>()
   return wire.flatMap(entry => {
     if (!entry.isSent || entry.t !== 'desire') return []
     const { group, timeline, committed, candidate } = desireIn(entry)
     return [committed, candidate].flatMap(one => {
       if (!one) return []
-      const name = `revision ${one.revision} of ${group} in timeline ${timeline}`
+      const name = `revision ${one.revision} of ${group} in timeline ${timeline}${variantOfNode(topology, entry.to)}`
       const known = bundles.get(name) ?? one.digest
       bundles.set(name, known)
       return known === one.digest ? [] : [`${name} has digest ${one.digest}, but had ${known} earlier`]

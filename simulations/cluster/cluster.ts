@@ -13,7 +13,7 @@ import { SimulatedReceiver } from './simulated-receiver.ts'
 import { SimulatedAgent } from './simulated-agent.ts'
 import { type Behaviour, type Reaction, SimulatedProcess, type Sighting } from './simulated-process.ts'
 import { STALE_MACHINE, StaleCentral } from './stale-central.ts'
-import type { NodePlan, Topology } from './topology.ts'
+import { type NodePlan, type Topology, tokenRequestOf, markerKeyOf } from './topology.ts'
 
 /** Time for which a process must run with its initial values before they count as applied. */
 const SETTLE_MS = 200
@@ -101,7 +101,7 @@ export class Cluster {
     const tokens: string[] = []
     for (const group of node.groups) {
       const made = await this.requestWithRetry(control =>
-        control.createToken(group, { uses: 1 }, caller(`join ${node.name} ${group}`)),
+        control.createToken(group, tokenRequestOf(node), caller(`join ${node.name} ${group}`)),
       )
       tokens.push(made.token)
     }
@@ -221,14 +221,17 @@ export class Cluster {
   }
 
   #manifests(): string {
-    const sets = new Set(this.topology.groups.flatMap(group => group.sets))
+    const sets = new Set(
+      this.topology.groups.flatMap(({ sets: own, overrides = [] }) => [
+        ...own,
+        ...overrides.map(({ set }) => set),
+      ]),
+    )
     const documents = [
       ...this.topology.groups.map(({ name, policy }) => document('Policy', { name: `p-${name}` }, policy)),
-      ...[...sets].map(path =>
-        document('ConfigSet', { path }, { entries: { [`at${path.replaceAll('/', '-')}`]: 0 } }),
-      ),
-      ...this.topology.groups.map(({ name, sets: paths, after }) =>
-        document('Group', { name }, { sets: paths, policy: `p-${name}`, after }),
+      ...[...sets].map(path => document('ConfigSet', { path }, { entries: { [markerKeyOf(path)]: 0 } })),
+      ...this.topology.groups.map(({ name, sets: paths, overrides, after }) =>
+        document('Group', { name }, { sets: paths, overrides, policy: `p-${name}`, after }),
       ),
     ]
     return documents.join('')

@@ -1,6 +1,8 @@
+import type { Override } from '../../actors/vocabulary/layering.ts'
 import type { SharedLogKind } from '../world/simulated-shared-journal.ts'
 import type { PresetName } from '../../runtime/network/gossip/core/config.ts'
 import type { After } from '../../actors/vocabulary/group-order.ts'
+import { type NodeLabels, labelsText } from '../../actors/vocabulary/node-labels.ts'
 
 /** A simulated group and its policy. */
 export interface GroupPlan {
@@ -8,6 +10,7 @@ export interface GroupPlan {
   /** Ordered paths of the group's ConfigSets. Groups may share them. */
   readonly sets: readonly string[]
   readonly after?: After
+  readonly overrides?: readonly Override[]
   readonly policy: {
     readonly uses: 'strong' | 'eventual' | 'gradual' | 'canary' | 'constrained'
     readonly with: Readonly<Record<string, unknown>>
@@ -28,6 +31,8 @@ export interface ProcessPlan {
 export interface NodePlan {
   readonly name: string
   readonly groups: readonly string[]
+  /** Token labels, which select overrides. */
+  readonly labels?: Override['where']
   readonly processes: readonly ProcessPlan[]
 }
 
@@ -45,4 +50,20 @@ export interface Topology {
   readonly checkpointRecords?: number
   /** Number of webhooks that receive alerts. Defaults to none. */
   readonly receivers?: number
+}
+
+/** Returns the request for a token that adds this node to a group. */
+export function tokenRequestOf({ labels }: NodePlan): { readonly uses: number; readonly binds?: NodeLabels } {
+  return { uses: 1, ...(labels && { binds: { labels } }) }
+}
+
+/** Returns the key that only the ConfigSet at this path has from the start. */
+export function markerKeyOf(path: string): string {
+  return `at${path.replaceAll('/', '-')}`
+}
+
+/** Returns a suffix that is equal for nodes that must receive the same bundles, and empty without token labels. */
+export function variantOfNode({ nodes }: Topology, node: string): string {
+  const { labels } = nodes.find(({ name }) => name === node) ?? {}
+  return labels === undefined ? '' : ` for ${labelsText({ labels })}`
 }

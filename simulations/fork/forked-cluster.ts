@@ -91,5 +91,6 @@ function contextAt<Kind extends ActorKind>(state: KernelState, address: Address<
 export function sizeOf({ groups }: ForkedCluster, group: string, digest: string): number {
   const context = groups.get(group)
   const known = [context?.committed, context?.previous, context?.candidate, ...(context?.revisions ?? [])]
-  return known.find(one => one?.digest === digest)?.sizeBytes ?? 0
+  const bundles = known.flatMap(one => (one ? Object.values(one.variants ?? { '': one }) : []))
+  return bundles.find(one => one.digest === digest)?.sizeBytes ?? 0
 }

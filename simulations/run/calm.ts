@@ -5,6 +5,9 @@ import type { Cluster } from '../cluster/cluster.ts'
 import { forgottenNodes, type Violation } from '../checkers/evidence.ts'
 import type { MemberRecord } from '../../runtime/network/gossip/core/member-record.ts'
 import type { MemberLife } from '../cluster/gossip-log.ts'
+import { groupNamed } from '../../runtime/core/leader/state-queries.ts'
+import { bundleFor } from '../../actors/vocabulary/layering.ts'
+import { boundTo } from '../../runtime/core/leader/commands/machine-rights.ts'
 
 /**
  * Time for the cluster to converge after all faults end, counted from the last job that ended. A job may wait for a
@@ -103,7 +106,10 @@ function unsettledNode(
     return GONE.has(node.liveness) ? [] : [`${at} is down but still marked ${node.liveness}`]
   if (node.liveness !== 'alive') return [`${at} is ${node.liveness}`]
   if (group.committed === null || group.candidate !== undefined) return []
-  const { revision, digest } = group.committed
+  const { revision } = group.committed
+  const view = cluster.central.composed?.leader.view
+  const committed = view && groupNamed(view, group.name)?.committed
+  const { digest } = committed ? bundleFor(committed, boundTo(view, node.node)) : group.committed
   const isThere = node.active === revision && node.digest === digest
   const hasReason = node.progress?.reason !== undefined || node.fallback !== undefined
   const served = agent?.running?.link === 'up' ? agent.running.groups.state(group.name) : undefined

@@ -2,6 +2,7 @@ import type { Control } from '../../runtime/core/contract/control.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { RetryingRequest } from './admins.ts'
 import type { AdminOperation } from './admin-operation.ts'
+import { tokenRequestOf } from '../cluster/topology.ts'
 
 type Of<Kind extends AdminOperation['kind']> = Extract<AdminOperation, { readonly kind: Kind }>
 
@@ -50,7 +51,7 @@ export async function rejoin({ cluster, ask, wait }: AdminContext, operation: Of
   for (const group of plan.groups) {
     const made = (await ask(
       operation,
-      (control, caller) => control.createToken(group, { uses: 1 }, caller),
+      (control, caller) => control.createToken(group, tokenRequestOf(plan), caller),
       group,
     )) as Awaited<ReturnType<Control['createToken']>>
     tokens.push(made.token)
