@@ -120,7 +120,6 @@ export function prepareApply(
     skipsWait: named.skipsWait,
   })
   refuseMovedPlan(compiled, request.options)
-  const states = orders.flatMap(({ blob }) => blob ?? [])
   const body: DeclareBody = {
     job: jobOf(request, orders.length > 0 && orders.length === given.length ? 'deploy' : 'apply', compiled, {
       touched: [...documents.flatMap(one => (one.kind === 'ConfigSet' ? one.path : [])), ...removed],
@@ -142,9 +141,13 @@ export function prepareApply(
   }
   return {
     input: inputOf(request.caller, 'declare', body),
-    blobs: [...blobs, ...offerBlobs(declared, plain), ...compiled.blobs, ...states],
+    blobs: [...blobs, ...offerBlobs(declared, plain), ...compiled.blobs, ...statesOf(orders)],
     from: { declared, compiled: compiled.compiled, orders, removed },
   }
+}
+
+function statesOf(orders: readonly PreparedOrder[]): readonly Blob[] {
+  return orders.flatMap(({ blob }) => blob ?? [])
 }
 
 /** Returns the references that the documents add, or an input that records their denial. */
