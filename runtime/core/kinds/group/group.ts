@@ -25,6 +25,7 @@ import {
   VARIANTS_MAX,
 } from '../../../../actors/vocabulary/layering.ts'
 import { AFTER_GROUPS_MAX } from './order.ts'
+import { labelsText } from '../../../../actors/vocabulary/node-labels.ts'
 
 type GroupSpec = Pick<
   GroupDocument,
@@ -139,6 +140,10 @@ export const group = defineKind<GroupView>({
   columns: [...groupColumns, namespaceColumn],
   parts: [
     tableOf('Reasons', reasonsOf, [{ title: 'REASON', cell: row => row.reason }]),
+    tableOf('Overrides', (view: GroupView) => view.overrides ?? [], [
+      { title: 'WHERE', cell: ({ where }) => labelsText({ labels: where }) },
+      { title: 'SET', cell: ({ set }) => set },
+    ]),
     tableOf('Held paths', (view: GroupView) => view.held, heldColumns),
     tableBelow('Nodes', 'nodes', groupNodeColumns),
     tableBelow('Revisions', 'revisions', revisionColumns, { newest: true }),
