@@ -27,6 +27,7 @@ const TESTS = [
     'crossplane: creates*',
     'an operation uses*',
   ],
+  ['environments', 'simulations/end-to-end/environments'],
   ['browser', 'simulations/browser/pages'],
   ['single-file', 'runtime/cli/install/single-file'],
   ['chart', 'simulations/end-to-end/helm-chart'],

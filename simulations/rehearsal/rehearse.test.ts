@@ -57,6 +57,22 @@ test('an accepted change commits, and the time to commit depends on process spee
   t.true((quick?.commitMs ?? Infinity) * 10 < (slow?.commitMs ?? 0))
 })
 
+test('an ordered change takes its soak time, and a rejection upstream keeps it from later groups', async t => {
+  const topology: RehearsalTopology = {
+    policies: [],
+    groups: [
+      { name: 'staging', sets: ['/web'], policy: 'eventual' },
+      { name: 'prod', sets: ['/web'], policy: 'eventual', after: { groups: ['staging'], soak: '2h' } },
+    ],
+    nodes: ['staging', 'prod'].map(name => ({ name, liveness: 'alive', groups: { [name]: 1 } })),
+  }
+  const [good] = await play({ uses: 'eventual' }, { topology })
+  t.is(good?.end, 'committed')
+  t.is(Math.round((good?.commitMs ?? 0) / 60_000), 120)
+  const [bad] = await play({ uses: 'eventual' }, { topology, rejectShare: 1 })
+  t.regex(bad?.story.join('\n') ?? '', /stops the change before prod: upstream group staging rolled back/)
+})
+
 test('a strong group with an offline node rolls back and names the node', async t => {
   const [outcome] = await play({ uses: 'strong', options: { stageTimeout: '3m' }, offline: ['n7'] })
   t.like(outcome, { end: 'rolled-back', reason: 'stage-timeout', because: 'n7 is offline', blastRadius: 0 })
