@@ -1,3 +1,13 @@
+import type { GroupView, JobView, StepView } from '../../../core/contract/views.ts'
+import { send } from '../../data/api.ts'
+import { useResource } from '../../data/resource.ts'
+import { useBlockerAt } from '../../data/session.ts'
+import { Action } from '../../parts/action.tsx'
+import { Panel } from '../../parts/panel.tsx'
+import { Reason, Status } from '../../parts/status.tsx'
+import { Time } from '../../parts/time.tsx'
+import { plural } from '../../parts/format-text.ts'
+
 /** Shows an ordered job's way through its groups. Each stage holds the groups that can roll out together. */
 export function JobStages({ job }: { readonly job: JobView }) {
   const stages = stagesOf(job.plan.steps)
