@@ -10,6 +10,7 @@ import './styles/controls.css'
 import './styles/frame.css'
 import './styles/overview.css'
 import './styles/orders.css'
+import './styles/environments.css'
 
 applyTheme()
 followLinks()

@@ -21,6 +21,7 @@ const PAGES = [
   '/config/web',
   '/jobs',
   '/requests',
+  '/environments',
   '/catalog',
   '/deployments',
   '/dependencies',

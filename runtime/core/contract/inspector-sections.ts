@@ -8,6 +8,7 @@ export const INSPECTOR_SECTIONS = [
   { title: 'Nodes', path: '/nodes', key: 'n', area: 'Fleet' },
   { title: 'Apps', path: '/apps', key: 's', area: 'Fleet' },
   { title: 'Config', path: '/config', key: 'c', area: 'Change' },
+  { title: 'Environments', path: '/environments', key: 'v', area: 'Change' },
   { title: 'Requests', path: '/requests', key: 'r', area: 'Change' },
   { title: 'Jobs', path: '/jobs', key: 'j', area: 'Change' },
   { title: 'Policies', path: '/policies', key: 'p', area: 'Change' },

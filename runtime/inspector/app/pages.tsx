@@ -24,6 +24,7 @@ const PAGES: Readonly<Record<InspectorSection['path'], SectionPages>> = {
   '/groups': { list: () => <GroupsPage />, one: name => <GroupPage name={name} /> },
   '/nodes': { list: () => <NodesPage />, one: name => <NodePage name={name} /> },
   '/config': { list: () => <ConfigListPage />, one: path => <ConfigPage path={`/${path}`} /> },
+  '/environments': { list: () => <LazyPage page={({ EnvironmentsPage }) => <EnvironmentsPage />} /> },
   '/requests': { list: () => <RequestsPage />, one: id => <RequestPage id={id} /> },
   '/catalog': {
     list: () => <LazyPage page={({ CatalogPage }) => <CatalogPage />} />,

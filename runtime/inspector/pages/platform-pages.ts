@@ -1,6 +1,7 @@
 /** The pages that `app/lazy-pages.tsx` loads as one bundle. Code in the initial bundle must not import them. */
 export { GetStartedPage, StepPage } from './setup/get-started-page.tsx'
 export { PointInTimePage } from './audit/point-in-time-page.tsx'
+export { EnvironmentsPage } from './environments/environments-page.tsx'
 export { KeysPage } from './keys/keys-page.tsx'
 export { ActorPage } from './actors/actor-page.tsx'
 export { ActorsPage } from './actors/actors-page.tsx'

@@ -41,6 +41,7 @@ const TONES: Readonly<Record<string, Tone>> = {
   'waits for a person': 'waits',
   blocked: 'warn',
   bounded: 'warn',
+  different: 'warn',
   drifted: 'warn',
   held: 'warn',
   incomplete: 'warn',

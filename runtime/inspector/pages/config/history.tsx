@@ -91,7 +91,7 @@ interface VersionsProps {
 function Versions({ versions, isOfKey = false }: VersionsProps) {
   return (
     <ol class="plain history">
-      {versions.map(({ version, by, at, job, message, changes, changed = 0, outcome, deleted }) => (
+      {versions.map(({ version, by, at, job, message, changes, changed = 0, outcome, deleted, ...rest }) => (
         <li key={version}>
           <p>
             <strong>Version {version}</strong> {deleted ? 'deleted ' : ''}by <strong>{by}</strong>,{' '}
@@ -102,6 +102,7 @@ function Versions({ versions, isOfKey = false }: VersionsProps) {
               </>
             )}
           </p>
+          <Origin of={rest.promotedFrom} />
           {message !== undefined && (
             <p>
               <q>{firstLineOf(message)}</q>
@@ -126,5 +127,14 @@ function Versions({ versions, isOfKey = false }: VersionsProps) {
         </li>
       ))}
     </ol>
+  )
+}
+
+function Origin({ of }: { readonly of: HistoryView['promotedFrom'] }) {
+  if (of === undefined) return null
+  return (
+    <p>
+      Promoted from <a href={pathHref(of.path)}>{of.path}</a> version {of.version}.
+    </p>
   )
 }

@@ -9,6 +9,7 @@ import { useUnsent } from '../../data/unsent.ts'
 import { Action, OnlyNow } from '../../parts/action.tsx'
 import { Redacted } from '../../parts/redacted.tsx'
 import { EntryChanges } from '../../parts/diff.tsx'
+import { Evidence } from '../../parts/evidence.tsx'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { LongTable } from '../../parts/table.tsx'
 import { Status } from '../../parts/status.tsx'
@@ -113,6 +114,11 @@ export function RequestPage({ id }: { readonly id: string }) {
             </p>
           ))}
           <OnlyNow>{isOpen(found) && found.plan.digest !== null && <Effect request={found} />}</OnlyNow>
+          {found.evidence !== undefined && (
+            <Panel title="Where the values ran">
+              <Evidence evidence={found.evidence} />
+            </Panel>
+          )}
           <Approvals request={found} />
           {isOpen(found) && <Steps request={found} />}
         </>
@@ -135,8 +141,13 @@ function Effect({ request }: { readonly request: RequestView }) {
   return (
     <Panel title="Changes">
       <Loaded of={diff}>
-        {({ sets, documents = [], hidden = [] }) => (
+        {({ sets, documents = [], hidden = [], warnings = [] }) => (
           <>
+            {warnings.map(warning => (
+              <p key={warning} class="note warn">
+                {warning}
+              </p>
+            ))}
             {sets.map(({ path, changes }) => (
               <section key={path}>
                 <h3>{path}</h3>

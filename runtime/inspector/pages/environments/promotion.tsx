@@ -1,0 +1,181 @@
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
+import type { ComparedKey, PromotionView } from '../../../core/contract/promotion-views.ts'
+import type { RequestView } from '../../../core/contract/request-views.ts'
+import type { GroupView, JobView } from '../../../core/contract/views.ts'
+import { navigate } from '../../app/route.ts'
+import { type Problem, problemOf, send } from '../../data/api.ts'
+import { createStore } from '../../data/store.ts'
+import { Action } from '../../parts/action.tsx'
+import { EntryChanges } from '../../parts/diff.tsx'
+import { Evidence } from '../../parts/evidence.tsx'
+import { namesText, plural } from '../../parts/format-text.ts'
+import { Panel, ProblemNotice } from '../../parts/panel.tsx'
+import { useReach } from '../groups/reach.ts'
+import { isPromotable, type Pair, pairsOf } from './promotion-pairs.ts'
+
+/** The dialog shows the equivalent command only up to this many keys. */
+const COMMAND_KEYS_MAX = 10
+const AUTOMATIC = 'automatic'
+
+interface PromotionProps {
+  readonly groups: readonly GroupView[]
+  readonly rows: readonly ComparedKey[]
+  readonly selected: ReadonlySet<string>
+  readonly select: (keys: ReadonlySet<string>) => void
+}
+
+/** Promotes the selected keys from one column to another. Each pair of paths is a separate promotion. */
+export function Promotion({ groups, rows, selected, select }: PromotionProps) {
+  const names = groups.map(({ name }) => name)
+  const [from, setFrom] = useState(names[0] ?? '')
+  const [wantedTo, setTo] = useState('')
+  const [wantedPath, setPath] = useState(AUTOMATIC)
+  const [message, setMessage] = useState('')
+  const others = names.filter(name => name !== from)
+  const to = others.includes(wantedTo) ? wantedTo : (names[names.indexOf(from) + 1] ?? others.at(-1) ?? '')
+  const sideOf = (name: string) => ({
+    at: names.indexOf(name),
+    sets: groups[names.indexOf(name)]?.sets ?? [],
+  })
+  const [source, target] = [sideOf(from), sideOf(to)]
+  const path = target.sets.find(one => one === wantedPath)
+  const differing = rows.filter(row => isPromotable(row, source, target))
+  const chosen = differing.filter(({ key }) => selected.has(key))
+  const skipped = selected.size - chosen.length
+  return (
+    <Panel title="Promotion">
+      <div class="fields">
+        <Choice label="From" value={from} choices={names} choose={setFrom} />
+        <Choice label="To" value={to} choices={others} choose={setTo} />
+        <Choice
+          label="Target ConfigSet"
+          value={path ?? AUTOMATIC}
+          choices={[AUTOMATIC, ...target.sets]}
+          choose={setPath}
+        />
+        <label>
+          Message{' '}
+          <input value={message} maxLength={200} onInput={event => setMessage(event.currentTarget.value)} />
+        </label>
+      </div>
+      <div class="fields">
+        <button type="button" onClick={() => select(new Set(differing.map(({ key }) => key)))}>
+          Select {plural(differing.length, 'differing key')}
+        </button>
+        <button type="button" onClick={() => select(new Set())}>
+          Clear selection
+        </button>
+        <span class="quiet" role="status">
+          {plural(selected.size, 'key')} selected
+          {skipped > 0 && `. Skipped because ${from} has no different value: ${skipped.toLocaleString()}`}
+        </span>
+      </div>
+      {pairsOf(chosen, source, target, path).map(pair => (
+        <div class="actions" key={`${pair.from} ${pair.to}`}>
+          <Promote pair={pair} group={to} message={message} />
+          <span>
+            {namesText(pair.keys)}: <code>{pair.from}</code> → <code>{pair.to ?? to}</code>
+          </span>
+        </div>
+      ))}
+    </Panel>
+  )
+}
+
+interface ChoiceProps {
+  readonly label: string
+  readonly value: string
+  readonly choices: readonly string[]
+  readonly choose: (value: string) => void
+}
+
+function Choice({ label, value, choices, choose }: ChoiceProps) {
+  return (
+    <label>
+      {label}{' '}
+      <select aria-label={label} value={value} onChange={event => choose(event.currentTarget.value)}>
+        {choices.map(one => (
+          <option key={one}>{one}</option>
+        ))}
+      </select>
+    </label>
+  )
+}
+
+function Promote({
+  pair,
+  group,
+  message,
+}: {
+  readonly pair: Pair
+  readonly group: string
+  readonly message: string
+}) {
+  const { from, to, keys } = pair
+  const isShown = useMemo(() => createStore(false), [])
+  // Central refuses the promotion if it no longer matches the preview that the user confirmed.
+  const digest = useRef<string | undefined>(undefined)
+  const isPlain = keys.length <= COMMAND_KEYS_MAX && keys.every(key => /^\w[\w./-]*$/.test(key))
+  return (
+    <Action
+      verb="promote"
+      object={`${plural(keys.length, 'key')} to ${to ?? group}`}
+      command={isPlain ? `konor config promote ${from} ${to} ${keys.join(' ')}` : undefined}
+      unless={to === undefined ? `${group} has no ConfigSet of its own` : undefined}
+      isShown={isShown}
+      effect={
+        <Preview
+          pair={pair}
+          onLoad={preview => {
+            digest.current = preview?.digest
+            isShown.set(preview !== undefined)
+          }}
+        />
+      }
+      act={async () => {
+        const body = { ...pair, digest: digest.current }
+        const made = await send<JobView | RequestView>('POST', '/promotions', { body, message })
+        navigate(`/${'approvals' in made ? 'requests' : 'jobs'}/${made.id}`)
+      }}
+    />
+  )
+}
+
+interface PreviewProps {
+  readonly pair: Pair
+  /** Called with undefined when the dialog closes. */
+  readonly onLoad: (preview: PromotionView | undefined) => void
+}
+
+function Preview({ pair, onLoad }: PreviewProps) {
+  const [preview, setPreview] = useState<PromotionView>()
+  const [problem, setProblem] = useState<Problem>()
+  const reach = useReach(({ sets, overrides = [] }) =>
+    [...sets, ...overrides.map(({ set }) => set)].includes(pair.to ?? ''),
+  )
+  useEffect(() => {
+    const closed = new AbortController()
+    send<PromotionView>('POST', '/promotions/preview', { body: pair, signal: closed.signal }).then(
+      found => {
+        setPreview(found)
+        onLoad(found)
+      },
+      (thrown: unknown) => setProblem(problemOf(thrown)),
+    )
+    return () => {
+      closed.abort()
+      onLoad(undefined)
+    }
+  }, [pair])
+  if (problem !== undefined) return <ProblemNotice problem={problem} />
+  if (preview === undefined) return <p class="quiet">Loading…</p>
+  const { to, changes, evidence, needsRequest, warnings } = preview
+  return (
+    <>
+      {needsRequest && <p>{to} requires approval, so this creates a change request.</p>}
+      <p>{reach.text}</p>
+      <Evidence evidence={evidence} warnings={warnings} />
+      <EntryChanges changes={changes} />
+    </>
+  )
+}

@@ -1,0 +1,80 @@
+import { CrashCluster, manifest } from '../crash/crash-cluster.ts'
+import { testWith } from '../kit/test-with.test.kit.ts'
+import { openBrowser, InspectorUser } from './browse.ts'
+
+const testInBrowser = await testWith('chromium')
+
+const many = Object.fromEntries(Array.from({ length: 5_000 }, (_, index) => [`shared-${index}`, index]))
+
+function environment(name: string, entries: object, upstream?: string): string {
+  const spec = {
+    sets: ['/base', `/${name}`],
+    policy: 'strong',
+    ...(upstream && { after: { groups: [upstream] } }),
+  }
+  return manifest('ConfigSet', { path: `/${name}` }, { entries }) + manifest('Group', { name }, spec)
+}
+
+testInBrowser(
+  'the environments page compares a chain of groups and promotes selected keys',
+  async (t, chromium) => {
+    t.timeout(5 * 60_000)
+    const cluster = await CrashCluster.start(t, { groups: [{ name: 'test', uses: 'strong' }], nodes: 1 })
+    const { control } = cluster
+    const apply = (body: string) => control.run({ method: 'POST', path: '/api/v1/apply', body })
+    await apply(
+      manifest('ConfigSet', { path: '/base' }, { entries: many }) +
+        environment('test', { limit: 5, debug: true }) +
+        environment('staging', { limit: 1 }, 'test') +
+        environment('prod', { limit: 1 }, 'staging') +
+        environment('other', {}),
+    )
+    await cluster.konor('config', 'set', '/test', 'password=zq-secret', '--seal', '--wait')
+    await apply(manifest('Namespace', { path: '/prod' }, { approvals: 1 }))
+    const person = await InspectorUser.signIn(await openBrowser(t, chromium), cluster)
+    const { page } = person
+    const columns = () => page.getByRole('table').getByRole('columnheader').allInnerTexts()
+    const isAccessible = async (what: string) => {
+      for (const colorScheme of ['dark', 'light'] as const) {
+        await page.emulateMedia({ colorScheme })
+        t.deepEqual(await person.accessibilityViolations(), [], `${what}, ${colorScheme}`)
+      }
+    }
+
+    await person.goTo('/environments')
+    await page.getByRole('link', { name: 'test → staging → prod' }).waitFor()
+    await person.sees('1 to 50 of 5,003')
+    t.deepEqual(await columns(), ['Key', 'test', 'staging', 'prod'])
+    await page.getByRole('link', { name: 'different 3' }).click()
+    t.regex(
+      await page.getByRole('row', { name: /^limit/ }).innerText(),
+      /5\s+\/test\s+≠\s+differs from test:\s+1\s+\/staging\s+1/,
+    )
+    await page.getByRole('button', { name: 'Select 3 differing keys' }).click()
+    await page.getByRole('checkbox', { name: 'debug' }).uncheck()
+    await isAccessible('page')
+    await page.getByRole('button', { name: 'Promote', exact: true }).click()
+    const dialog = page.getByRole('dialog')
+    t.regex(await dialog.getByRole('row', { name: /^limit/ }).innerText(), /limit\s+test\s+\w+\s+2\s+1/)
+    await isAccessible('dialog')
+    t.false((await page.content()).includes('zq-secret'))
+    await dialog.getByRole('button', { name: 'Promote 2 keys to /staging' }).click()
+    await page.waitForURL(/\/jobs\//)
+    await control.settled(page.url().split('/').at(-1) ?? '')
+    t.like(await control.effective('staging'), { limit: 5, debug: undefined })
+
+    await person.goTo('/environments?groups=prod,other&state=different')
+    await page.getByLabel('Group to add').selectOption('test')
+    await page.getByRole('button', { name: 'Add group' }).click()
+    await page.getByRole('button', { name: 'Remove other' }).click()
+    await page.reload()
+    await page.getByRole('checkbox', { name: 'limit' }).check()
+    t.deepEqual(await columns(), ['Key', 'test', 'prod'])
+    t.regex(await person.clickAndConfirm('Promote'), /creates a change request/)
+    await page.waitForURL(/\/requests\//)
+    const evidence = page.getByRole('table', { name: 'Where the values ran' })
+    t.regex(await evidence.innerText(), /limit\s+test\s+\w+\s+2\s+1/)
+    await isAccessible('request')
+    t.deepEqual(person.pageErrors, [])
+  },
+)
