@@ -15,6 +15,13 @@ export const engineErrors = errorTable({
     title: 'The action is not possible in the current state',
     help: 'Run `konor describe` on the resource to see its state and the available actions.',
   },
+  KONOR_ENGINE_NOT_PROMOTABLE: {
+    status: 409,
+    exit: 4,
+    retryable: false,
+    title: 'The source has no committed value to promote',
+    help: 'Every group that uses the source must have committed the value, and none may be degraded. Check them with `konor config history PATH` and `konor get groups`. To copy a value that has not run, use `konor config set`.',
+  },
   KONOR_ENGINE_VERSION_MOVED: {
     status: 412,
     exit: 4,
@@ -27,7 +34,7 @@ export const engineErrors = errorTable({
     exit: 4,
     retryable: false,
     title: 'Groups run different versions of the path',
-    help: 'Specify the base version for the change with `konor config set … --from VERSION`, `konor request create … --from VERSION` or `?from=VERSION`. To view a version, run `konor config get PATH --at VERSION`.',
+    help: 'Specify the base version for the change with `konor config set … --from VERSION`, `konor request create … --from VERSION` or `?from=VERSION`. A promotion takes `--base VERSION`. To view a version, run `konor config get PATH --at VERSION`.',
   },
   KONOR_ENGINE_PLAN_MOVED: {
     status: 409,

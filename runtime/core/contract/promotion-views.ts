@@ -13,9 +13,6 @@ import {
 import { entriesDiff } from './diff-views.ts'
 import { writeWarnings } from './job-views.ts'
 
-/** Maximum ConfigSets and groups in one comparison. */
-export const SIDES_MAX = 12
-
 const cell = object({
   value: anyValue,
   from: text('the ConfigSet that provides the value'),

@@ -72,3 +72,6 @@ export function isSecureUrl({ protocol, hostname }: URL): boolean {
 }
 /** Maximum size of an uploaded state file. In base64 it fits in a manifest body. */
 export const ENGINE_STATE_BYTES_MAX = 24 * 1024 * 1024
+
+/** Maximum ConfigSets and groups in one comparison. */
+export const SIDES_MAX = 12

@@ -112,6 +112,9 @@ test('a sealed value is compared and resealed without its plaintext, for publish
   t.is(outcome(await promote(nobody, { to: '/mine', keys: ['limit'] })), DENIED)
   t.is(outcome(await promote(shop.publisher, { to: BANK, keys: ['limit'] })), DENIED)
   t.is(outcome(await promote(shop.publisher, { keys: ['password'] })), 'ok')
+  t.like((await root.ask('GET', 'audit?action=config.reveal')).body.items, [
+    { actor: 'key/shop-publisher', detail: { keys: ['password'] } },
+  ])
   for (const sides of [`${STAGING},${PROD}`, 'group/staging,group/prod'])
     t.deepEqual(await differing(sides), ['limit', 'own'])
   await root.apply(
@@ -175,4 +178,22 @@ test('where approvals are needed, a promotion is a request with evidence that it
   // The owners of the target see the change in the audit log, even without a role at the source.
   const [entry] = (await bank.admin.ask('GET', 'audit?action=request.publish')).body.items
   t.deepEqual(entry.detail.sets[0].promotedFrom, evidence.from)
+})
+
+test('evidence covers a map that merges deeply, and a value that is only in an override', async t => {
+  const { root, change } = await environments(t)
+  await root.apply(
+    'ConfigSet /shop/base { entries: { pool: { min: 1 } } }',
+    'ConfigSet /shop/qa { entries: { pool: { max: 5, idle: 2 } } }',
+    'ConfigSet /shop/eu { entries: { zone: eu } }',
+    'Group qa { sets: [/shop/base, /shop/qa], merge: deep, overrides: [{ where: { region: eu }, set: /shop/eu }], policy: eventual }',
+  )
+  await change('/shop/qa', { set: { pool: { max: 5 } } })
+  const [second, first] = (await root.ask('GET', 'groups/qa/revisions')).body.items
+  for (const [from, since] of [
+    ['/shop/qa', second.at],
+    ['/shop/eu', first.at],
+  ])
+    t.like((await preview(root, { from, all: true })).evidence.items[0], { groups: [{ group: 'qa', since }] })
+  t.regex((await root.ask('GET', 'comparison?sides=group/qa')).body.warnings[0], /omits the overrides/)
 })

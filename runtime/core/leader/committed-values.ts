@@ -24,17 +24,14 @@ export interface SourceGroup {
 }
 
 /**
- * Returns the groups that have finished a rollout of a path, newest version first. Throws `KONOR_ENGINE_NOT_POSSIBLE`
+ * Returns the groups that have finished a rollout of a path, newest version first. Throws `KONOR_ENGINE_NOT_PROMOTABLE`
  * if there is none, or if a node rejected what one of them committed.
  */
 export function sourceGroups(view: StateView, path: string, reader: Reader): readonly SourceGroup[] {
   if (contextAt(view, configSetAddress(path)) === undefined)
     throw new KonorError('KONOR_ENGINE_NOT_FOUND', `ConfigSet ${path} not found`, { details: { path } })
   const users = groupsLayering(view, path)
-  if (users.length === 0)
-    throw cannotPromote(path, 'no group uses it, so its values have not run anywhere', {
-      help: 'Add the path to a group. To copy untested values, use `konor config export` and `konor config import`.',
-    })
+  if (users.length === 0) throw cannotPromote(path, 'no group uses it, so its values have not run anywhere')
   const found = users.flatMap(group => {
     const revision = finishedRevision(view, group)
     const pin = revision?.pins[path]
@@ -74,16 +71,9 @@ export function groupLabel(reader: Reader, name: string): string {
   return reader.sees(groupAddress(name)) ? `group ${name}` : 'a group that you cannot view'
 }
 
-export function cannotPromote(
-  path: string,
-  why: string,
-  {
-    help = '`konor config history PATH` shows the outcome of each version, and `konor get groups` the state of each group.',
-  } = {},
-): KonorError {
-  return new KonorError('KONOR_ENGINE_NOT_POSSIBLE', `cannot promote from ${path}: ${why}`, {
+export function cannotPromote(path: string, why: string): KonorError {
+  return new KonorError('KONOR_ENGINE_NOT_PROMOTABLE', `cannot promote from ${path}: ${why}`, {
     details: { path },
-    help,
   })
 }
 

@@ -129,7 +129,6 @@ function selectedKeys(
   if (missing.length === 0) return [...new Set(keys ?? committed)].sort()
   throw new KonorError('KONOR_ENGINE_NOT_FOUND', `${from} has no committed value for ${keysText(missing)}`, {
     details: { path: from },
-    help: 'Check the key with `konor config history PATH`. A key whose first value was rolled back or is still rolling out cannot be promoted.',
   })
 }
 
@@ -145,9 +144,7 @@ function keysOfJob(
   const versions = contextAt(view, configSetAddress(path))?.versions ?? []
   const made = versions.find(one => one.job === job && !one.deleted)
   if (made === undefined)
-    throw new KonorError('KONOR_ENGINE_NOT_FOUND', `no retained version of ${path} comes from job ${job}`, {
-      help: '`konor config history PATH` lists the job of each version.',
-    })
+    throw new KonorError('KONOR_ENGINE_NOT_FOUND', `no retained version of ${path} comes from job ${job}`)
   const after = pinnedEntries(preparation, made)
   const edit = contextAt(view, jobAddress(job))?.edits?.find(one => one.path === path)
   const isSame = sameAt(seals, path)
@@ -198,9 +195,6 @@ function agreedEntries(
     throw cannotPromote(
       path,
       `its groups have committed different values for ${keysText(differing)}: ${where.join(', and ')}`,
-      {
-        help: 'Wait until the rollout has reached every group, or fix the group that rolled back. Keys on which the groups agree can be promoted now.',
-      },
     )
   }
   return newest.entries
@@ -218,7 +212,6 @@ function targetEntries(preparation: Preparation, { to, base }: Promotion): Entri
     if (!isKonorError(thrown, 'KONOR_ENGINE_VERSIONS_DIFFER')) throw thrown
     throw new KonorError(thrown.code, thrown.message.replace(/--from$/, '--base'), {
       details: thrown.details,
-      help: 'Specify the version of the target to change with `konor config promote … --base VERSION`.',
     })
   }
 }

@@ -1,5 +1,6 @@
 import type { FastifyInstance } from 'fastify'
 import { array, boolean, closed, digest, flag, ref, text } from '../../../core/manifest/json-schema.ts'
+import { SIDES_MAX } from '../../../core/contract/rest-terms.ts'
 import { pathSchema } from '../../../core/manifest/schemas.ts'
 import { jobResponses, query, routeSchema } from '../schemas/route-schema.ts'
 import type { Promotion, ComparedSide } from '../../../core/contract/writes.ts'
@@ -8,7 +9,6 @@ import { startVersion } from '../../../core/contract/request-views.ts'
 import type { ApiContext } from '../api-context.ts'
 import {
   promotionSchema,
-  SIDES_MAX,
   comparisonSchema,
   type ComparisonView,
 } from '../../../core/contract/promotion-views.ts'
@@ -121,8 +121,14 @@ async function readSide(
   name: string,
 ): Promise<ComparedSide & { readonly warnings: readonly string[] }> {
   if (name.startsWith(GROUP_PREFIX) && isName(name.slice(GROUP_PREFIX.length))) {
-    const { entries, from, revision } = await reads.effective(name.slice(GROUP_PREFIX.length), undefined)
-    return { entries, from, warnings: revision === null ? [`${name} has no committed revision`] : [] }
+    const group = name.slice(GROUP_PREFIX.length)
+    const { entries, from, revision } = await reads.effective(group)
+    const hasOverrides = (reads.group(group).overrides ?? []).length > 0
+    const warnings = [
+      ...(revision === null ? [`${name} has no committed revision`] : []),
+      ...(hasOverrides ? [`the comparison omits the overrides of ${name}, so some nodes may have other values`] : []),
+    ]
+    return { entries, from, warnings }
   }
   if (!isPath(name))
     throw invalid(`expected a path such as /shop/prod, or group/NAME, got ${JSON.stringify(name)}`)

@@ -1,9 +1,10 @@
+import type { Entries } from '../../../core/manifest/manifest-document.ts'
 import type { Digest } from '../../../../actors/vocabulary/canonical/digest.ts'
 import type { WritesContext } from './writes-context.ts'
 import type { PromotionPlan } from '../../../core/leader/plan-promotion.ts'
 import type { EvidenceView, RunView } from '../../../core/contract/promotion-views.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
-import { groupAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { groupAddress, nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { DecodedBlobs } from '../reads/decoded-blobs.ts'
 import {
   sameAt,
@@ -14,22 +15,36 @@ import {
   keysText,
 } from '../../../core/leader/committed-values.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
-import type { GroupContext } from '../../../../actors/group/context.ts'
-import { contextOf, isDone } from '../../../core/kernel/actor-record.ts'
+import { contextOf, isDone, contextAt } from '../../../core/kernel/actor-record.ts'
 import type { Preparation } from '../../../core/leader/preparation.ts'
 import type { RequestContent } from '../../../core/contract/writes.ts'
 import { readerOf, SEES_ALL } from '../../../core/governance/reader.ts'
 import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import { type Bundled, bundleDigests, bundleFor } from '../../../../actors/vocabulary/layering.ts'
-import { boundTo } from '../../../core/leader/commands/machine-rights.ts'
+import { layerEntries } from '../../../core/planner/resolve-bundle.ts'
+import { bundleFor, variantName, trustedLabels } from '../../../../actors/vocabulary/layering.ts'
 
 /** Maximum groups that the evidence names. */
 const GROUPS_MAX = 20
 /** Maximum bytes of earlier bundles that are read per group. Beyond that, the evidence understates the duration. */
 const HISTORY_BYTES_MAX = 32 * 1024 * 1024
 
-/** The running processes that acknowledged one bundle, by node. */
-type Acknowledged = ReadonlyMap<Digest, ReadonlyMap<string, number>>
+/** A live node's running processes that acknowledged the bundle which the node serves. */
+interface Acknowledged {
+  /** The node's variant of the source revision. */
+  readonly variant: string
+  readonly bundle: Digest
+  readonly processes: number
+}
+
+interface Lookup {
+  readonly blobs: DecodedBlobs
+  readonly isSame: ReturnType<typeof sameAt>
+  /** The promoted values. */
+  readonly values: Entries
+}
+
+/** Returns the keys that have the expected value in a bundle. */
+type KeysIn = (bundle: Digest) => Promise<ReadonlySet<string>>
 
 /** Collects where the values of a promotion are in effect, since when, and on how many processes. */
 export async function collectEvidence(
@@ -43,18 +58,13 @@ export async function collectEvidence(
   // The evidence depends on all layers of a group.
   const readable = plan.sources.filter(({ group }) => reader.reads(groupAddress(group.name)))
   // Read the state before the first await, so that all groups are described at the same record.
-  const sources = readable
-    .slice(0, GROUPS_MAX)
-    .map(source => [source, acknowledgedIn(view, source.group)] as const)
+  const sources = readable.slice(0, GROUPS_MAX).map(source => [source, acknowledgedIn(view, source)] as const)
   const keys = Object.keys(plan.values)
   const blobs = new DecodedBlobs(digest => leader.getBlob(digest))
   const isSame = sameAt(leader.seals, plan.origin.path)
-  const keysIn: KeysIn = async digest => {
-    const bundle = await blobs.get(digest)
-    return new Set(keys.filter(key => isSame(key, valueIn(bundle, key), plan.values[key])))
-  }
+  const lookup = { blobs, isSame, values: plan.values }
   const runs: ReadonlyMap<string, RunView>[] = []
-  for (const [source, acknowledged] of sources) runs.push(await runsIn(source, acknowledged, keysIn))
+  for (const [source, acknowledged] of sources) runs.push(await runsIn(source, acknowledged, lookup))
   const items = new Map<string, { readonly keys: string[]; readonly groups: readonly RunView[] }>()
   for (const key of keys) {
     const groups = runs.flatMap(one => one.get(key) ?? [])
@@ -74,34 +84,66 @@ export async function collectEvidence(
   }
 }
 
-/** Returns the promoted keys that have the promoted value in a bundle. Another layer may override a key. */
-type KeysIn = (bundle: Digest) => Promise<ReadonlySet<string>>
-
+/** Adds up the variants of a group. Where they differ, the shortest duration counts. */
 async function runsIn(
   source: SourceGroup,
-  acknowledged: Acknowledged,
-  keysIn: KeysIn,
+  acknowledged: readonly Acknowledged[],
+  lookup: Lookup,
 ): Promise<ReadonlyMap<string, RunView>> {
-  const since = await committedSince(source, keysIn)
-  const bundles: (readonly [ReadonlySet<string>, number, number])[] = []
-  for (const [digest, byNode] of acknowledged)
-    bundles.push([await keysIn(digest), byNode.size, [...byNode.values()].reduce((a, b) => a + b, 0)])
-  return new Map(
-    [...since].map(([key, sinceMs]) => {
-      const having = bundles.filter(([keys]) => keys.has(key))
-      const nodes = having.reduce((sum, [, count]) => sum + count, 0)
-      const processes = having.reduce((sum, [, , count]) => sum + count, 0)
-      return [key, { group: source.group.name, since: isoTime(sinceMs), processes, nodes }]
-    }),
-  )
+  const { group, revision } = source
+  const runs = new Map<string, RunView>()
+  for (const [variant, { digest }] of Object.entries(revision.variants ?? { '': revision })) {
+    const keysIn = await matcherOf(lookup, digest, revision.layering?.merge === 'deep')
+    const onVariant = acknowledged.filter(one => one.variant === variant)
+    const bundles = []
+    for (const bundle of new Set(onVariant.map(one => one.bundle))) {
+      const nodes = onVariant.filter(one => one.bundle === bundle)
+      const processes = nodes.reduce((sum, one) => sum + one.processes, 0)
+      bundles.push({ keys: await keysIn(bundle), nodes: nodes.length, processes })
+    }
+    for (const [key, sinceMs] of await committedSince(source, variant, digest, keysIn)) {
+      const before = runs.get(key)
+      const counted = [...(before ? [before] : []), ...bundles.filter(({ keys }) => keys.has(key))]
+      runs.set(key, {
+        group: group.name,
+        since: isoTime(Math.max(sinceMs, before ? Date.parse(before.since) : 0)),
+        processes: counted.reduce((sum, one) => sum + one.processes, 0),
+        nodes: counted.reduce((sum, one) => sum + one.nodes, 0),
+      })
+    }
+  }
+  return runs
 }
 
-/** Returns, for each key that is in effect, the time from which the group had its value without interruption. */
+/** Expects the values of the current bundle, for the promoted keys that no later layer overrides. */
+async function matcherOf(
+  { blobs, isSame, values }: Lookup,
+  current: Digest,
+  isDeep: boolean,
+): Promise<KeysIn> {
+  const expected = await blobs.get(current)
+  // A value is in effect if layering it on top of the bundle changes nothing.
+  const layers = [
+    { path: '', entries: expected },
+    { path: '', entries: values, isDeep },
+  ]
+  const inEffect = [...layerEntries(layers, new Set(Object.keys(values)))]
+    .filter(([key, { value }]) => isSame(key, valueIn(expected, key), value))
+    .map(([key]) => key)
+  return async digest => {
+    const bundle = await blobs.get(digest)
+    return new Set(inEffect.filter(key => isSame(key, valueIn(bundle, key), valueIn(expected, key))))
+  }
+}
+
+/** Returns, for each key that is in effect, the time from which a variant had its value without interruption. */
 async function committedSince(
   { group, revision }: SourceGroup,
+  variant: string,
+  current: Digest,
   keysIn: KeysIn,
 ): Promise<ReadonlyMap<string, number>> {
-  let unbroken = [...(await keysInAny(revision, keysIn))]
+  let unbroken = [...(await keysIn(current))]
   const since = new Map(unbroken.map(key => [key, revision.atMs]))
   let newer = revision
   let readBytes = 0
@@ -110,34 +152,30 @@ async function committedSince(
     const wasActive = one.outcome === 'committed' || newer.kind === 'restore' || newer.kind === 'rollback'
     newer = one
     if (!wasActive) continue
+    const bundle = one.variants === undefined ? one : one.variants[variant]
     readBytes += one.sizeBytes
-    if (unbroken.length === 0 || readBytes > HISTORY_BYTES_MAX) break
-    const same = await keysInAny(one, keysIn)
+    if (bundle === undefined || unbroken.length === 0 || readBytes > HISTORY_BYTES_MAX) break
+    const same = await keysIn(bundle.digest)
     unbroken = unbroken.filter(key => same.has(key))
     if (one.outcome === 'committed') for (const key of unbroken) since.set(key, one.atMs)
   }
   return since
 }
 
-/** With overrides, a value is in effect if any variant has it. */
-async function keysInAny(content: Bundled, keysIn: KeysIn): Promise<ReadonlySet<string>> {
-  const found = new Set<string>()
-  for (const digest of bundleDigests(content)) for (const key of await keysIn(digest)) found.add(key)
-  return found
-}
-
-/** Counts only processes on live nodes that report the revision which their node serves. */
-function acknowledgedIn(view: StateView, group: GroupContext): Acknowledged {
-  const found = new Map<Digest, Map<string, number>>()
-  for (const record of view.listBelow(`sub/${group.name}/`)) {
-    const { node, offline, active, known = [] } = contextOf(record)
-    const content = group.revisions.find(({ revision }) => revision === active)
-    const digest = content && bundleFor(content, boundTo(view, node)).digest
-    const count = known.filter(({ state, revision }) => state === 'running' && revision === active).length
-    if (isDone(record) || offline || digest === undefined || count === 0) continue
-    found.set(digest, (found.get(digest) ?? new Map<string, number>()).set(node, count))
-  }
-  return found
+function acknowledgedIn(
+  view: StateView,
+  { group, revision: { layering, variants } }: SourceGroup,
+): readonly Acknowledged[] {
+  return view.listBelow(`sub/${group.name}/`).flatMap(record => {
+    const { node, offline, active, digest, known = [] } = contextOf(record)
+    const served = group.revisions.find(({ revision }) => revision === active)
+    const processes = known.filter(({ state, revision }) => state === 'running' && revision === active).length
+    if (isDone(record) || offline || served === undefined || processes === 0) return []
+    const bound = contextAt(view, nodeAddress(node))?.bound
+    if (digest !== bundleFor(served, bound).digest) return []
+    const variant = variants === undefined ? '' : variantName(layering, trustedLabels(layering, bound))
+    return [{ variant, bundle: digest, processes }]
+  })
 }
 
 /** Warns a reviewer about promoted values that the source has replaced or rolled back since. */
@@ -162,7 +200,10 @@ export function outdatedEvidenceWarnings(
       `${path} no longer runs the promoted value of ${keysText(outdated)}: it was changed or rolled back after this request was created`,
     ]
   } catch (thrown) {
-    if (!isKonorError(thrown, 'KONOR_ENGINE_NOT_POSSIBLE') && !isKonorError(thrown, 'KONOR_ENGINE_NOT_FOUND'))
+    if (
+      !isKonorError(thrown, 'KONOR_ENGINE_NOT_PROMOTABLE') &&
+      !isKonorError(thrown, 'KONOR_ENGINE_NOT_FOUND')
+    )
       throw thrown
     return [
       `the evidence is out of date: a group that uses ${path} is now degraded, or no group runs that path`,

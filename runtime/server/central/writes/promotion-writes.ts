@@ -16,6 +16,7 @@ import { idempotencyOf } from '../../../core/leader/input-of.ts'
 import { receiptOf } from '../../../core/leader/commands/idempotency.ts'
 import { contextOf } from '../../../core/kernel/actor-record.ts'
 import { keysText } from '../../../core/leader/committed-values.ts'
+import { auditReveal } from './seal-writes.ts'
 
 const TITLE_LENGTH_MAX = 200
 
@@ -48,6 +49,8 @@ export function promotionWrites(
       if (earlier !== undefined && 'request' in earlier)
         return { request: await createRequest({ changes: [], sources: [] }, caller) }
       const { plan, needsRequest } = earlier === undefined ? await rehearse(context, promotion, caller) : {}
+      // The caller may be able to read a secret at the target, so the audit log treats the copy as a reveal.
+      if (plan !== undefined) await auditReveal(context, caller, promotion.from, plan.values)
       if (plan !== undefined && needsRequest === true) {
         const { evidence } = await collectEvidence(context, caller.principal, plan)
         const title = titleOf(plan, caller)
@@ -81,7 +84,6 @@ function preparePromotion(
       `the values of ${promotion.from} or ${promotion.to} changed after the preview`,
       {
         details: { expected: promotion.digest, found: plan.digest },
-        help: 'Review the promotion again, then repeat it.',
       },
     )
   const request = { ...submission, promotedFrom: plan.origin }

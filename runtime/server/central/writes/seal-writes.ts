@@ -8,7 +8,7 @@ import { editedSet, withSealed } from '../../../core/leader/edited-set.ts'
 import { prepareApply } from '../../../core/leader/prepare-apply.ts'
 import { SEAL_ACTION } from '../../../core/leader/commands/declare-body.ts'
 import { contextOf } from '../../../core/kernel/actor-record.ts'
-import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
+import type { Entries, ManifestDocument } from '../../../core/manifest/manifest-document.ts'
 import type { KeyRing } from '../../../lib/sealing/key-ring.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import { sealedInUse } from '../reads/sealed-in-use.ts'
@@ -33,10 +33,8 @@ export function sealWrites(context: WritesContext): SealWrites {
   const once = createOnce()
   return {
     async reveal(path, entries, caller) {
-      const keys = Object.keys(entries).filter(key => isSealed(entries[key]))
-      if (keys.length === 0) return entries
       // The audit record must be durable before any value is revealed.
-      await submitPlain(context, caller, 'reveal', { path, keys: keys.slice(0, KEYS_NAMED_MAX) })
+      await auditReveal(context, caller, path, entries)
       return seals.openAll(path, entries)
     },
     async sealValues(path, entries) {
@@ -88,6 +86,18 @@ export function sealWrites(context: WritesContext): SealWrites {
       return { job, skipped: reasons, left, requests: await requestsBehind(context) }
     },
   }
+}
+
+/** Authorizes and records access to the sealed values among these entries, if there are any. */
+export async function auditReveal(
+  context: WritesContext,
+  caller: Caller,
+  path: string,
+  entries: Entries,
+): Promise<void> {
+  const keys = Object.keys(entries).filter(key => isSealed(entries[key]))
+  if (keys.length > 0)
+    await submitPlain(context, caller, 'reveal', { path, keys: keys.slice(0, KEYS_NAMED_MAX) })
 }
 
 /**
