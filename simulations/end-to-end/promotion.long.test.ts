@@ -14,6 +14,11 @@ test('the CLI compares environments and promotes only what real processes accept
   const cluster = await CrashCluster.start(t, { groups, nodes: 3, processesPerNode: 1 })
   const { control } = cluster
   const konor = (line: string) => cluster.konor(...line.split(' '))
+  // A quorum counts only the nodes whose processes central already knows.
+  await pollUntil('central knows every process', async () => {
+    const nodes = await Promise.all(groups.map(({ name }) => control.groupNodes(name)))
+    return nodes.flat().every(({ processes }) => processes.length === 1)
+  })
   await control.put('canary/limit', 5)
   t.is((await control.put('canary/behave', 'reject'))?.state, 'failed')
   await control.put('loose/behave', 'reject n2-a')
@@ -32,7 +37,7 @@ test('the CLI compares environments and promotes only what real processes accept
   t.like(await konor('config diff group/canary /copy'), { code: 0, stdout: 'no differences\n' })
   t.regex((await konor('config history /copy')).stdout, /\/canary@2/)
   t.is((await konor('config ls /copy -o name')).stdout, 'configset/copy\n')
-  const { items } = JSON.parse((await konor('get values canary -o json')).stdout)
+  const { items } = JSON.parse((await konor('get values canary --node n1 -o json')).stdout)
   t.deepEqual(items.at(-1), { key: 'limit', value: 5, from: '/canary' })
   t.regex((await konor('promote')).stderr, /config promote FROM TO/)
 
