@@ -78,3 +78,31 @@ testInBrowser(
     t.deepEqual(person.pageErrors, [])
   },
 )
+
+testInBrowser(
+  'a job shows its way through the environments, and a user skips the soak',
+  async (t, chromium) => {
+    t.timeout(5 * 60_000)
+    const cluster = await CrashCluster.start(t, { groups: [], nodes: 0 })
+    const { control } = cluster
+    const after = { groups: ['staging'], soak: '1h' }
+    const body =
+      manifest('ConfigSet', { path: '/base' }, { entries: { limit: 1 } }) +
+      environment('test', {}) +
+      environment('staging', {}, 'test') +
+      manifest('Group', { name: 'prod' }, { sets: ['/base'], policy: 'strong', after })
+    await control.run({ method: 'POST', path: '/api/v1/apply', body })
+    const job = await control.send<{ id: string }>('PUT', '/api/v1/config/base/limit', { value: 2 })
+    const person = await InspectorUser.signIn(await openBrowser(t, chromium), cluster)
+    await person.goTo(`/jobs/${job.body.id}`)
+    const stages = person.page.getByRole('list', { name: 'Rollout order' })
+    await stages.getByText('Starts at').waitFor()
+    t.regex(await stages.innerText(), /test.*committed.*staging.*committed.*prod.*soaking for 1h in staging/s)
+    t.deepEqual(await person.accessibilityViolations(), [])
+    await stages.getByRole('button', { name: 'Skip the wait' }).click()
+    await person.page.getByRole('dialog').getByRole('button', { name: 'Skip the wait of prod' }).click()
+    await stages.getByRole('article', { name: 'prod' }).getByText('committed').waitFor()
+    t.deepEqual(await control.effective('prod'), { limit: 2 })
+    t.deepEqual(person.pageErrors, [])
+  },
+)

@@ -20,15 +20,21 @@ export class TutorialShell {
   constructor(t: TeardownContext, cwd: string, env: Readonly<Record<string, string>>) {
     const bin = join(cwd, '.bin')
     mkdirSync(bin)
-    writeFileSync(join(bin, 'konor'), `#!/bin/sh\nexec '${process.execPath}' '${KONOR_MAIN}' "$@"\n`, { mode: 0o755 })
-    this.#bash = new ChildProgram(t, 'bash', ['-e'], { cwd, env: { ...env, PATH: `${bin}:${process.env['PATH']}` } })
+    const script = `#!/bin/sh\nexec '${process.execPath}' '${KONOR_MAIN}' "$@"\n`
+    writeFileSync(join(bin, 'konor'), script, { mode: 0o755 })
+    this.#bash = new ChildProgram(t, 'bash', ['-e'], {
+      cwd,
+      env: { ...env, PATH: `${bin}:${process.env['PATH']}` },
+    })
   }
 
   /** Runs the commands, and returns their standard output. */
   async run(commands: string): Promise<string> {
     const [start, end] = [`start ${++this.#steps}`, `end ${this.#steps}`]
     this.#bash.write(`echo '<${start}>'\n{\n${commands}\n} </dev/null\necho '<${end}>'\n`)
-    const [, output = ''] = await this.#bash.waitForOutput(new RegExp(`<${start}>(.*)<${end}>`, 's'), { timeoutMs: 180_000 })
+    const [, output = ''] = await this.#bash.waitForOutput(new RegExp(`<${start}>(.*)<${end}>`, 's'), {
+      timeoutMs: 180_000,
+    })
     return output
   }
 }

@@ -70,7 +70,8 @@ test('an ordered change takes its soak time, and a rejection upstream keeps it f
   t.is(good?.end, 'committed')
   t.is(Math.round((good?.commitMs ?? 0) / 60_000), 120)
   const [bad] = await play({ uses: 'eventual' }, { topology, rejectShare: 1 })
-  t.regex(bad?.story.join('\n') ?? '', /stops the change before prod: upstream group staging rolled back/)
+  t.is(bad?.end, 'rolled-back')
+  t.notRegex(String(bad?.story), /revision \d+ of prod/)
 })
 
 test('a strong group with an offline node rolls back and names the node', async t => {
