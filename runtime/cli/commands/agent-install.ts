@@ -5,6 +5,7 @@ import { addExamples } from '../command-help.ts'
 interface Options {
   readonly dryRun?: true
   readonly purge?: true
+  readonly services?: string
 }
 
 /** Declares the subcommands of `konor agent`. They load lazily, so they do not slow the agent's startup. */
@@ -15,10 +16,16 @@ export function declareAgentInstall(agent: Command): void {
     .description(
       'Install the agent as a systemd service and join the cluster. The command creates the user konor-agent, stores the token in /etc/konor/token, and starts the unit. It then waits 30s (or --timeout) for the node to join. Flags of konor agent are passed to the service. If you pass none, the service keeps its previous flags. You can safely run the command again.',
     )
+    .option('--services <file>', 'also run this file of konor run --services, as the unit konor-services')
     .option('--dry-run', 'print the steps and files without changing anything')
-    .action(async ({ dryRun }: Options, command: Command) => {
+    .action(async ({ dryRun, services }: Options, command: Command) => {
       const { installAgent } = await import('../install/install-agent.ts')
-      await installAgent(await openSession(command), await sectionSettings(command, 'agent'), dryRun === true)
+      await installAgent(
+        await openSession(command),
+        await sectionSettings(command, 'agent'),
+        dryRun === true,
+        services,
+      )
     })
   addExamples(install, {
     examples: [
@@ -33,7 +40,7 @@ export function declareAgentInstall(agent: Command): void {
     .command('uninstall')
     .summary('stop the service and remove its unit and token')
     .description(
-      'Stop the service and remove its unit and token. The executable, the user and /etc/konor/konor.yaml remain. The data remains unless you pass --purge.',
+      'Stop the service and remove its unit and token. The unit konor-services and its programs stop too. The executable, the user and /etc/konor/konor.yaml remain. The data remains unless you pass --purge.',
     )
     .option('--purge', "also remove the data and the node's key, so the node needs a new token to rejoin")
     .option('--dry-run', 'print the steps without changing anything')

@@ -4,6 +4,8 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { parseDuration } from '../../../actors/vocabulary/duration.ts'
 import { openSession } from '../session.ts'
 import { addExamples } from '../command-help.ts'
+import { parseOnChange } from '../../../agent/run/run-command-options.ts'
+import type { ServiceHost } from '../services/supervise-services.ts'
 
 interface RunOptions {
   readonly group: string
@@ -21,6 +23,8 @@ interface RunOptions {
   readonly report?: true
   readonly socket?: string
   readonly process?: string
+  readonly services?: string
+  readonly dryRun?: true
 }
 
 const EXAMPLES = [
@@ -31,6 +35,7 @@ const EXAMPLES = [
   ],
   ['konor run --group nightly --once -- ./backup.sh', 'Run a script once and return its exit code'],
   ['konor run --group web --file /config/site.json', 'Keep a file up to date for another container'],
+  ['konor run --services /etc/konor/services.yaml', 'Run several services in one process'],
 ] as const
 
 export function declareRun(program: Command): void {
@@ -41,7 +46,7 @@ export function declareRun(program: Command): void {
       "Run a command with a group's entries as environment variables (rate-limit becomes RATE_LIMIT), and apply every change. A process reads its environment only at startup, so the default is to restart it. Without a command, konor run updates the --file files and runs --reload for a process that another supervisor manages.",
     )
     .argument('[command...]', 'command and its arguments, after --')
-    .requiredOption('--group <name>', 'group to read')
+    .option('--group <name>', 'group to read (required without --services)')
     .option(
       '--on-change <action>',
       'restart | signal:NAME | none: action after a change. To run a shell command, use --reload',
@@ -88,6 +93,8 @@ export function declareRun(program: Command): void {
       '--process <name>',
       'process name to report; each application needs its own name (default: the command name)',
     )
+    .option('--services <file>', 'run the services of this YAML file, whose fields are the flags above')
+    .option('--dry-run', 'with --services: validate the file and start nothing')
     .action(run)
   addExamples(subcommand, {
     examples: EXAMPLES,
@@ -96,31 +103,57 @@ export function declareRun(program: Command): void {
 }
 
 async function run(line: readonly string[], options: RunOptions, command: Command): Promise<void> {
-  const { parseOnChange } = await import('../../../agent/run/run-command-options.ts')
+  if (options.services !== undefined) {
+    const { runServices } = await import('../services/run-services.ts')
+    process.exitCode = await runServices(options.services, command, { settingsOf, start })
+    return
+  }
+  const settings = settingsOf(line, command)
+  if (line.length > 0) (await import('../../../agent/run/init-process.ts')).reexecUnderInit()
+  await openSession(command)
+  process.exitCode = await start(settings, {})
+}
+
+/** Validates the flags of the command line, or the fields of one service. */
+function settingsOf(line: readonly string[], command: Command) {
+  const options = command.opts<RunOptions>()
+  if (!options.group) throw new KonorError('KONOR_RUN_USAGE', '--group is required')
+  if (options.dryRun) throw new KonorError('KONOR_RUN_USAGE', '--dry-run needs --services')
   parseOnChange(options.onChange)
   refuseUnusable(line, options, command)
-  const { spread, settle, grace, cleanEnv, file = [] } = options
-  const settings = {
+  const { spread, settle, grace, cleanEnv } = options
+  return {
     ...options,
     ...(spread === undefined ? {} : { spreadMs: timeOf('--spread', spread) }),
     ...(settle === undefined ? {} : { settleMs: timeOf('--settle', settle) }),
     ...(grace === undefined ? {} : { graceMs: timeOf('--grace', grace) }),
     cleanEnvironment: cleanEnv === true,
+    command: line,
   }
-  if (line.length === 0) {
-    await openSession(command)
+}
+
+/** Runs one service until it ends. Resolves with its exit code. */
+async function start(settings: ReturnType<typeof settingsOf>, host: ServiceHost): Promise<number> {
+  if (settings.command.length === 0) {
     const { syncFiles } = await import('../../../agent/run/sync-files.ts')
-    const stopped = new AbortController()
-    for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => stopped.abort())
-    return syncFiles({ ...settings, files: file, signal: stopped.signal })
+    await syncFiles({
+      ...settings,
+      ...host,
+      files: settings.file ?? [],
+      signal: host.signal ?? stopRequest(),
+    })
+    return 0
   }
-  const { reexecUnderInit } = await import('../../../agent/run/init-process.ts')
-  reexecUnderInit()
-  await openSession(command)
-  const start = options.once
+  const runProcess = settings.once
     ? (await import('../../../agent/run/run-once.ts')).runOnce
     : (await import('../../../agent/run/run-command.ts')).runCommand
-  process.exitCode = await start({ ...settings, command: line })
+  return runProcess({ ...settings, ...host })
+}
+
+function stopRequest(): AbortSignal {
+  const stopped = new AbortController()
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => stopped.abort())
+  return stopped.signal
 }
 
 /** Rejects options that would have no effect. */

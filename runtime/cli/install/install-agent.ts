@@ -22,6 +22,7 @@ import {
   rollbackSteps,
   uninstallSteps,
 } from './service-steps.ts'
+import { installServicesSteps, SERVICES, uninstallServicesSteps } from './services-unit.ts'
 import { isSingleFile, shippedUnit } from './single-file.ts'
 import { waitForJoin } from './join-status.ts'
 
@@ -39,7 +40,12 @@ const NOT_FOR_SERVICE: Readonly<Record<string, string>> = {
   apps: 'the service has no access to Docker; use `konta install` instead',
 }
 
-export async function installAgent(session: Session, settings: Settings, isDryRun: boolean): Promise<void> {
+export async function installAgent(
+  session: Session,
+  settings: Settings,
+  isDryRun: boolean,
+  servicesFile?: string,
+): Promise<void> {
   mustReachService(settings, resolve(session.settings.text('config') ?? DEFAULT_FILE))
   const [flags, token] = [flagsOf(settings), await tokenOf(settings)]
   if (!isDryRun) mustBeRootWithSystemd('install')
@@ -57,7 +63,8 @@ export async function installAgent(session: Session, settings: Settings, isDryRu
     flags,
   }
   const steps = installSteps(wanted, installed)
-  if (isDryRun) return showSteps(session, steps)
+  const later = servicesFile === undefined ? [] : installServicesSteps(resolve(servicesFile), wanted)
+  if (isDryRun) return showSteps(session, [...steps, ...later])
   runSteps(session, steps)
   session.io.progress('waiting for this node to join')
   const joining = await waitForJoin(session.timeoutMs ?? JOIN_TIMEOUT_MS)
@@ -79,19 +86,28 @@ export async function installAgent(session: Session, settings: Settings, isDryRu
       },
     )
   const { central, node } = joining
+  if (later.length > 0) runSteps(session, later)
   await session.print({
-    data: { service: SERVICE, node, central, socketPath: PATHS.socket, changed: steps.length > 0 },
+    data: {
+      service: SERVICE,
+      node,
+      central,
+      socketPath: PATHS.socket,
+      changed: steps.length + later.length > 0,
+    },
     names: [`service/${SERVICE}`],
     text: () => `${node === undefined ? 'this node' : `node/${node}`} has joined central at ${central}\n`,
   })
   session.io.note(
-    `next: konor run --group GROUP --socket ${PATHS.socket} -- COMMAND, as root or in the socket's group`,
+    servicesFile === undefined
+      ? `next: konor run --group GROUP --socket ${PATHS.socket} -- COMMAND, as root or in the socket's group`
+      : `next: journalctl -fu ${SERVICES} shows whether the services started`,
   )
 }
 
 export async function uninstallAgent(session: Session, purge: boolean, isDryRun: boolean): Promise<void> {
   if (!isDryRun) mustBeRootWithSystemd('uninstall')
-  const steps = uninstallSteps(inspectMachine(), purge)
+  const steps = [...uninstallServicesSteps(), ...uninstallSteps(inspectMachine(), purge)]
   if (isDryRun) return showSteps(session, steps)
   runSteps(session, steps)
   await session.print({

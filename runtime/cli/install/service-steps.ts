@@ -125,7 +125,7 @@ function socketSettings(flags: readonly string[]): string {
 /**
  * Quotes one argument for a unit file, where systemd would expand `%` and `$` (systemd.service(5), "Command lines").
  */
-function quoted(word: string): string {
+export function quoted(word: string): string {
   if (/^[\w/.,:=@+-]+$/.test(word)) return word
   return JSON.stringify(word).replaceAll(/[%$]/g, '$&$&')
 }
@@ -141,10 +141,10 @@ function withoutOwnUnit({ unit }: Installed): readonly Step[] {
   return unit !== undefined && isOurs(unit) ? [{ do: 'remove', path: PATHS.unit }] : []
 }
 
-function isOurs(unit: string): boolean {
+export function isOurs(unit: string): boolean {
   return unit.startsWith('# Written by `konor agent install`')
 }
 
-function systemctl(...args: string[]): Step {
+export function systemctl(...args: string[]): Step {
   return { do: 'run', line: ['systemctl', ...args] }
 }

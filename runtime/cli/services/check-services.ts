@@ -1,0 +1,77 @@
+import { readlinkSync, realpathSync } from 'node:fs'
+import { basename, dirname, join, resolve } from 'node:path'
+import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { deliveryOf, type RunCommandOptions } from '../../../agent/run/run-command-options.ts'
+import type { DeclaredService } from './read-services.ts'
+
+const LINKS_MAX = 40
+
+/**
+ * Returns the settings of each service. Throws `KONOR_CLI_CONFIG_INVALID` for flags that `konor run` rejects, and for
+ * two services that share a file or a process name. Relative paths start at the working directory.
+ */
+export function checkServices<Settings extends RunCommandOptions>(
+  services: readonly DeclaredService[],
+  settingsOf: (service: DeclaredService) => Settings,
+): (readonly [name: string, settings: Settings])[] {
+  const writers = new Map<string, string>()
+  const processes = new Map<string, string>()
+  return services.map(service => {
+    const { name } = service
+    const settings = located(service, () => ({ process: name, ...settingsOf(service) }))
+    const { files } = located(service, () => deliveryOf(settings))
+    if (settings.command.length === 0 && files.length === 0 && settings.reload === undefined)
+      throw service.fault('expected a command, a file to write or a reload command')
+    for (const { path } of files) {
+      const target = realPathOf(resolve(path))
+      const writer = writers.get(target)
+      if (writer !== undefined)
+        throw service.fault(`service ${writer} already writes ${target}`, fieldWith(service, path))
+      writers.set(target, name)
+    }
+    const identity = `process ${settings.process} in group ${settings.group}`
+    const other = processes.get(identity)
+    if (other !== undefined) throw service.fault(`service ${other} is already the ${identity}`, 'process')
+    processes.set(identity, name)
+    return [name, settings]
+  })
+}
+
+/** A usage error names its flag first, and the field has the same name. */
+function located<Result>(service: DeclaredService, check: () => Result): Result {
+  try {
+    return check()
+  } catch (thrown) {
+    if (!isKonorError(thrown)) throw thrown
+    throw service.fault(thrown.message, /^--([a-z-]+)/.exec(thrown.message)?.[1])
+  }
+}
+
+function fieldWith({ flags }: DeclaredService, path: string): string | undefined {
+  const endsWithPath = (value: unknown): boolean => typeof value === 'string' && value.endsWith(path)
+  return flags.options
+    .find(one => [flags.getOptionValue(one.attributeName())].flat().some(endsWithPath))
+    ?.name()
+}
+
+/** Follows symbolic links, also to a file or folder that does not exist yet. */
+function realPathOf(path: string, links = 0): string {
+  try {
+    return realpathSync(path)
+  } catch {
+    const folder = realPathOf(dirname(path), links)
+    const target = links < LINKS_MAX ? linkTarget(path) : undefined
+    return target === undefined
+      ? join(folder, basename(path))
+      : realPathOf(resolve(folder, target), links + 1)
+  }
+}
+
+function linkTarget(path: string): string | undefined {
+  try {
+    return readlinkSync(path)
+  } catch {
+    // The path is missing, or it is not a link.
+    return undefined
+  }
+}

@@ -1,0 +1,66 @@
+import { dirname, resolve } from 'node:path'
+import process from 'node:process'
+import type { Command } from 'commander'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { reexecUnderInit } from '../../../agent/run/init-process.ts'
+import { deliveryOf, type RunCommandOptions } from '../../../agent/run/run-command-options.ts'
+import { openSession } from '../session.ts'
+import { checkServices } from './check-services.ts'
+import { readServices } from './read-services.ts'
+import { type ServiceHost, superviseServices } from './supervise-services.ts'
+
+/** The flags that apply to the whole file, and are not fields of a service. */
+const FILE_FLAGS = ['services', 'dry-run']
+
+/** How `konor run` handles one service. */
+export interface ServiceRunner<Settings> {
+  /** Validates parsed flags. */
+  settingsOf(line: readonly string[], flags: Command): Settings
+  start(settings: Settings, host: ServiceHost): Promise<number>
+}
+
+/** Implements `konor run --services FILE`. Resolves with the exit code. */
+export async function runServices<Settings extends RunCommandOptions & { readonly once?: true }>(
+  file: string,
+  command: Command,
+  runner: ServiceRunner<Settings>,
+): Promise<number> {
+  const fields = command.options.filter(option => !FILE_FLAGS.includes(option.name()))
+  const given = fields.find(
+    option => option.name() !== 'socket' && command.getOptionValueSource(option.attributeName()) === 'cli',
+  )
+  if (given !== undefined || command.args.length > 0)
+    throw new KonorError(
+      'KONOR_RUN_USAGE',
+      `${given?.long ?? 'a command'} cannot be combined with --services`,
+      {
+        help: `Set ${given?.name() ?? 'command'} for each service in ${file}.`,
+      },
+    )
+  reexecUnderInit()
+  const { io } = await openSession(command)
+  const declared = readServices(file, fields)
+  const { socket: named = process.env['KONOR_SOCKET'], dryRun } = command.opts<{
+    socket?: string
+    dryRun?: true
+  }>()
+  const socket = named ? { socket: resolve(named) } : {}
+  // Programs and hooks inherit the directory, so that their relative paths agree with those of the fields.
+  process.chdir(dirname(resolve(file)))
+  const services = checkServices(declared, ({ line, flags }) => ({
+    ...socket,
+    ...runner.settingsOf(line, flags),
+  }))
+  if (dryRun) {
+    io.out(`${file} is valid: ${services.map(([name]) => name).join(', ')}\n`)
+    return 0
+  }
+  return superviseServices(
+    services.map(([name, settings]) => ({
+      name,
+      once: settings.once === true,
+      stopSignal: deliveryOf(settings).stopSignal,
+      run: host => runner.start(settings, host),
+    })),
+  )
+}
