@@ -1,5 +1,5 @@
 import process from 'node:process'
-import { encodedForms } from '../groups/encoded-forms.ts'
+import { encodedForms } from '../../runtime/lib/masking/encoded-forms.ts'
 
 /** Redacting shorter values would destroy most lines, and no password is that short. */
 const SECRET_LENGTH_MIN = 4

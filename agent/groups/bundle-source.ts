@@ -28,7 +28,7 @@ import {
 } from '../../runtime/lib/sealing/sealed-value.ts'
 import { openValue, type ValueKey } from '../../runtime/lib/sealing/value-key.ts'
 import type { ObtainFailure } from './group-input.ts'
-import { textsOf } from './without-secrets.ts'
+import { textsOf } from '../../runtime/lib/masking/without-secrets.ts'
 
 /** Bundles that are inlined in the agent state are written to files once no new one has arrived for this long. */
 const FLUSH_INLINED_AFTER_MS = 1_000

@@ -1,6 +1,6 @@
 import test from 'ava'
 import { Secrets } from '../engines/secrets.ts'
-import { textsOf, withoutSecrets } from './without-secrets.ts'
+import { textsOf, withoutSecrets } from '../../runtime/lib/masking/without-secrets.ts'
 
 const SECRET = 'tr0ub4dor >>>???&3 (horse)'
 

@@ -9,7 +9,7 @@ import type { GroupAction, GroupInput, Now } from './group-input.ts'
 import type { GroupEvent, PendingAck, Registration, ServedState } from './group-service.ts'
 import { openedForm, secretsIn } from './bundle-source.ts'
 import { type GroupState, instanceKey, newGroupState } from './group-state.ts'
-import { withoutSecrets } from './without-secrets.ts'
+import { withoutSecrets } from '../../runtime/lib/masking/without-secrets.ts'
 
 /** Runs one group's core, and owns its timer, its in-memory bundles and its processes' listeners. */
 export class GroupCell {

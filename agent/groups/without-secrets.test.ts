@@ -1,6 +1,6 @@
 import test from 'ava'
 import { LINK_REASON_LENGTH_MAX } from '../../runtime/network/links/message-bounds.ts'
-import { HIDDEN, textsOf, withoutSecrets } from './without-secrets.ts'
+import { HIDDEN, textsOf, withoutSecrets } from '../../runtime/lib/masking/without-secrets.ts'
 
 const KEY = '-----BEGIN KEY-----\nMIIBVgIBADANBgkq\n-----END KEY-----'
 

@@ -5,6 +5,7 @@ import { visibleText } from '../../runtime/lib/ports/printable-text.ts'
 import type { Random } from '../../runtime/lib/ports/random.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import type { ResolvedSecrets } from '../sdk/resolved-secrets.ts'
 import type { SignalSource } from './run-signals.ts'
 import { type Entries, variableText } from './entries-as-environment.ts'
 import { type EntriesFormat, renderEntries, renderInOrder } from './render-entries.ts'
@@ -32,6 +33,10 @@ export interface RunCommandOptions {
   readonly stopSignal?: string
   /** Pass only the entries and essential variables (PATH, HOME, LANG, …) to the command. */
   readonly cleanEnvironment?: boolean
+  /** The arguments of `--resolve`: `vault` or `SCHEME=COMMAND`. */
+  readonly resolve?: readonly string[]
+  /** `withSecrets` derives this from `resolve`. */
+  readonly secrets?: ResolvedSecrets
   /** Path of the agent's socket. Defaults to `KONOR_SOCKET`, then the standard path. */
   readonly socket?: string
   /** The process name reported to the agent. Defaults to the command's name. */

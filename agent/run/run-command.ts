@@ -24,6 +24,7 @@ import {
   stalenessText,
 } from './running-command.ts'
 import { SupervisedCommand } from './supervised-command.ts'
+import { withSecrets } from './with-secrets.ts'
 
 /** The default window over which all instances of a process restart after a change. */
 const SPREAD_MS = 6_000
@@ -43,7 +44,7 @@ const WAIT_NOTICE_MS = 1_000
  */
 export async function runCommand(options: RunCommandOptions): Promise<number> {
   if (options.command.length === 0) throw new KonorError('KONOR_RUN_USAGE', 'specify a command after --')
-  return new CommandRun(options).run()
+  return withSecrets(options, resolving => new CommandRun(resolving).run())
 }
 
 class CommandRun {
@@ -191,18 +192,15 @@ class CommandRun {
     if (next.digest === this.#delivered?.digest) return
     const waitMs = client.turnMs(this.#options.spreadMs ?? SPREAD_MS)
     if (waitMs === 0 || this.#relay.isStopping) return
-    let cancel = (): void => undefined
-    await new Promise<void>(resolve => {
-      this.#stopWaiting = resolve
-      cancel = this.#clock.startTimer(waitMs, resolve)
-    })
+    const turn = new Promise<void>(resolve => (this.#stopWaiting = resolve))
+    const cancel = this.#clock.startTimer(waitMs, () => this.#stopWaiting?.())
+    await turn
     this.#stopWaiting = undefined
     cancel()
   }
 
   #openClient(require: boolean, connectTimeoutMs: number): Promise<SocketClient> {
-    const { group, command, socket } = this.#options
-    const name = this.#options.process ?? basename(command[0] ?? '')
+    const { group, command, socket, secrets, process: name = basename(command[0] ?? '') } = this.#options
     let why = ''
     const cancelNotice = this.#clock.startTimer(WAIT_NOTICE_MS, () =>
       this.#print(`waiting for an agent that serves group ${group}${why}`),
@@ -216,6 +214,8 @@ class CommandRun {
         onStart: (next, owed) => this.#applyAndRespond(opening, next, owed, 'begin'),
         onParted: ({ code, message }) => (why = code === 'KONOR_SOCKET_GROUP_UNKNOWN' ? `: ${message}` : ''),
         signal: this.#over.signal,
+        secrets,
+        onHello: cancelNotice,
       },
     ).finally(cancelNotice)
     return opening

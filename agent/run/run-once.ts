@@ -10,6 +10,7 @@ import { processSignals } from './run-signals.ts'
 import { exitCodeOf } from './running-command.ts'
 import { SignalRelay } from './signal-relay.ts'
 import { SupervisedCommand } from './supervised-command.ts'
+import { withSecrets } from './with-secrets.ts'
 
 const CONNECT_TIMEOUT_MS = 10_000
 const POLL_MS = 250
@@ -18,7 +19,11 @@ const POLL_MS = 250
  * `konor run --once` with a command: runs it once with the currently served values, and resolves with its exit code.
  * It reads as an observer, so no rollout waits for it. Throws the same errors as `runCommand`.
  */
-export async function runOnce(options: RunCommandOptions): Promise<number> {
+export function runOnce(options: RunCommandOptions): Promise<number> {
+  return withSecrets(options, runWithServedValues)
+}
+
+async function runWithServedValues(options: RunCommandOptions): Promise<number> {
   const { clock = nodeClock, environment = process.env, print = printRunNote } = options
   const delivery = deliveryOf(options)
   const stopping = new AbortController()
@@ -45,7 +50,8 @@ export async function runOnce(options: RunCommandOptions): Promise<number> {
     },
   })
   try {
-    const snapshot = await firstRevision(options, clock, stopping.signal)
+    const served = await firstRevision(options, clock, stopping.signal)
+    const snapshot = served && (await resolved(served, options, clock, stopping.signal))
     if (snapshot !== undefined) await command.startOnce(snapshot)
     const code = await finished
     // Wait until the command's remaining output has been forwarded.
@@ -53,6 +59,31 @@ export async function runOnce(options: RunCommandOptions): Promise<number> {
     return code
   } finally {
     await relay.close()
+  }
+}
+
+/** Waits for an unavailable store as long as for a first revision. Resolves with undefined if it is stopped first. */
+async function resolved(
+  snapshot: Snapshot,
+  { secrets, startTimeoutMs = 60_000 }: RunCommandOptions,
+  clock: Clock,
+  stopping: AbortSignal,
+): Promise<Snapshot | undefined> {
+  if (secrets === undefined) return snapshot
+  const waiting = new AbortController()
+  let why = 'waiting for the secrets'
+  const cancel = clock.startTimer(startTimeoutMs, () =>
+    waiting.abort(
+      new KonorError('KONOR_SECRET_UNAVAILABLE', `gave up after ${startTimeoutMs / 1_000} s of ${why}`),
+    ),
+  )
+  try {
+    return await secrets.resolve(snapshot, AbortSignal.any([stopping, waiting.signal]), text => (why = text))
+  } catch (thrown) {
+    if (stopping.aborted) return undefined
+    throw thrown
+  } finally {
+    cancel()
   }
 }
 

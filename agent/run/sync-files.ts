@@ -7,6 +7,7 @@ import { cleanEnvironment } from './entries-as-environment.ts'
 import { RevisionApplier, type Target } from './revision-applier.ts'
 import { parseFileSpec, printRunNote, type RunCommandOptions } from './run-command-options.ts'
 import { stalenessText } from './running-command.ts'
+import { withSecrets } from './with-secrets.ts'
 
 /** Group-readable, because the files are for another process that often runs as another user. */
 const SHARED_FILE_MODE = 0o640
@@ -17,7 +18,10 @@ const RETRY_MS = 5_000
 
 type Shared = 'group' | 'socket' | 'check' | 'reload' | 'verify' | 'settleMs' | 'cleanEnvironment' | 'print'
 
-export interface SyncFilesOptions extends Pick<RunCommandOptions, Shared | 'environment' | 'clock'> {
+export interface SyncFilesOptions extends Pick<
+  RunCommandOptions,
+  Shared | 'environment' | 'clock' | 'resolve' | 'secrets'
+> {
   /** The arguments of `--file`. */
   readonly files: readonly string[]
   /** Exit as soon as the first revision is applied. */
@@ -40,7 +44,7 @@ export async function syncFiles(options: SyncFilesOptions): Promise<void> {
       'KONOR_RUN_USAGE',
       'specify a command after --, or use --file or --reload to run without one',
     )
-  await new FileSync(options).run()
+  await withSecrets(options, resolving => new FileSync(resolving).run())
 }
 
 class FileSync {
@@ -70,13 +74,13 @@ class FileSync {
   }
 
   async run(): Promise<void> {
-    const { group, socket, signal, process = 'files' } = this.#options
+    const { group, socket, signal, secrets, process = 'files' } = this.#options
     const ended = new Promise<unknown>(resolve => (this.#end = resolve))
     signal.addEventListener('abort', () => this.#end(), { once: true })
     const address = socket === undefined ? {} : { socket }
     const connecting: Promise<SocketClient> = connectClient(
       { group, process, require: true, connectTimeoutMs: CONNECT_TIMEOUT_MS, ...address },
-      { warn: this.#print, onStart: async next => this.#onRevision(await connecting, next), signal },
+      { warn: this.#print, onStart: async next => this.#onRevision(await connecting, next), signal, secrets },
     )
     const client = await connecting.catch((thrown: unknown) =>
       signal.aborted ? undefined : Promise.reject(thrown),

@@ -389,7 +389,8 @@ function isRejection(verdict: unknown): verdict is Rejection {
   )
 }
 
-function cut(reason: string): string {
+/** Shortens a reason to the length that the agent accepts. */
+export function cut(reason: string): string {
   return reason.slice(0, REASON_LENGTH_MAX).toWellFormed()
 }
 

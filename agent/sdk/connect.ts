@@ -1,5 +1,5 @@
 import { basename, extname } from 'node:path'
-import { KonorError, isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { type Faults, noFaults } from '../../runtime/lib/ports/fault-points.ts'
 import type { DialLocal } from '../../runtime/lib/ports/local-stream.ts'
@@ -8,10 +8,11 @@ import { nodeRandom } from '../../runtime/lib/ports/node/node-random.ts'
 import type { Random } from '../../runtime/lib/ports/random.ts'
 import { chosenSocketPath, thisSocketHost } from '../socket/default-socket-path.ts'
 import { ClientCore, type StartListener } from './client-core.ts'
-import { coreMembers, warnOfNoAgent, warnOfReport, warnOfType } from './core-client.ts'
+import { coreMembers, warnOfNoAgent, warnOfReport, warnOfSecret, warnOfType } from './core-client.ts'
 import { GroupFeed, type ProgramStatus } from './group-feed.ts'
-import type { KonorClient } from './konor-client.ts'
+import type { KonorClient, SecretResolver } from './konor-client.ts'
 import { MeasuredFeed } from './measured-feed.ts'
+import type { ResolvedSecrets } from './resolved-secrets.ts'
 
 /** How long `connect` waits for the agent before it continues without one. */
 export const CONNECT_TIMEOUT_MS = 2_000
@@ -37,6 +38,11 @@ export interface ConnectOptions {
   readonly connectTimeoutMs?: number
   /** How long the process must run with its first values before they count as applied. Default: 1,000. */
   readonly settleMs?: number
+  /**
+   * Replaces each `{ $secret: REFERENCE }` by its value before reads and listeners see it. A failure rejects the
+   * revision, and `connect` too if it is the first.
+   */
+  readonly resolveSecret?: SecretResolver
 }
 
 /** Additional options for `konor run` and tests. */
@@ -58,6 +64,9 @@ export interface ConnectInternals {
   readonly onClose?: () => void
   /** Aborts the wait for the agent, as if it were unreachable. */
   readonly signal?: AbortSignal
+  readonly secrets?: ResolvedSecrets | undefined
+  /** Called when the agent has responded and only the secrets are outstanding. */
+  readonly onHello?: () => void
 }
 
 /** A client that can also disconnect without `bye`, as a crashed process does. */
@@ -91,7 +100,15 @@ export interface SocketClient extends KonorClient {
  * With `require`, it also rejects if the agent is unreachable.
  */
 export async function connect<Config = unknown>(options: ConnectOptions): Promise<KonorClient<Config>> {
-  const client: SocketClient = await connectClient(options, { onClose: () => unwatchExit(client) })
+  const { resolveSecret: resolver } = options
+  const secrets =
+    resolver &&
+    new (await import('./resolved-secrets.ts')).ResolvedSecrets({
+      resolver,
+      clock: nodeClock,
+      print: warnOfSecret,
+    })
+  const client: SocketClient = await connectClient(options, { secrets, onClose: () => unwatchExit(client) })
   watchExit(client)
   return client as unknown as KonorClient<Config>
 }
@@ -112,15 +129,7 @@ export async function connectClient(
     acknowledge: outcome => feed.acknowledge(outcome),
     warn: warnOfType,
   })
-  let awaited = true
-  let settle: (refusal: KonorError | undefined) => void = () => undefined
-  const settled = new Promise<KonorError | undefined>(resolve => {
-    settle = refusal => {
-      awaited = false
-      resolve(refusal)
-    }
-  })
-  let refusal: KonorError | undefined
+  const first = new FirstResponse(options, internals, clock)
   const feed = new GroupFeed({
     path: options.socket ?? chosenSocketPath(thisSocketHost()),
     group: options.group,
@@ -133,14 +142,12 @@ export async function connectClient(
     faults: internals.faults ?? noFaults,
     dial: internals.dial,
     core,
-    isAwaited: () => awaited,
-    onMet: () => settle(undefined),
+    secrets: internals.secrets,
     warn,
-    onParted: reason => {
-      refusal = reason
-      internals.onParted?.(reason)
-      if (!reason.spec.retryable) settle(reason)
-    },
+    isAwaited: () => first.isAwaited,
+    onMet: () => first.settle(undefined),
+    onResolving: state => first.onResolving(state),
+    onParted: reason => first.onParted(reason),
   })
   const measured = new MeasuredFeed({
     clock,
@@ -149,22 +156,75 @@ export async function connectClient(
     warn,
   })
   feed.start()
-  const cancel = clock.startTimer(options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS, () => {
-    const refused = isKonorError(refusal, 'KONOR_SOCKET_GROUP_UNKNOWN') || options.require === true
-    // A caller with its own `warn` reports the unreachable agent itself.
-    if (!refused && awaited && internals.warn === undefined) warnOfAbsence(refusal ?? noResponse())
-    settle(refused ? (refusal ?? noResponse()) : undefined)
-  })
-  const giveUp = (): void => settle(noResponse())
-  internals.signal?.addEventListener('abort', giveUp, { once: true })
-  if (internals.signal?.aborted === true) giveUp()
-  const refused = await settled
-  internals.signal?.removeEventListener('abort', giveUp)
-  cancel()
+  const refused = await first.wait()
   if (refused === undefined) return clientOf(core, feed, measured, internals.onClose)
   core.close()
-  await feed.abandon()
+  await (internals.secrets === undefined ? feed.abandon() : feed.close())
   throw refused
+}
+
+/** The wait of `connect` for its first values. */
+class FirstResponse {
+  isAwaited = true
+  readonly #options: ConnectOptions
+  readonly #internals: ConnectInternals
+  readonly #clock: Clock
+  #end: (refusal: KonorError | undefined) => void = () => undefined
+  readonly #ended = new Promise<KonorError | undefined>(resolve => (this.#end = resolve))
+  #refusal: KonorError | undefined
+  #cancelTimeout: (() => void) | undefined
+
+  constructor(options: ConnectOptions, internals: ConnectInternals, clock: Clock) {
+    this.#options = options
+    this.#internals = internals
+    this.#clock = clock
+  }
+
+  /** Resolves with the error that `connect` throws, if any. */
+  async wait(): Promise<KonorError | undefined> {
+    const { signal } = this.#internals
+    const giveUp = (): void => this.settle(noResponse())
+    this.#startTimeout()
+    signal?.addEventListener('abort', giveUp, { once: true })
+    if (signal?.aborted === true) giveUp()
+    const refused = await this.#ended
+    signal?.removeEventListener('abort', giveUp)
+    this.#cancelTimeout?.()
+    return refused
+  }
+
+  settle(refusal: KonorError | undefined): void {
+    this.isAwaited = false
+    this.#end(refusal)
+  }
+
+  onParted(reason: KonorError): void {
+    this.#refusal = reason
+    this.#internals.onParted?.(reason)
+    if (!reason.spec.retryable) this.settle(reason)
+    else if (this.isAwaited) this.#startTimeout()
+  }
+
+  onResolving(state: 'started' | 'waiting' | KonorError): void {
+    // The agent has responded, and the resolver has its own time limit.
+    this.#cancelTimeout?.()
+    this.#cancelTimeout = undefined
+    if (state === 'started') this.#internals.onHello?.()
+    // A restarting process continues with the values that it had.
+    else if (this.#internals.secrets?.hasServed === true) this.settle(undefined)
+    else if (state !== 'waiting') this.settle(state)
+  }
+
+  #startTimeout(): void {
+    const { connectTimeoutMs = CONNECT_TIMEOUT_MS, require } = this.#options
+    this.#cancelTimeout ??= this.#clock.startTimer(connectTimeoutMs, () => {
+      const reason = this.#refusal ?? noResponse()
+      const isRefused = reason.code === 'KONOR_SOCKET_GROUP_UNKNOWN' || require === true
+      // A caller with its own `warn` reports the unreachable agent itself.
+      if (!isRefused && this.isAwaited && this.#internals.warn === undefined) warnOfAbsence(reason)
+      this.settle(isRefused ? reason : undefined)
+    })
+  }
 }
 
 function clientOf(

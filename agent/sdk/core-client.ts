@@ -19,6 +19,8 @@ export function coreMembers(core: ClientCore, close: () => Promise<void>): Pick<
 export const warnOfType = warningWith('KONOR_SDK_TYPE')
 /** Warns of an invalid measurement. */
 export const warnOfReport = warningWith('KONOR_SDK_REPORT')
+/** Warns that a secret reference cannot be resolved. */
+export const warnOfSecret = warningWith('KONOR_SDK_SECRET')
 /** Warns that the process is continuing without its agent. */
 export const warnOfNoAgent = warningWith('KONOR_SDK_NO_AGENT')
 

@@ -12,6 +12,8 @@ import type { ClientCore, ProcessOutcome } from './client-core.ts'
 import { bundleInState, type HeldBundle, heldBundleOf } from './held-bundle.ts'
 import type { MeasuredMeans } from './measured-feed.ts'
 import type { Snapshot } from './snapshot.ts'
+import type { ResolvedSecrets } from './resolved-secrets.ts'
+import { SecretGate, type SecretGateOptions } from './secret-gate.ts'
 
 /** The payload of the protocol's `status` operation. */
 export interface ProgramStatus {
@@ -58,6 +60,8 @@ export interface GroupFeedOptions {
   readonly warn: (message: string) => void
   /** Called whenever the state from a `hello` response has reached the core. */
   readonly onMet: () => void
+  readonly secrets?: ResolvedSecrets | undefined
+  readonly onResolving?: SecretGateOptions['onResolving']
 }
 
 /** Feeds a client core from the agent: connects, sends `hello`, handles events in order, and reconnects. */
@@ -84,8 +88,12 @@ export class GroupFeed {
   /** The last bundle received, which may be a candidate. It outlives the connection. */
   #held: HeldBundle | undefined
 
+  readonly #gate: SecretGate | undefined
+
   constructor(options: GroupFeedOptions) {
     this.#options = options
+    const { secrets } = options
+    this.#gate = secrets && new SecretGate(secrets, options, this)
   }
 
   start(): void {
@@ -117,24 +125,25 @@ export class GroupFeed {
 
   /** Sends an outcome if connected. Otherwise the next `hello` response requests it again. */
   acknowledge(outcome: ProcessOutcome): void {
+    const sent = this.#gate?.outgoing(outcome) ?? outcome
     const connection = this.#connection
     if (connection === undefined) return
     const { faults, group } = this.#options
     faults.hit('process.before-ack')
-    connection.send('ack', { group, ...outcome })
+    connection.send('ack', { group, ...sent })
     faults.hit('process.after-ack')
   }
 
   /** Reports the process's status now and after each reconnect. Older agents reject it. */
   status(status: ProgramStatus): void {
     this.#status = status
-    const connection = this.#connection
-    if (connection !== undefined) this.#sendStatus(connection)
+    this.sendStatus()
   }
 
-  #sendStatus(connection: AgentConnection): void {
-    const { state, said = null } = this.#status ?? { state: 'running' }
-    connection.request('status', { group: this.#options.group, state, said }).catch(() => undefined)
+  sendStatus(): void {
+    const own = this.#status ?? { state: 'running' }
+    const { state, said = null } = this.#gate?.statusOf(own) ?? own
+    this.#connection?.request('status', { group: this.#options.group, state, said }).catch(() => undefined)
   }
 
   /** Sends measurements if connected. Older agents do not accept them. */
@@ -177,6 +186,7 @@ export class GroupFeed {
 
   #end(): void {
     this.#ended = true
+    this.#gate?.cancel()
     this.#cancelPause()
     this.#cancelWatch()
   }
@@ -206,6 +216,7 @@ export class GroupFeed {
     }
     this.#connection?.destroy()
     this.#connection = undefined
+    this.#gate?.cancel()
     this.#cancelWatch()
     this.#options.core.setStale(true)
     if (this.#ended) return
@@ -243,8 +254,14 @@ export class GroupFeed {
     if (this.#connection !== connection) return
     this.#deadlineMs = state['deadlineMs'] as number | undefined
     this.#mayWithdraw = state['mayWithdraw'] === true
-    if (this.#status !== undefined) this.#sendStatus(connection)
-    this.#applyInitial(snapshot, state['owesAck'] === true)
+    if (this.#status !== undefined) this.sendStatus()
+    this.#resolve('applied', snapshot, next => this.#applyInitial(next, state['owesAck'] === true))
+  }
+
+  /** Later events do not wait for the secrets, so that a rollback can overtake a revision. */
+  #resolve(phase: ProcessOutcome['phase'], snapshot: Snapshot, deliver: (next: Snapshot) => void): void {
+    if (this.#gate === undefined) return deliver(snapshot)
+    if (!this.#ended) void this.#gate.pass(phase, snapshot, deliver)
   }
 
   #applyInitial(snapshot: Snapshot, owed: boolean): void {
@@ -259,7 +276,10 @@ export class GroupFeed {
     if (connection === undefined) return
     if (event === 'ping') return void connection.request('ping').catch(() => connection.destroy())
     if (fields['group'] !== group) return
-    if (event === 'stale' || event === 'fresh') return core.setStale(event === 'stale', sinceOf(fields))
+    if (event === 'stale' || event === 'fresh') {
+      core.setStale(event === 'stale', sinceOf(fields))
+      return this.#gate?.noteStale(core.snapshot.staleSinceMs)
+    }
     if (event === 'change') {
       const { turn = 0, deadlineMs = 0 } = fields as { turn?: number; deadlineMs?: number }
       this.#turnMs = spreadMs => turn * Math.min(spreadMs, deadlineMs / 2)
@@ -268,13 +288,15 @@ export class GroupFeed {
       const snapshot = await this.#snapshotOf(connection, fields)
       if (this.#connection !== connection) return
       // The state from `hello` was superseded before it was fetched, so this is the process's first snapshot.
-      if (this.#options.isAwaited()) this.#applyInitial(snapshot, true)
-      else core.change(snapshot)
+      this.#resolve('applied', snapshot, next =>
+        this.#options.isAwaited() ? this.#applyInitial(next, true) : core.change(next),
+      )
     }
     if (event === 'prepare') {
-      // Skip fetching a candidate's values if there is no prepare listener.
-      const snapshot = await this.#snapshotOf(connection, fields, core.preparing)
-      if (this.#connection === connection) core.prepare(snapshot)
+      // Skip fetching a candidate's values if there is no prepare listener and no resolver.
+      const isRead = core.preparing || this.#gate !== undefined
+      const snapshot = await this.#snapshotOf(connection, fields, isRead)
+      if (this.#connection === connection) this.#resolve('prepare', snapshot, next => core.prepare(next))
     }
   }
 

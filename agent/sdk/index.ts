@@ -9,6 +9,7 @@ export type {
   KonorClient,
   PrepareListener,
   Rejection,
+  SecretResolver,
   StaleListener,
   Verdict,
   Widened,

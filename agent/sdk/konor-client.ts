@@ -27,6 +27,12 @@ export type ChangeListener<Config = unknown> = (change: Change<Config>) => unkno
 export type StaleListener = (stale: boolean) => unknown
 
 /**
+ * Returns the value of a secret reference, such as `vault://kv/db#password`. Throwing rejects the revision. `signal`
+ * aborts after 10 s, or when the value is no longer needed.
+ */
+export type SecretResolver = (reference: string, signal: AbortSignal) => string | Promise<string>
+
+/**
  * The type of `get`. It accepts any key and default, or with a `Config` type, only that type's keys and value types.
  */
 export type Getter<Config> = unknown extends Config

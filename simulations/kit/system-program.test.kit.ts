@@ -4,10 +4,11 @@ import { accessSync, constants, existsSync } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 
-/** A program's source: a Debian package, or `go install` if Debian's version is too old. */
+/** A program's source: a Debian package, or else `go install` or conda-forge. */
 interface Source {
   readonly debianPackage?: string
   readonly goPackage?: string
+  readonly condaPackage?: string
   readonly elsewhere: string
 }
 
@@ -35,6 +36,7 @@ const PROGRAMS = {
   'redis-server': { debianPackage: 'redis-server', elsewhere: 'https://redis.io/downloads' },
   serf: { debianPackage: 'serf', elsewhere: 'https://github.com/hashicorp/serf' },
   uwsgi_python3: { debianPackage: 'uwsgi-plugin-python3', elsewhere: 'https://uwsgi-docs.readthedocs.io' },
+  vault: { condaPackage: 'vault=2', elsewhere: 'https://developer.hashicorp.com/vault/install' },
 } as const satisfies Readonly<Record<string, Source>>
 
 export type SystemProgramName = keyof typeof PROGRAMS
@@ -70,17 +72,21 @@ const INSTALL_SCRIPT = `
  */
 export async function needSystemProgram(name: SystemProgramName): Promise<SystemProgram> {
   const source: Source = PROGRAMS[name]
-  const { goPackage, debianPackage } = source
+  const { goPackage, debianPackage, condaPackage } = source
   const find = (): string | undefined =>
-    goPackage === undefined ? findProgram(name) : findProgram(name, goBinDirectory(), [])
+    goPackage === undefined
+      ? (findProgram(name) ?? findProgram(name, join(condaPrefix(name), 'bin'), []))
+      : findProgram(name, goBinDirectory(), [])
   const found = find()
   if (found !== undefined) return { path: found }
   const failure =
     goPackage !== undefined
       ? await installWithGo(goPackage)
-      : canInstall() && debianPackage !== undefined
-        ? await installPackage(debianPackage)
-        : undefined
+      : condaPackage !== undefined
+        ? await installWithConda(name, condaPackage)
+        : canInstall() && debianPackage !== undefined
+          ? await installPackage(debianPackage)
+          : undefined
   const path = find()
   if (path !== undefined) return { path }
   const missing = describeMissing(name, failure)
@@ -90,12 +96,14 @@ export async function needSystemProgram(name: SystemProgramName): Promise<System
 
 /** Returns installation instructions. `failure` is the reason why automatic installation failed. */
 export function describeMissing(name: SystemProgramName, failure?: string): string {
-  const { debianPackage, goPackage, elsewhere }: Source = PROGRAMS[name]
+  const { debianPackage, goPackage, condaPackage, elsewhere }: Source = PROGRAMS[name]
   const why = failure === undefined ? '' : ` Installing it failed: ${failure}`
   const how =
-    goPackage === undefined
-      ? `On Debian it comes with \`apt-get install ${debianPackage}\``
-      : `With Go it comes with \`go install ${goPackage}\``
+    condaPackage !== undefined
+      ? `It comes with \`micromamba install --channel conda-forge ${condaPackage}\``
+      : goPackage === undefined
+        ? `On Debian it comes with \`apt-get install ${debianPackage}\``
+        : `With Go it comes with \`go install ${goPackage}\``
   return `The program \`${name}\` is missing. ${how}; elsewhere see ${elsewhere}.${why}`
 }
 
@@ -134,6 +142,19 @@ function installWithGo(goPackage: string): Promise<string | undefined> {
   const go = findProgram('go', `${process.env['PATH'] ?? ''}${delimiter}/usr/local/go/bin`)
   if (go === undefined) return Promise.resolve('Go is not installed')
   return installLocked('konor-go.lock', [go, 'install', goPackage])
+}
+
+/** Returns the program's own environment, next to those of `.ci/tools.sh`. */
+function condaPrefix(name: string): string {
+  return join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'konorkestra-tools', name)
+}
+
+function installWithConda(name: string, condaPackage: string): Promise<string | undefined> {
+  if (findProgram('micromamba') === undefined) return Promise.resolve('micromamba is not installed')
+  // Another test may have installed it while this one waited for the lock.
+  const script =
+    '[ -x "$1/bin/$2" ] || micromamba create --yes --quiet --prefix "$1" --override-channels --channel conda-forge "$3"'
+  return installLocked('konor-conda.lock', ['sh', '-c', script, 'sh', condaPrefix(name), name, condaPackage])
 }
 
 function installPackage(debianPackage: string): Promise<string | undefined> {

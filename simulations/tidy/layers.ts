@@ -88,7 +88,7 @@ export const LAYERS: readonly Layer[] = [
   },
   {
     folder: 'agent/sdk',
-    mayImport: ['actors/vocabulary', 'agent/socket', 'runtime/lib/ports'],
+    mayImport: ['actors/vocabulary', 'agent/socket', 'runtime/lib/ports', 'runtime/lib/masking'],
     packages: PURE,
     why: 'The SDK runs in user processes. It imports no third-party package and no server code.',
   },
@@ -109,8 +109,9 @@ export const LAYERS: readonly Layer[] = [
       'runtime/lib/module-files',
       'runtime/lib/ports',
       'runtime/lib/sealing',
+      'runtime/lib/masking',
     ],
-    why: 'An agent needs links, gossip, sealing and ports, and a runner also needs git and module-files. It must work without central.',
+    why: 'An agent needs links, gossip, sealing, masking and ports, and a runner also needs git and module-files. It must work without central.',
   },
   {
     folder: 'simulations',

@@ -267,6 +267,20 @@ export const socketErrors = errorTable({
     title: 'The program failed verification after a change',
     help: 'Read the output of the --verify command. Correct the value, or raise --settle if the program needs more time.',
   },
+  KONOR_SECRET_UNRESOLVED: {
+    status: 422,
+    exit: 8,
+    retryable: false,
+    title: 'A secret reference cannot be resolved',
+    help: 'Correct the reference, create the secret, or give the node permission to read it.',
+  },
+  KONOR_SECRET_UNAVAILABLE: {
+    status: 503,
+    exit: 8,
+    retryable: true,
+    title: 'The secret store is unavailable',
+    help: 'Check that the node can reach the store, and that the store is not sealed.',
+  },
   KONOR_RUN_DAEMONIZED: {
     status: 422,
     exit: 8,

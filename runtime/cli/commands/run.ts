@@ -11,6 +11,7 @@ interface RunOptions {
   readonly group: string
   readonly onChange: string
   readonly file?: readonly string[]
+  readonly resolve?: readonly string[]
   readonly once?: true
   readonly cleanEnv?: true
   readonly spread?: string
@@ -56,6 +57,11 @@ export function declareRun(program: Command): void {
       '--file <path>',
       'also write the entries to this .json, .yaml, .env, .toml, .properties or .ini file; KEY=PATH writes one raw value (repeatable)',
       (path: string, before: readonly string[] | undefined) => [...(before ?? []), path],
+    )
+    .option(
+      '--resolve <resolver>',
+      'vault | SCHEME=COMMAND: replace $secret references by their values on this node (repeatable)',
+      (resolver: string, before: readonly string[] | undefined) => [...(before ?? []), resolver],
     )
     .option(
       '--spread <time>',

@@ -1,11 +1,12 @@
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { LINK_REASON_LENGTH_MAX } from '../../runtime/network/links/message-bounds.ts'
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { encodedForms } from './encoded-forms.ts'
 
 /** Replaces a secret in redacted text. */
 export const HIDDEN = '•••'
 /** A shorter secret is redacted only as a whole word. Otherwise `1` would match on every other line. */
 const SHORT_LENGTH = 4
+/** The length at which a process and the agent truncate a reason. */
+const CUT_LENGTH = 1_024
 
 /** Returns every form in which a value could appear in an error: verbatim, line by line, as JSON and encoded. */
 export function textsOf(value: CborValue): readonly string[] {
@@ -30,7 +31,7 @@ export function textsOf(value: CborValue): readonly string[] {
  */
 export function withoutSecrets(text: string, secrets: Iterable<string>): string {
   const longestFirst = [...new Set(secrets)].toSorted((one, other) => other.length - one.length)
-  const isCut = text.length >= LINK_REASON_LENGTH_MAX
+  const isCut = text.length >= CUT_LENGTH
   let cleaned = text
   for (const secret of longestFirst) {
     if (secret.length < SHORT_LENGTH) cleaned = cleaned.replaceAll(wholeWordPattern(secret), HIDDEN)

@@ -1,0 +1,137 @@
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import test, { type ExecutionContext } from 'ava'
+import { lenientClock, linesOf, outcomes, setupRun, until } from '../command-run.test.kit.ts'
+import { runOnce } from '../run-once.ts'
+import { syncFiles } from '../sync-files.ts'
+
+const SERVICE = 'echo "$PASSWORD" >> "$OUT"; exec sleep 600'
+
+function reference(name: string): { password: { $secret: string } } {
+  return { password: { $secret: `store:${name}` } }
+}
+
+/** The store has one file per secret, and is unavailable while the file `down` exists. */
+async function setup(t: ExecutionContext) {
+  const run = await setupRun(t)
+  const notes: string[] = []
+  const put = (name: string, value: string): void => writeFileSync(join(run.folder, name), `${value}\n`)
+  const script = `cd ${run.folder}; [ ! -e down ] || exit 75; cat "\${KONOR_SECRET_REF#store:}" 2>/dev/null`
+  const options = {
+    group: 'g',
+    socket: run.path,
+    clock: lenientClock,
+    resolve: [`store=${script}`],
+    print: (line: string) => void notes.push(line),
+  }
+  put('a', 'alpha-secret')
+  put('b', 'beta-secret')
+  run.groups.activate('g', reference('a'))
+  const isWaiting = (): boolean => notes.some(line => line.includes('waiting for the secret password'))
+  return { run, notes, put, options, isWaiting, recover: () => rmSync(join(run.folder, 'down')) }
+}
+
+test('a command receives secrets, and keeps them when a reference cannot be resolved', async t => {
+  const { run, options } = await setup(t)
+  const done = run.start(SERVICE, options)
+  await until(() => outcomes(run).length === 1 && run.lines().length === 1)
+  run.groups.activate('g', reference('missing'))
+  await until(() => outcomes(run).length === 2)
+  t.regex(
+    outcomes(run)[1] ?? '',
+    /^2 rejected cannot resolve the secret password \(store:missing\): .* exited 1/,
+  )
+  run.groups.activate('g', reference('a'))
+  await until(() => outcomes(run).includes('3 ok'))
+  t.deepEqual(run.lines(), ['alpha-secret'])
+  run.signals.emit('SIGTERM')
+  await done
+})
+
+test('while the store is down, a change waits, and a restart and a rollback use memory', async t => {
+  const { run, options, put, isWaiting, recover } = await setup(t)
+  const pid = join(run.folder, 'pid')
+  const done = run.start(`echo $$ > ${pid}; ${SERVICE}`, options)
+  await until(() => outcomes(run).includes('1 ok') && run.lines().length === 1)
+  put('down', '')
+  run.groups.activate('g', reference('b'))
+  await until(isWaiting)
+  process.kill(Number(readFileSync(pid, 'utf8')), 'SIGKILL')
+  await until(() => run.lines().length === 2)
+  t.false(outcomes(run).some(outcome => outcome.startsWith('2')))
+  recover()
+  await until(() => outcomes(run).includes('2 ok') && run.lines().length === 3)
+  put('down', '')
+  run.groups.activate('g', reference('a'))
+  await until(() => outcomes(run).includes('3 ok') && run.lines().length === 4)
+  t.deepEqual(run.lines(), ['alpha-secret', 'alpha-secret', 'beta-secret', 'alpha-secret'])
+  run.signals.emit('SIGTERM')
+  await done
+})
+
+test('a rejection masks the secret, and a retry reads the corrected one', async t => {
+  const { run, options, put, notes } = await setup(t)
+  const file = join(run.folder, 'password')
+  const stop = new AbortController()
+  const check = `! grep beta ${file}`
+  const done = syncFiles({ ...options, files: [`password=${file}`], check, signal: stop.signal })
+  await until(() => outcomes(run).includes('1 ok'))
+  run.groups.activate('g', reference('b'))
+  await until(() => outcomes(run).length === 2)
+  t.regex(outcomes(run)[1] ?? '', /^2 rejected the check .*•••/s)
+  t.notRegex([...outcomes(run), ...notes].join('\n'), /beta-secret/)
+  put('b', 'corrected')
+  run.groups.activate('g', reference('b'))
+  await until(() => outcomes(run).includes('3 ok'))
+  t.is(readFileSync(file, 'utf8'), 'corrected')
+  stop.abort()
+  await done
+})
+
+test('a first start waits for the store, and ends on an unresolvable reference', async t => {
+  const { run, options, put, isWaiting, recover } = await setup(t)
+  const file = join(run.folder, 'app.env')
+  const once = { ...options, files: [file], once: true, signal: new AbortController().signal }
+  put('down', '')
+  const done = syncFiles(once)
+  await until(isWaiting)
+  t.false(existsSync(file))
+  recover()
+  await done
+  t.regex(readFileSync(file, 'utf8'), /alpha-secret/)
+  run.groups.activate('g', { password: { $secret: 'other://x' } })
+  const error = { code: 'KONOR_SECRET_UNRESOLVED', message: /no --resolve option handles/ }
+  await t.throwsAsync(syncFiles(once), error)
+  await t.throwsAsync(run.start(SERVICE, options), error)
+})
+
+test('a one-off command receives secrets but not the Vault token', async t => {
+  const { run, options, put } = await setup(t)
+  const out = join(run.folder, 'out')
+  const environment = { PATH: process.env['PATH'], VAULT_ADDR: 'http://127.0.0.1:1', VAULT_TOKEN: 'token' }
+  const command = ['sh', '-c', `echo "$PASSWORD/$VAULT_TOKEN" > ${out}`]
+  const once = {
+    ...options,
+    resolve: [...options.resolve, 'vault'],
+    command,
+    environment,
+    signals: run.signals,
+  }
+  t.is(await runOnce(once), 0)
+  t.deepEqual(linesOf(out), ['alpha-secret/'])
+  put('down', '')
+  await t.throwsAsync(runOnce({ ...once, startTimeoutMs: 0 }), { code: 'KONOR_SECRET_UNAVAILABLE' })
+})
+
+test('an invalid --resolve is refused before anything starts', async t => {
+  for (const [resolve, environment, message] of [
+    [['keyvault'], {}, /accepts vault or SCHEME=COMMAND/],
+    [['a= '], {}, /accepts vault or SCHEME=COMMAND/],
+    [['a=x', 'A=y'], {}, /names a twice/],
+    [['vault'], { VAULT_TOKEN: 'x' }, /needs VAULT_ADDR/],
+    [['vault'], { VAULT_ADDR: 'http://127.0.0.1:1' }, /needs VAULT_TOKEN or/],
+  ] as const) {
+    const socket = join((await setupRun(t)).folder, 'none')
+    await t.throwsAsync(runOnce({ group: 'g', socket, command: ['true'], resolve, environment }), { message })
+  }
+})

@@ -1,0 +1,50 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
+import { testWith } from '../../../simulations/kit/test-with.test.kit.ts'
+import { startVault } from '../../../simulations/kit/vault.test.kit.ts'
+import { vaultResolver } from './vault-resolver.ts'
+
+const testWithVault = await testWith('vault')
+
+testWithVault('a token that may only read its paths resolves both KV versions', async (t, executable) => {
+  const vault = await startVault(t, executable)
+  await vault.call('POST', 'sys/mounts/team/old', { type: 'kv', options: { version: '1' } })
+  await vault.call('POST', 'team/old/app/db', { password: 'one', port: 5432 })
+  await vault.put('app/db', { password: 'first' })
+  await vault.put('app/db', { password: 'second' })
+  await vault.put('other', { password: 'hidden' })
+  const file = join(tempDir(t), 'token')
+  const resolver = vaultResolver({ VAULT_ADDR: vault.env.VAULT_ADDR, VAULT_TOKEN_FILE: file })
+  const read = (path: string): Promise<string> =>
+    Promise.resolve(resolver(`vault://${path}`, new AbortController().signal)).catch(
+      (thrown: Error) =>
+        `${isKonorError(thrown, 'KONOR_SECRET_UNAVAILABLE') ? 'waits' : 'rejects'}: ${thrown.message}`,
+    )
+
+  t.is(await read('secret/app/db#password'), 'waits: cannot read VAULT_TOKEN_FILE (ENOENT)')
+  writeFileSync(file, `\uFEFF${await vault.tokenFor('secret/data/app/db', 'team/old/app/db')}\r\n`)
+  t.is(await read('secret/app/db#password'), 'second')
+  t.is(await read('secret/app/db?version=1#password'), 'first')
+  t.is(await read('team/old/app/db#password'), 'one')
+  t.is(await read('team/old/app/db#port'), '5432')
+  t.regex(await read('team/old/app/db?version=1#port'), /^rejects: \?version needs/)
+  t.regex(await read('secret/app/db?version=3#password'), /^rejects: Vault has no such/)
+  t.is(await read('secret/app/db#constructor'), 'rejects: the secret has no field constructor')
+  t.regex(await read('secret/other#password'), /^rejects: Vault denied/)
+
+  // Even the root token reaches only KV engines.
+  writeFileSync(file, vault.env.VAULT_TOKEN)
+  t.is(await read('secret/other#password'), 'hidden')
+  for (const path of ['auth/token/lookup-self#id', 'sys/mounts#data', 'cubbyhole/x#y'])
+    t.is(await read(path), 'rejects: the path is not in a KV secrets engine')
+  for (const path of ['..', '%2e%2E', '%252e%252e', 'a%2F..', 'a\\..', ''])
+    t.regex(await read(`secret/${path}/sys/mounts#data`), /^rejects: a part of the path/)
+  t.regex(await read('secret/other?list=true#keys'), /^rejects: expected vault:/)
+
+  await vault.seal()
+  t.regex(await read('secret/other#password'), /^waits: .* is sealed/)
+  await vault.program.kill()
+  t.regex(await read('secret/other#password'), /^waits: cannot reach Vault .*ECONNREFUSED/)
+})
