@@ -118,16 +118,15 @@ async function findWrapper(
 /** Each copy has the name, mode and owner of its file. The private folder hides the copies from other users. */
 async function stageFiles(folder: string, files: readonly RenderedFile[]): Promise<StagedFile[]> {
   const staged: StagedFile[] = []
-  for (const [at, { path, text }] of files.entries()) {
+  for (const [at, { path, text, access }] of files.entries()) {
     const stagedPath = join(folder, String(at), basename(path))
     await mkdir(join(folder, String(at)))
     await writeFile(stagedPath, text, { mode: 0o600 })
     await utimes(stagedPath, 0, (await stat(stagedPath)).mtime)
     const real = await stat(path).catch(() => undefined)
-    if (real !== undefined) {
-      if (process.getuid?.() === 0) await chown(stagedPath, real.uid, real.gid)
-      await chmod(stagedPath, real.mode & 0o777)
-    }
+    const { mode = real?.mode ?? 0o600, uid = real?.uid ?? -1, gid = real?.gid ?? -1 } = access ?? {}
+    if (process.getuid?.() === 0) await chown(stagedPath, uid, gid)
+    await chmod(stagedPath, mode & 0o777)
     staged.push({ path, stagedPath, isChanged: !(await hasContent(path, text)) })
   }
   return staged

@@ -28,7 +28,7 @@ export function processVariables(
   // An entry that has its own file is not also a variable.
   const apart = files.flatMap(file => ('key' in file ? [file.key] : []))
   const given = withoutKeys(values, [...reserved, ...apart, ...keysThatHideProperties(values, files)])
-  const whole = files.find(file => 'format' in file)
+  const whole = files.find(file => 'format' in file || 'template' in file)
   if (whole === undefined) return entriesAsEnvironment(given)
   const beyond = keysUnfitForVariables(given)
   if (beyond.length > 0)

@@ -50,7 +50,7 @@ test('a file is replaced atomically with owner-only access, and no temporary fil
   t.is(await readFile(path, 'utf8'), 'new')
   t.is((await stat(path)).mode & 0o777, 0o600)
   t.deepEqual(await readdir(place), ['x.json'])
-  await t.throwsAsync(writeEntriesFile(join(place, 'none', 'x.json'), ''), { code: 'KONOR_RUN_FILE_FAILED' })
+  await t.throwsAsync(writeEntriesFile(join(path, 'x.json'), ''), { code: 'KONOR_RUN_FILE_FAILED' })
 })
 
 test('a rewritten file retains its mode, symlinks and hard links', async t => {
@@ -106,7 +106,8 @@ test('.properties has lists and empty values as Spring Boot binds them', t => {
 
 test('a single entry is written verbatim, and a map retains its key order', t => {
   const routes = { z: 1, a: 2 }
-  const given = (text: string): string => renderFileSpec(parseFileSpec(text), { 'nginx.conf': 'a;', routes })
+  const given = (text: string): string =>
+    String(renderFileSpec(parseFileSpec(text), { 'nginx.conf': 'a;', routes }))
   t.is(given('nginx.conf=/etc/nginx/nginx.conf'), 'a;')
   t.is(given('routes=routes.yaml'), 'z: 1\na: 2\n')
   t.throws(() => given('other=/x'), { code: 'KONOR_SOCKET_KEY_UNKNOWN' })

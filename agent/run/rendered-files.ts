@@ -1,34 +1,42 @@
 import { type Entries, reservedKeys, withoutKeys } from './entries-as-environment.ts'
 import { keysReadDifferently } from './render-entries.ts'
 import { type FileSpec, renderFileSpec } from './run-command-options.ts'
+import type { FileAccess } from './file-access.ts'
+import type { TemplateSource } from './templates/template-spec.ts'
 import { hasContent, rememberFile, writeEntriesFile } from './write-entries-file.ts'
 
 /** The content of one file for a revision. */
 export interface RenderedFile {
   readonly path: string
-  readonly text: string
+  readonly text: string | Buffer
+  readonly access?: FileAccess | undefined
 }
 
 /**
  * Renders every file without writing any. `isForCommand` omits entries such as `path` from `.env` files, as it does
  * from the environment. Throws if an entry is missing or a format cannot represent a value.
  */
-export function renderFiles(
+export async function renderFiles(
   files: readonly FileSpec[],
   values: Entries,
   isForCommand: boolean,
   warn: (message: string) => void,
-): RenderedFile[] {
+  renderTemplate: (source: TemplateSource) => Promise<string>,
+): Promise<RenderedFile[]> {
   const entries = isForCommand ? withoutKeys(values, reservedKeys(values)) : values
-  return files.map(file => {
+  const render = async (file: FileSpec): Promise<string | Buffer> => {
+    if ('template' in file) return renderTemplate(file)
     const text = renderFileSpec(file, 'format' in file && file.format === 'env' ? entries : values)
     const unsure = 'format' in file ? keysReadDifferently(entries, file.format) : []
     if (unsure.length > 0)
       warn(
         `${file.path}: parsers of this format may read ${unsure.join(', ')} differently. Use a .json file to avoid this`,
       )
-    return { path: file.path, text }
-  })
+    return text
+  }
+  const rendered: RenderedFile[] = []
+  for (const file of files) rendered.push({ path: file.path, text: await render(file), access: file.access })
+  return rendered
 }
 
 /** Whether any file on disk differs from its rendered content. */
@@ -55,10 +63,10 @@ export async function replaceFiles(
       await restoreOne().catch((cause: unknown) => warn(`could not restore ${path}: ${String(cause)}`))
   }
   try {
-    for (const { path, text } of files) {
+    for (const { path, text, access } of files) {
       // Recorded first, because a write in place can fail halfway.
       changed.push([path, await rememberFile(path)])
-      if (!(await writeEntriesFile(path, text, newMode))) changed.pop()
+      if (!(await writeEntriesFile(path, text, newMode, access))) changed.pop()
     }
   } catch (thrown) {
     await restore()

@@ -19,6 +19,7 @@ import {
   replaceFiles,
 } from './rendered-files.ts'
 import type { FileSpec } from './run-command-options.ts'
+import { TemplateRenderer } from './templates/template-renderer.ts'
 
 export const SETTLE_DEFAULT_MS = 1_000
 const VERIFY_RETRY_MS = 250
@@ -52,6 +53,9 @@ export interface Target {
 }
 
 export interface ApplierOptions {
+  /** Templates see the group's name, and ask the agent at `socket` about the node. */
+  readonly group?: string
+  readonly socket?: string | undefined
   readonly files: readonly FileSpec[]
   /** Whether `konor run` starts the process. */
   readonly hasCommand: boolean
@@ -74,6 +78,7 @@ export interface ApplierOptions {
  */
 export class RevisionApplier {
   readonly #options: ApplierOptions
+  readonly #templates: TemplateRenderer
   readonly #warned = new Set<string>()
   /** The last revision that passed every step. */
   #good: RenderedRevision | undefined
@@ -81,6 +86,7 @@ export class RevisionApplier {
 
   constructor(options: ApplierOptions) {
     this.#options = options
+    this.#templates = new TemplateRenderer({ ...options, group: options.group ?? '' })
   }
 
   /** The digest of the last revision that was activated and not reverted since, whether or not it passed. */
@@ -90,7 +96,7 @@ export class RevisionApplier {
 
   /** Resolves when the revision is applied. Throws the reason for rejecting it. */
   async apply(snapshot: Snapshot, target: Target): Promise<void> {
-    const next = this.render(snapshot)
+    const next = await this.render(snapshot)
     const replaced = await this.#checkAndReplace(next, target)
     if (replaced === undefined) return
     try {
@@ -106,7 +112,7 @@ export class RevisionApplier {
 
   /** Runs the last step of `apply` for a process that already runs with the revision. */
   async confirm(snapshot: Snapshot, target: Target): Promise<void> {
-    const current = this.render(snapshot)
+    const current = await this.render(snapshot)
     this.#activeDigest = current.digest
     await this.#settle(current, target)
     this.#good = current
@@ -115,12 +121,18 @@ export class RevisionApplier {
   /**
    * Renders the variables and files without writing anything. Throws for values that cannot be passed to the process.
    */
-  render({ revision, digest, values }: Pick<Snapshot, 'revision' | 'digest' | 'values'>): RenderedRevision {
+  async render({
+    revision,
+    digest,
+    values,
+  }: Pick<Snapshot, 'revision' | 'digest' | 'values'>): Promise<RenderedRevision> {
     const { files, hasCommand, check, reload, verify } = this.#options
     const warn = (message: string): void => this.warnOnce(message)
     const hasVariables = hasCommand || (check ?? reload ?? verify) !== undefined
     const variables = hasVariables ? processVariables(values, files, warn) : {}
-    const rendered = renderFiles(files, values, hasCommand, warn)
+    const rendered = await renderFiles(files, values, hasCommand, warn, source =>
+      this.#templates.render(source, { revision, values }),
+    )
     const references = secretReferenceKeys(hasVariables ? values : entriesInFiles(values, files))
     if (references.length > 0)
       warn(
@@ -237,7 +249,8 @@ async function checkInPlace(check: StagedCheck): Promise<void> {
 }
 
 function entriesInFiles(values: Entries, files: readonly FileSpec[]): Entries {
-  const isWritten = (key: string): boolean => files.some(file => 'format' in file || file.key === key)
+  const isWritten = (key: string): boolean =>
+    files.some(file => 'format' in file || 'template' in file || file.key === key)
   return withoutKeys(
     values,
     Object.keys(values).filter(key => !isWritten(key)),

@@ -1,5 +1,5 @@
 import { constants } from 'node:os'
-import { basename, extname } from 'node:path'
+import { basename, extname, resolve } from 'node:path'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { visibleText } from '../../runtime/lib/ports/printable-text.ts'
 import type { Random } from '../../runtime/lib/ports/random.ts'
@@ -9,6 +9,8 @@ import type { ResolvedSecrets } from '../sdk/resolved-secrets.ts'
 import type { SignalSource } from './run-signals.ts'
 import { type Entries, variableText } from './entries-as-environment.ts'
 import { type EntriesFormat, renderEntries, renderInOrder } from './render-entries.ts'
+import { type FileAccess, parseFileAccess } from './file-access.ts'
+import { parseTemplateSpec, type TemplateSpec } from './templates/template-spec.ts'
 
 /** The options of `konor run`. */
 export interface RunCommandOptions {
@@ -19,6 +21,12 @@ export interface RunCommandOptions {
   readonly onChange?: string
   /** Also write the entries to files: `PATH` in the format of its extension, or `KEY=PATH` for one entry verbatim. */
   readonly file?: string | readonly string[]
+  /** Liquid templates to render, each as `SOURCE=DEST`. */
+  readonly template?: readonly string[]
+  /** The octal mode of every file. */
+  readonly fileMode?: string
+  /** The owner of every file: `USER`, `USER:GROUP` or `:GROUP`. */
+  readonly fileOwner?: string
   /** Report lines such as `errorRate=0.002` that the command writes to the file in `KONOR_REPORT`. */
   readonly report?: boolean
   /** The window over which a change restarts the instances of the process, one at a time across all nodes. */
@@ -68,17 +76,31 @@ export interface Delivery {
 }
 
 /** Throws `KONOR_RUN_USAGE` for an invalid `--file`, `--on-change` or `--stop-signal`. */
-export function deliveryOf({
-  file = [],
-  onChange = 'restart',
-  reload,
-  stopSignal,
-}: RunCommandOptions): Delivery {
+export function deliveryOf(options: RunCommandOptions): Delivery {
+  const { onChange = 'restart', reload, stopSignal } = options
   return {
-    files: [file].flat().map(parseFileSpec),
+    files: fileSpecsOf(options),
     onChange: reload === undefined ? parseOnChange(onChange) : { does: 'reload' },
     stopSignal: stopSignal === undefined ? undefined : parseStopSignal(stopSignal),
   }
+}
+
+/** Returns the files, followed by the templates. Throws `KONOR_RUN_USAGE`. */
+export function fileSpecsOf(
+  options: Pick<RunCommandOptions, 'file' | 'template' | 'fileMode' | 'fileOwner'>,
+): FileSpec[] {
+  const { file = [], template = [], fileMode, fileOwner } = options
+  const access = parseFileAccess(fileMode, fileOwner)
+  const specs = [...[file].flat().map(parseFileSpec), ...template.map(parseTemplateSpec)]
+  const sources = specs.flatMap(spec => ('text' in spec ? [resolve(spec.template)] : []))
+  const paths = specs.map(({ path }) => resolve(path))
+  const clash = paths.find((path, at) => paths.indexOf(path) < at || sources.includes(path))
+  if (clash !== undefined)
+    throw new KonorError(
+      'KONOR_RUN_USAGE',
+      `${clash} is used twice: each file and template needs its own path`,
+    )
+  return specs.map(spec => ({ ...spec, access }))
 }
 
 /** What `konor run` does with its command when the group changes. */
@@ -119,10 +141,15 @@ function signalNamed(text: string): NodeJS.Signals | undefined {
   return Object.hasOwn(constants.signals, name) ? (name as NodeJS.Signals) : undefined
 }
 
-/** A file that `konor run` writes: all entries in a format, or one entry verbatim. */
-export type FileSpec =
+/** A file that `konor run` writes. */
+export type FileSpec = (EntriesFileSpec | TemplateSpec) & { readonly access?: FileAccess }
+
+const BASE64_PREFIX = 'base64:'
+
+/** All entries in a format, or one entry, verbatim or decoded from base64. */
+type EntriesFileSpec =
   | { readonly path: string; readonly format: EntriesFormat }
-  | { readonly path: string; readonly key: string }
+  | { readonly path: string; readonly key: string; readonly isBase64?: true }
 
 const FORMATS: Readonly<Record<string, EntriesFormat>> = {
   '.json': 'json',
@@ -135,14 +162,17 @@ const FORMATS: Readonly<Record<string, EntriesFormat>> = {
 }
 
 /**
- * Parses the argument of `--file`: `PATH`, whose extension selects the format, or `KEY=PATH` for one entry. Throws
- * `KONOR_RUN_USAGE`.
+ * Parses the argument of `--file`: `PATH`, whose extension selects the format, or `[base64:]KEY=PATH` for one entry.
+ * Throws `KONOR_RUN_USAGE`.
  */
-export function parseFileSpec(text: string): FileSpec {
+export function parseFileSpec(text: string): EntriesFileSpec {
   const at = text.indexOf('=')
   const key = text.slice(0, Math.max(0, at))
   if (key !== '' && !key.includes('/')) {
-    if (at + 1 < text.length) return { key, path: text.slice(at + 1) }
+    const path = text.slice(at + 1)
+    if (path !== '' && key.startsWith(BASE64_PREFIX))
+      return { key: key.slice(BASE64_PREFIX.length), path, isBase64: true }
+    if (path !== '') return { key, path }
     throw new KonorError('KONOR_RUN_USAGE', `--file ${text}: specify a path after the =`)
   }
   return { path: text, format: formatOfFile(text) }
@@ -159,7 +189,7 @@ export function formatOfFile(path: string): EntriesFormat {
 }
 
 /** Renders a file's content. Throws `KONOR_SOCKET_KEY_UNKNOWN` if its entry is missing. */
-export function renderFileSpec(file: FileSpec, entries: Entries): string {
+export function renderFileSpec(file: EntriesFileSpec, entries: Entries): string | Buffer {
   if ('format' in file) return renderEntries(entries, file.format)
   const value: CborValue | undefined = Object.hasOwn(entries, file.key) ? entries[file.key] : undefined
   if (value === undefined)
@@ -167,10 +197,19 @@ export function renderFileSpec(file: FileSpec, entries: Entries): string {
       'KONOR_SOCKET_KEY_UNKNOWN',
       `cannot write ${file.path}: the group has no entry ${file.key}`,
     )
+  if (file.isBase64) return bytesOf(value, file)
   const isTree = typeof value === 'object' && value !== null && !Array.isArray(value)
   const format = formatOf(file.path)
   // Render a map in the file's format. A string is already the file's content.
   return isTree && format !== undefined ? renderInOrder(value as Entries, format) : variableText(value)
+}
+
+/** Node skips invalid characters, so the bytes have to encode back to the same text. */
+function bytesOf(value: CborValue, { key, path }: { key: string; path: string }): Buffer {
+  const text = typeof value === 'string' ? value.replaceAll(/\s/g, '') : undefined
+  const bytes = Buffer.from(text ?? '', 'base64')
+  if (bytes.toString('base64') === text) return bytes
+  throw new KonorError('KONOR_RUN_ENV_INVALID', `cannot write ${path}: the entry ${key} is not base64`)
 }
 
 function formatOf(path: string): EntriesFormat | undefined {

@@ -31,6 +31,8 @@ async function runWithServedValues(options: RunCommandOptions): Promise<number> 
   const finished = new Promise<number>(resolve => (finish = resolve))
   const command = new SupervisedCommand({
     ...delivery,
+    group: options.group,
+    socket: options.socket,
     command: options.command,
     environment: options.cleanEnvironment === true ? cleanEnvironment(environment) : environment,
     check: options.check,

@@ -22,6 +22,7 @@ const GRACE_DEFAULT_MS = 10_000
 export interface SupervisedCommandOptions
   extends
     Delivery,
+    Pick<ApplierOptions, 'group' | 'socket'>,
     Pick<ApplierOptions, 'check' | 'reload' | 'verify' | 'settleMs' | 'environment' | 'clock' | 'warn'> {
   readonly command: readonly string[]
   readonly graceMs?: number | undefined
@@ -172,7 +173,7 @@ export class SupervisedCommand {
   /** A command that was started with the values of an earlier run keeps running if those are still current. */
   async #adoptIfUnchanged(snapshot: Snapshot): Promise<void> {
     if (this.#running === undefined || this.#digest !== undefined) return
-    const { variables, files } = this.#applier.render(snapshot)
+    const { variables, files } = await this.#applier.render(snapshot)
     if (!isDeepStrictEqual(variables, this.#variables) || (await anyFileDiffers(files))) return
     this.#digest = snapshot.digest
     this.#startedWith = snapshot.values
@@ -306,7 +307,7 @@ export class SupervisedCommand {
   #keysOnlyInVariables(values: Entries): string[] {
     const { files, onChange } = this.#options
     if (onChange.does === 'restart' || onChange.does === 'reload') return []
-    if (files.some(file => 'format' in file)) return []
+    if (files.some(file => 'format' in file || 'template' in file)) return []
     const before = this.#startedWith
     return Object.keys({ ...before, ...values }).filter(
       key =>

@@ -36,7 +36,7 @@ test('once exits when the files are written, or fails with the reason', async t 
   const run = await setupRun(t)
   const file = join(run.folder, 'all.json')
   run.groups.activate('g', { a: 1 })
-  const failing = sync(run, [file, join(run.folder, 'nowhere', 'all.yaml')], { once: true })
+  const failing = sync(run, [file, join(run.path, 'below-a-socket', 'all.yaml')], { once: true })
   await t.throwsAsync(failing, { code: 'KONOR_RUN_FILE_FAILED' })
   t.false(existsSync(file))
   await sync(run, [file], { once: true })
@@ -47,7 +47,9 @@ test('once exits when the files are written, or fails with the reason', async t 
 test('it exits if the first files cannot be written', async t => {
   const run = await setupRun(t)
   run.groups.activate('g', { a: 1 })
-  await t.throwsAsync(sync(run, [join(run.folder, 'nowhere', 'all.json')]), { code: 'KONOR_RUN_FILE_FAILED' })
+  await t.throwsAsync(sync(run, [join(run.path, 'below-a-socket', 'all.json')]), {
+    code: 'KONOR_RUN_FILE_FAILED',
+  })
 })
 
 test('it reports when updates pause and when they resume', async t => {

@@ -5,7 +5,7 @@ import { connectClient, type SocketClient } from '../sdk/connect.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
 import { cleanEnvironment } from './entries-as-environment.ts'
 import { RevisionApplier, type Target } from './revision-applier.ts'
-import { parseFileSpec, printRunNote, type RunCommandOptions } from './run-command-options.ts'
+import { fileSpecsOf, printRunNote, type RunCommandOptions } from './run-command-options.ts'
 import { stalenessText } from './running-command.ts'
 import { withSecrets } from './with-secrets.ts'
 
@@ -17,10 +17,11 @@ const CONNECT_TIMEOUT_MS = 10_000
 const RETRY_MS = 5_000
 
 type Shared = 'group' | 'socket' | 'check' | 'reload' | 'verify' | 'settleMs' | 'cleanEnvironment' | 'print'
+type FileOptions = 'template' | 'fileMode' | 'fileOwner'
 
 export interface SyncFilesOptions extends Pick<
   RunCommandOptions,
-  Shared | 'environment' | 'clock' | 'resolve' | 'secrets'
+  Shared | FileOptions | 'environment' | 'clock' | 'resolve' | 'secrets'
 > {
   /** The arguments of `--file`. */
   readonly files: readonly string[]
@@ -39,10 +40,10 @@ export interface SyncFilesOptions extends Pick<
  * when a file cannot be written.
  */
 export async function syncFiles(options: SyncFilesOptions): Promise<void> {
-  if (options.files.length === 0 && options.reload === undefined)
+  if (options.files.length === 0 && !options.template?.length && options.reload === undefined)
     throw new KonorError(
       'KONOR_RUN_USAGE',
-      'specify a command after --, or use --file or --reload to run without one',
+      'specify a command after --, or use --file, --template or --reload to run without one',
     )
   await withSecrets(options, resolving => new FileSync(resolving).run())
 }
@@ -64,7 +65,7 @@ class FileSync {
     this.#print = print
     this.#applier = new RevisionApplier({
       ...options,
-      files: options.files.map(parseFileSpec),
+      files: fileSpecsOf({ ...options, file: options.files }),
       hasCommand: false,
       newFileMode: SHARED_FILE_MODE,
       environment: options.cleanEnvironment === true ? cleanEnvironment(environment) : environment,
@@ -109,7 +110,7 @@ class FileSync {
       if (once) this.#end()
     } catch (thrown) {
       const withdraws = !this.#hasApplied && client.mayWithdraw
-      // No revision can fix a missing folder. Exit, so that a supervisor reports it and retries.
+      // No revision can fix an unwritable folder. Exit, so that a supervisor reports it and retries.
       const isFatal =
         once || withdraws || (!this.#hasApplied && isKonorError(thrown, 'KONOR_RUN_FILE_FAILED'))
       if (isFatal) this.#end(thrown)

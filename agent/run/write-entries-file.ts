@@ -1,9 +1,23 @@
 import { constants } from 'node:fs'
-import { type FileHandle, lstat, open, readFile, readlink, rename, rm, stat, unlink } from 'node:fs/promises'
-import { dirname, isAbsolute, join } from 'node:path'
+import {
+  chmod,
+  type FileHandle,
+  lstat,
+  mkdir,
+  open,
+  readFile,
+  readlink,
+  rename,
+  rm,
+  stat,
+  unlink,
+} from 'node:fs/promises'
+import { dirname, isAbsolute, join, resolve } from 'node:path'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { type FileAccess, hasAccess } from './file-access.ts'
 
 const NEW_FILE_MODE = 0o600
+const NEW_FOLDER_MODE = 0o755
 const MODE_BITS = 0o7777
 const LINKS_MAX = 40
 
@@ -13,21 +27,26 @@ const IN_PLACE = new Set(['EACCES', 'EBUSY', 'ENOTSUP', 'EPERM', 'EROFS', 'EXDEV
 /**
  * Replaces a file's content atomically and durably: write a temporary file, fsync, rename, fsync the folder. Preserves
  * the mode, owner, group and symlinks. If that is impossible, as for a file mounted into a container, it writes in
- * place. A new file gets `newMode`, which defaults to owner-only. Resolves with whether the content changed. Throws
+ * place. A new file gets `newMode`, which defaults to owner-only. `access` overrides the mode and owner before the
+ * content is visible. Creates missing folders. Resolves with whether the content changed. Throws
  * `KONOR_RUN_FILE_FAILED`.
  */
 export async function writeEntriesFile(
   path: string,
   text: string | Buffer,
   newMode = NEW_FILE_MODE,
+  access: FileAccess = {},
 ): Promise<boolean> {
   try {
     const target = await resolveLinks(path)
     const existing = await unlessMissing(stat(target))
-    if (existing?.isFile() && (await readsAs(target, text))) return false
-    if (existing !== undefined && (!existing.isFile() || existing.nlink > 1)) await writeInPlace(target, text)
-    else await replaceOrWrite(target, text, existing, newMode)
-    return true
+    const isSame = existing?.isFile() === true && (await readsAs(target, text))
+    if (isSame && hasAccess(existing, access)) return false
+    if (existing === undefined) await makeFolders(dirname(resolve(target)))
+    if (existing !== undefined && (!existing.isFile() || existing.nlink > 1))
+      await writeInPlace(target, text, access)
+    else await replaceOrWrite(target, text, existing, newMode, access)
+    return !isSame
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause)
     throw new KonorError('KONOR_RUN_FILE_FAILED', `cannot write ${path}: ${why}`, { cause })
@@ -44,8 +63,16 @@ export async function rememberFile(path: string): Promise<() => Promise<void>> {
   if (typeof existing === 'string' || !existing.isFile()) return () => Promise.resolve()
   const bytes = await readFile(path).catch(() => undefined)
   return async () => {
-    if (bytes !== undefined) await writeEntriesFile(path, bytes)
+    if (bytes !== undefined) await writeEntriesFile(path, bytes, undefined, accessOf(existing))
   }
+}
+
+/** The mode ignores the umask, because the file's reader may be another user. The file's own mode protects it. */
+async function makeFolders(folder: string): Promise<void> {
+  const first = await mkdir(folder, { recursive: true, mode: NEW_FOLDER_MODE })
+  if (first === undefined) return
+  for (let made = folder; made.length >= first.length; made = dirname(made))
+    await chmod(made, NEW_FOLDER_MODE)
 }
 
 async function replaceOrWrite(
@@ -53,32 +80,35 @@ async function replaceOrWrite(
   text: string | Buffer,
   existing: Ownership | undefined,
   newMode: number,
+  access: FileAccess,
 ): Promise<void> {
   try {
-    await replace(path, text, existing, newMode)
+    await replace(path, text, { ...(existing && accessOf(existing)), ...access }, newMode)
   } catch (cause) {
     if (existing === undefined || !IN_PLACE.has(codeOf(cause))) throw cause
-    await writeInPlace(path, text)
+    await writeInPlace(path, text, access)
   }
 }
 
-interface Ownership {
-  readonly mode: number
-  readonly uid: number
-  readonly gid: number
+type Ownership = Required<FileAccess>
+
+function accessOf({ mode, uid, gid }: Ownership): Ownership {
+  return { mode: mode & MODE_BITS, uid, gid }
 }
 
 async function replace(
   path: string,
   text: string | Buffer,
-  existing: Ownership | undefined,
+  access: FileAccess,
   newMode: number,
 ): Promise<void> {
   const tempPath = `${path}.${process.pid}.new`
   try {
-    const file = await open(tempPath, 'w', existing === undefined ? newMode : NEW_FILE_MODE)
+    // An exclusive create does not follow a link that another user of the folder has placed there.
+    await rm(tempPath, { force: true })
+    const file = await open(tempPath, 'wx', access.mode === undefined ? newMode : NEW_FILE_MODE)
     try {
-      if (existing !== undefined) await copyOwnership(file, existing)
+      await setAccess(file, access)
       await file.writeFile(text)
       await file.sync()
     } finally {
@@ -99,16 +129,19 @@ async function replace(
 }
 
 /** Sets the mode last, because `chown` clears some mode bits. */
-async function copyOwnership(file: FileHandle, { mode, uid, gid }: Ownership): Promise<void> {
+async function setAccess(file: FileHandle, access: FileAccess): Promise<void> {
   const made = await file.stat()
+  if (!made.isFile() || hasAccess(made, access)) return
+  const { mode, uid = made.uid, gid = made.gid } = access
   if (made.uid !== uid || made.gid !== gid) await file.chown(uid, gid)
-  await file.chmod(mode & MODE_BITS)
+  if (mode !== undefined) await file.chmod(mode)
 }
 
 /** Writes before truncating, so that the file is never empty. */
-async function writeInPlace(path: string, text: string | Buffer): Promise<void> {
+async function writeInPlace(path: string, text: string | Buffer, access: FileAccess): Promise<void> {
   const file = await open(path, constants.O_WRONLY)
   try {
+    await setAccess(file, access)
     const bytes = Buffer.from(text)
     await file.writeFile(bytes)
     if (!(await file.stat()).isFile()) return
@@ -137,7 +170,7 @@ async function readsAs(path: string, text: string | Buffer): Promise<boolean> {
 }
 
 /** Whether a path is a regular file with this content. It never reads from a pipe. */
-export async function hasContent(path: string, text: string): Promise<boolean> {
+export async function hasContent(path: string, text: string | Buffer): Promise<boolean> {
   const existing = await stat(path).catch(() => undefined)
   return existing?.isFile() === true && readsAs(path, text)
 }

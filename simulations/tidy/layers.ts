@@ -153,6 +153,7 @@ export const PACKAGE_OWNERS: Readonly<Record<string, string>> = {
   hyperdht: 'runtime/network/links/swarm',
   hyperswarm: 'runtime/network/links/swarm',
   jose: 'runtime/core/identity',
+  liquidjs: 'agent/run/templates',
   nodemailer: 'runtime/monitoring/notifications/alerts',
   'openid-client': 'runtime/core/identity',
   pino: 'runtime/lib/ports/node',

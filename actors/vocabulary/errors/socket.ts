@@ -244,7 +244,14 @@ export const socketErrors = errorTable({
     exit: 20,
     retryable: true,
     title: 'The values could not be written to the file',
-    help: 'Set --file to a path in an existing, writable directory with free space.',
+    help: 'Use a path in a writable directory with free space. Only root can give a file to another user with --file-owner.',
+  },
+  KONOR_RUN_TEMPLATE_FAILED: {
+    status: 422,
+    exit: 2,
+    retryable: false,
+    title: 'A template could not be rendered',
+    help: 'Correct the template at the reported line, or add the missing entry. konor render prints the result without writing a file.',
   },
   KONOR_RUN_CHECK_FAILED: {
     status: 422,

@@ -12,6 +12,9 @@ interface RunOptions {
   readonly onChange: string
   readonly file?: readonly string[]
   readonly resolve?: readonly string[]
+  readonly template?: readonly string[]
+  readonly fileMode?: string
+  readonly fileOwner?: string
   readonly once?: true
   readonly cleanEnv?: true
   readonly spread?: string
@@ -53,11 +56,7 @@ export function declareRun(program: Command): void {
       'restart | signal:NAME | none: action after a change. To run a shell command, use --reload',
       'restart',
     )
-    .option(
-      '--file <path>',
-      'also write the entries to this .json, .yaml, .env, .toml, .properties or .ini file; KEY=PATH writes one raw value (repeatable)',
-      (path: string, before: readonly string[] | undefined) => [...(before ?? []), path],
-    )
+  declareFileOptions(subcommand)
     .option(
       '--resolve <resolver>',
       'vault | SCHEME=COMMAND: replace $secret references by their values on this node (repeatable)',
@@ -106,6 +105,23 @@ export function declareRun(program: Command): void {
     examples: EXAMPLES,
     next: 'konor describe group GROUP shows whether the node applied the revision.',
   })
+}
+
+function declareFileOptions(subcommand: Command): Command {
+  const collect = (one: string, before: readonly string[] | undefined): string[] => [...(before ?? []), one]
+  return subcommand
+    .option(
+      '--file <path>',
+      'also write the entries to this .json, .yaml, .env, .toml, .properties or .ini file; KEY=PATH writes one raw value, and base64:KEY=PATH its decoded bytes (repeatable)',
+      collect,
+    )
+    .option(
+      '--template <source=dest>',
+      'render a Liquid template to a file; SOURCE is a local file, or key:NAME for an entry (repeatable)',
+      collect,
+    )
+    .option('--file-mode <mode>', 'octal mode of every file and rendered template, such as 0640')
+    .option('--file-owner <user:group>', 'owner of every file and rendered template, by name or number')
 }
 
 async function run(line: readonly string[], options: RunOptions, command: Command): Promise<void> {
@@ -171,6 +187,8 @@ function refuseUnusable(line: readonly string[], options: RunOptions, command: C
   }
   for (const hook of ['reload', 'verify'] as const)
     if (options[hook]?.trim() === '') refuse([hook], 'is empty: specify a shell command')
+  if (options.file === undefined && options.template === undefined)
+    refuse(['fileMode', 'fileOwner'], 'needs --file or --template')
   if (options.reload !== undefined)
     refuse(['onChange'], 'cannot be combined with --reload, which defines what a change does')
   if (line.length > 0 && options.once)

@@ -1,0 +1,77 @@
+/** A template used a value wrongly. The message never contains the value. */
+export class TemplateValueError extends Error {}
+
+/** Each filter returns a complete literal of its format, including the quotes. */
+export const QUOTING_FILTERS = { json, yaml, toml, shell, nginx, postgresql } as const
+
+/** YAML or TOML forbids these characters in a quoted string, or reads them as line breaks. */
+const UNPRINTABLE = /[\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]/g
+const BACKSLASH_ESCAPES: Readonly<Record<string, string>> = { '\n': 'n', '\r': 'r' }
+
+function json(value: unknown, indent?: unknown): string {
+  return JSON.stringify(value ?? null, null, typeof indent === 'number' ? indent : 0)
+}
+
+/** Uses the flow style, which is valid at any indentation. */
+function yaml(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(yaml).join(', ')}]`
+  if (typeof value === 'string') return doubleQuoted(value)
+  // YAML 1.1 reads an exponent without a decimal point as a string.
+  if (typeof value === 'number') return String(value).replace(/^(-?\d+)e/, '$1.0e')
+  if (typeof value !== 'object' || value === null) return json(value)
+  return `{${membersOf(value, ': ', yaml)}}`
+}
+
+function toml(value: unknown): string {
+  if (value === null || value === undefined) throw new TemplateValueError('TOML cannot represent null')
+  if (Array.isArray(value)) return `[${value.map(toml).join(', ')}]`
+  if (typeof value === 'string') return doubleQuoted(value)
+  if (typeof value === 'object') return `{${membersOf(value, ' = ', toml)}}`
+  const isHuge = typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER
+  return isHuge ? value.toExponential() : json(value)
+}
+
+function shell(value: unknown): string {
+  return `'${scalarText('shell', value).replaceAll("'", "'\\''")}'`
+}
+
+/** nginx has no escape for `$`, so the template has to allow it with the argument `"variables"`. */
+function nginx(value: unknown, allows?: unknown): string {
+  if (typeof value === 'boolean') return value ? 'on' : 'off'
+  const text = scalarText('nginx', value)
+  if (text.includes('$') && allows !== 'variables')
+    throw new TemplateValueError('nginx cannot escape a $ in a value. To allow it, use | nginx: "variables"')
+  return `"${text.replaceAll(/["\\\n\r]/g, withBackslash)}"`
+}
+
+/** Quotes a value for `postgresql.conf`, where every type accepts the quoted form. It is not an SQL literal. */
+function postgresql(value: unknown): string {
+  if (typeof value === 'boolean') return value ? 'on' : 'off'
+  if (Number.isSafeInteger(value)) return json(value)
+  const text = scalarText('postgresql', value)
+  return `'${text.replaceAll(/[\\\n\r]/g, withBackslash).replaceAll("'", "''")}'`
+}
+
+function withBackslash(character: string): string {
+  return `\\${BACKSLASH_ESCAPES[character] ?? character}`
+}
+
+function scalarText(filter: string, value: unknown): string {
+  if (typeof value === 'number' || typeof value === 'boolean') return String(value)
+  if (typeof value !== 'string')
+    throw new TemplateValueError(
+      `the filter ${filter} needs a string, a number or a boolean. Convert a list with join, and resolve a $secret with --resolve`,
+    )
+  if (value.includes('\0')) throw new TemplateValueError(`the filter ${filter} cannot quote a NUL character`)
+  return value
+}
+
+function membersOf(map: object, separator: string, quote: (value: unknown) => string): string {
+  return Object.entries(map)
+    .map(([key, member]) => `${doubleQuoted(key)}${separator}${quote(member)}`)
+    .join(', ')
+}
+
+function doubleQuoted(text: string): string {
+  return json(text).replaceAll(UNPRINTABLE, one => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`)
+}

@@ -1,0 +1,59 @@
+import type { LiquidError, Token } from 'liquidjs'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { TemplateValueError } from './quoting-filters.ts'
+import { RENDER_MS_MAX } from './template-limits.ts'
+
+export interface TemplateText {
+  /** The SOURCE of `--template`. */
+  readonly name: string
+  readonly text: string
+  /** Whether the text is an entry, which may be sealed. */
+  readonly isEntry: boolean
+}
+
+const NAME_LENGTH_MAX = 200
+
+/**
+ * Explains a failure with the template's name and line. Liquid's own messages quote values and template text, so they
+ * are neither copied nor attached as the cause. `current` is the tag that was being rendered.
+ */
+export function templateError(
+  template: TemplateText,
+  thrown: unknown,
+  current: Token | undefined,
+): KonorError {
+  const failure = thrown as Partial<LiquidError>
+  // A filter such as `where_exp` parses a string, which may be a value.
+  const own = failure.token?.input === template.text ? failure.token : undefined
+  const [line, column] = (own ?? current)?.getPosition() ?? []
+  const place = line === undefined ? '' : `, line ${line}, column ${column}`
+  const reason = reasonOf(template, failure, own)
+  return new KonorError('KONOR_RUN_TEMPLATE_FAILED', `template ${template.name}${place}: ${reason}`)
+}
+
+function reasonOf(
+  { isEntry }: TemplateText,
+  failure: Partial<LiquidError>,
+  token: Token | undefined,
+): string {
+  const cause = failure.originalError ?? failure
+  const message = cause.message ?? ''
+  if (cause instanceof TemplateValueError) return message
+  if ('code' in cause && cause.code === 'ERR_SCRIPT_EXECUTION_TIMEOUT')
+    return `rendering took longer than ${RENDER_MS_MAX / 1_000} s`
+  if (message.startsWith('memory alloc limit')) return 'rendering needs too much memory'
+  if (failure.name === 'UndefinedVariableError') {
+    const name = token?.getText().slice(0, NAME_LENGTH_MAX) ?? ''
+    if (name.startsWith('node.labels')) return `undefined variable ${name}: the agent reports no such label`
+    const mayQuote = !isEntry || /^(values|node)[.[]/.test(name)
+    return `undefined variable ${mayQuote ? name : ''}`.trim()
+  }
+  if (failure.name === 'RenderError' || token === undefined) return 'a tag or filter cannot process its input'
+  const [, removed] = /^tag "(include|render|layout|block)" not found/.exec(message) ?? []
+  if (removed !== undefined)
+    return `the tag ${removed} is not available, because a template cannot read files`
+  const named = (pattern: RegExp): string => (isEntry ? '' : (pattern.exec(message)?.[1] ?? ''))
+  if (message.startsWith('undefined filter')) return `unknown filter ${named(/: (\w{1,40})/)}`.trim()
+  if (/^tag "[^"]*" not found/.test(message)) return `unknown tag ${named(/"(\w{1,40})"/)}`.trim()
+  return message.includes('not closed') ? 'syntax error: a tag or output is not closed' : 'syntax error'
+}

@@ -1,0 +1,75 @@
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { Clock } from '../../../runtime/lib/ports/clock.ts'
+import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
+import { openAgentConnection } from '../../sdk/agent-connection.ts'
+import { ownValue, type Snapshot } from '../../sdk/snapshot.ts'
+import { chosenSocketPath, thisSocketHost } from '../../socket/default-socket-path.ts'
+import type { TemplateSource } from './template-spec.ts'
+
+export interface TemplateRendererOptions {
+  readonly group: string
+  readonly socket?: string | undefined
+  readonly clock?: Clock
+}
+
+/** An older agent reports no labels. */
+interface NodeFacts {
+  readonly name: unknown
+  readonly labels?: unknown
+}
+
+/** Renders templates with a revision and the facts of this node. It loads Liquid at the first use. */
+export class TemplateRenderer {
+  readonly #options: TemplateRendererOptions
+  #node: NodeFacts | undefined
+
+  constructor(options: TemplateRendererOptions) {
+    this.#options = options
+  }
+
+  /** Throws `KONOR_RUN_TEMPLATE_FAILED`. */
+  async render(
+    source: TemplateSource,
+    { revision, values }: Pick<Snapshot, 'revision' | 'values'>,
+  ): Promise<string> {
+    const name = source.template
+    const text = 'text' in source ? source.text : ownValue(values, source.key)
+    if (typeof text !== 'string') {
+      const why = text === undefined ? 'the group has no such entry' : 'the entry is not a string'
+      throw new KonorError('KONOR_RUN_TEMPLATE_FAILED', `template ${name}: ${why}`)
+    }
+    const node = /\bnode\b/.test(text) ? await this.#currentNode() : undefined
+    const { renderLiquid } = await import('./liquid-engine.ts')
+    const scope = { values, node, group: this.#options.group, revision }
+    return renderLiquid({ name, text, isEntry: 'key' in source }, scope)
+  }
+
+  /** Falls back to the last response, because a program may have to restart while the agent is down. */
+  async #currentNode(): Promise<NodeFacts> {
+    try {
+      this.#node = await askForNode(this.#options)
+    } catch (thrown) {
+      if (this.#node === undefined) throw thrown
+    }
+    return this.#node
+  }
+}
+
+async function askForNode({ group, socket, clock = nodeClock }: TemplateRendererOptions): Promise<NodeFacts> {
+  const path = socket ?? chosenSocketPath(thisSocketHost())
+  const connection = await openAgentConnection({ path, clock, onEvent: () => {}, onClosed: () => {} })
+  try {
+    const { node, labels } = await connection.request('hello', {
+      protocol: [1, 1],
+      process: 'konor-render',
+      instance: `${process.pid}`,
+      pid: process.pid,
+      labels: true,
+      groups: [{ group, observe: true }],
+    })
+    await connection.request('bye')
+    return { name: node, labels }
+  } finally {
+    connection.destroy()
+  }
+}

@@ -1,0 +1,71 @@
+import { appendFileSync, existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import test, { type ExecutionContext } from 'ava'
+import { outcomes, type Run, setupRun, until } from '../command-run.test.kit.ts'
+import { syncFiles, type SyncFilesOptions } from '../sync-files.ts'
+
+function sync(t: ExecutionContext, run: Run, more: Partial<SyncFilesOptions>): Promise<void> {
+  const stop = new AbortController()
+  t.teardown(() => stop.abort())
+  return syncFiles({ group: 'g', socket: run.path, files: [], signal: stop.signal, print: () => {}, ...more })
+}
+
+test('local and entry templates change as one unit, and an error names the template and line', async t => {
+  const run = await setupRun(t)
+  const source = join(run.folder, 'source')
+  const [one, two] = [join(run.folder, 'new', 'folder', 'one'), join(run.folder, 'two')]
+  const held = (): string[] => [readFileSync(one, 'utf8'), readFileSync(two, 'utf8')]
+  writeFileSync(source, '\ufeff{{ group }}\r\n{{ values["db.host"] | json }}', 'utf16le')
+  run.groups.activate('g', { 'db.host': 'a', 'rate-limit': 1, page: '{{ values.rate-limit }}' })
+  void sync(t, run, { template: [`${source}=${one}`, `key:page=${two}`], fileMode: '0604' })
+  await until(() => outcomes(run).length === 1)
+  t.deepEqual(held(), ['g\n"a"', '1'])
+  t.is(statSync(one).mode & 0o777, 0o604)
+  run.groups.activate('g', { 'db.host': 'b', page: '\n{{ values.rate-limit }}' })
+  await until(() => outcomes(run).length === 2)
+  t.regex(
+    outcomes(run)[1] ?? '',
+    /rejected template key:page, line 2, .*undefined variable values.rate-limit/,
+  )
+  t.deepEqual(held(), ['g\n"a"', '1'])
+  appendFileSync(source, '{% only a restart reads this')
+  run.groups.activate('g', { 'db.host': 'c', page: '{{ revision }}' })
+  await until(() => outcomes(run)[2] === '3 ok')
+  t.deepEqual(held(), ['g\n"c"', '3'])
+})
+
+test('base64:KEY writes every byte, and rejects other text without writing', async t => {
+  const run = await setupRun(t)
+  const [bytes, path] = [Buffer.from(Array.from({ length: 256 }, (_, at) => at)), join(run.folder, 'bytes')]
+  run.groups.activate('g', { store: bytes.toString('base64'), text: 'not base64!' })
+  await t.throwsAsync(sync(t, run, { files: [`base64:text=${path}`], once: true }), {
+    message: /is not base64/,
+  })
+  t.false(existsSync(path))
+  await sync(t, run, { files: [`base64:store=${path}`], once: true })
+  t.deepEqual(readFileSync(path), bytes)
+})
+
+test('the mode and owner also apply to a file whose content is already right', async t => {
+  const run = await setupRun(t)
+  const path = join(run.folder, 'motd')
+  writeFileSync(path, 'hello', { mode: 0o644 })
+  const own = statSync(path)
+  const [uid, gid] = own.uid === 0 ? [1234, 4321] : [own.uid, own.gid]
+  run.groups.activate('g', { motd: 'hello' })
+  await sync(t, run, { files: [`motd=${path}`], fileMode: '400', fileOwner: `${uid}:${gid}`, once: true })
+  t.like(statSync(path), { mode: 0o100400, uid, gid })
+})
+
+test('invalid file options are usage errors', async t => {
+  const run = await setupRun(t)
+  for (const [more, message] of [
+    [{ fileMode: '999' }, /octal mode/],
+    [{ fileOwner: 'no-such-user' }, /no user no-such-user/],
+    [{ fileOwner: 'root:no-such-group' }, /no group no-such-group/],
+    [{ template: ['alone'] }, /SOURCE=DEST/],
+    [{ template: [`${run.folder}/missing=out`] }, /cannot read the template/],
+    [{ template: ['key:a=a.json'] }, /used twice/],
+  ] as const)
+    await t.throwsAsync(sync(t, run, { files: ['a.json'], ...more }), { code: 'KONOR_RUN_USAGE', message })
+})
