@@ -166,6 +166,7 @@ export type GroupEvent =
       /** The outcome that the job receives when the rollback completes. */
       readonly outcome: GroupOutcome
     }
+  | { readonly type: 'REVERT'; readonly job: string; readonly revision: Revision }
   | { readonly type: 'UNDO'; readonly reason: string }
   | { readonly type: 'RETRY' }
   | { readonly type: 'SHOWN'; readonly highest: Revision; readonly shown: ReportedRevision }

@@ -1,9 +1,10 @@
+import { revert } from './revert.ts'
+import { endAll, outcomeOf, toJob, undoRollout } from './messages.ts'
 import { jobAddress, policyRunAddress, rolloutAddress } from '../vocabulary/addresses.ts'
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
 import { defineStatechart, type On } from '../vocabulary/statechart.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
-import type { GroupOutcome } from '../vocabulary/group-plan.ts'
-import { emit, type Instruction, send } from '../vocabulary/instruction.ts'
+import { emit, send } from '../vocabulary/instruction.ts'
 import {
   recountNodes,
   recountProcessNodes,
@@ -75,6 +76,7 @@ export const groupStatechart = defineStatechart<GroupContext>({
       REKEY: { actions: 'countRekey' },
       RETRY: { actions: 'countRetry' },
       SHOWN: { actions: 'noteShown' },
+      REVERT: { actions: 'revert' },
       WATCH: { actions: ['addWatcher', 'answerWatcher'] },
       UNWATCH: { actions: 'removeWatcher' },
       DELETE: { target: '.deleted', actions: ['notifyOfDeletion', 'endEverything'] },
@@ -260,6 +262,7 @@ export const groupStatechart = defineStatechart<GroupContext>({
   },
   instructions: {
     ...watcherInstructions,
+    revert,
     announceDeclared: ({ name, sets, policy }) => emit('group.declared', { group: name, sets, policy }),
     spawnRollout: ({ name, candidate, nodes, offline, programs }, { plan, job, kind }: RollEvent) => ({
       do: 'spawn',
@@ -377,22 +380,3 @@ export const groupStatechart = defineStatechart<GroupContext>({
     ],
   },
 })
-
-/** Rolls back the holder's rollout: the candidate's before the commit, the committed revision's after it. */
-function undoRollout({ name, candidate, committed }: GroupContext, reason: string): Instruction {
-  return send(rolloutAddress(name, candidate?.revision ?? committed?.revision ?? 0), { type: 'UNDO', reason })
-}
-
-function outcomeOf(reason: string): GroupOutcome {
-  return reason === 'aborted' || reason === 'cancelled' ? 'aborted' : 'rolled-back'
-}
-
-function toJob(job: string | null, event: Parameters<typeof send>[1]): Instruction[] {
-  return job === null || job === '' ? [] : [send(jobAddress(job), event)]
-}
-
-function endAll(group: string, waiting: GroupContext['waiting'], revision: number | null): Instruction[] {
-  return waiting.flatMap(({ job, outcome, reason }) =>
-    toJob(job, { type: 'GROUP_ENDED', group, revision, outcome, reason }),
-  )
-}

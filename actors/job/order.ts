@@ -13,7 +13,7 @@ type Waiting = On<JobEvent, 'GROUP_WAITING'>
 /** Indexes each plan's order by group. The index is derived from the plan and is not state. */
 const indexes = new WeakMap<readonly GroupOrder[], ReadonlyMap<string, GroupOrder>>()
 
-export function orderOf({ plan }: JobContext, group: string): GroupOrder | undefined {
+export function orderIn({ plan }: JobContext, group: string): GroupOrder | undefined {
   if (plan?.order === undefined) return undefined
   const index = indexes.get(plan.order) ?? new Map(plan.order.map(one => [one.group, one]))
   indexes.set(plan.order, index)
@@ -61,7 +61,7 @@ export const orderInstructions = {
   tellRoll(context: JobContext): readonly Instruction[] {
     const { id: job, kind, plan: whole } = context
     return (whole?.groups ?? []).map(one => {
-      const [order, plan] = [orderOf(context, one.group), one as unknown as CborValue]
+      const [order, plan] = [orderIn(context, one.group), one as unknown as CborValue]
       return order === undefined
         ? send(groupAddress(one.group), { type: 'ROLL', job, kind, plan })
         : spawn(waitAddress(one.group), { ...order, job, kind, plan })
@@ -69,7 +69,7 @@ export const orderInstructions = {
   },
   /** An upstream group that is not part of the job counts as unchanged. */
   tellFinishedUpstream: (context: JobContext, { group }: Waiting): readonly Instruction[] =>
-    (orderOf(context, group)?.upstream ?? [])
+    (orderIn(context, group)?.upstream ?? [])
       .map(
         one =>
           outcomeIn(context.outcomes, one.group) ?? { ...one, revision: null, outcome: 'unchanged' as const },

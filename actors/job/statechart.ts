@@ -5,7 +5,7 @@ import { defineStatechart, type On, type Stamped } from '../vocabulary/statechar
 import { SINCE } from '../vocabulary/fold-version.ts'
 import { emit, type Stamp, send } from '../vocabulary/instruction.ts'
 import { isFailure, type JobContext, type JobEvent, type JobInput, tallyOf, withOutcome } from './context.ts'
-import { orderInstructions, orderOf, orderUpdates, toWaits } from './order.ts'
+import { orderInstructions, orderIn, orderUpdates, toWaits } from './order.ts'
 import {
   allStacks,
   compactWidePlan,
@@ -185,7 +185,7 @@ export const jobStatechart = defineStatechart<Context>({
       outcome === 'committed' &&
       reason === null &&
       tallyOf(outcomes).failed > 0,
-    hasWaited: (context, { group }: On<JobEvent, 'GROUP_STARTED'>) => orderOf(context, group) !== undefined,
+    hasWaited: (context, { group }: On<JobEvent, 'GROUP_STARTED'>) => orderIn(context, group) !== undefined,
     isStaleTooOften: ({ staleCount }) => staleCount >= STALE_MAX,
     isAbort: (_, { mode }: On<JobEvent, 'CANCEL'>) => mode === 'abort-and-observe',
   },
@@ -297,7 +297,7 @@ export const jobStatechart = defineStatechart<Context>({
         send(groupAddress(group), { type: 'ROLLBACK', job: id, to: restore ?? null, outcome: 'committed' }),
       ),
     undoAll: ({ outcomes }) => rollBackPending(outcomes, 'cancelled'),
-    undoSiblings: ({ id, outcomes, plan }, { group }: On<JobEvent, 'GROUP_ENDED'>) => [
+    undoSiblings: ({ id, outcomes, plan }, { group, at }: On<JobEvent, 'GROUP_ENDED'>) => [
       ...toWaits({ id, outcomes, plan }, { type: 'STOP', reason: 'sibling-failed' }),
       ...rollBackPending(
         outcomes.filter(one => one.group !== group),
@@ -305,8 +305,10 @@ export const jobStatechart = defineStatechart<Context>({
       ),
       ...outcomes
         .filter(one => one.group !== group && one.outcome === 'committed')
-        .map(one =>
-          send(groupAddress(one.group), { type: 'ROLLBACK', job: id, to: null, outcome: 'rolled-back' }),
+        .map(({ group: sibling, revision }) =>
+          (at.fold ?? 0) < SINCE.siblingsKeepManualRollback
+            ? send(groupAddress(sibling), { type: 'ROLLBACK', job: id, to: null, outcome: 'rolled-back' })
+            : send(groupAddress(sibling), { type: 'REVERT', job: id, revision: revision ?? 0 }),
         ),
     ],
     rollBackToo: ({ id }, { group }: On<JobEvent, 'GROUP_ENDED'>) =>

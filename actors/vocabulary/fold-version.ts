@@ -132,6 +132,8 @@ export const SINCE = {
   // Version 15: ordered rollouts (`after`), overrides by label and deep merges. Older records fold unchanged.
   /** A promoted ConfigSet version and its audit entry name their origin. */
   promotionNamesOrigin: 15,
+  /** Under `rollback-all`, a group that a user already rolled back is not rolled back again. */
+  siblingsKeepManualRollback: 15,
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

@@ -18,7 +18,7 @@ export type GroupOrder = {
 
 export type Upstream = {
   readonly group: string
-  /** The versions that the downstream group will receive, of the paths that both groups use. */
+  /** The group must run these versions, or later ones. */
   readonly needs: readonly { readonly path: string; readonly version: number; readonly digest: Digest }[]
 }
 

@@ -48,7 +48,10 @@ type WaitEvent =
 type Status = On<WaitEvent, 'GROUP_STATUS'>
 type Ended = On<WaitEvent, 'UPSTREAM_ENDED'>
 
-const STOP_ON_STATUS = { guard: 'isBadStatus', target: 'ended', actions: 'reportBadStatus' }
+const ON_STATUS = [
+  { guard: 'isBadStatus', target: 'ended', actions: 'reportBadStatus' },
+  { actions: 'noteStatus' },
+]
 
 /**
  * Holds back one group of a job until its upstream groups have run the change for the soak time. The job keeps the
@@ -72,7 +75,7 @@ export const waitStatechart = defineStatechart<WaitContext>({
         on: {
           GROUP_STATUS: [
             { guard: 'isBadStatus', target: 'ended', actions: 'reportStale' },
-            { target: 'waiting', actions: 'reportWaiting' },
+            { target: 'waiting', actions: ['noteStatus', 'reportWaiting'] },
           ],
         },
       },
@@ -87,7 +90,7 @@ export const waitStatechart = defineStatechart<WaitContext>({
             { guard: 'hasFailed', target: 'ended', actions: 'reportFailure' },
             { guard: 'isOwnJob', actions: ['noteFinished', 'watchUpstream'] },
           ],
-          GROUP_STATUS: [STOP_ON_STATUS, { actions: 'noteStatus' }],
+          GROUP_STATUS: ON_STATUS,
           SKIP: { target: 'due' },
         },
       },
@@ -98,14 +101,14 @@ export const waitStatechart = defineStatechart<WaitContext>({
             { target: 'soaking', reenter: true, actions: 'noteSlice' },
           ],
         },
-        on: { GROUP_STATUS: STOP_ON_STATUS, SKIP: { target: 'due' } },
+        on: { GROUP_STATUS: ON_STATUS, SKIP: { target: 'due' } },
       },
       due: {
         description: 'Waiting for the freeze check.',
         entry: 'reportDue',
         on: {
           UPSTREAM_ENDED: { guard: 'hasFailed', target: 'ended', actions: 'reportFailure' },
-          GROUP_STATUS: STOP_ON_STATUS,
+          GROUP_STATUS: ON_STATUS,
           START: { guard: 'isOwnJob', target: 'ended', actions: 'startRollout' },
         },
       },
@@ -130,10 +133,12 @@ export const waitStatechart = defineStatechart<WaitContext>({
         [group, outcome === 'committed' ? revision : null],
       ],
     }),
-    noteStatus: ({ group, ready }, status: Status) =>
-      status.group === group || status.state !== 'settled' || ready.includes(status.group)
+    noteStatus({ group, plan, ready }, status: Status) {
+      if (status.group === group) return { plan: { ...plan, base: status.revision } }
+      return status.state !== 'settled' || ready.includes(status.group)
         ? {}
-        : { ready: [...ready, status.group] },
+        : { ready: [...ready, status.group] }
+    },
   },
   instructions: {
     watchOwnGroup: ({ group }) => send(groupAddress(group), { type: 'WATCH', watcher: group }),
@@ -168,18 +173,25 @@ function problemOf(
   status: GroupStatus,
 ): string | undefined {
   if (status.group === group)
-    return status.revision === plan.base ? undefined : 'the group was rolled back while the change waited'
+    return isSameBase(plan, status) ? undefined : 'the group was rolled back while the change waited'
   const subject = `upstream group ${status.group}`
   if (status.state === 'deleted') return `${subject} was deleted`
   const committed = finished.find(([name]) => name === status.group)?.[1] ?? 0
   if (status.restores !== null && status.restores < committed) return `${subject} rolled back the change`
   if (status.state === 'degraded') return `${subject} is degraded`
+  // The rollout in progress may be the one that delivers the missing version.
+  if (status.state === 'rolling') return undefined
   const missing = upstream.find(one => one.group === status.group)?.needs.find(need => !isMet(need, status))
   return missing && `${subject} does not run version ${missing.version} of ${missing.path}`
 }
 
+/** A group reissues its content under a new number, for example when a node's labels change. */
+function isSameBase({ base }: GroupPlan, { revision, restores }: GroupStatus): boolean {
+  return revision === base || (base !== null && restores === base)
+}
+
 function isMet({ path, version, digest }: Upstream['needs'][number], { pins }: GroupStatus): boolean {
-  return pins[path]?.version === version || pins[path]?.digest === digest
+  return (pins[path]?.version ?? 0) >= version || pins[path]?.digest === digest
 }
 
 function stopped({ job, group }: WaitContext, reason: string): readonly Instruction[] {

@@ -45,11 +45,16 @@ const database = (world: string, size = 'small') =>
   with = { world = "${world}", size = "${size}" }
 }`
 
-withTerraform('a group gains and loses overrides, and plans no changes in between', async t => {
+withTerraform('a group gains and loses overrides and an order, and plans no changes in between', async t => {
   const { folder, ask } = await startTerraform(t)
   const tf = folder('own')
   const group = (fields: string): string => `${configSet('entries = { a = 1 }')}
 resource "konorkestra_configset" "eu" {\npath = "/eu"\nentries = { a = 2 }\n}
+resource "konorkestra_group" "staging" {
+  name   = "staging"
+  sets   = [konorkestra_configset.it.path]
+  policy = "eventual"
+}
 resource "konorkestra_group" "it" {
   name   = "web"
   sets   = [konorkestra_configset.it.path]
@@ -57,11 +62,18 @@ resource "konorkestra_group" "it" {
   ${fields}
 }`
   tf.write(
-    group('merge = "deep"\noverrides = [{ where = { region = "eu" }, set = konorkestra_configset.eu.path }]'),
+    group(`merge = "deep"
+  overrides = [{ where = { region = "eu" }, set = konorkestra_configset.eu.path }]
+  after = [konorkestra_group.staging.name]
+  soak = "1s"`),
   )
   await tf.apply()
   await tf.isAtRest()
-  t.like(await ask('GET', 'groups/web'), { merge: 'deep', overrides: [{ set: '/eu' }] })
+  t.like(await ask('GET', 'groups/web'), {
+    merge: 'deep',
+    overrides: [{ set: '/eu' }],
+    after: { groups: ['staging'], soak: '1s' },
+  })
   tf.write(group(''))
   t.regex(await tf.apply(), /0 added, 1 changed/)
   await tf.isAtRest()

@@ -15,13 +15,18 @@ import {
 import { enginePreviewSchema } from './deployment-views.ts'
 import { writeWarnings } from './job-views.ts'
 
-export const effectiveSchema = object({
-  group: text(),
-  revision: nullable(integer),
-  digest: nullable(digest),
-  entries: mapOf(anyValue),
-  from: mapOf(text('the ConfigSet that provides the effective value')),
-})
+const mergedFrom = array(text('with `merge: deep`, a ConfigSet that may contribute to the values'))
+
+export const effectiveSchema = object(
+  {
+    group: text(),
+    revision: nullable(integer),
+    digest: nullable(digest),
+    entries: mapOf(anyValue),
+    from: mapOf(text('the ConfigSet that provides the effective value')),
+  },
+  { mergedFrom },
+)
 export interface EffectiveView extends Infer<typeof effectiveSchema> {}
 
 export const entryDiffSchema = object(
@@ -64,6 +69,7 @@ export const diffSchema = object(
       description: 'the nodes that join or leave a group because its selector changes',
     },
     hidden: array(text('a group that is omitted because the caller cannot view some of its ConfigSets')),
+    mergedFrom,
     warnings: writeWarnings,
   },
 )

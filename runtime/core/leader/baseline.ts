@@ -56,6 +56,8 @@ interface BaselineOptions {
   readonly among?: readonly string[]
   /** Excludes the edits of `rolling` jobs, or of all `open` jobs. */
   readonly without?: 'rolling' | 'open' | undefined
+  /** Excludes the edits of later versions. */
+  readonly upTo?: number
   /** The edit that will be applied. The groups may disagree about the keys that it overwrites. */
   readonly edit?: Pick<EntryChange, 'set' | 'remove'>
 }
@@ -67,7 +69,7 @@ interface BaselineOptions {
 export function baselineOf(
   preparation: Preparation,
   path: string,
-  { among, without, edit }: BaselineOptions,
+  { among, without, upTo = Infinity, edit }: BaselineOptions,
 ): Entries | undefined {
   const { view } = preparation
   const set = setAt(view, path)
@@ -81,7 +83,11 @@ export function baselineOf(
       without === 'rolling' ? (groupNamed(view, group)?.holder ?? waitOf(view, group)?.job) : undefined
     const pending = set.versions.filter(
       ({ version, job }) =>
-        without !== 'open' && job !== undone && version > pin.version && mayStillDeliver(view, job, group),
+        without !== 'open' &&
+        job !== undone &&
+        version > pin.version &&
+        version <= upTo &&
+        mayStillDeliver(view, job, group),
     )
     const key = [pin.version, ...pending.map(({ version }) => version)].join()
     if (!entriesByKey.has(key)) entriesByKey.set(key, entriesAfter(preparation, path, pin, pending))

@@ -53,6 +53,8 @@ export interface CompileRequest {
   readonly redeclared?: readonly string[]
   /** If no group's bundle changes, the groups commit under `eventual` instead of their own policies. */
   readonly skipsPolicyIfSame?: boolean
+  /** Versions to pin instead of the heads. */
+  readonly heads?: Observed['heads']
   /** The plan ignores `spec.after`. */
   readonly skipsWait?: boolean | undefined
   /** The group to retry. */
@@ -79,7 +81,8 @@ export function compileJob(preparation: Preparation, request: CompileRequest): C
     groups.add(document.name)
     policies.add(document.policy)
   }
-  const observed = within(observe(view, { paths, listed, groups, policies }, upcoming), request.only)
+  const current = within(observe(view, { paths, listed, groups, policies }, upcoming), request.only)
+  const observed = { ...current, heads: { ...current.heads, ...request.heads } }
   const { documents, touched, removed, relayered, planned, redeclared, retry } = request
   const desired: Desired = { documents, touched, removed, relayered, planned, redeclared }
   const needed = retry === undefined ? digestsNeeded(desired, observed) : digestsOfGroup(retry, observed)
@@ -93,7 +96,7 @@ export function compileJob(preparation: Preparation, request: CompileRequest): C
       ? compilePlan(desired, underEventual(observed), entriesOf)
       : regular
   const { order, ...compiled } =
-    request.skipsWait === true ? { ...unordered, order: [] } : ordered(view, declared, unordered)
+    request.skipsWait === true ? { ...unordered, order: [] } : ordered(preparation, declared, unordered)
   refuseTooFar(view, compiled.groupPlans)
   refuseTooWide(view, declared, compiled.groupPlans)
   const planBytes = encodePlan(compiled.plan)

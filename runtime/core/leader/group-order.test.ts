@@ -173,10 +173,7 @@ const STOPS: Record<string, [(pipeline: Pipeline) => Promise<unknown>, RegExp]> 
     /^upstream group staging rolled back the change$/,
   ],
   'an undo two groups upstream': [one => one.core.rollback('dev'), /^upstream group dev rolled back/],
-  'an undo of the waiting group': [
-    one => one.core.rollback('prod', 1),
-    /rolled back while the change waited/,
-  ],
+  'an undo of the waiting group': [one => one.core.rollback('prod'), /rolled back while the change waited/],
   'a deleted upstream group': [one => one.core.deleteGroup('staging'), /staging was deleted/],
   'an abort': [one => one.writes.rollout('prod', 'abort', ADMIN), /^aborted$/],
   'a cancellation': [
@@ -192,6 +189,8 @@ const STOPS: Record<string, [(pipeline: Pipeline) => Promise<unknown>, RegExp]> 
 for (const [cause, [act, reason]] of Object.entries(STOPS))
   test(`${cause} stops a change that is soaking`, async t => {
     const pipeline = await Pipeline.start(t)
+    await pipeline.set('/prod', { name: 'live' })
+    await pipeline.accept('prod')
     const job = await pipeline.soaking()
     await act(pipeline)
     await pipeline.wait(MINUTE)
@@ -278,6 +277,76 @@ test('under rollback-all, a failure in production also rolls back the groups bef
   await pipeline.accept('prod', 'staging', 'dev')
   t.is(pipeline.core.job(job).state, 'failed')
   for (const name of GROUPS) t.like(await pipeline.values(name), { pool: 1 })
+})
+
+test('under rollback-all, an undo upstream does not bring the change back', async t => {
+  const pipeline = await Pipeline.start(t)
+  const job = await pipeline.core.apply(ENVIRONMENTS.replace('pool: 1', 'pool: 2'), {
+    onFailure: 'rollback-all',
+  })
+  await pipeline.accept('dev', 'staging')
+  await pipeline.core.rollback('staging')
+  await pipeline.accept('staging', 'dev')
+  t.is(pipeline.core.job(job).state, 'failed')
+  for (const name of GROUPS) t.like(await pipeline.values(name), { pool: 1 }, name)
+})
+
+test('a soak continues when the waiting group reissues its content', async t => {
+  const pipeline = await Pipeline.start(t)
+  const job = await pipeline.soaking()
+  await pipeline.core.rollback('prod', 1)
+  await pipeline.accept('prod')
+  await pipeline.wait(30 * MINUTE)
+  await pipeline.accept('prod')
+  t.is(pipeline.core.job(job).state, 'succeeded')
+})
+
+test('a queued rollback does not deliver a later change', async t => {
+  const pipeline = await Pipeline.start(t)
+  await pipeline.soaking()
+  await pipeline.core.submit(ADMIN, 'freeze', {})
+  await pipeline.set('/base', {}, { from: 1, isRollback: true })
+  await pipeline.core.apply(manifests('ConfigSet /base { entries: { pool: 9, color: red } }'))
+  await pipeline.core.submit(ADMIN, 'thaw', {})
+  await pipeline.core.quiet()
+  for (const name of GROUPS) t.like(await pipeline.values(name), { pool: 1 }, name)
+  await pipeline.accept(...GROUPS)
+  t.like(await pipeline.values('dev'), { pool: 9 })
+  t.like(await pipeline.values('prod'), { pool: 1 })
+})
+
+/** Sets `limit` in staging's and production's own ConfigSets. */
+function inBoth(limit: number, more = ''): string {
+  return manifests(
+    `ConfigSet /staging { entries: { limit: ${limit} } }`,
+    `ConfigSet /prod { entries: { limit: ${limit}${more} } }`,
+  )
+}
+
+test("a queued change of production does not deliver a later job's untested value", async t => {
+  const pipeline = await Pipeline.start(t)
+  await pipeline.set('/prod', { first: 1 })
+  await pipeline.set('/prod', { second: 1 })
+  await pipeline.core.apply(inBoth(5))
+  await pipeline.accept('prod')
+  t.like(await pipeline.values('prod'), { second: 1, limit: undefined })
+  await pipeline.accept('prod', 'staging')
+  t.like(await pipeline.values('prod'), { limit: undefined })
+  await pipeline.wait(30 * MINUTE)
+  t.like(await pipeline.values('prod'), { limit: 5 })
+})
+
+test("a stopped value in production's own ConfigSet stays out until staging runs its part", async t => {
+  const pipeline = await Pipeline.start(t)
+  await pipeline.core.apply(inBoth(5))
+  await pipeline.reject('staging')
+  await pipeline.accept('staging')
+  const stopped = 'upstream group staging does not run version 2 of /staging'
+  t.is(pipeline.reason(await pipeline.core.apply(inBoth(5, ', other: 1')), 'prod'), stopped)
+  t.is(pipeline.reason(await pipeline.core.retry('prod'), 'prod'), stopped)
+  t.is(pipeline.reason(await pipeline.set('/prod', {}, { from: 2, isRollback: true }), 'prod'), stopped)
+  await pipeline.set('/prod', { other: 1 })
+  t.like(await pipeline.values('prod'), { other: 1, limit: undefined })
 })
 
 test('a cycle and an unknown upstream group are refused by name', async t => {

@@ -26,6 +26,7 @@ import { packPlan } from './commands/declare-body.ts'
 import { baselineOf } from './baseline.ts'
 import type { Preparation } from './preparation.ts'
 import { bundleFor } from '../../../actors/vocabulary/layering.ts'
+import { ownVersions } from './queued-order.ts'
 
 /**
  * Evaluates a policy's calendar. Time zone rules vary between machines and over time, so they stay outside the fold,
@@ -88,7 +89,9 @@ const compileStep: StepExecutor = {
           },
         }
       const job = contextOf(record)
-      const rebased = rebaseEdits(preparation, job)
+      const { heads, carriesOrdered } = ownVersions(preparation, job)
+      const edits = (job.edits ?? []).filter(({ path }) => !Object.hasOwn(heads, path))
+      const rebased = rebaseEdits(preparation, { ...job, edits })
       const request = {
         documents: rebased.map(({ document }) => document),
         touched: job.touched,
@@ -96,7 +99,8 @@ const compileStep: StepExecutor = {
         relayered: job.relayered,
         planned: job.documents,
         only: job.groups,
-        skipsWait: job.skipsWait,
+        heads,
+        skipsWait: job.skipsWait === true && !carriesOrdered,
       }
       const [group] = job.groups
       const { plan, blobs } =

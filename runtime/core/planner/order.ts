@@ -18,16 +18,21 @@ export interface OrderedGroup {
  * receives a version of a path that the other group also uses. The second rule covers a retry and a new layer, which
  * could otherwise carry a stopped version downstream.
  *
+ * `stoppedNeeds` adds the conditions of earlier jobs whose stopped values a plan would deliver.
+ *
  * A group's first revision has no soak, because the group has nothing to run meanwhile.
  */
 export function orderOf(
   plans: readonly GroupPlan[],
   groupNamed: (name: string) => OrderedGroup | undefined,
+  stoppedNeeds: (plan: GroupPlan) => readonly Upstream[],
 ): readonly GroupOrder[] {
   const ordered = plans.filter(({ group }) => groupNamed(group)?.after !== undefined)
   if (ordered.length === 0) return []
   const planned = new Map(plans.map(one => [one.group, one]))
-  return ordered.flatMap(({ group, pins }) => {
+  return ordered.flatMap(plan => {
+    const { group, pins } = plan
+    const inherited = stoppedNeeds(plan)
     const { after, pins: running } = groupNamed(group) ?? {}
     const received = Object.entries(pins)
       .filter(([path, { digest }]) => running?.[path]?.digest !== digest)
@@ -36,7 +41,10 @@ export function orderOf(
     const upstream = upstreamOf(group, name => groupNamed(name)?.after?.groups ?? []).flatMap(
       (name): Upstream[] => {
         const { sets = [] } = groupNamed(name) ?? {}
-        const needs = received.filter(({ path }) => sets.includes(path))
+        const needs = [
+          ...received,
+          ...inherited.flatMap(one => (one.group === name ? one.needs : [])),
+        ].filter(({ path }) => sets.includes(path))
         return planned.has(name) || needs.length > 0 ? [{ group: name, needs }] : []
       },
     )

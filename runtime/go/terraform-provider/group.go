@@ -20,6 +20,8 @@ var groupKind = kind{
 		{name: "merge", fallback: "replace", about: "With \"deep\", maps merge key by key. Otherwise a later set replaces them."},
 		{name: "overrides", shape: anyList, fallback: noItems, about: "List of { where, set }: a ConfigSet for the nodes that have these token labels."},
 		{name: "policy", isRequired: true, about: "Name of a built-in or declared policy."},
+		{name: "after", shape: aTextList, fallback: noItems, about: "Groups that must run a change before this group receives it."},
+		{name: "soak", about: "How long the groups in `after` must run the change, such as 30m."},
 		{name: "absent_after", fallback: "1h", about: "How long a node may be offline before rollouts stop waiting for it."},
 		{name: "processes", shape: aTextList, fallback: noItems, about: "Processes that each node is expected to run."},
 		{name: "nodes", shape: aTextMap, fallback: noMembers, about: "Selects the nodes that have all of these labels."},
@@ -39,6 +41,9 @@ var groupKind = kind{
 		// An older central rejects the field, so the default is omitted.
 		if merge := wanted.text("merge"); merge != "replace" {
 			spec["merge"] = merge
+		}
+		if after := wanted.said(map[string]string{"groups": "after", "soak": "soak"}); len(after) > 0 {
+			spec["after"] = after
 		}
 		return c.declare(ctx, "Group", wanted.text("name"), wanted.object("labels"), spec)
 	},
@@ -67,6 +72,9 @@ func lookAtGroup(ctx context.Context, c *cluster, known record) (*sight, error) 
 		"labels":        plain(group.Labels),
 		"force_destroy": known["force_destroy"],
 	}}
+	if group.After != nil {
+		found.record["after"], found.record["soak"] = plain(group.After.Groups), plain(group.After.Soak)
+	}
 	if group.Selector != nil {
 		found.record["nodes"], found.record["nodes_of"] = plain(group.Selector.Labels), plain(group.Selector.Namespace)
 	}

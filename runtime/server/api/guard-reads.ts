@@ -234,12 +234,17 @@ function isClosed(reads: Pick<StateReads, 'group'>, reader: Reader, group: strin
 
 /** Returns the source paths of the values in a view. */
 function sourcesIn(view: unknown): string[] {
-  const { from = {}, groups = [] } = view as {
+  const {
+    from = {},
+    groups = [],
+    mergedFrom = [],
+  } = view as {
+    readonly mergedFrom?: readonly string[]
     readonly from?: Readonly<Record<string, string>>
     readonly groups?: readonly { readonly changes: readonly { readonly from?: string }[] }[]
   }
   const changed = groups.flatMap(({ changes }) => changes.flatMap(one => one.from ?? []))
-  return [...Object.values(from), ...changed]
+  return [...Object.values(from), ...changed, ...mergedFrom]
 }
 
 /**

@@ -40,7 +40,7 @@ import { refuse } from './refusals.ts'
 import { moveNodes, whyNotMove, whyNotSelect } from './selectors.ts'
 import { firstOf } from './role-checks.ts'
 import type { FoldHooks } from './command.ts'
-import { stopWaits } from './waits.ts'
+import { stopWaits, overtakenWaits } from './waits.ts'
 
 /** Maximum number of open jobs. Central rejects further applies with a retryable error. */
 export const JOBS_OPEN_MAX = 10_000
@@ -86,9 +86,7 @@ export function declareCommand(hooks: readonly FoldHooks[]): CommandHandler {
           ? cancelSuperseded(view, body)
           : []),
         ...(body.supersede === true ? rollBackSuperseded(view, body.job) : []),
-        ...(body.supersede === true || body.job.skipsWait === true
-          ? stopWaits(view, body.job.groups, `superseded by job ${body.job.id}`)
-          : []),
+        ...stopWaits(view, overtakenWaits(view, input.by, body), `superseded by job ${body.job.id}`),
         ...updateOpenRequests(view, body, input.by),
         ...acceptJob(view, body.job),
         ...hooks.flatMap(hook => hook.afterJob?.(view, body) ?? []),

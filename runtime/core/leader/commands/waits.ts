@@ -2,12 +2,15 @@
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { WaitContext } from '../../../../actors/wait/statechart.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
-import { waitAddress, groupAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { waitAddress, groupAddress, jobAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { CommandHandler, Audit } from '../../kernel/input.ts'
 import { replayedResult, storeReceipt } from './idempotency.ts'
 import { groupNamed } from '../state-queries.ts'
 import { notFound, refuse } from './refusals.ts'
 import { send, type Instruction } from '../../../../actors/vocabulary/instruction.ts'
+import type { DeclareBody } from './declare-body.ts'
+import { checkGroup } from './group-rights.ts'
+import { personOf } from '../../governance/person.ts'
 
 /** Returns the wait that holds back a change to this group, if there is one. */
 export function waitOf(view: StateView, group: string): WaitContext | undefined {
@@ -44,5 +47,27 @@ export function stopWaits(
   return groups.flatMap(group => {
     const wait = waitOf(view, group)
     return wait === undefined ? [] : [send(waitAddress(group), { type: 'STOP', job: wait.job, reason })]
+  })
+}
+
+/**
+ * Returns the groups whose waiting change a job stops. A rollback stops a change of the same path. It stops an
+ * unrelated change only if its author could also abort that change.
+ */
+export function overtakenWaits(
+  view: StateView,
+  by: string,
+  { job, supersede }: DeclareBody,
+): readonly string[] {
+  if (supersede === true) return job.groups
+  if (job.skipsWait !== true) return []
+  return job.groups.filter(group => {
+    const waiting = waitOf(view, group)?.job
+    const touched = waiting === undefined ? undefined : contextAt(view, jobAddress(waiting))?.touched
+    if (touched === undefined) return false
+    return (
+      touched.some(path => job.touched.includes(path)) ||
+      checkGroup(view, personOf(view, by), group) === undefined
+    )
   })
 }

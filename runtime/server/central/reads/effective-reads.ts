@@ -41,7 +41,7 @@ export function createEffectiveReads(
       const [entries, all] = await Promise.all([blobs.get(digest), layersOf(blobs, content)])
       const layers = layersFor({ layers: all, layering }, trustedLabels(layering, bound))
       const from = Object.fromEntries([...layerEntries(layers)].map(([key, { path }]) => [key, path]))
-      return { group: name, revision: content.revision, digest, entries, from }
+      return { group: name, revision: content.revision, digest, entries, from, ...mergedFrom([content]) }
     },
     async groupDiff(name, from, to) {
       const group = groupOf(name)
@@ -58,6 +58,7 @@ export function createEffectiveReads(
       const sets = before?.adopted || after?.adopted ? [] : diffSets(old, newer)
       return {
         changed: groups.length > 0 || sets.length > 0,
+        ...mergedFrom([before, after]),
         groups,
         sets,
       }
@@ -108,4 +109,10 @@ function revisionAt(group: GroupContext, revision: number): GroupRevision {
     `revision ${revision} of group ${group.name} is no longer retained: the oldest available revision is ${oldest}`,
     { details: { group: group.name, revision, oldest } },
   )
+}
+
+/** `from` names only the top layer of a merged map, so access checks need the other layers too. */
+function mergedFrom(contents: readonly (Content | undefined)[]): { readonly mergedFrom?: readonly string[] } {
+  const paths = new Set(contents.flatMap(one => (one?.layering?.merge === 'deep' ? one.sets : [])))
+  return paths.size === 0 ? {} : { mergedFrom: [...paths] }
 }

@@ -1,4 +1,4 @@
-import { orderOf } from '../../../../actors/job/order.ts'
+import { orderIn } from '../../../../actors/job/order.ts'
 import { type JobContext, type JobOutcome, outcomeIn, plannedGroups } from '../../../../actors/job/context.ts'
 import {
   groupAddress,
@@ -184,7 +184,7 @@ function stepViews(view: StateView, job: JobContext, state: JobState): readonly 
     const outcome = outcomeIn(job.outcomes, group)
     const stepState = stateOf(job, state, paused.has(group), outcome)
     const error = errorOf(job, stepState, outcome)
-    const order = orderOf(job, group)
+    const order = orderIn(job, group)
     return {
       id: `rollout-${group}`,
       kind: 'rollout',

@@ -1,0 +1,28 @@
+// Builds the messages that a group sends to its rollouts and jobs.
+import type { GroupOutcome } from '../vocabulary/group-plan.ts'
+import type { GroupContext } from './context.ts'
+import { type Instruction, send } from '../vocabulary/instruction.ts'
+import { rolloutAddress, jobAddress } from '../vocabulary/addresses.ts'
+
+/** Rolls back the holder's rollout: the candidate's before the commit, the committed revision's after it. */
+export function undoRollout({ name, candidate, committed }: GroupContext, reason: string): Instruction {
+  return send(rolloutAddress(name, candidate?.revision ?? committed?.revision ?? 0), { type: 'UNDO', reason })
+}
+
+export function outcomeOf(reason: string): GroupOutcome {
+  return reason === 'aborted' || reason === 'cancelled' ? 'aborted' : 'rolled-back'
+}
+
+export function toJob(job: string | null, event: Parameters<typeof send>[1]): Instruction[] {
+  return job === null || job === '' ? [] : [send(jobAddress(job), event)]
+}
+
+export function endAll(
+  group: string,
+  waiting: GroupContext['waiting'],
+  revision: number | null,
+): Instruction[] {
+  return waiting.flatMap(({ job, outcome, reason }) =>
+    toJob(job, { type: 'GROUP_ENDED', group, revision, outcome, reason }),
+  )
+}
