@@ -393,6 +393,7 @@ export interface Diff {
     readonly leaving: ReadonlyArray<string>
   }>
   readonly hidden?: ReadonlyArray<string>
+  readonly mergedFrom?: ReadonlyArray<string>
   readonly warnings?: ReadonlyArray<string>
 }
 
@@ -403,6 +404,7 @@ export interface Effective {
   readonly digest: string | null
   readonly entries: { readonly [key: string]: unknown }
   readonly from: { readonly [key: string]: string }
+  readonly mergedFrom?: ReadonlyArray<string>
 }
 
 export interface EnginePlan {

@@ -3451,7 +3451,8 @@ type Diff struct {
 		// Variant the token labels of the nodes that get these changes instead, such as `region=eu`
 		Variant *string `json:"variant,omitempty"`
 	} `json:"groups"`
-	Hidden []string `json:"hidden,omitempty"`
+	Hidden     []string `json:"hidden,omitempty"`
+	MergedFrom []string `json:"mergedFrom,omitempty"`
 
 	// Nodes the nodes that join or leave a group because its selector changes
 	Nodes []struct {
@@ -3518,11 +3519,12 @@ type Diff_Deployments_Item struct {
 // Effective defines model for Effective.
 type Effective struct {
 	// Digest SHA-256
-	Digest   *string                    `json:"digest"`
-	Entries  map[string]json.RawMessage `json:"entries"`
-	From     map[string]string          `json:"from"`
-	Group    string                     `json:"group"`
-	Revision *int64                     `json:"revision"`
+	Digest     *string                    `json:"digest"`
+	Entries    map[string]json.RawMessage `json:"entries"`
+	From       map[string]string          `json:"from"`
+	Group      string                     `json:"group"`
+	MergedFrom []string                   `json:"mergedFrom,omitempty"`
+	Revision   *int64                     `json:"revision"`
 }
 
 // EnginePlan defines model for EnginePlan.
