@@ -13,6 +13,7 @@ import { ADMIN, declare, SYSTEM, TestCore } from './core.test.kit.ts'
 import { recordApprovals, recordHistory, recordUsers, recordRequests } from './golden-requests.test.kit.ts'
 import { prepareApply, prepareEntries } from './prepare-apply.ts'
 import { playDeliveries } from '../../platform/deployments/controllers/played-deliveries.test.kit.ts'
+import { recordEnvironments } from './golden-environments.test.kit.ts'
 import {
   playAdoption,
   playDriftChecks,
@@ -80,6 +81,7 @@ for (let version = FIRST_VERSION; version <= FOLD_VERSION; version++) {
       ...since4,
       ...(version < 5 ? [] : EVENTS_SINCE_5),
       ...since8,
+      ...(version < 15 ? [] : ['rollout.soaking', 'rollout.stopped']),
     ])
       t.true(types.has(type), `the scenario never reached ${type}`)
   })
@@ -367,6 +369,7 @@ async function generateJournal(): Promise<string> {
   await playAdoption(core)
   await playUpgrades(core)
   await playDeliveries(core)
+  await recordEnvironments(core)
   // By now, only the `leads` team may change that group.
   const labelled = { kind: 'Group', metadata: { name: 'closed', labels: { tier: 'one' } } }
   const spec = { sets: ['/closed'], policy: 'eventual' }
