@@ -118,8 +118,12 @@ function failureOf(job: JobView, lead = ''): KonorError {
   })
 }
 
-/** Lists the options after a job's only group rolled back. Other failures get the error code's general help. */
-function recoveryHelp({ kind, groups }: JobView): { readonly help?: string } {
+/** Lists the options after a job was stopped, or its only group rolled back. Other failures get the error code's general help. */
+function recoveryHelp({ kind, groups, plan }: JobView): { readonly help?: string } {
+  if (plan.steps.some(({ after, state }) => after !== undefined && state === 'cancelled'))
+    return {
+      help: 'The ConfigSet still has the stopped values. Correct them, or discard them with `konor config undo PATH`. To try again, run `konor rollout retry GROUP --wait` for each group, upstream groups first.',
+    }
   const [only] = groups
   if (kind === 'rollback' || groups.length !== 1 || only?.outcome !== 'rolled-back') return {}
   const { group } = only

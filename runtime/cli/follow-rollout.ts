@@ -14,6 +14,7 @@ import { type CliIo, type Style, printOnInterrupt } from './cli-io.ts'
 import { queuedJob } from './condition.ts'
 import { progressText, RolloutProgress } from './output/rollout-progress.ts'
 import { timeOfDay } from './output/waiting-text.ts'
+import type { WaitView } from '../core/contract/group-views.ts'
 
 const POLL_MS = 200
 
@@ -47,9 +48,12 @@ export async function followRollout(
     io.note(`${name}: policy ${policy} has not passed a full policy check: ${unproved}`)
   if (group.frozen !== undefined && group.frozen !== group.rollout?.waitsFor)
     io.note(`${name}: ${group.frozen}`)
-  for (const held of group.held) io.note(heldText(held))
-  if (group.held.some(({ job }) => job === undefined))
-    io.note(`set a new value, or run one of: konor rollout retry ${name}, konor rollout keep ${name}`)
+  for (const held of group.held) io.note(heldText(held, isStopped(group)))
+  if (group.waiting !== undefined) io.note(waitText(group.name, group.waiting))
+  if (group.held.some(({ job }) => job === undefined)) {
+    const discard = isStopped(group) ? 'konor config undo PATH' : `konor rollout keep ${name}`
+    io.note(`set a new value, or run one of: konor rollout retry ${name}, ${discard}`)
+  }
   const isFollowed = (follow || watch) && rolled !== undefined
   const undone = isFollowed ? await undoneRevision(client, route, group, rolled) : undefined
   const { wentBack } = group
@@ -122,12 +126,23 @@ async function untilSettled(
   return { group, rolled }
 }
 
+function waitText(group: string, { job, reason, until }: WaitView): string {
+  const end = until === undefined ? '' : `, until ${timeOfDay(until)}`
+  return `job ${job} is ${reason}${end}; to start it now, run konor rollout skip-wait ${group}`
+}
+
+/** Whether the latest change ended before it reached the group. */
+function isStopped({ after, wentBack }: GroupView): boolean {
+  return after !== undefined && wentBack?.outcome === 'aborted' && wentBack.revision === undefined
+}
+
 function isInProgress({ state }: GroupView): boolean {
   return state === 'rolling' || state === 'paused'
 }
 
 /** Returns the lines above a rollout's progress: why it has not started, and how to continue it. */
 function statusLines(group: GroupView): readonly string[] {
+  if (group.waiting !== undefined) return [group.frozen ?? waitText(group.name, group.waiting)]
   if (!isInProgress(group)) return [group.frozen ?? `waiting for job ${queuedJob(group)} to start`]
   return [group.rollout === undefined ? progressText(group) : '', hintOf(group)].filter(line => line !== '')
 }

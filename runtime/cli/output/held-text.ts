@@ -5,8 +5,9 @@ import { finishWrite, untilEnded } from '../follow-job.ts'
 import type { Session } from '../session.ts'
 
 /** Describes a held path in one line: the head version, why it is not running, and the version that nodes run. */
-export function heldText({ path, pinned, head, job }: HeldView): string {
-  const what = job === undefined ? 'was rolled back' : `is queued in job ${job}`
+export function heldText({ path, pinned, head, job }: HeldView, isStopped = false): string {
+  const ended = isStopped ? 'was stopped before it reached the group' : 'was rolled back'
+  const what = job === undefined ? ended : `is queued in job ${job}`
   const running = pinned === null ? 'without this path' : `version ${pinned}`
   return `version ${head} of ${path} ${what}; nodes run ${running}${job === undefined ? ' (held)' : ''}`
 }
@@ -19,7 +20,7 @@ const OUTCOME_TEXTS: Readonly<Partial<Record<RolledBackView['outcome'], string>>
 /** Describes the outcome of the latest change for a group that does not run it. */
 export function rolledBackText({ job, outcome, revision, reason }: RolledBackView): string {
   const what = revision === undefined ? `job ${job}` : `revision ${revision}`
-  return `the latest change (${what}) ${OUTCOME_TEXTS[outcome] ?? outcome}${reason === undefined ? '' : `: ${reason}`}`
+  return `the latest change (${what}) ${OUTCOME_TEXTS[outcome] ?? outcome}${reason === undefined || reason === outcome ? '' : `: ${reason}`}`
 }
 
 /** A ConfigSet that was just applied but that a group does not run. */

@@ -92,11 +92,13 @@ export async function printPlanEffects(
   const colours = io.watched ? { paint: io.paint } : {}
   // Groups that layer the same paths have the same changes, so print them once.
   const groupByChanges = new Map<string, string>()
-  for (const { group, changes } of changing) {
+  for (const { group, variant, changes } of changing) {
     const values = JSON.stringify(changes)
     const first = groupByChanges.get(values)
-    groupByChanges.set(values, first ?? group)
-    const where = await nodesOf(client, group)
+    groupByChanges.set(values, first ?? (variant === undefined ? group : `${group} where ${variant}`))
+    const hasVariants = groups.some(one => one.group === group && one.variant !== undefined)
+    const which = variant === undefined ? 'without overrides' : `where ${variant}`
+    const where = hasVariants ? `on nodes ${which}` : await nodesOf(client, group)
     io.note(`${group} (${where}): ${first === undefined ? '' : `same changes as ${first}`}`.trimEnd())
     if (first === undefined) for (const line of linesOf(formatChanges(changes, colours))) io.note(`  ${line}`)
   }

@@ -157,7 +157,11 @@ export function isRolledBack(view: StateView, path: string, newest: Pin): boolea
 
 /** Returns the open job that may still deliver a path's head to a group. */
 export function jobDeliveringHead(view: StateView, path: string, group: string): string | undefined {
-  const job = setAt(view, path)?.head.job
+  const head = setAt(view, path)?.head
+  const wait = waitOf(view, group)
+  // A retry delivers a version that another job declared.
+  if (head !== undefined && wait?.plan.pins[path]?.version === head.version) return wait.job
+  const job = head?.job
   const isComing = job !== undefined && jobNamed(view, job)?.groups.includes(group) === true
   return isComing && mayStillDeliver(view, job, group) ? job : undefined
 }

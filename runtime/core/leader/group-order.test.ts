@@ -315,6 +315,24 @@ test('a queued rollback does not deliver a later change', async t => {
   t.like(await pipeline.values('prod'), { pool: 1 })
 })
 
+test('an undo skips a stopped version, and overtakes waiting and queued changes', async t => {
+  const pipeline = await Pipeline.start(t)
+  await pipeline.soaking()
+  await pipeline.writes.rollout('prod', 'abort', ADMIN)
+  const waiting = await pipeline.set('/base', { pool: 3 })
+  await pipeline.accept('dev', 'staging')
+  await pipeline.set('/base', {}, { isRollback: true })
+  t.is(pipeline.core.job(waiting).state, 'failed')
+  for (const name of GROUPS) t.like(await pipeline.values(name), { pool: 1 }, name)
+  await pipeline.accept(...GROUPS)
+
+  await pipeline.soaking()
+  const queued = await pipeline.set('/base', { color: 'blue' })
+  await pipeline.set('/base', {}, { from: 1, isRollback: true })
+  t.is(pipeline.core.job(queued).state, 'cancelled')
+  for (const name of GROUPS) t.deepEqual(await pipeline.values(name), { pool: 1, color: 'red', name })
+})
+
 /** Sets `limit` in staging's and production's own ConfigSets. */
 function inBoth(limit: number, more = ''): string {
   return manifests(

@@ -46,7 +46,11 @@ export function ordered(
 }
 
 /** Returns the job that declared this version, if it was stopped before it reached the group. */
-function stoppedJob(view: StateView, id: string | undefined, group: string): JobContext | undefined {
+export function stoppedJob(
+  view: Pick<StateView, 'get'>,
+  id: string | undefined,
+  group: string,
+): JobContext | undefined {
   const job = id === undefined ? undefined : contextAt(view, jobAddress(id))
   const end = job && orderIn(job, group) && outcomeIn(job.outcomes, group)
   return end?.outcome === 'aborted' && end.revision === null ? job : undefined

@@ -2,7 +2,7 @@
 
 import type { JobDocument } from '../../../actors/job/context.ts'
 import type { NodeContext } from '../../../actors/node/statechart.ts'
-import { groupAddress, subscriptionAddress } from '../../../actors/vocabulary/addresses.ts'
+import { groupAddress, subscriptionAddress, nodeAddress } from '../../../actors/vocabulary/addresses.ts'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import {
   isSameSelector,
@@ -14,6 +14,7 @@ import { contextAt, contextOf, isDone } from '../kernel/actor-record.ts'
 import type { ActorIndex, StateView } from '../kernel/kernel-state.ts'
 import type { GroupDocument, ManifestDocument } from '../manifest/manifest-document.ts'
 import { groupNamed } from './state-queries.ts'
+import { trustedLabels } from '../../../actors/vocabulary/layering.ts'
 
 const NODES_BY_LABEL: ActorIndex<'node'> = {
   kind: 'node',
@@ -135,12 +136,31 @@ export function idleSelectors(view: StateView, documents: readonly ManifestDocum
   return documents.flatMap(document => {
     if (document.kind !== 'Group') return []
     const selector = selectorOf(document)
-    if (selector === undefined || nodesSelected(view, selector).length > 0) return []
+    if (selector === undefined || nodesSelected(view, selector).length > 0)
+      return idleOverrides(view, document)
     return (
       `group ${document.name} selects ${labelsText(selector)}, which matches no node. Selectors match only labels from the join token ` +
       '(konor token create --label), not labels from konor agent --label'
     )
   })
+}
+
+/** A group without nodes gets no warning, because none of its overrides can match yet. */
+function idleOverrides(view: StateView, { name, layering }: GroupDocument): readonly string[] {
+  if (layering?.overrides === undefined) return []
+  const nodes = view
+    .listBelow(`sub/${name}/`)
+    .map(record => trustedLabels(layering, contextAt(view, nodeAddress(contextOf(record).node))?.bound))
+  return layering.overrides
+    .filter(
+      ({ where }) =>
+        nodes.length > 0 &&
+        !nodes.some(labels => Object.entries(where).every(([key, value]) => labels[key] === value)),
+    )
+    .map(
+      ({ where, set }) =>
+        `the override ${set} of group ${name} applies where ${labelsText({ labels: where })}, which matches none of its nodes`,
+    )
 }
 
 /** Sorted for determinism, because a map loaded from a checkpoint has a different key order. */

@@ -22,7 +22,8 @@ export const groupColumns: readonly Column<GroupView>[] = [
   { title: 'SELECTOR', cell: ({ selector }) => selector && labelsText(selector) },
   {
     title: 'NOTE',
-    cell: ({ held }) => (held.some(({ job }) => job === undefined) ? 'held' : undefined),
+    cell: ({ held, waiting }) =>
+      held.some(({ job }) => job === undefined) ? 'held' : waiting && 'waiting for upstream',
     sparse: true,
   },
 ]

@@ -13,7 +13,7 @@ import { hasOwnership } from '../../governance/access.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { Audit, CommandHandler, CommandResult } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { declaredPolicy } from '../state-queries.ts'
+import { declaredPolicy, groupNamed } from '../state-queries.ts'
 import { movesOf } from '../selection.ts'
 import {
   changesPolicy,
@@ -40,7 +40,8 @@ import { refuse } from './refusals.ts'
 import { moveNodes, whyNotMove, whyNotSelect } from './selectors.ts'
 import { firstOf } from './role-checks.ts'
 import type { FoldHooks } from './command.ts'
-import { stopWaits, overtakenWaits } from './waits.ts'
+import { overtakeWaits } from './waits.ts'
+import { isSameAfter } from './group-changes.ts'
 
 /** Maximum number of open jobs. Central rejects further applies with a retryable error. */
 export const JOBS_OPEN_MAX = 10_000
@@ -53,7 +54,7 @@ export function declareCommand(hooks: readonly FoldHooks[]): CommandHandler {
   return (view, input, at, position) => {
     const body = input.body as unknown as DeclareBody
     const { documents = [] } = body
-    const audit = auditOf(body)
+    const audit = auditOf(view, body)
     const settled = replayedResult(view, input, position)
     if (settled !== undefined) return settled
     const refused =
@@ -86,7 +87,7 @@ export function declareCommand(hooks: readonly FoldHooks[]): CommandHandler {
           ? cancelSuperseded(view, body)
           : []),
         ...(body.supersede === true ? rollBackSuperseded(view, body.job) : []),
-        ...stopWaits(view, overtakenWaits(view, input.by, body), `superseded by job ${body.job.id}`),
+        ...overtakeWaits(view, input.by, body),
         ...updateOpenRequests(view, body, input.by),
         ...acceptJob(view, body.job),
         ...hooks.flatMap(hook => hook.afterJob?.(view, body) ?? []),
@@ -95,8 +96,11 @@ export function declareCommand(hooks: readonly FoldHooks[]): CommandHandler {
   }
 }
 
-function auditOf(body: DeclareBody): Audit {
+function auditOf(view: StateView, body: DeclareBody): Audit {
   const { documents = [] } = body
+  const ordered = body.groups.flatMap(({ name, after }) =>
+    isSameAfter(groupNamed(view, name)?.after, after) ? [] : [[name, after ?? null] as const],
+  )
   return {
     action: body.action,
     resource: resourceOf(body),
@@ -110,6 +114,7 @@ function auditOf(body: DeclareBody): Audit {
         ...(declare?.promotedFrom && { promotedFrom: declare.promotedFrom }),
       })),
       groups: body.groups.map(({ name }) => name),
+      ...(ordered.length > 0 && { after: Object.fromEntries(ordered) }),
       policies: body.policies.map(({ name }) => name),
       ...(documents.length === 0 ? {} : { documents: documents.map(auditedDocument) }),
       ...(body.orders && {

@@ -1,8 +1,8 @@
 // Commands for a group whose change waits for upstream groups.
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { WaitContext } from '../../../../actors/wait/statechart.ts'
-import { contextAt } from '../../kernel/actor-record.ts'
-import { waitAddress, groupAddress, jobAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { contextAt, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
+import { waitAddress, groupAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { CommandHandler, Audit } from '../../kernel/input.ts'
 import { replayedResult, storeReceipt } from './idempotency.ts'
 import { groupNamed } from '../state-queries.ts'
@@ -51,23 +51,29 @@ export function stopWaits(
 }
 
 /**
- * Returns the groups whose waiting change a job stops. A rollback stops a change of the same path. It stops an
- * unrelated change only if its author could also abort that change.
+ * Stops the ordered changes that would delay a superseding job or a rollback by a soak. A rollback stops a change of the
+ * same path, also one that is still queued. It stops an unrelated change only if its author could also abort it.
  */
-export function overtakenWaits(
+export function overtakeWaits(
   view: StateView,
   by: string,
   { job, supersede }: DeclareBody,
-): readonly string[] {
-  if (supersede === true) return job.groups
-  if (job.skipsWait !== true) return []
-  return job.groups.filter(group => {
-    const waiting = waitOf(view, group)?.job
-    const touched = waiting === undefined ? undefined : contextAt(view, jobAddress(waiting))?.touched
-    if (touched === undefined) return false
-    return (
-      touched.some(path => job.touched.includes(path)) ||
-      checkGroup(view, personOf(view, by), group) === undefined
-    )
+): readonly Instruction[] {
+  const reason = `superseded by job ${job.id}`
+  if (supersede === true) return stopWaits(view, job.groups, reason)
+  if (job.skipsWait !== true && job.broughtBack === undefined) return []
+  const groups = new Set(job.groups)
+  return view.list('job').flatMap(record => {
+    const other = contextOf(record)
+    const ordered = isDone(record)
+      ? []
+      : (other.plan?.order ?? []).map(({ group }) => group).filter(group => groups.has(group))
+    if (ordered.length === 0) return []
+    const isRelated = other.touched.some(path => job.touched.includes(path))
+    if (!isRelated && other.groups.some(group => checkGroup(view, personOf(view, by), group) !== undefined))
+      return []
+    return isIn(record, 'rolling')
+      ? ordered.map(group => send(waitAddress(group), { type: 'STOP', job: other.id, reason }))
+      : [send(record.address, { type: 'REPLACED', by: job.id })]
   })
 }

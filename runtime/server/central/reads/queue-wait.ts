@@ -79,7 +79,7 @@ function activityOf(
   if (isIn(holder, 'locking')) return { activity: 'is queued', command: `konor job cancel ${id}` }
   if (!isIn(holder, 'rolling')) return { activity: 'is starting' }
   const wait = waitReason(view, id, name)
-  if (wait !== undefined) return { activity: `is ${wait}`, command: `konor rollout abort ${name}` }
+  if (wait !== undefined) return { activity: `is ${wait}`, command: `konor rollout skip-wait ${name}` }
   const group = view.get(groupAddress(name))
   if (group !== undefined && isIn(group, 'restoring')) return { activity: 'is rolling back' }
   if (group === undefined || !isIn(group, 'rolling'))

@@ -6,6 +6,7 @@ import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { groupsThatLayered } from '../../../core/leader/state-queries.ts'
 import { contextOf, isIn } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { stoppedJob } from '../../../core/leader/group-order.ts'
 
 type View = Pick<StateView, 'get' | 'listUnder'>
 
@@ -67,7 +68,8 @@ function isSame(one: VersionEntry, next: VersionEntry): boolean {
 
 /**
  * Returns a predicate for versions that an undo must skip. Either a group rejected the version or reverted to an older
- * one and has not committed it since, or no group had it before its job was cancelled or redeclared it.
+ * one and has not committed it since, or no group had it before its job was cancelled or redeclared it. A version
+ * that was stopped before a downstream group is skipped too.
  */
 function rolledBackTest(
   view: View,
@@ -79,10 +81,16 @@ function rolledBackTest(
     for (const [version, isLeft] of abandonedBy(group, path))
       left.set(version, isLeft || left.get(version) === true)
   }
+  const ordered = groupsThatLayered(view, path).filter(({ after }) => after !== undefined)
+  const isStopped = (version: number, job: string): boolean =>
+    ordered.some(
+      group => stoppedJob(view, job, group.name) !== undefined && !abandonedBy(group, path).has(version),
+    )
   const newestOf = new Map(versions.toReversed().map(({ job, version }) => [job, version]))
   return ({ version, job }) => {
     const record = view.get(jobAddress(job))
     const isCancelled = record !== undefined && isIn(record, 'cancelled')
+    if (isStopped(version, job)) return true
     return left.get(version) ?? (isCancelled || newestOf.get(job) !== version)
   }
 }
