@@ -56,6 +56,8 @@ const TESTS = [
   ['gossip', 'simulations/end-to-end/agents-gossip'],
   ['gossip', 'simulations/end-to-end/peer-last-good'],
   ['promotion', 'simulations/end-to-end/promotion'],
+  ['secrets', 'runtime/cli/secret-references'],
+  ['secrets', 'agent/run/secrets/vault-resolver'],
   ['waves', 'simulations/end-to-end/waves'],
   ['drift', 'simulations/end-to-end/drift'],
   ['upgrades', 'simulations/end-to-end/upgrades'],

@@ -3,7 +3,10 @@ import { type Change, connect } from '../sdk/index.ts'
 
 // The conformance client of the Node SDK. README.md in this folder describes the protocol.
 const [group = '', process_ = ''] = process.argv.slice(2)
-const konor = await connect({ group, process: process_, connectTimeoutMs: 500, settleMs: 100 })
+let reads = 0
+const options =
+  process_ === 'with-secrets' ? { connectTimeoutMs: 60_000, resolveSecret } : { connectTimeoutMs: 500 }
+const konor = await connect({ group, process: process_, settleMs: 100, ...options })
 let lastChange: Change | undefined
 const turns: string[] = []
 let awaitTurn: (() => void) | undefined
@@ -27,6 +30,11 @@ konor.onChange(async change => {
 const input = createInterface({ input: process.stdin })
 input.on('line', line => void handleCommand(line))
 console.log('ready')
+
+function resolveSecret(reference: string): string {
+  if (reference === 'test:missing') throw new Error('no such secret')
+  return `${reference.replace('test:', 'secret-')}-${++reads}`
+}
 
 async function handleCommand(line: string): Promise<void> {
   const [command, argument = ''] = line.split(' ')

@@ -13,6 +13,7 @@ import {
   pushed,
   stateWith,
 } from './scripted-agent.test.kit.ts'
+import { failsOnFirstSecret, resolvesSecrets } from './secret-scenario.test.kit.ts'
 
 export type ConformanceScenario = (t: ExecutionContext, language: Language) => Promise<void>
 
@@ -43,6 +44,8 @@ export const CONFORMANCE_SCENARIOS: Readonly<Record<string, ConformanceScenario>
   'starts with defaults without an agent, then receives values': startsWithoutAgent,
   'follows an agent whose data was restored and then lost, regardless of its numbers':
     survivesActivationReset,
+  'resolves secret references, masks them, and restores them on a rollback': resolvesSecrets,
+  'fails to connect if a secret of the first revision cannot be resolved': failsOnFirstSecret,
 }
 
 async function appliesChanges(t: ExecutionContext, language: Language): Promise<void> {

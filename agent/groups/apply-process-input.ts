@@ -24,7 +24,7 @@ import type { Registration } from './group-service.ts'
 import {
   hasInstance,
   isRunByAnother,
-  lastOutputOf,
+  lastMessageOf,
   withResponse,
   withConnected,
   withDisconnected,
@@ -170,7 +170,7 @@ export function eachRound(draft: Draft, turn: (round: Round) => Round): void {
   if (preparing !== null) change(draft, { preparing: { ...preparing, round: turn(preparing.round) } })
 }
 
-/** Returns a lookup of the last output of each missing process. */
+/** Returns a lookup of the last message or output of each process. */
 export function lastOutputLookup({ state }: Draft): (process: string) => string | undefined {
-  return process => lastOutputOf(state.programs, process)
+  return process => lastMessageOf(state.programs, process)
 }

@@ -75,3 +75,15 @@ test('a rejected candidate stays rejected during its rollout, and is applied onc
   driver.desire({ committed: two })
   t.deepEqual(driver.report.progress, applied)
 })
+
+test('a missed deadline quotes why the process was waiting', t => {
+  const driver = changed()
+  driver.acknowledge(web)
+  driver.send({
+    type: 'STATUS',
+    registration: billing,
+    status: { state: 'running', said: 'waiting for Vault' },
+  })
+  driver.pass(60_000)
+  t.is(driver.report.progress?.reason, 'billing did not acknowledge in time: waiting for Vault')
+})

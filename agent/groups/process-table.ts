@@ -113,6 +113,13 @@ export function lastOutputOf({ missed }: ProcessTable, process: string): string 
   return missed.get(process)?.said
 }
 
+/** Returns the self-reported message of a connected process, or else the last output of a missing one. */
+export function lastMessageOf(programs: ProcessTable, process: string): string | undefined {
+  const instances = [...programs.here.values()].filter(one => one.process === process)
+  if (instances.length === 0) return lastOutputOf(programs, process)
+  return instances.find(({ status }) => status?.said !== undefined)?.status?.said
+}
+
 /** Records that an instance sent `bye`. Its rejection remains. Otherwise the process is not considered missing. */
 export function withCleanExit(programs: ProcessTable, one: Instance, now: Now): ProcessTable {
   const left = programs.here.get(keyOf(one))

@@ -134,8 +134,8 @@ export function dueAtMs(round: Round): number {
 }
 
 /**
- * Advances time. A missed deadline is a rejection, whose reason names the silent processes and quotes the last output
- * of those that are gone.
+ * Advances time. A missed deadline is a rejection, whose reason names the silent processes and quotes their last
+ * messages.
  */
 export function advanceRound(
   before: Round,
@@ -146,7 +146,9 @@ export function advanceRound(
   const isOver = nowMs >= before.deadlineMs
   const round = finished({ ...before, absences: isOver ? [] : unexpiredAbsences(before.absences, nowMs) })
   if (round.result !== null || !isOver) return round
-  const silent = [...new Set(round.owing.values())].map(process => `${process} did not acknowledge in time`)
+  const silent = [...new Set(round.owing.values())].map(process =>
+    [`${process} did not acknowledge in time`, lastOutput(process)].filter(Boolean).join(': '),
+  )
   const gone = unresolvedProcesses(round).map(process => {
     const output = lastOutput(process)
     return output === undefined

@@ -1,12 +1,14 @@
 """The client program of this SDK: agent/conformance/README.md says what each does."""
 
 import asyncio
+import itertools
 import json
 import os
 import signal
 import sys
 import time
 from queue import SimpleQueue
+from typing import Any
 
 import konorkestra
 import konorkestra.sync
@@ -14,6 +16,19 @@ from konorkestra import Change, Refused
 
 heard: list[Change] = []
 turns: SimpleQueue[str] = SimpleQueue()
+reads = itertools.count(1)
+
+
+def resolve_secret(reference: str) -> str:
+    if reference == "test:missing":
+        raise LookupError("no such secret")
+    return f"secret-{reference.removeprefix('test:')}-{next(reads)}"
+
+
+def options_of(process: str) -> dict[str, Any]:
+    if process == "with-secrets":
+        return {"connect_timeout": 60, "settle": 0.1, "resolve_secret": resolve_secret}
+    return {"connect_timeout": 0.5, "settle": 0.1}
 
 
 def refuse_before(change: Change) -> None:
@@ -60,7 +75,7 @@ def time_of_get(konor: konorkestra.Konor | konorkestra.sync.Konor, count: int) -
 
 
 def with_threads(group: str, process: str) -> None:
-    with konorkestra.sync.connect(group, process, connect_timeout=0.5, settle=0.1) as konor:
+    with konorkestra.sync.connect(group, process, **options_of(process)) as konor:
         konor.on_prepare(refuse_before)
 
         @konor.on_change
@@ -84,7 +99,7 @@ def with_threads(group: str, process: str) -> None:
 
 async def with_asyncio(group: str, process: str) -> None:
     loop = asyncio.get_running_loop()
-    async with konorkestra.connect(group, process, connect_timeout=0.5, settle=0.1) as konor:
+    async with konorkestra.connect(group, process, **options_of(process)) as konor:
         konor.on_prepare(refuse_before)
 
         @konor.on_change

@@ -105,6 +105,15 @@ test('a first start waits for the store, and ends on an unresolvable reference',
   await t.throwsAsync(run.start(SERVICE, options), error)
 })
 
+test('a template receives the secret', async t => {
+  const { run, options } = await setup(t)
+  const [source, file] = [join(run.folder, 'template'), join(run.folder, 'app.conf')]
+  writeFileSync(source, 'password {{ values.password }}')
+  const { signal } = new AbortController()
+  await syncFiles({ ...options, files: [], template: [`${source}=${file}`], once: true, signal })
+  t.is(readFileSync(file, 'utf8'), 'password alpha-secret')
+})
+
 test('a one-off command receives secrets but not the Vault token', async t => {
   const { run, options, put } = await setup(t)
   const out = join(run.folder, 'out')

@@ -24,6 +24,7 @@ from ._errors import KonorError
 from ._feed import BYE_S
 from ._fork_safety import pauses_until
 from ._lives import new_mark, why_threads_sleep
+from ._secrets import SecretResolver, Secrets
 from ._snapshot import Snapshot
 
 
@@ -35,6 +36,7 @@ def connect(
     require: bool = False,
     connect_timeout: float = CONNECT_TIMEOUT_S,
     settle: float = SETTLE_S,
+    resolve_secret: SecretResolver | None = None,
 ) -> Connecting:
     """
     Connects this process to one group through the local agent: `async with connect(…) as konor`, or
@@ -42,8 +44,12 @@ def connect(
 
     Goes on as soon as the agent answered, or after `connect_timeout` seconds with an empty, stale client that fills
     later; with `require` it raises `KonorError` instead. A node that does not belong to the group always raises.
+
+    `resolve_secret` returns the value of a `$secret` reference. It is a blocking function that runs on its own thread.
+    If it raises, the revision is rejected, and `connect` raises too if that revision is the first.
     """
-    return Connecting(Options(address_of(group, process, socket), require, connect_timeout, settle))
+    secrets = None if resolve_secret is None else Secrets(resolve_secret)
+    return Connecting(Options(address_of(group, process, socket), require, connect_timeout, settle, secrets))
 
 
 class Connecting:
@@ -102,7 +108,10 @@ class Konor(Client):
         self._run(asyncio.get_running_loop())
         self._here = new_mark()
         try:
-            await asyncio.wait_for(self._settled.wait(), self._options.connect_timeout)
+            try:
+                await asyncio.wait_for(self._settled.wait(), self._options.connect_timeout)
+            except asyncio.TimeoutError:
+                await asyncio.wait_for(self._settled.wait(), self._resolving_s())
             for pause_s in pauses_until(lambda: self._feed is None or self._feed.is_blocked):
                 await asyncio.sleep(pause_s)
         except asyncio.TimeoutError:

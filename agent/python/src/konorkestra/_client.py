@@ -17,6 +17,7 @@ from ._errors import DoesNotFit, KonorError, Refused
 from ._feed import BYE_S, Address, Feed
 from ._fork_safety import is_master_without_threads
 from ._lives import new_mark, watch_life, why_threads_sleep
+from ._secrets import RESOLVE_S, UNRESOLVED, Secrets
 from ._snapshot import Change, Nothing, Snapshot, aged, now
 from ._threads import Bell, new_lock
 
@@ -35,6 +36,7 @@ _HOPELESS = {
     "KONOR_SOCKET_MALFORMED",
     "KONOR_SOCKET_PROTOCOL_UNSUPPORTED",
     "KONOR_SOCKET_REGISTRATIONS_FULL",
+    UNRESOLVED,
 }
 """Refusals that no waiting changes."""
 _MISFITS = (Exception, SystemExit)
@@ -47,6 +49,7 @@ class Options:
     require: bool
     connect_timeout: float
     settle: float
+    secrets: Secrets | None = None
 
 
 @dataclass(frozen=True)
@@ -241,12 +244,16 @@ class Client:
         self, options: Options, host: Host, parted: Callable[[KonorError | None], None], slept: Callable[[], None]
     ) -> None:
         self._core = Core(self._snapshot, options.settle, host)
-        self._feed = Feed(options.address, self._core, self._is_preparing, parted, slept)
+        self._feed = Feed(options.address, self._core, self._is_preparing, parted, slept, options.secrets)
         watch_life(self)
 
     def _acknowledge(self, outcome: Outcome) -> None:
         if self._feed is not None:
             self._feed.acknowledge(outcome)
+
+    def _resolving_s(self) -> float:
+        """How much longer `connect` waits, because the agent has responded and the resolver is running."""
+        return RESOLVE_S + 1 if self._feed is not None and self._feed.is_resolving else 0
 
     def _refusal(self, options: Options) -> KonorError | None:
         """What `connect` raises once it has waited; otherwise the client may be given out."""

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import hashlib
+import logging
 import os
 import random
 import time
 from collections.abc import Callable
-from dataclasses import dataclass
-from typing import Any
+from dataclasses import dataclass, replace
+from typing import Any, Literal
 
 from ._cbor import FrozenDict
 from ._connection import Connection, Fields
@@ -18,6 +19,7 @@ from ._held import HeldBundle, bundle_in_state, held_bundle
 from ._lives import has_idle_threads
 from ._measured import Measurements
 from ._order import in_written_order
+from ._secrets import Secrets
 from ._snapshot import Snapshot, moment, now
 from ._threads import Gate, start_thread
 
@@ -54,6 +56,7 @@ class Feed:
         preparing: Callable[[], bool],
         parted: Callable[[KonorError | None], None],
         slept: Callable[[], None],
+        secrets: Secrets | None = None,
     ) -> None:
         self.pid = os.getpid()
         self.connected = False
@@ -62,6 +65,9 @@ class Feed:
         """When the thread last ran, on the monotonic clock."""
         self.problem: KonorError | None = None
         """Why there is no connection."""
+        self.is_resolving = False
+        """Whether the agent has sent values that go through the resolver."""
+        self._secrets = secrets
         self._address = address
         self._core = core
         self._preparing = preparing
@@ -99,6 +105,11 @@ class Feed:
 
     def acknowledge(self, outcome: Outcome) -> None:
         """Sends an outcome if the agent is there. If it is not, hello will tell that it is still owed."""
+        if self._secrets is not None:
+            held = self._core.snapshot
+            if outcome.phase == "applied" and outcome.activation == held.activation:
+                self._secrets.note_outcome(held.digest, outcome.reason is None)
+            outcome = replace(outcome, reason=outcome.reason and self._secrets.mask(outcome.reason))
         connection = self._connection
         if connection is None or self._is_idle:
             return
@@ -214,7 +225,7 @@ class Feed:
             groups=[item],
         )
         state = answer["groups"][group]
-        snapshot = self._snapshot_of(connection, state)
+        snapshot = self._resolved(self._snapshot_of(connection, state), "applied")
         if snapshot is not None:
             self._meet(snapshot, state.get("owesAck") is True)
 
@@ -233,7 +244,7 @@ class Feed:
         if name in ("stale", "fresh"):
             self._core.set_stale(moment(event.get("since")) if name == "stale" else None)
         elif name == "change":
-            snapshot = self._snapshot_of(connection, event)
+            snapshot = self._resolved(self._snapshot_of(connection, event), "applied")
             # What hello told of was replaced before it was fetched: then this is the first that the program meets.
             if snapshot is not None and not self._core.given_out:
                 self._meet(snapshot, True)
@@ -243,9 +254,30 @@ class Feed:
                 self._core.change(snapshot)
         elif name == "prepare":
             # Where nobody looks at candidates their values need not travel.
-            snapshot = self._snapshot_of(connection, event, is_read=self._preparing())
+            is_read = self._preparing() or self._secrets is not None
+            snapshot = self._resolved(self._snapshot_of(connection, event, is_read), "prepare")
             if snapshot is not None:
                 self._core.prepare(snapshot)
+
+    def _resolved(self, snapshot: Snapshot | None, phase: Literal["prepare", "applied"]) -> Snapshot | None:
+        """Returns the snapshot with its secrets, or rejects it and returns None."""
+        if snapshot is None or self._secrets is None or snapshot.activation == 0:
+            return snapshot
+        held = self._core.snapshot
+        if (snapshot.activation, snapshot.digest) == (held.activation, held.digest):
+            return replace(snapshot, values=held.values)
+        self.is_resolving = True
+        try:
+            return self._secrets.resolve(snapshot, is_served=phase == "applied")
+        except KonorError as problem:
+            self.acknowledge(Outcome(snapshot.activation, phase, str(problem)))
+            if self._core.given_out or held.activation > 0:
+                logging.getLogger("konorkestra").warning("rejected revision %d: %s", snapshot.revision, problem)
+                self.connected, self.problem = True, None
+            elif phase == "applied":
+                self.connected, self.problem = False, problem
+            self._parted(self.problem)
+            return None
 
     def _snapshot_of(self, connection: Connection, state: Fields, is_read: bool = True) -> Snapshot | None:
         """What a STATE describes; None when it was replaced while it was fetched: its successor's event follows."""

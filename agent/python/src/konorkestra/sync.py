@@ -22,6 +22,7 @@ from ._errors import KonorError
 from ._feed import BYE_S
 from ._fork_safety import is_master_without_threads, pauses_until
 from ._lives import new_mark, why_threads_sleep
+from ._secrets import SecretResolver, Secrets
 from ._snapshot import Snapshot
 from ._threads import Bell, Gate, is_patched, start_program_thread, start_thread
 
@@ -36,14 +37,19 @@ def connect(
     require: bool = False,
     connect_timeout: float = CONNECT_TIMEOUT_S,
     settle: float = SETTLE_S,
+    resolve_secret: SecretResolver | None = None,
 ) -> Konor:
     """
     Connects this process to one group through the local agent. All copies of a program share the name `process`.
 
     Returns as soon as the agent answered, or after `connect_timeout` seconds with an empty, stale client that fills
     later; with `require` it raises `KonorError` instead. A node that does not belong to the group always raises.
+
+    `resolve_secret` returns the value of a `$secret` reference. It is a blocking function that runs on its own thread.
+    If it raises, the revision is rejected, and `connect` raises too if that revision is the first.
     """
-    konor = Konor(Options(address_of(group, process, socket), require, connect_timeout, settle))
+    secrets = None if resolve_secret is None else Secrets(resolve_secret)
+    konor = Konor(Options(address_of(group, process, socket), require, connect_timeout, settle, secrets))
     konor._start()
     return konor
 
@@ -75,6 +81,7 @@ class Konor(Client):
         self._run()
         self._here = new_mark()
         self._await(lambda: self._is_settled, self._options.connect_timeout)
+        self._await(lambda: self._is_settled, self._resolving_s())
         refusal = self._refusal(self._options)
         if refusal is not None:
             self.close()

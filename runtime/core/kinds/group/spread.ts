@@ -29,7 +29,7 @@ export function spreadOf({ counts, rollout }: Pick<GroupView, 'counts' | 'rollou
 /** Describes the first unhealthy process, such as `billing has stopped`. Returns undefined if all are healthy. */
 export function troubleOf(processes: readonly ProcessView[] = []): string | undefined {
   const one = processes.find(({ state }) => state !== 'running')
-  if (one === undefined) return restartsOf(processes)
+  if (one === undefined) return restartsOf(processes) ?? waitOf(processes)
   const { process, instance, state, said: message } = one
   const what = state === 'gone' && instance === '' ? 'is not running' : STATE_DESCRIPTIONS[state]
   return [`${process} ${what}`, ...(message === undefined ? [] : [message])].join(': ')
@@ -39,6 +39,12 @@ export function troubleOf(processes: readonly ProcessView[] = []): string | unde
 function restartsOf(processes: readonly ProcessView[]): string | undefined {
   const one = processes.find(({ baking, restarts }) => baking === true && restarts !== undefined)
   return one && `${one.process} restarted ${one.restarts === 1 ? 'once' : `${one.restarts} times`}`
+}
+
+/** Describes the first running process that reports a wait, for example for its secret store. */
+function waitOf(processes: readonly ProcessView[]): string | undefined {
+  const one = processes.find(({ said: message }) => message?.startsWith('waiting for '))
+  return one && `${one.process} is ${one.said}`
 }
 
 const STATE_DESCRIPTIONS = {

@@ -38,6 +38,9 @@ final class GroupFeed {
   private final ClientCore core;
   private final Measurements measurements;
   private final Bundles bundles;
+  /** Null without a resolver. */
+  private final Secrets secrets;
+  private volatile boolean isResolving;
   private volatile String instance = UUID.randomUUID().toString();
   private final CompletableFuture<Void> met = new CompletableFuture<>();
   private final Thread thread;
@@ -47,7 +50,8 @@ final class GroupFeed {
   private volatile KonorException refusal;
   private volatile long ranNanos = System.nanoTime();
 
-  GroupFeed(KonorOptions options, ClientCore core, Measurements measurements) {
+  GroupFeed(KonorOptions options, ClientCore core, Measurements measurements, Secrets secrets) {
+    this.secrets = secrets;
     this.options = options;
     this.core = core;
     this.measurements = measurements;
@@ -72,6 +76,27 @@ final class GroupFeed {
   /** Why the last attempt ended; null when there was none or it goes on. */
   KonorException refusal() {
     return refusal;
+  }
+
+  /** Whether the agent has sent values that go through the resolver. */
+  boolean isResolving() {
+    return isResolving;
+  }
+
+  void acknowledge(Outcome outcome) {
+    String reason = outcome.reason();
+    if (secrets != null) {
+      Snapshot held = core.snapshot();
+      if (outcome.phase().equals(Outcome.APPLIED) && outcome.activation() == held.activation())
+        secrets.noteOutcome(held.digest(), reason == null);
+      if (reason != null) reason = secrets.mask(reason, List.of());
+    }
+    Map<String, Object> fields = new HashMap<>();
+    fields.put("activation", outcome.activation());
+    fields.put("phase", outcome.phase());
+    fields.put("outcome", reason == null ? "ok" : "rejected");
+    if (reason != null) fields.put("reason", reason);
+    tell("ack", fields);
   }
 
   boolean isConnected() {
@@ -202,7 +227,7 @@ final class GroupFeed {
 
   /** A generation that was replaced while it was fetched is no trouble: its successor's event follows. */
   private void meet(Conversation conversation, Object state, boolean isChange) throws IOException {
-    Bundles.State next = bundles.read(conversation, state, true);
+    Bundles.State next = resolved(bundles.read(conversation, state, true), Outcome.APPLIED);
     if (next == null) return;
     core.meet(next.snapshot(), isChange || next.owed(), isAwaited);
     refusal = null;
@@ -222,19 +247,38 @@ final class GroupFeed {
         // What hello told of was replaced before it was fetched: this is the first that the program meets.
         if (isAwaited) meet(conversation, push, true);
         else {
-          Bundles.State next = bundles.read(conversation, push, true);
+          Bundles.State next = resolved(bundles.read(conversation, push, true), Outcome.APPLIED);
           if (next != null) core.change(next.snapshot(), true);
         }
       }
       case "prepare" -> {
         // Without values it must reach no listener: one that is added now would take the candidate for an empty one.
         boolean isLookedAt = core.looksAhead();
-        Bundles.State next = bundles.read(conversation, push, isLookedAt);
+        Bundles.State next = resolved(bundles.read(conversation, push, isLookedAt || secrets != null), Outcome.PREPARE);
         if (next == null) return;
         if (isLookedAt) core.prepare(next.snapshot());
         else core.letPass(next.snapshot().activation());
       }
       default -> { /* A newer agent may say more than this client knows. */ }
+    }
+  }
+
+  /** Returns the state with its secrets, or rejects it and returns null. */
+  private Bundles.State resolved(Bundles.State state, String phase) {
+    if (state == null || secrets == null || state.snapshot().activation() == 0) return state;
+    Snapshot next = state.snapshot();
+    Snapshot held = core.snapshot();
+    if (next.activation() == held.activation() && next.digest().equals(held.digest()))
+      return new Bundles.State(next.withValues(held.values()), state.owed());
+    isResolving = true;
+    try {
+      return new Bundles.State(secrets.resolve(next, phase.equals(Outcome.APPLIED)), state.owed());
+    } catch (KonorException failure) {
+      acknowledge(new Outcome(next.activation(), phase, failure.getMessage()));
+      LOG.log(System.Logger.Level.WARNING, "rejected revision " + next.revision() + ": " + failure.getMessage());
+      refusal = null;
+      met.completeExceptionally(failure);
+      return null;
     }
   }
 

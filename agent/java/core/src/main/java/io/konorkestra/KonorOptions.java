@@ -16,12 +16,30 @@ import java.util.concurrent.CompletionStage;
  * @param connectTimeout how long to wait for the agent
  * @param settle how long the process lives with the first values it meets until they count as applied
  * @param started when the process begins to live with them; if it fails, they are refused for that reason
+ * @param secretResolver resolves {@code $secret} references; null leaves them unchanged
  */
 public record KonorOptions(
     String group, String process, Path socket, boolean require, Duration connectTimeout, Duration settle,
-    CompletionStage<?> started) {
+    CompletionStage<?> started, SecretResolver secretResolver) {
 
-  /** Refuses what is null. */
+  /**
+   * Options without a secret resolver.
+   *
+   * @param group the group
+   * @param process the program's name
+   * @param socket the agent's socket
+   * @param require whether the agent must be there
+   * @param connectTimeout how long to wait for the agent
+   * @param settle how long to live with the first values
+   * @param started completes when the program runs
+   */
+  public KonorOptions(
+      String group, String process, Path socket, boolean require, Duration connectTimeout, Duration settle,
+      CompletionStage<?> started) {
+    this(group, process, socket, require, connectTimeout, settle, started, null);
+  }
+
+  /** Refuses null, except for the resolver. */
   public KonorOptions {
     Objects.requireNonNull(group, "group");
     Objects.requireNonNull(process, "process");
@@ -52,7 +70,7 @@ public record KonorOptions(
    * @return options
    */
   public KonorOptions withSocket(Path socket) {
-    return new KonorOptions(group, process, socket, require, connectTimeout, settle, started);
+    return new KonorOptions(group, process, socket, require, connectTimeout, settle, started, secretResolver);
   }
 
   /**
@@ -62,7 +80,7 @@ public record KonorOptions(
    * @return options
    */
   public KonorOptions withRequire(boolean require) {
-    return new KonorOptions(group, process, socket, require, connectTimeout, settle, started);
+    return new KonorOptions(group, process, socket, require, connectTimeout, settle, started, secretResolver);
   }
 
   /**
@@ -72,7 +90,7 @@ public record KonorOptions(
    * @return options
    */
   public KonorOptions withConnectTimeout(Duration connectTimeout) {
-    return new KonorOptions(group, process, socket, require, connectTimeout, settle, started);
+    return new KonorOptions(group, process, socket, require, connectTimeout, settle, started, secretResolver);
   }
 
   /**
@@ -82,7 +100,7 @@ public record KonorOptions(
    * @return options
    */
   public KonorOptions withSettle(Duration settle) {
-    return new KonorOptions(group, process, socket, require, connectTimeout, settle, started);
+    return new KonorOptions(group, process, socket, require, connectTimeout, settle, started, secretResolver);
   }
 
   /**
@@ -92,6 +110,17 @@ public record KonorOptions(
    * @return options
    */
   public KonorOptions withStarted(CompletionStage<?> started) {
-    return new KonorOptions(group, process, socket, require, connectTimeout, settle, started);
+    return new KonorOptions(group, process, socket, require, connectTimeout, settle, started, secretResolver);
+  }
+
+  /**
+   * With a resolver for {@code $secret} references. A failure rejects the revision, and fails {@code connect} if that
+   * revision is the first.
+   *
+   * @param secretResolver returns the value of a reference
+   * @return options
+   */
+  public KonorOptions withSecretResolver(SecretResolver secretResolver) {
+    return new KonorOptions(group, process, socket, require, connectTimeout, settle, started, secretResolver);
   }
 }

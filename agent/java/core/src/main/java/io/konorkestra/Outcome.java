@@ -10,7 +10,7 @@ record Outcome(long activation, String phase, String reason) {
   static final String PREPARE = "prepare";
   static final String APPLIED = "applied";
   /** Longest reason that is sent. */
-  private static final int REASON_LENGTH_MAX = 1024;
+  static final int REASON_LENGTH_MAX = 1024;
 
   static String reasonOf(Throwable thrown) {
     String message = thrown.getMessage();

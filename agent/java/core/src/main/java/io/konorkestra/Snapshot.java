@@ -25,6 +25,10 @@ public record Snapshot(
     return new Snapshot(group, revision, digest, activation, stale, values);
   }
 
+  Snapshot withValues(Map<String, Object> values) {
+    return new Snapshot(group, revision, digest, activation, stale, values);
+  }
+
   Snapshot withActivation(long activation) {
     return new Snapshot(group, revision, digest, activation, stale, values);
   }

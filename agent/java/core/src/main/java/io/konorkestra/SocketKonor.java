@@ -1,7 +1,6 @@
 package io.konorkestra;
 
 import java.time.Instant;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -12,6 +11,8 @@ final class SocketKonor extends CoreKonor {
   private final KonorOptions options;
   private final ClientCore core;
   private final Measurements measurements;
+  /** Null without a resolver. */
+  private final Secrets secrets;
   /** Kept, since nobody else does. */
   final Object checkpoints;
   private volatile GroupFeed feed;
@@ -22,7 +23,8 @@ final class SocketKonor extends CoreKonor {
     core = new ClientCore(options.group(), options.settle(), options.started(), this::acknowledge);
     measurements = new Measurements(
         (revision, means) -> tell("report", Map.of("revision", revision, "metrics", means)));
-    feed = new GroupFeed(options, core, measurements);
+    secrets = options.secretResolver() == null ? null : new Secrets(options.secretResolver());
+    feed = new GroupFeed(options, core, measurements, secrets);
     checkpoints = Checkpoints.watch(this::pause, this::resume);
   }
 
@@ -83,7 +85,7 @@ final class SocketKonor extends CoreKonor {
   /** As another instance: the file may be started many times. */
   void resume() {
     if (isClosed) return;
-    GroupFeed next = new GroupFeed(options, core, measurements);
+    GroupFeed next = new GroupFeed(options, core, measurements, secrets);
     feed = next;
     next.start();
     next.handOver();
@@ -105,7 +107,12 @@ final class SocketKonor extends CoreKonor {
   /** Null when the program may have its client, with values or without. */
   private KonorException awaitAgent(KonorOptions options) {
     try {
-      feed.met().get(options.connectTimeout().toNanos(), TimeUnit.NANOSECONDS);
+      try {
+        feed.met().get(options.connectTimeout().toNanos(), TimeUnit.NANOSECONDS);
+      } catch (TimeoutException slow) {
+        // If the agent has responded, the resolver gets its own time.
+        feed.met().get(feed.isResolving() ? Secrets.RESOLVE_SECONDS + 1 : 0, TimeUnit.SECONDS);
+      }
       return null;
     } catch (ExecutionException refused) {
       return (KonorException) refused.getCause();
@@ -122,12 +129,7 @@ final class SocketKonor extends CoreKonor {
   }
 
   private void acknowledge(Outcome outcome) {
-    Map<String, Object> fields = new HashMap<>();
-    fields.put("activation", outcome.activation());
-    fields.put("phase", outcome.phase());
-    fields.put("outcome", outcome.reason() == null ? "ok" : "rejected");
-    if (outcome.reason() != null) fields.put("reason", outcome.reason());
-    tell("ack", fields);
+    feed.acknowledge(outcome);
   }
 
   private void tell(String op, Map<String, Object> fields) {

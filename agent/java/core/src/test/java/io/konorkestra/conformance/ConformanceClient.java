@@ -16,12 +16,14 @@ import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 
 /** The client program of this SDK: {@code agent/conformance/README.md} says what each does. */
 public final class ConformanceClient {
   private static final BlockingQueue<String> TURNS = new LinkedBlockingQueue<>();
   private static volatile Change heard;
+  private static final AtomicInteger READS = new AtomicInteger();
 
   private ConformanceClient() {}
 
@@ -34,8 +36,10 @@ public final class ConformanceClient {
   public static void main(String[] args) throws Exception {
     PrintStream out = new PrintStream(System.out, true, StandardCharsets.UTF_8);
     BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-    Konor konor = Konor.connect(KonorOptions.of(args[0], args[1])
-        .withConnectTimeout(Duration.ofMillis(500)).withSettle(Duration.ofMillis(100)));
+    KonorOptions options = KonorOptions.of(args[0], args[1]).withSettle(Duration.ofMillis(100));
+    Konor konor = Konor.connect(args[1].equals("with-secrets")
+        ? options.withConnectTimeout(Duration.ofSeconds(60)).withSecretResolver(ConformanceClient::secretOf)
+        : options.withConnectTimeout(Duration.ofMillis(500)));
     konor.onPrepare(change -> refuse(change.next().get("refuse-before", "")));
     konor.onChange(change -> {
       heard = change;
@@ -48,6 +52,11 @@ public final class ConformanceClient {
       out.println(answerTo(line.split(" "), konor, args));
     konor.close();
     out.println("closed");
+  }
+
+  private static String secretOf(String reference) {
+    if (reference.equals("test:missing")) throw new IllegalStateException("no such secret");
+    return reference.replace("test:", "secret-") + "-" + READS.incrementAndGet();
   }
 
   private static void refuse(String reason) {

@@ -1,0 +1,72 @@
+import { join } from 'node:path'
+import type { ExecutionContext } from 'ava'
+import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
+import { ClientProgram, GROUP } from './client-program.test.kit.ts'
+import type { Language } from './languages.test.kit.ts'
+import { deltaBetween, type Fields, generation, ScriptedAgent, stateWith } from './scripted-agent.test.kit.ts'
+
+const secret = (name: string): Fields => ({ $secret: `test:${name}` })
+
+/** The client's resolver numbers its results, so each value shows when it was read. */
+export async function resolvesSecrets(t: ExecutionContext, language: Language): Promise<void> {
+  const agent = new ScriptedAgent(t, join(tempDir(t), 'agent.sock'))
+  await agent.start()
+  const program = await ClientProgram.start(t, language, agent.path, 'with-secrets')
+  const talk = await agent.accept()
+  const first = { db: { users: [secret('db')] }, password: secret('db'), n: 1 }
+  let last = generation(1, 1, first)
+  talk.welcome(await talk.expect('hello'), stateWith(last, { bundle: last.bundle }))
+  t.is(await program.readLine(), 'ready')
+  t.like(await talk.expectAck(), { activation: 1, outcome: 'ok' })
+  t.is((await program.request('get db')).replaceAll(' ', ''), '{"users":["secret-db-1"]}')
+  // The scripted agent serves no fetch, so each delta must fit the unresolved bundle.
+  const push = (event: string, activation: number, values: Fields): Promise<Fields> => {
+    const base = last
+    last = generation(activation, activation, values)
+    talk.push(event, GROUP, stateWith(last, { delta: deltaBetween(base, last) }))
+    return talk.expectAck()
+  }
+
+  t.like(await push('change', 2, { ...first, n: 2 }), { outcome: 'ok' })
+  t.is(await program.request('get password'), '"secret-db-2"', 'a new revision reads again')
+  t.is(await program.request('changes'), 'changed:db changed:n changed:password')
+  t.like(await push('change', 3, first), { outcome: 'ok' })
+  t.is(await program.request('get password'), '"secret-db-1"', 'a rollback uses memory')
+
+  for (const [event, phase, activation] of [
+    ['prepare', 'prepare', 4],
+    ['change', 'applied', 5],
+  ] as const) {
+    const failed = await push(event, activation, { password: secret('missing'), n: activation })
+    t.like(failed, { phase, activation, outcome: 'rejected' })
+    t.regex(
+      String(failed['reason']),
+      /^cannot resolve the secret password \(test:missing\): .*no such secret/,
+    )
+    t.is(await program.request('get password'), '"secret-db-1"')
+  }
+
+  for (const [event, key, activation] of [
+    ['prepare', 'refuse-before', 6],
+    ['change', 'refuse-after', 7],
+  ] as const) {
+    const refused = await push(event, activation, { [key]: secret('quoted') })
+    t.regex(String(refused['reason']), /•••$/)
+    t.notRegex(String(refused['reason']), /secret-quoted/)
+  }
+  t.is(await program.request('get refuse-after'), '"secret-quoted-4"')
+  t.like(await push('change', 8, { 'refuse-after': secret('quoted') }), { outcome: 'rejected' })
+  t.is(await program.request('get refuse-after'), '"secret-quoted-5"', 'a rejected revision reads again')
+}
+
+export async function failsOnFirstSecret(t: ExecutionContext, language: Language): Promise<void> {
+  const agent = new ScriptedAgent(t, join(tempDir(t), 'agent.sock'))
+  await agent.start()
+  const program = await ClientProgram.start(t, language, agent.path, 'with-secrets')
+  const talk = await agent.accept()
+  talk.welcome(await talk.expect('hello'), generation(1, 1, { password: secret('missing') }).state)
+  t.like(await talk.expectAck(), { activation: 1, outcome: 'rejected' })
+  talk.respond(await talk.expect('bye'))
+  talk.end()
+  t.is(await program.ended(), 1)
+}
