@@ -55,6 +55,8 @@ const TESTS = [
   ['login', 'runtime/cli/login/login'],
   ['gossip', 'simulations/end-to-end/agents-gossip'],
   ['gossip', 'simulations/end-to-end/peer-last-good'],
+  ['templates', 'simulations/end-to-end/templates'],
+  ['templates', 'agent/run/templates/quoting-filters'],
   ['promotion', 'simulations/end-to-end/promotion'],
   ['secrets', 'runtime/cli/secret-references'],
   ['secrets', 'agent/run/secrets/vault-resolver'],

@@ -50,7 +50,13 @@ export interface ProcessReport {
   readonly restarts?: number
   /** How often the process crashed on the candidate. Absent means 0. */
   readonly crashes?: number
+  /** The paths of its managed files that were changed or deleted by hand. Absent if there are none. */
+  readonly drifted?: readonly string[]
 }
+
+/** Maximum number of drifted files that a process reports, and the length of each path. */
+export const DRIFTED_FILES_MAX = 8
+export const DRIFTED_PATH_LENGTH_MAX = 256
 
 /**
  * A node's progress with a revision:

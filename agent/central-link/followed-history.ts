@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util'
 import { compareOrder } from '../../actors/vocabulary/command-order.ts'
 import type { HistoryMark } from '../../actors/vocabulary/history.ts'
 import { LINK_RUNS_MAX } from '../../runtime/network/links/message-bounds.ts'
@@ -55,9 +56,11 @@ export class FollowedHistory {
     const { state } = this.#store
     // Fencing rejects this central next, so store nothing from it.
     if (compareOrder(welcome, state) < 0) return state.orphaned
-    const { history = null, keeps = [], groups } = welcome
+    const { history = null, keeps = [], groups, boundLabels = {} } = welcome
     const orphaned = [...new Set([...state.orphaned, ...keeps])].filter(group => !groups.includes(group))
     if (orphaned.join() !== state.orphaned.join()) await this.#store.update(now => ({ ...now, orphaned }))
+    if (!isDeepStrictEqual(boundLabels, state.boundLabels ?? {}))
+      await this.#store.update(now => ({ ...now, boundLabels }))
     this.#met = undefined
     this.#borrow([])
     this.#move(history)

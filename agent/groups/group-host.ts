@@ -98,6 +98,11 @@ export class GroupHost implements GroupService {
     )
   }
 
+  get labels(): Readonly<Record<string, string>> {
+    const { labels, boundLabels } = this.#options.store.state
+    return { ...labels, ...boundLabels }
+  }
+
   get node(): string {
     return this.#options.store.state.name ?? this.#options.name
   }
@@ -249,8 +254,8 @@ export class GroupHost implements GroupService {
     cell.dispatch({ type: 'ACKNOWLEDGED', registration, acknowledgement: { ...acknowledgement, ...cleaned } })
   }
 
-  status(registration: Registration, { state, said }: ProgramStatus): void {
-    const status = { state, said: said && this.#cells.withoutSecrets(said) }
+  status(registration: Registration, { state, said, drifted }: ProgramStatus): void {
+    const status = { state, said: said && this.#cells.withoutSecrets(said), ...(drifted && { drifted }) }
     this.#cells.get(registration.group)?.dispatch({ type: 'STATUS', registration, status })
   }
 

@@ -38,6 +38,8 @@ export interface ProgramStatus {
   readonly state: 'running' | 'stale' | 'failed'
   /** For the admin: a description of the status, or the instance's last output. */
   readonly said: string | undefined
+  /** The paths of its managed files that another writer changed. Never empty. */
+  readonly drifted?: readonly string[] | undefined
 }
 
 /** Whether a registering process must acknowledge the active generation. */
@@ -73,6 +75,8 @@ export type GroupEvent =
  */
 export interface GroupService {
   readonly node: string
+  /** The node's own labels, overridden by its token labels. */
+  readonly labels?: Readonly<Record<string, string>>
   /** Returns the served state. Undefined if the node is not in the group or holds no generation yet. */
   state(group: string): ServedState | undefined
   /**

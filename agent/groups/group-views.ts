@@ -1,7 +1,12 @@
 // Derives a group's external views: the state served to processes and the report to central.
 
 import { type HeldGeneration, refusalOf, sameGeneration } from '../store/group-record.ts'
-import type { GroupReport, ProcessReport, Progress } from '../../actors/vocabulary/report.ts'
+import {
+  type GroupReport,
+  type ProcessReport,
+  type Progress,
+  DRIFTED_FILES_MAX,
+} from '../../actors/vocabulary/report.ts'
 import { clipText } from '../../runtime/network/links/clip-text.ts'
 import { LINK_PROGRAMS_MAX, LINK_REASON_LENGTH_MAX } from '../../runtime/network/links/message-bounds.ts'
 import { withBakeStatus } from './bake.ts'
@@ -132,7 +137,12 @@ function processesToReport({ programs, bake }: GroupState): readonly ProcessRepo
     listed.length <= LINK_PROGRAMS_MAX ? listed : eachNameFirst(listed).slice(0, LINK_PROGRAMS_MAX)
   const withMessage = reported.filter(({ said }) => said !== undefined).length
   const length = Math.min(LINK_REASON_LENGTH_MAX, Math.floor(MESSAGES_LENGTH_MAX / withMessage))
-  return reported.map(one => (one.said === undefined ? one : { ...one, said: clipText(one.said, length) }))
+  const paths = Math.ceil(DRIFTED_FILES_MAX / reported.filter(({ drifted }) => drifted !== undefined).length)
+  return reported.map(one => ({
+    ...one,
+    ...(one.said === undefined ? {} : { said: clipText(one.said, length) }),
+    ...(one.drifted && { drifted: one.drifted.slice(0, paths) }),
+  }))
 }
 
 function eachNameFirst(listed: readonly ProcessReport[]): readonly ProcessReport[] {

@@ -255,7 +255,8 @@ function reportOf(one: ConnectedInstance | MissingProcess): ProcessReport {
   const { process, instance, revision, sinceMs } = one
   const status = 'status' in one ? one.status : undefined
   const message = one.said ?? status?.said
-  const report = { process, instance, revision, state: stateOf(one), sinceMs: Math.trunc(sinceMs) }
+  const drift = status?.drifted && { drifted: status.drifted }
+  const report = { process, instance, revision, state: stateOf(one), sinceMs: Math.trunc(sinceMs), ...drift }
   return message === undefined ? report : { ...report, said: message }
 }
 

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
@@ -46,6 +47,11 @@ export interface Target {
   readonly mayBeRunning: boolean
   /** Makes the process use a revision whose files are written, through a start, a signal or a reload command. */
   activate(revision: RenderedRevision, hasChangedFiles: boolean): Promise<void>
+  /**
+   * Called instead of `activate` if `next` has the same files as `loaded`. Returns true if the process runs with
+   * `loaded` and needs no activation, in which case it now counts as running with `next`.
+   */
+  adopt?(next: RenderedRevision, loaded: RenderedRevision): boolean
   /** Whether the process must survive the settle time even without `--verify`. */
   readonly settles: boolean
   /** Waits while the process runs. Resolves with false if it exits successfully first. Throws if it crashes. */
@@ -70,6 +76,8 @@ export interface ApplierOptions {
   /** Aborted when `konor run` is stopping. A running hook is then killed, and its failure is ignored. */
   readonly ending?: AbortSignal
   readonly warn: (message: string) => void
+  /** Called after each revision with the files that are now on disk. */
+  readonly onWritten?: (files: readonly RenderedFile[]) => void
 }
 
 /**
@@ -83,6 +91,8 @@ export class RevisionApplier {
   /** The last revision that passed every step. */
   #good: RenderedRevision | undefined
   #activeDigest: string | undefined
+  /** The revision whose files are on disk. */
+  #written: RenderedRevision | undefined
 
   constructor(options: ApplierOptions) {
     this.#options = options
@@ -100,9 +110,14 @@ export class RevisionApplier {
     const replaced = await this.#checkAndReplace(next, target)
     if (replaced === undefined) return
     try {
+      const loaded = this.#written === this.#good ? this.#good : undefined
+      const hasSameFiles = !replaced.hasChanged && isDeepStrictEqual(next.files, loaded?.files)
+      const isAdopted = loaded !== undefined && hasSameFiles && target.adopt?.(next, loaded) === true
       this.#activeDigest = next.digest
-      await target.activate(next, replaced.hasChanged)
-      if (target.settles || this.#options.verify !== undefined) await this.#settle(next, target)
+      this.#noteWritten(next)
+      if (!isAdopted) await target.activate(next, replaced.hasChanged)
+      if ((target.settles && !isAdopted) || this.#options.verify !== undefined)
+        await this.#settle(next, target)
       this.#good = next
     } catch (thrown) {
       if (isKonorError(thrown) && NEEDS_RESTORE.has(thrown.code)) await this.#restore(next, replaced, target)
@@ -114,6 +129,8 @@ export class RevisionApplier {
   async confirm(snapshot: Snapshot, target: Target): Promise<void> {
     const current = await this.render(snapshot)
     this.#activeDigest = current.digest
+    if (this.#written === undefined || isDeepStrictEqual(current.files, this.#written.files))
+      this.#noteWritten(current)
     await this.#settle(current, target)
     this.#good = current
   }
@@ -147,6 +164,32 @@ export class RevisionApplier {
     if (reload === undefined) return
     const failure = await runHook('reload', reload, this.#contextOf(revision))
     if (failure !== undefined && !this.#isEnding) throw failure
+  }
+
+  /**
+   * Whether `--reload` has to run although no file changed. Any reload command may read a changed variable. With a
+   * template, only one that names the variable is assumed to, because the template already selects the entries.
+   */
+  reloadNeeds(next: RenderedRevision, loaded: RenderedRevision): boolean {
+    const { files, reload = '' } = this.#options
+    const hasTemplate = files.some(file => 'template' in file)
+    const words = new Set(reload.split(/\W/))
+    return Object.keys({ ...loaded.variables, ...next.variables }).some(
+      name => next.variables[name] !== loaded.variables[name] && (!hasTemplate || words.has(name)),
+    )
+  }
+
+  /** Writes the current files again, and makes the process load them if their content had changed. */
+  async rewrite(target: Target): Promise<void> {
+    const { newFileMode, warn } = this.#options
+    if (this.#written === undefined) return
+    const { hasChanged } = await replaceFiles(this.#written.files, newFileMode, warn)
+    if (hasChanged && target.mayBeRunning) await target.activate(this.#written, true)
+  }
+
+  #noteWritten(revision: RenderedRevision | undefined): void {
+    this.#written = revision
+    this.#options.onWritten?.(revision?.files ?? [])
   }
 
   warnOnce(message: string): void {
@@ -226,6 +269,7 @@ export class RevisionApplier {
     if (!canRestore) return
     const what = good === undefined ? 'the previous files' : `revision ${good.revision}`
     this.#activeDigest = good?.digest
+    this.#noteWritten(good)
     try {
       if (good === undefined) await replaced.restore()
       else await replaceFiles(good.files, newFileMode, warn)

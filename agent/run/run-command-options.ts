@@ -9,6 +9,7 @@ import type { ResolvedSecrets } from '../sdk/resolved-secrets.ts'
 import type { SignalSource } from './run-signals.ts'
 import { type Entries, variableText } from './entries-as-environment.ts'
 import { type EntriesFormat, renderEntries, renderInOrder } from './render-entries.ts'
+import { checkOnDrift } from './drift-monitor.ts'
 import { type FileAccess, parseFileAccess } from './file-access.ts'
 import { parseTemplateSpec, type TemplateSpec } from './templates/template-spec.ts'
 
@@ -27,6 +28,8 @@ export interface RunCommandOptions {
   readonly fileMode?: string
   /** The owner of every file: `USER`, `USER:GROUP` or `:GROUP`. */
   readonly fileOwner?: string
+  /** `report` (default) or `restore`: the response to a file that another writer changed. */
+  readonly onDrift?: string
   /** Report lines such as `errorRate=0.002` that the command writes to the file in `KONOR_REPORT`. */
   readonly report?: boolean
   /** The window over which a change restarts the instances of the process, one at a time across all nodes. */
@@ -87,9 +90,10 @@ export function deliveryOf(options: RunCommandOptions): Delivery {
 
 /** Returns the files, followed by the templates. Throws `KONOR_RUN_USAGE`. */
 export function fileSpecsOf(
-  options: Pick<RunCommandOptions, 'file' | 'template' | 'fileMode' | 'fileOwner'>,
+  options: Pick<RunCommandOptions, 'file' | 'template' | 'fileMode' | 'fileOwner' | 'onDrift'>,
 ): FileSpec[] {
   const { file = [], template = [], fileMode, fileOwner } = options
+  checkOnDrift(options.onDrift)
   const access = parseFileAccess(fileMode, fileOwner)
   const specs = [...[file].flat().map(parseFileSpec), ...template.map(parseTemplateSpec)]
   const sources = specs.flatMap(spec => ('text' in spec ? [resolve(spec.template)] : []))

@@ -94,6 +94,7 @@ class CommandRun {
       clock: this.#clock,
       onEnded: exit => void this.#onExit(exit, this.#isResponding),
       onStopped: killed => this.#reportKill(killed),
+      drift: { signal: this.#over.signal, report: paths => this.#client?.drifted(paths) },
       warn: this.#print,
     })
     this.#relay = new SignalRelay({
@@ -235,11 +236,9 @@ class CommandRun {
   #awaitFirstRevision(): void {
     const { group, startTimeoutMs = 60_000 } = this.#options
     this.#print(`group ${group} has no revision yet: waiting for the first one`)
-    this.#cancelTimer = this.#clock.startTimer(startTimeoutMs, () =>
-      this.#finish(
-        new KonorError('KONOR_RUN_NO_REVISION', `group ${group} had no revision after ${startTimeoutMs} ms`),
-      ),
-    )
+    const timeout = `group ${group} had no revision after ${startTimeoutMs} ms`
+    const giveUp = (): void => this.#finish(new KonorError('KONOR_RUN_NO_REVISION', timeout))
+    this.#cancelTimer = this.#clock.startTimer(startTimeoutMs, giveUp)
   }
 
   /**

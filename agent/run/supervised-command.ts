@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
+import { DriftMonitor, type DriftOptions } from './drift-monitor.ts'
 import type { Entries } from './entries-as-environment.ts'
 import { listKeys } from './process-variables.ts'
 import { anyFileDiffers } from './rendered-files.ts'
@@ -25,6 +26,9 @@ export interface SupervisedCommandOptions
     Pick<ApplierOptions, 'group' | 'socket'>,
     Pick<ApplierOptions, 'check' | 'reload' | 'verify' | 'settleMs' | 'environment' | 'clock' | 'warn'> {
   readonly command: readonly string[]
+  readonly onDrift?: string | undefined
+  /** Without it, the files are not monitored. */
+  readonly drift?: Pick<DriftOptions, 'signal' | 'report'>
   readonly graceMs?: number | undefined
   /** Called when the command exits without being replaced. After a crash, `begin` or `change` throws later. */
   readonly onEnded: (exit: CommandExit) => void
@@ -59,7 +63,20 @@ export class SupervisedCommand {
 
   constructor(options: SupervisedCommandOptions) {
     this.#options = options
-    this.#applier = new RevisionApplier({ ...options, hasCommand: true, ending: this.#ending.signal })
+    const drift =
+      options.drift &&
+      new DriftMonitor({
+        ...options,
+        ...options.drift,
+        exclusively: act => this.#next(act),
+        restore: () => this.#restoreFiles(),
+      })
+    this.#applier = new RevisionApplier({
+      ...options,
+      onWritten: files => drift?.expect(files),
+      hasCommand: true,
+      ending: this.#ending.signal,
+    })
   }
 
   get running(): boolean {
@@ -185,21 +202,48 @@ export class SupervisedCommand {
       settles: restarts || this.#options.onChange.does !== 'nothing',
       // The command may have crashed during the check.
       activate: revision => (restarts || !this.running ? this.#startWith(revision) : this.#notify(revision)),
+      adopt: (next, loaded) => this.#adopt(next, loaded, restarts),
       watch: durationMs => this.#watch(durationMs),
     }
   }
 
+  #adopt(next: RenderedRevision, loaded: RenderedRevision, restarts: boolean): boolean {
+    const { onChange, files } = this.#options
+    // Without a file, a signal or a reload may be all that the user wants from a change.
+    if (!this.running || this.#digest !== loaded.digest || files.length === 0) return false
+    if (restarts && !isDeepStrictEqual(next.variables, this.#variables)) return false
+    if (onChange.does === 'reload' && this.#applier.reloadNeeds(next, loaded)) return false
+    this.#digest = next.digest
+    this.#warnOfUnreachableKeys(next)
+    return true
+  }
+
+  async #restoreFiles(): Promise<void> {
+    const { onChange, onEnded } = this.#options
+    try {
+      await this.#applier.rewrite(this.#target(onChange.does === 'restart'))
+    } catch (thrown) {
+      // The old process is stopped, so the supervisor has to retry the start. 127 is a shell's code for that failure.
+      if (isKonorError(thrown, 'KONOR_RUN_START_FAILED')) onEnded({ code: 127, signal: null })
+      throw thrown
+    }
+  }
+
   async #notify(revision: RenderedRevision): Promise<void> {
-    const { onChange, warn } = this.#options
+    const { onChange } = this.#options
     if (this.#ending.signal.aborted) return
     this.#digest = revision.digest
-    const unreachable = this.#keysOnlyInVariables(revision.values)
-    if (unreachable.length > 0)
-      warn(
-        `${listKeys(unreachable)} changed, but no --file contains it: the program uses the old value until it restarts`,
-      )
+    this.#warnOfUnreachableKeys(revision)
     if (onChange.does === 'signal') this.#running?.signal(onChange.signal)
     if (onChange.does === 'reload') await this.#applier.reload(revision)
+  }
+
+  #warnOfUnreachableKeys({ values }: RenderedRevision): void {
+    const unreachable = this.#keysOnlyInVariables(values)
+    if (unreachable.length > 0)
+      this.#options.warn(
+        `${listKeys(unreachable)} changed, but no --file contains it: the program uses the old value until it restarts`,
+      )
   }
 
   async #startWith({ digest, values, variables }: RenderedRevision): Promise<void> {

@@ -3,8 +3,9 @@ import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import { NO_ACK } from '../sdk/client-core.ts'
 import { connectClient, type SocketClient } from '../sdk/connect.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
+import { DriftMonitor } from './drift-monitor.ts'
 import { cleanEnvironment } from './entries-as-environment.ts'
-import { RevisionApplier, type Target } from './revision-applier.ts'
+import { type RenderedRevision, RevisionApplier, type Target } from './revision-applier.ts'
 import { fileSpecsOf, printRunNote, type RunCommandOptions } from './run-command-options.ts'
 import { stalenessText } from './running-command.ts'
 import { withSecrets } from './with-secrets.ts'
@@ -17,7 +18,7 @@ const CONNECT_TIMEOUT_MS = 10_000
 const RETRY_MS = 5_000
 
 type Shared = 'group' | 'socket' | 'check' | 'reload' | 'verify' | 'settleMs' | 'cleanEnvironment' | 'print'
-type FileOptions = 'template' | 'fileMode' | 'fileOwner'
+type FileOptions = 'template' | 'fileMode' | 'fileOwner' | 'onDrift'
 
 export interface SyncFilesOptions extends Pick<
   RunCommandOptions,
@@ -53,6 +54,8 @@ class FileSync {
   readonly #print: (line: string) => void
   readonly #applier: RevisionApplier
   #end: (error?: unknown) => void = () => undefined
+  readonly #over = new AbortController()
+  #client: SocketClient | undefined
   #hasApplied = false
   /** The digest of the revision that the process has loaded. Undefined after a failed reload or verification. */
   #loaded: string | undefined
@@ -63,8 +66,19 @@ class FileSync {
     const { environment = process.env, clock = nodeClock, print = printRunNote } = options
     this.#options = options
     this.#print = print
+    const drift = new DriftMonitor({
+      onDrift: options.onDrift,
+      clock,
+      warn: print,
+      signal: this.#over.signal,
+      report: paths => this.#client?.drifted(paths),
+      exclusively: act => this.#next(act),
+      restore: () =>
+        this.#applier.rewrite({ ...this.#target(''), activate: revision => this.#reload(revision) }),
+    })
     this.#applier = new RevisionApplier({
       ...options,
+      onWritten: files => drift.expect(files),
       files: fileSpecsOf({ ...options, file: options.files }),
       hasCommand: false,
       newFileMode: SHARED_FILE_MODE,
@@ -86,7 +100,8 @@ class FileSync {
     const client = await connecting.catch((thrown: unknown) =>
       signal.aborted ? undefined : Promise.reject(thrown),
     )
-    if (client === undefined) return
+    if (client === undefined) return this.#over.abort()
+    this.#client = client
     client.onStale(isStale => this.#print(stalenessText(isStale)))
     client.onChange(async ({ next }) => void (await this.#onRevision(client, next)))
     if (client.snapshot.activation === 0)
@@ -95,6 +110,7 @@ class FileSync {
     const alive = setInterval(() => {}, CONNECT_TIMEOUT_MS)
     const error = await ended
     clearInterval(alive)
+    this.#over.abort()
     await client.idle()
     await this.#work
     this.#cancelRetry()
@@ -121,10 +137,10 @@ class FileSync {
   }
 
   #apply(client: SocketClient, snapshot: Snapshot): Promise<void> {
-    const applied = this.#work.then(async () => {
+    return this.#next(async () => {
       this.#cancelRetry()
       try {
-        await this.#applier.apply(snapshot, this.#target(snapshot))
+        await this.#applier.apply(snapshot, this.#target(snapshot.digest))
         this.#hasApplied = true
       } catch (thrown) {
         if (isHookFailure(thrown)) this.#loaded = undefined
@@ -134,8 +150,18 @@ class FileSync {
         throw thrown
       }
     })
-    this.#work = applied.catch(() => undefined)
-    return applied
+  }
+
+  #next(act: () => Promise<void>): Promise<void> {
+    const done = this.#work.then(act)
+    this.#work = done.catch(() => undefined)
+    return done
+  }
+
+  async #reload(revision: RenderedRevision): Promise<void> {
+    this.#loaded = undefined
+    await this.#applier.reload(revision)
+    this.#loaded = revision.digest
   }
 
   #retryLater(client: SocketClient, snapshot: Snapshot): void {
@@ -151,7 +177,7 @@ class FileSync {
     })
   }
 
-  #target({ digest }: Snapshot): Target {
+  #target(digest: string): Target {
     const { group, clock = nodeClock } = this.#options
     let hasReported = false
     return {
@@ -162,8 +188,13 @@ class FileSync {
         hasReported = true
         // A revision that failed its check never reached the process, so its rollback needs no reload.
         if (!hasChangedFiles && this.#loaded === digest) return
-        await this.#applier.reload(revision)
-        this.#loaded = revision.digest
+        await this.#reload(revision)
+      },
+      adopt: (next, loaded) => {
+        if (this.#loaded !== loaded.digest || next.files.length === 0) return false
+        if (this.#applier.reloadNeeds(next, loaded)) return false
+        this.#loaded = next.digest
+        return true
       },
       watch: durationMs => new Promise(resolve => clock.startTimer(durationMs, () => resolve(true))),
     }

@@ -86,6 +86,8 @@ export interface SocketClient extends KonorClient {
   readonly isChanging: boolean
   /** Reports the process's status, which holds until the next call. */
   status(status: ProgramStatus): void
+  /** Reports the managed files that another writer changed. */
+  drifted(paths: readonly string[]): void
   /** Resolves when no listener is running. */
   idle(): Promise<void>
   /** Waits for running listeners so that the agent receives their outcome, then disconnects without `bye`. */
@@ -259,6 +261,7 @@ function clientOf(
       return core.isChanging
     },
     status: status => feed.status(status),
+    drifted: paths => feed.drifted(paths),
     idle: () => core.idle(),
     abandon: async () => {
       await core.idle()

@@ -85,6 +85,7 @@ export class GroupFeed {
   /** When this process was last able to receive changes, on the monotonic clock. */
   #ranMs = 0
   #status: ProgramStatus | undefined
+  #drifted: readonly string[] = []
   /** The last bundle received, which may be a candidate. It outlives the connection. */
   #held: HeldBundle | undefined
 
@@ -140,10 +141,19 @@ export class GroupFeed {
     this.sendStatus()
   }
 
+  /** Adds the drifted files to every status. Older agents ignore them. */
+  drifted(paths: readonly string[]): void {
+    this.#drifted = paths
+    this.status(this.#status ?? { state: 'running' })
+  }
+
   sendStatus(): void {
     const own = this.#status ?? { state: 'running' }
     const { state, said = null } = this.#gate?.statusOf(own) ?? own
-    this.#connection?.request('status', { group: this.#options.group, state, said }).catch(() => undefined)
+    const drift = this.#drifted.length === 0 ? {} : { drifted: [...this.#drifted] }
+    this.#connection
+      ?.request('status', { group: this.#options.group, state, said, ...drift })
+      .catch(() => undefined)
   }
 
   /** Sends measurements if connected. Older agents do not accept them. */

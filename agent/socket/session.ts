@@ -311,7 +311,8 @@ export class ProcessSession implements RegistrationHolder {
       leftBytes -= body.length
       return [group, body]
     })
-    const answer = encodeCanonical({ id: hello.id, ok: true, protocol: SOCKET_PROTOCOL, node: service.node })
+    const node = { node: service.node, ...(hello.labels && { labels: service.labels ?? {} }) }
+    const answer = encodeCanonical({ id: hello.id, ok: true, protocol: SOCKET_PROTOCOL, ...node })
     return appendToCborMap(answer, 'groups', rawCborMap(groups))
   }
 

@@ -1,6 +1,7 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { DRIFTED_FILES_MAX, DRIFTED_PATH_LENGTH_MAX } from '../../actors/vocabulary/report.ts'
 import type { ProgramStatus } from '../groups/group-service.ts'
 import { REASON_LENGTH_MAX } from './socket-limits.ts'
 
@@ -32,6 +33,8 @@ export type SocketRequest =
       readonly prepare: boolean
       /** True if the client accepts `delta` and `bundle` instead of `values`. */
       readonly deltas: boolean
+      /** Present if the client asks for the node's labels. */
+      readonly labels?: true
     }
   | { readonly op: 'get'; readonly id: RequestId; readonly group: string; readonly key: string }
   | {
@@ -67,6 +70,7 @@ export type SocketRequest =
       readonly group: string
       readonly state: ProgramStatus['state']
       readonly said: string | undefined
+      readonly drifted?: readonly string[]
     }
   | { readonly op: 'ping' | 'bye'; readonly id: RequestId }
   | { readonly op: 'unknown'; readonly id: RequestId; readonly name: string }
@@ -114,6 +118,7 @@ function requestOf(fields: Fields, id: RequestId): SocketRequest {
         group: nameOf(fields, 'group'),
         state: oneOf(fields, 'state', ['running', 'stale', 'failed']),
         said: optional(fields, 'said', reasonOf),
+        ...optional(fields, 'drifted', driftedOf),
       }
     case 'snapshot':
       return {
@@ -150,6 +155,7 @@ function helloOf(fields: Fields, id: RequestId): SocketRequest {
     groups: groupsOf(fields['groups']),
     prepare: optional(fields, 'prepare', flagOf) ?? false,
     deltas: optional(fields, 'deltas', flagOf) ?? false,
+    ...(optional(fields, 'labels', flagOf) ? { labels: true } : {}),
   }
 }
 
@@ -210,6 +216,16 @@ function textOf(fields: Fields, name: string): string {
   const value = fields[name]
   if (typeof value !== 'string') throw malformed(`"${name}" must be text`)
   return value
+}
+
+function driftedOf(fields: Fields, name: string): { drifted?: string[] } {
+  const paths = fields[name]
+  if (!Array.isArray(paths) || !paths.every(path => typeof path === 'string'))
+    throw malformed(`"${name}" must be an array of texts`)
+  const drifted = paths
+    .slice(0, DRIFTED_FILES_MAX)
+    .map(path => path.slice(-DRIFTED_PATH_LENGTH_MAX).toWellFormed())
+  return drifted.length === 0 ? {} : { drifted }
 }
 
 function reasonOf(fields: Fields, name: string): string {

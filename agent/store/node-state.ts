@@ -80,6 +80,8 @@ export interface NodeState {
   readonly valueKeys: readonly HeldValueKey[]
   /** The last configured labels. A start without labels retains them. */
   readonly labels: Readonly<Record<string, string>>
+  /** The token labels from the last welcome, for templates that are rendered while central is unreachable. */
+  readonly boundLabels?: Readonly<Record<string, string>>
 }
 
 /**

@@ -30,6 +30,7 @@ import { declareOffer } from './commands/offer.ts'
 import { declarePlan } from './commands/plan.ts'
 import { declarePolicy } from './commands/policy.ts'
 import { declareRead } from './commands/read.ts'
+import { declareRender } from './commands/render.ts'
 import { declareReplay } from './commands/replay.ts'
 import { declareRequest } from './commands/request.ts'
 import { declareRollout } from './commands/rollout.ts'
@@ -71,7 +72,7 @@ const COMMAND_GROUPS: Readonly<Record<string, readonly DeclareCliCommand[]>> = {
   'Deploy infrastructure:': [declareDeploy, declareOffer, declareState, declareSource],
   'Inspect the cluster:': [declareGet, declareDescribe, declareWatch, declareWait, declareUi],
   'Control rollouts:': [declareRollout, declareJob, declareFreeze, declareNode, declareApp],
-  'Read configuration on a node:': [declareRead, declareRun],
+  'Read configuration on a node:': [declareRead, declareRender, declareRun],
   'Test changes and policies:': [
     (program, { simulator }) => simulator.declareRehearse(program),
     declarePolicy,

@@ -1,5 +1,5 @@
 import { Script } from 'node:vm'
-import { type Context, Drop, type Emitter, Liquid, type Template, type Token, toValue, Value } from 'liquidjs'
+import { Context, Drop, type Emitter, Liquid, type Template, type Token, toValue, Value } from 'liquidjs'
 import { QUOTING_FILTERS, TemplateValueError } from './quoting-filters.ts'
 import { type TemplateText, templateError } from './template-error.ts'
 import { OUTPUT_BYTES_MAX, RENDER_MS_MAX, TEMPLATE_BYTES_MAX, WORK_UNITS_MAX } from './template-limits.ts'
@@ -14,6 +14,14 @@ const REMOVED_FILTERS = /^(date|sample)/
 const evaluate = Value.prototype.value
 Value.prototype.value = function (this: Value, context: Context) {
   return evaluate.call(this, context, this.filters[0]?.name === 'default')
+}
+
+// The option `ownPropertyOnly` exempts Liquid's own objects, such as `forloop`.
+// oxlint-disable-next-line typescript/unbound-method
+const readProperty = Context.prototype.readProperty
+Context.prototype.readProperty = function (this: Context, owner, key): unknown {
+  const isInherited = owner instanceof Drop && String(toValue(key)) in Object.prototype
+  return isInherited ? undefined : readProperty.call(this, owner, key)
 }
 
 /** Renders a Liquid template within the limits. Throws `KONOR_RUN_TEMPLATE_FAILED`. */

@@ -1,7 +1,8 @@
-import { appendFileSync, existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { appendFileSync, existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
-import { outcomes, type Run, setupRun, until } from '../command-run.test.kit.ts'
+import { outcomes, type Run, SERVICE, setupRun, until } from '../command-run.test.kit.ts'
+import { RESTORES_MAX } from '../drift-monitor.ts'
 import { syncFiles, type SyncFilesOptions } from '../sync-files.ts'
 
 function sync(t: ExecutionContext, run: Run, more: Partial<SyncFilesOptions>): Promise<void> {
@@ -68,4 +69,59 @@ test('invalid file options are usage errors', async t => {
     [{ template: ['key:a=a.json'] }, /used twice/],
   ] as const)
     await t.throwsAsync(sync(t, run, { files: ['a.json'], ...more }), { code: 'KONOR_RUN_USAGE', message })
+})
+
+test('a change that leaves the output unchanged reloads only for a variable that the command names', async t => {
+  const run = await setupRun(t)
+  const page = '{{ values.port }}'
+  const reload = `echo "$NAMED" >> ${run.folder}/out`
+  void sync(t, run, { template: [`key:page=${run.folder}/page`], reload })
+  const changes = [{}, { other: 1 }, { named: 'b' }, { named: 'b', port: 2 }]
+  for (const [at, change] of changes.entries()) {
+    run.groups.activate('g', { page, port: 1, named: 'a', ...change })
+    await until(() => outcomes(run)[at] === `${at + 1} ok`)
+  }
+  t.deepEqual(run.lines(), ['a', 'b', 'b'])
+})
+
+test('a command restarts for a changed variable, but not for a template edit without effect', async t => {
+  const run = await setupRun(t)
+  run.groups.activate('g', { page: 'a', 'rate-limit': 1 })
+  const done = run.start(SERVICE, { template: [`key:page=${run.folder}/page`] })
+  await until(() => outcomes(run).length === 1 && run.lines().length === 1)
+  run.groups.activate('g', { page: 'a{% # note %}', 'rate-limit': 1 })
+  await until(() => outcomes(run)[1] === '2 ok')
+  run.groups.activate('g', { page: 'a', 'rate-limit': 2 })
+  await until(() => run.lines().includes('2'))
+  t.deepEqual(run.lines(), ['1', '2'])
+  run.signals.emit('SIGTERM')
+  await done
+})
+
+test('--on-drift restore puts a deleted file back and restarts the command', async t => {
+  const run = await setupRun(t)
+  const path = join(run.folder, 'page')
+  run.groups.activate('g', { page: 'a', 'rate-limit': 1 })
+  const done = run.start(SERVICE, { file: `page=${path}`, onDrift: 'restore' })
+  await until(() => outcomes(run).length === 1 && run.lines().length === 1)
+  rmSync(path)
+  await until(() => run.lines().length === 2)
+  t.is(readFileSync(path, 'utf8'), 'a')
+  run.signals.emit('SIGTERM')
+  await done
+})
+
+test('--on-drift restore pauses for a program that rewrites its file after each reload', async t => {
+  const run = await setupRun(t)
+  const [path, printed] = [join(run.folder, 'page'), [] as string[]]
+  run.groups.activate('g', { page: 'a' })
+  const reload = `echo own > ${path}; echo reloaded >> ${run.folder}/out`
+  void sync(t, run, {
+    files: [`page=${path}`],
+    reload,
+    onDrift: 'restore',
+    print: line => printed.push(line),
+  })
+  await until(() => printed.some(line => line.startsWith('pausing --on-drift restore')))
+  t.is(run.lines().length, 1 + RESTORES_MAX)
 })

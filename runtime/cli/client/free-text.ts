@@ -5,6 +5,7 @@ const TEXT_FIELDS: ReadonlySet<string> = new Set([
   'reason',
   'reasons',
   'said',
+  'drifted',
   'waits',
   'waitsFor',
   'held',

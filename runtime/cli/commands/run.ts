@@ -15,6 +15,7 @@ interface RunOptions {
   readonly template?: readonly string[]
   readonly fileMode?: string
   readonly fileOwner?: string
+  readonly onDrift?: string
   readonly once?: true
   readonly cleanEnv?: true
   readonly spread?: string
@@ -122,6 +123,10 @@ function declareFileOptions(subcommand: Command): Command {
     )
     .option('--file-mode <mode>', 'octal mode of every file and rendered template, such as 0640')
     .option('--file-owner <user:group>', 'owner of every file and rendered template, by name or number')
+    .option(
+      '--on-drift <action>',
+      'report | restore: action when a file is edited or deleted by hand (default: report)',
+    )
 }
 
 async function run(line: readonly string[], options: RunOptions, command: Command): Promise<void> {
@@ -188,7 +193,8 @@ function refuseUnusable(line: readonly string[], options: RunOptions, command: C
   for (const hook of ['reload', 'verify'] as const)
     if (options[hook]?.trim() === '') refuse([hook], 'is empty: specify a shell command')
   if (options.file === undefined && options.template === undefined)
-    refuse(['fileMode', 'fileOwner'], 'needs --file or --template')
+    refuse(['fileMode', 'fileOwner', 'onDrift'], 'needs --file or --template')
+  if (options.once) refuse(['onDrift'], 'cannot be combined with --once, which does not watch the files')
   if (options.reload !== undefined)
     refuse(['onChange'], 'cannot be combined with --reload, which defines what a change does')
   if (line.length > 0 && options.once)

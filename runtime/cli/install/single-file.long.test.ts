@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process'
-import { statSync } from 'node:fs'
+import { statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { fileURLToPath } from 'node:url'
@@ -42,6 +42,8 @@ const canBuild = process.platform === 'linux' && findProgram('strip') !== undefi
       await outputOf(single, 'run', '--group', 'payments', '--', '/bin/sh', '-c', 'echo $RATE_LIMIT'),
       '1000\n',
     )
+    writeFileSync(join(home, 'page.liquid'), '{{ values.region | json }}')
+    t.is(await outputOf(single, 'render', '--group', 'payments', '--template', 'page.liquid'), '"eu"')
     t.regex(await outputOf(single, 'agent', 'install', '--help'), /--dry-run/)
     await t.throwsAsync(outputOf(single, 'agent', '--data', 'n2', '--engine', 'helm'), {
       message: /the single-file binary does not include this engine/,

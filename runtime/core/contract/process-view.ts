@@ -1,4 +1,5 @@
 import {
+  array,
   boolean,
   type Infer,
   integer,
@@ -27,6 +28,7 @@ export const optionalProcessFields = {
   ),
   baking: { ...boolean, description: 'true until the process has run the candidate for the full bake time' },
   restarts: { ...integer, description: 'how many times the process restarted on the candidate' },
+  drifted: { ...array(text()), description: 'managed files that were changed or deleted outside konor run' },
 }
 
 export const processSchema = object(processFields, optionalProcessFields)

@@ -46,9 +46,16 @@ const groupReportFields = {
   fallback: fc.option(fc.record({ from: revision, reason: text })),
   processes: count,
 }
-const programs = fc.array(fc.oneof(fc.record(program), fc.record({ ...program, said: text })), {
-  maxLength: 3,
-})
+const programs = fc.array(
+  fc.oneof(
+    fc.record(program),
+    fc.record({ ...program, said: text }),
+    fc.record({ ...program, drifted: fc.constant(['/etc/a']) }),
+  ),
+  {
+    maxLength: 3,
+  },
+)
 // Older agents and centrals omit the fields that they do not know.
 const groupReport = fc.oneof(fc.record(groupReportFields), fc.record({ ...groupReportFields, programs }))
 

@@ -169,6 +169,10 @@ const centralDecoders: Decoders<CentralMessage> = {
     timeline: fields.integer('timeline'),
     epoch: fields.integer('epoch'),
     groups: decodeGroups(fields, 'groups'),
+    // The limit of a token label counts code points, and each can take two characters.
+    ...(fields.has('boundLabels')
+      ? { boundLabels: fields.texts('boundLabels', 2 * LINK_TEXT_LENGTH_MAX) }
+      : {}),
     ...(fields.has('keeps') ? { keeps: decodeGroups(fields, 'keeps') } : {}),
     ...decodeHistory(fields),
     heartbeatMs: fields.integer('heartbeatMs', 1),

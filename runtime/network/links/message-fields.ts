@@ -6,7 +6,13 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { isName } from '../../../actors/vocabulary/names.ts'
 import type { BakeRules, Candidate, DesiredState } from '../../../actors/vocabulary/desired-state.ts'
 import type { Generation } from '../../../actors/vocabulary/revision.ts'
-import type { GroupReport, ProcessReport, Progress } from '../../../actors/vocabulary/report.ts'
+import {
+  type GroupReport,
+  type ProcessReport,
+  type Progress,
+  DRIFTED_FILES_MAX,
+  DRIFTED_PATH_LENGTH_MAX,
+} from '../../../actors/vocabulary/report.ts'
 import type { Claim, HistoryMark } from '../../../actors/vocabulary/history.ts'
 import {
   LINK_APP_SERVICES_MAX,
@@ -232,7 +238,12 @@ function decodeProgram(fields: MessageFields): ProcessReport {
     ...(fields.has('baking') ? { baking: fields.boolean('baking') } : {}),
     ...(fields.has('restarts') ? { restarts: fields.integer('restarts') } : {}),
     ...(fields.has('crashes') ? { crashes: fields.integer('crashes') } : {}),
+    ...(fields.has('drifted') ? { drifted: fields.list('drifted', DRIFTED_FILES_MAX, decodePath) } : {}),
   }
+}
+
+function decodePath(path: CborValue, place: string): string {
+  return new MessageFields({ path }, place).text('path', DRIFTED_PATH_LENGTH_MAX)
 }
 
 function decodeProgress(fields: MessageFields): Progress {

@@ -238,6 +238,8 @@ export interface Welcome {
    * stale.
    */
   readonly keeps?: readonly string[]
+  /** The labels that tokens bound to the node. Absent if it has none, and from older centrals. */
+  readonly boundLabels?: Readonly<Record<string, string>>
 }
 
 /** Lists all groups, as in a welcome. Sent when a selector adds a linked node to a group or a group's key changes. */

@@ -82,7 +82,7 @@ export function redactNode(reader: Reader, node: NodeView): NodeView {
 }
 
 function withoutOutput<Process extends ProcessView>(process: Process): Process {
-  return withheld(process, 'said')
+  return { ...withheld(process, 'said'), ...(process.drifted && { drifted: [WITHHELD] }) }
 }
 
 export function redactJob(current: Reader, job: JobView): JobView {

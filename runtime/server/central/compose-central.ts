@@ -21,6 +21,7 @@ import { createTokenMint } from './writes/token-mint.ts'
 import { type ServerRegistry } from './module.ts'
 import type { SourceControl } from '../../core/contract/source-views.ts'
 import { mergeParts } from './merge-parts.ts'
+import { driftedFiles } from '../../monitoring/health/watch-drifted-files.ts'
 
 export interface ComposedCentral {
   readonly registry: ServerRegistry
@@ -98,7 +99,11 @@ export async function composeLeader(
   const parts = { registry, leader, links, linkAddress, gossip }
   if (history.recoveryControl) return { ...parts, control: history.recoveryControl(writes, opened.kernel) }
   const controllers = leading.flatMap(module => module.startControllers?.(context) ?? [])
-  const own = [otherVersions(version, clock), ...controllers.flatMap(({ conditions = [] }) => conditions)]
+  const own = [
+    otherVersions(version, clock),
+    driftedFiles,
+    ...controllers.flatMap(({ conditions = [] }) => conditions),
+  ]
   const health = analytics.start(leader, boundMs, own.concat(history.conditions, options.conditions ?? []))
   closers.push(() => health.stop())
   const control: Control = {

@@ -48,6 +48,7 @@ export const processColumns: readonly Column<ProcessView>[] = [
   { title: 'REVISION', cell: one => one.revision },
   { title: 'SINCE', age: 'SINCE', cell: one => one.since },
   { title: 'MESSAGE', cell: one => one.said },
+  { title: 'DRIFTED', cell: one => one.drifted?.join(', ') },
   { title: 'INSTANCE', cell: one => one.instance, wide: true },
   { title: 'RESTARTS', cell: one => one.restarts },
 ]

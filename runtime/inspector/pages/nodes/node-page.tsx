@@ -95,11 +95,18 @@ function Programs({ node: { processes } }: { readonly node: NodeView }) {
           },
           { title: 'Applied revision', cell: ({ revision }) => revision ?? 'none', isNumber: true },
           { title: 'Since', cell: ({ since }) => <Age at={since} /> },
+          ...(processes.some(({ drifted }) => drifted !== undefined)
+            ? [{ title: 'Drifted files', cell: driftedFiles }]
+            : []),
           { title: 'Last message', cell: ({ said: output = '' }) => <span class="said">{output}</span> },
         ]}
       />
     </Panel>
   )
+}
+
+function driftedFiles({ drifted = [] }: NodeView['processes'][number]) {
+  return <span class="said">{drifted.join(', ')}</span>
 }
 
 function NodeActions({

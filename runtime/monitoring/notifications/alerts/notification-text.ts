@@ -48,6 +48,11 @@ const KINDS: Readonly<Record<string, KindText>> = {
     advice:
       'Drift is not repaired automatically. To repair it, run konor rollout retry NAME. To keep the change, deploy it.',
   },
+  'drifted-file': {
+    title: 'managed file has drifted',
+    advice:
+      'Run konor describe node NAME to see the file. To keep the edit, make it in the configuration. To discard it, restart konor run.',
+  },
   'expiring-certificate': { title: "central's TLS certificate expires soon" },
   'expiring-token': { title: 'join token is expiring' },
   'failed-rollout': {

@@ -106,6 +106,7 @@ export function welcomeOf(
   const { leader, membership } = host
   const { timeline, epoch } = leader.position
   const groups = groupsOf(leader.view, node)
+  const { reportSeq = 0, bound } = contextAt(leader.view, nodeAddress(node)) ?? {}
   return {
     t: 'welcome',
     protocol: LINK_PROTOCOL.max,
@@ -114,7 +115,8 @@ export function welcomeOf(
     epoch,
     groups,
     heartbeatMs: host.nextHeartbeatMs(),
-    reportSeq: contextAt(leader.view, nodeAddress(node))?.reportSeq ?? 0,
+    reportSeq,
+    ...(bound && { boundLabels: bound.labels }),
     ...historyField(leader),
     ...(keeps.length === 0 ? {} : { keeps }),
     // The node needs these to join gossip and to decrypt the bundles that its groups share.

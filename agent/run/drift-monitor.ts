@@ -1,0 +1,155 @@
+import { type FSWatcher, watch } from 'node:fs'
+import { realpath, stat } from 'node:fs/promises'
+import { basename, dirname, resolve } from 'node:path'
+import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { Clock } from '../../runtime/lib/ports/clock.ts'
+import { hasAccess } from './file-access.ts'
+import type { RenderedFile } from './rendered-files.ts'
+import { hasContent } from './write-entries-file.ts'
+
+/** An editor saves a file in several steps. */
+const QUIET_MS = 300
+/** Finds the changes that cause no event, such as those on a network file system. */
+export const RECHECK_MS = 60_000
+/** A program that rewrites its own file after each reload would otherwise be reloaded forever. */
+export const RESTORES_MAX = 5
+const RESTORES_WINDOW_MS = 600_000
+
+export interface DriftOptions {
+  /** `report` (default) or `restore`. */
+  readonly onDrift?: string | undefined
+  readonly clock: Clock
+  readonly warn: (message: string) => void
+  /** Ends the monitoring. */
+  readonly signal: AbortSignal
+  /** Receives the absolute paths of the drifted files whenever they change. */
+  readonly report: (paths: readonly string[]) => void
+  /** Runs an action while no revision is being applied. */
+  readonly exclusively: (act: () => Promise<void>) => Promise<void>
+  /** Writes the expected files again and makes the process load them. */
+  readonly restore: () => Promise<void>
+}
+
+/** Throws `KONOR_RUN_USAGE` for an invalid `--on-drift`. */
+export function checkOnDrift(text = 'report'): void {
+  if (text !== 'report' && text !== 'restore')
+    throw new KonorError('KONOR_RUN_USAGE', `--on-drift ${text}: expected report or restore`)
+}
+
+/** Notices when another writer changes or deletes a file that `konor run` has written. */
+export class DriftMonitor {
+  readonly #options: DriftOptions
+  #expected: readonly RenderedFile[] = []
+  #drifted: readonly string[] = []
+  #watchers: FSWatcher[] = []
+  #restoresMs: number[] = []
+  #isDueSoon = false
+  #isPaused = false
+  #cancelTimer: () => void = () => undefined
+
+  constructor(options: DriftOptions) {
+    this.#options = options
+    options.signal.addEventListener('abort', () => this.#unwatch(), { once: true })
+  }
+
+  /** Sets the content that the files should have from now on. */
+  expect(files: readonly RenderedFile[]): void {
+    this.#expected = files
+    if (files.length > 0 || this.#drifted.length > 0) this.#checkSoon()
+  }
+
+  #checkSoon(): void {
+    if (!this.#isDueSoon) this.#checkAfter(QUIET_MS)
+    this.#isDueSoon = true
+  }
+
+  #checkAfter(delayMs: number): void {
+    const { clock, signal, exclusively, warn } = this.#options
+    this.#cancelTimer()
+    if (signal.aborted) return
+    this.#cancelTimer = clock.startTimer(delayMs, () => {
+      exclusively(() => this.#check()).catch((thrown: unknown) =>
+        warn(`could not restore the drifted files: ${(thrown as Error).message}`),
+      )
+    })
+  }
+
+  async #check(): Promise<void> {
+    const { signal, onDrift, restore, warn } = this.#options
+    // Watch first, so that no edit falls between the comparison and the watch.
+    await this.#watch()
+    if (signal.aborted) return
+    const drifted = await driftedPaths(this.#expected)
+    if (drifted.length === 0 || onDrift !== 'restore' || !this.#takeRestore()) return this.#publish(drifted)
+    try {
+      await restore()
+      warn(`restored ${drifted.join(', ')} after a change outside konor run`)
+    } finally {
+      this.#publish(await driftedPaths(this.#expected))
+    }
+  }
+
+  #takeRestore(): boolean {
+    const { clock, warn } = this.#options
+    const nowMs = clock.monotonicMs()
+    this.#restoresMs = this.#restoresMs.filter(atMs => nowMs - atMs < RESTORES_WINDOW_MS)
+    const wasPaused = this.#isPaused
+    this.#isPaused = this.#restoresMs.length >= RESTORES_MAX
+    if (!this.#isPaused) this.#restoresMs.push(nowMs)
+    else if (!wasPaused)
+      warn(
+        `pausing --on-drift restore after ${RESTORES_MAX} restores in ${RESTORES_WINDOW_MS / 60_000} minutes`,
+      )
+    return !this.#isPaused
+  }
+
+  #publish(drifted: readonly string[]): void {
+    const { report, warn } = this.#options
+    const before = this.#drifted
+    const added = drifted.filter(path => !before.includes(path))
+    const cleared = before.filter(path => !drifted.includes(path))
+    this.#drifted = drifted
+    for (const path of added) warn(`${path} has drifted: it was changed or deleted outside konor run`)
+    for (const path of cleared) warn(`${path} is no longer drifted`)
+    if (added.length + cleared.length > 0) report(drifted)
+  }
+
+  /** Watches folders, because an editor replaces the file. Each check renews the watches for the same reason. */
+  async #watch(): Promise<void> {
+    const paths = this.#expected.map(({ path }) => resolve(path))
+    const targets = await Promise.all(paths.map(path => realpath(path).catch(() => path)))
+    this.#unwatch()
+    this.#isDueSoon = false
+    if (this.#options.signal.aborted || paths.length === 0) return
+    this.#checkAfter(RECHECK_MS)
+    for (const path of new Set([...paths, ...targets])) {
+      const names = [basename(path), basename(dirname(path)), null]
+      try {
+        const watcher = watch(dirname(path), { persistent: false }, (_, name) => {
+          if (names.includes(name)) this.#checkSoon()
+        })
+        this.#watchers.push(watcher.on('error', () => watcher.close()))
+      } catch {
+        // The folder is gone, or the system has no watches left. The periodic check still runs.
+      }
+    }
+  }
+
+  #unwatch(): void {
+    this.#cancelTimer()
+    for (const watcher of this.#watchers.splice(0)) watcher.close()
+  }
+}
+
+async function driftedPaths(files: readonly RenderedFile[]): Promise<string[]> {
+  const drifted = await Promise.all(files.map(hasDrifted))
+  return files.filter((_, at) => drifted[at]).map(({ path }) => resolve(path))
+}
+
+/** A pipe or a device has no content to compare. */
+async function hasDrifted({ path, text, access = {} }: RenderedFile): Promise<boolean> {
+  const file = await stat(path).catch(() => undefined)
+  if (file === undefined || file.isDirectory()) return true
+  if (!file.isFile()) return false
+  return file.size !== Buffer.byteLength(text) || !hasAccess(file, access) || !(await hasContent(path, text))
+}
