@@ -594,6 +594,8 @@ export interface GroupNode {
     readonly baking?: boolean
     /** how many times the process restarted on the candidate */
     readonly restarts?: number
+    /** managed files that were changed or deleted outside konor run */
+    readonly drifted?: ReadonlyArray<string>
   }>
   readonly programs: "running" | "missing" | "none"
   /** ISO 8601, UTC */
@@ -837,6 +839,8 @@ export interface Node {
     readonly baking?: boolean
     /** how many times the process restarted on the candidate */
     readonly restarts?: number
+    /** managed files that were changed or deleted outside konor run */
+    readonly drifted?: ReadonlyArray<string>
   }>
   /** true if central removes the node after it stops */
   readonly ephemeral?: boolean

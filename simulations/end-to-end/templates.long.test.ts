@@ -30,7 +30,9 @@ test('a template sees token labels, also without central, and a hand edit is rep
   t.is(readFileSync(page, 'utf8'), 'edited')
   writeFileSync(page, expected)
   await pollUntil('the node is clean', async () => !(await shows(page, 'describe', 'node', 'n1')))
-  await pollUntil('the alert clears', async () => !(await shows('drifted-file', 'get', 'alerts')))
+  await pollUntil('the alert clears', async () =>
+    /drifted-file.*cleared|cleared.*drifted-file/.test((await konor(['get', 'alerts'])).out),
+  )
   t.like(await run.stop(), { code: 0 })
 
   await central.stop()

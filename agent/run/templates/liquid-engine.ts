@@ -9,6 +9,9 @@ const REMOVED_TAGS = ['include', 'render', 'layout', 'block']
 /** The output of these filters depends on the clock, the time zone or chance. */
 const REMOVED_FILTERS = /^(date|sample)/
 
+/** A list or map item takes more memory and time than a character. */
+const ITEM_UNITS = 16
+
 // Liquid's option `lenientIf` would also hide a misspelled name in a condition. Only `default` may take a missing one.
 // oxlint-disable-next-line typescript/unbound-method
 const evaluate = Value.prototype.value
@@ -82,7 +85,7 @@ function* tracked(templates: readonly Template[], onToken: (token: Token) => voi
 
 /** Counts the expanded size of a value against the memory limit. */
 function charge(context: Context, value: unknown): void {
-  context.memoryLimit.use(typeof value === 'string' ? value.length : 1)
+  context.memoryLimit.use(typeof value === 'string' ? value.length : ITEM_UNITS)
   if (typeof value === 'object' && value !== null && !(value instanceof Drop))
     for (const member of Object.values(value)) charge(context, member)
 }

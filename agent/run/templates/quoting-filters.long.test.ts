@@ -34,6 +34,7 @@ testWithPostgres('PostgreSQL reads a quoted value back', t => {
   chmodSync(folder, 0o755)
   const lines = TEXTS.map((text, at) => `test.v${at} = ${QUOTING_FILTERS.postgresql(text)}\n`)
   writeFileSync(join(folder, 'postgresql.conf'), lines.join(''))
+  writeFileSync(join(folder, 'postgresql.auto.conf'), '')
   // With -C as its first argument, the server prints a setting and exits, even as root.
   const script = 'set -- "$1" /usr/lib/postgresql/*/bin/postgres; exec "$2" -C "$1" -D .'
   const read = (at: number): string =>

@@ -4398,6 +4398,9 @@ type GroupNode struct {
 		// Baking true until the process has run the candidate for the full bake time
 		Baking *bool `json:"baking,omitempty"`
 
+		// Drifted managed files that were changed or deleted outside konor run
+		Drifted []string `json:"drifted,omitempty"`
+
 		// Instance empty for an expected process that is not running
 		Instance string `json:"instance"`
 
@@ -4791,8 +4794,11 @@ type Node struct {
 	Platform  map[string]string `json:"platform"`
 	Processes []struct {
 		// Baking true until the process has run the candidate for the full bake time
-		Baking *bool  `json:"baking,omitempty"`
-		Group  string `json:"group"`
+		Baking *bool `json:"baking,omitempty"`
+
+		// Drifted managed files that were changed or deleted outside konor run
+		Drifted []string `json:"drifted,omitempty"`
+		Group   string   `json:"group"`
 
 		// Instance empty for an expected process that is not running
 		Instance string `json:"instance"`
