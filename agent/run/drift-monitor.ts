@@ -1,7 +1,6 @@
 import { type FSWatcher, watch } from 'node:fs'
 import { realpath, stat } from 'node:fs/promises'
 import { basename, dirname, resolve } from 'node:path'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { hasAccess } from './file-access.ts'
 import type { RenderedFile } from './rendered-files.ts'
@@ -28,12 +27,6 @@ export interface DriftOptions {
   readonly exclusively: (act: () => Promise<void>) => Promise<void>
   /** Writes the expected files again and makes the process load them. */
   readonly restore: () => Promise<void>
-}
-
-/** Throws `KONOR_RUN_USAGE` for an invalid `--on-drift`. */
-export function checkOnDrift(text = 'report'): void {
-  if (text !== 'report' && text !== 'restore')
-    throw new KonorError('KONOR_RUN_USAGE', `--on-drift ${text}: expected report or restore`)
 }
 
 /** Notices when another writer changes or deletes a file that `konor run` has written. */

@@ -9,7 +9,6 @@ import type { ResolvedSecrets } from '../sdk/resolved-secrets.ts'
 import type { SignalSource } from './run-signals.ts'
 import { type Entries, variableText } from './entries-as-environment.ts'
 import { type EntriesFormat, renderEntries, renderInOrder } from './render-entries.ts'
-import { checkOnDrift } from './drift-monitor.ts'
 import { type FileAccess, parseFileAccess } from './file-access.ts'
 import { parseTemplateSpec, type TemplateSpec } from './templates/template-spec.ts'
 
@@ -105,6 +104,12 @@ export function fileSpecsOf(
       `${clash} is used twice: each file and template needs its own path`,
     )
   return specs.map(spec => ({ ...spec, access }))
+}
+
+/** Throws `KONOR_RUN_USAGE` for an invalid `--on-drift`. */
+function checkOnDrift(text = 'report'): void {
+  if (text !== 'report' && text !== 'restore')
+    throw new KonorError('KONOR_RUN_USAGE', `--on-drift ${text}: expected report or restore`)
 }
 
 /** What `konor run` does with its command when the group changes. */
