@@ -99,11 +99,8 @@ export async function composeLeader(
   const parts = { registry, leader, links, linkAddress, gossip }
   if (history.recoveryControl) return { ...parts, control: history.recoveryControl(writes, opened.kernel) }
   const controllers = leading.flatMap(module => module.startControllers?.(context) ?? [])
-  const own = [
-    otherVersions(version, clock),
-    driftedFiles,
-    ...controllers.flatMap(({ conditions = [] }) => conditions),
-  ]
+  const ofModules = controllers.flatMap(({ conditions = [] }) => conditions)
+  const own = [otherVersions(version, clock), driftedFiles, ...ofModules]
   const health = analytics.start(leader, boundMs, own.concat(history.conditions, options.conditions ?? []))
   closers.push(() => health.stop())
   const control: Control = {
