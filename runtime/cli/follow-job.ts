@@ -118,7 +118,7 @@ function failureOf(job: JobView, lead = ''): KonorError {
   })
 }
 
-/** Lists the options after a job was stopped, or its only group rolled back. Other failures get the error code's general help. */
+/** Lists the options after a job was stopped, or its only group rolled back. Other failures get general help. */
 function recoveryHelp({ kind, groups, plan }: JobView): { readonly help?: string } {
   if (plan.steps.some(({ after, state }) => after !== undefined && state === 'cancelled'))
     return {

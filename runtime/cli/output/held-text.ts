@@ -20,7 +20,8 @@ const OUTCOME_TEXTS: Readonly<Partial<Record<RolledBackView['outcome'], string>>
 /** Describes the outcome of the latest change for a group that does not run it. */
 export function rolledBackText({ job, outcome, revision, reason }: RolledBackView): string {
   const what = revision === undefined ? `job ${job}` : `revision ${revision}`
-  return `the latest change (${what}) ${OUTCOME_TEXTS[outcome] ?? outcome}${reason === undefined || reason === outcome ? '' : `: ${reason}`}`
+  const why = reason === undefined || reason === outcome ? '' : `: ${reason}`
+  return `the latest change (${what}) ${OUTCOME_TEXTS[outcome] ?? outcome}${why}`
 }
 
 /** A ConfigSet that was just applied but that a group does not run. */

@@ -1,92 +1,9 @@
-import test, { type ExecutionContext } from 'ava'
-import { writesOf } from '../../server/central/writes/writes.test.kit.ts'
+import test from 'ava'
 import { governed, manifests } from '../governance/central.test.kit.ts'
-import { mapInBlob } from '../manifest/canonical-entries.ts'
 import { checkFinalState } from './check-invariants.ts'
-import { ADMIN, TestCore } from './core.test.kit.ts'
-import { checkInvariants } from './invariants.test.kit.ts'
 import { waitOf } from './commands/waits.ts'
-
-const MINUTE = 60_000
-const GROUPS = ['dev', 'staging', 'prod']
-
-const ENVIRONMENTS = manifests(
-  'ConfigSet /base { entries: { pool: 1, color: red } }',
-  ...GROUPS.map(name => `ConfigSet /${name} { entries: { name: ${name} } }`),
-  'Group dev { sets: [/base, /dev], policy: eventual }',
-  'Group staging { sets: [/base, /staging], policy: eventual, after: { groups: [dev] } }',
-  'Group prod { sets: [/base, /prod], policy: eventual, after: { groups: [staging], soak: 30m } }',
-)
-
-/** Three environments at revision 1, each with one node that has the group's name. */
-class Pipeline {
-  core: TestCore
-  readonly writes: ReturnType<typeof writesOf>
-
-  constructor(core: TestCore) {
-    this.core = core
-    this.writes = writesOf(core)
-  }
-
-  static async start(t: ExecutionContext): Promise<Pipeline> {
-    const pipeline = new Pipeline(await TestCore.start())
-    t.teardown(() => {
-      checkInvariants(pipeline.core.kernel.state)
-      return pipeline.core.stop()
-    })
-    await pipeline.core.apply(ENVIRONMENTS)
-    for (const name of GROUPS) await pipeline.core.join(name, name)
-    await pipeline.accept(...GROUPS)
-    return pipeline
-  }
-
-  async set(path: string, set: Record<string, number | string>, more = {}): Promise<string> {
-    const { id } = await this.writes.changeEntries({ path, set, remove: [], ...more }, ADMIN)
-    await this.core.quiet()
-    return id
-  }
-
-  /** Each group's node applies the newest revision. */
-  async accept(...groups: string[]): Promise<void> {
-    for (const name of groups) {
-      await this.core.applied(name, this.core.group(name).lastRevision, name)
-      await this.core.quiet()
-    }
-  }
-
-  async reject(name: string): Promise<void> {
-    await this.core.rejected(name, this.core.group(name).lastRevision, name)
-    await this.core.quiet()
-  }
-
-  async wait(ms: number): Promise<void> {
-    for (let left = ms; left > 0; left -= MINUTE / 2) {
-      this.core.clock.advanceBy(Math.min(left, MINUTE / 2))
-      await this.core.quiet()
-    }
-  }
-
-  /** Starts a change that has passed dev and staging, and is soaking. */
-  async soaking(): Promise<string> {
-    const job = await this.set('/base', { pool: 2 })
-    await this.accept('dev', 'staging')
-    return job
-  }
-
-  /** The values of the group's newest revision. */
-  async values(name: string) {
-    const { candidate, committed } = this.core.group(name)
-    return { ...mapInBlob((await this.core.journal.getBlob((candidate ?? committed)!.digest))!) }
-  }
-
-  reason(job: string, group: string) {
-    return this.core.job(job).outcomes.find(one => one.group === group)?.reason
-  }
-
-  revisions(): number[] {
-    return GROUPS.map(name => this.core.group(name).lastRevision)
-  }
-}
+import { ADMIN, TestCore } from './core.test.kit.ts'
+import { ENVIRONMENTS, GROUPS, MINUTE, Pipeline } from './pipeline.test.kit.ts'
 
 test('a shared change reaches each group only after the previous one ran it for the soak time', async t => {
   const pipeline = await Pipeline.start(t)

@@ -51,8 +51,8 @@ export function stopWaits(
 }
 
 /**
- * Stops the ordered changes that would delay a superseding job or a rollback by a soak. A rollback stops a change of the
- * same path, also one that is still queued. It stops an unrelated change only if its author could also abort it.
+ * Stops the ordered changes that would delay a superseding job or a rollback by a soak. A rollback stops a change of
+ * the same path, also one that is still queued. It stops an unrelated change only if its author could also abort it.
  */
 export function overtakeWaits(
   view: StateView,
