@@ -2,6 +2,7 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
 import type { SecretResolver } from '../../sdk/konor-client.ts'
 import { ResolvedSecrets } from '../../sdk/resolved-secrets.ts'
+import { usesVault, withoutVaultToken } from './vault-token.ts'
 import { commandResolver } from './command-resolver.ts'
 import type { Clock } from '../../../runtime/lib/ports/clock.ts'
 
@@ -28,11 +29,12 @@ export async function runWithResolvers<Result>(
   const print = (line: string): void => settings.print(secrets.mask(line))
   const resolver = await resolverOf(resolve, environment)
   const secrets: ResolvedSecrets = new ResolvedSecrets({ resolver, clock, print, retriesTimeouts: true })
-  // The token can usually read more than the program's own secrets.
-  const { VAULT_TOKEN: _token, VAULT_TOKEN_FILE: _file, ...withoutToken } = environment
-  const usesVault = resolve.some(text => /^vault(?:=|$)/i.test(text))
   try {
-    return await run({ secrets, print, environment: usesVault ? withoutToken : environment })
+    return await run({
+      secrets,
+      print,
+      environment: usesVault(settings) ? withoutVaultToken(environment) : environment,
+    })
   } catch (thrown) {
     if (!(thrown instanceof Error) || secrets.mask(thrown.message) === thrown.message) throw thrown
     // A new error drops the cause and the stack, which repeat the message.

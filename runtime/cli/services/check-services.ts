@@ -2,6 +2,7 @@ import { readlinkSync, realpathSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { deliveryOf, type RunCommandOptions } from '../../../agent/run/run-command-options.ts'
+import { withSecrets } from '../../../agent/run/with-secrets.ts'
 import type { DeclaredService } from './read-services.ts'
 
 const LINKS_MAX = 40
@@ -9,17 +10,21 @@ const LINKS_MAX = 40
 /**
  * Returns the settings of each service. Throws `KONOR_CLI_CONFIG_INVALID` for flags that `konor run` rejects, and for
  * two services that share a file or a process name. Relative paths start at the working directory.
+ * The resolvers of `--resolve` are validated against `environment`, and read no secret.
  */
-export function checkServices<Settings extends RunCommandOptions>(
+export async function checkServices<Settings extends RunCommandOptions>(
   services: readonly DeclaredService[],
   settingsOf: (service: DeclaredService) => Settings,
-): (readonly [name: string, settings: Settings])[] {
+  environment: NodeJS.ProcessEnv,
+): Promise<(readonly [name: string, settings: Settings])[]> {
   const writers = new Map<string, string>()
   const processes = new Map<string, string>()
-  return services.map(service => {
+  const checked: (readonly [string, Settings])[] = []
+  for (const service of services) {
     const { name } = service
-    const settings = located(service, () => ({ process: name, ...settingsOf(service) }))
-    const { files } = located(service, () => deliveryOf(settings))
+    const settings = await located(service, () => ({ process: name, ...settingsOf(service) }))
+    await located(service, () => withSecrets({ ...settings, environment }, () => Promise.resolve()))
+    const { files } = await located(service, () => deliveryOf(settings))
     if (settings.command.length === 0 && files.length === 0 && settings.reload === undefined)
       throw service.fault('expected a command, a file to write or a reload command')
     for (const { path } of files) {
@@ -33,14 +38,18 @@ export function checkServices<Settings extends RunCommandOptions>(
     const other = processes.get(identity)
     if (other !== undefined) throw service.fault(`service ${other} is already the ${identity}`, 'process')
     processes.set(identity, name)
-    return [name, settings]
-  })
+    checked.push([name, settings])
+  }
+  return checked
 }
 
 /** A usage error names its flag first, and the field has the same name. */
-function located<Result>(service: DeclaredService, check: () => Result): Result {
+async function located<Result>(
+  service: DeclaredService,
+  check: () => Result | Promise<Result>,
+): Promise<Result> {
   try {
-    return check()
+    return await check()
   } catch (thrown) {
     if (!isKonorError(thrown)) throw thrown
     throw service.fault(thrown.message, /^--([a-z-]+)/.exec(thrown.message)?.[1])

@@ -52,6 +52,8 @@ test('konor run --services rejects conflicts and unusable flags with their line'
     ['file: link.json', /:5: service b: service a already writes .*a.json/],
     ['process: a\n    reload: x', /:5: service b: service a is already the process a in group g/],
     ['grace: soon\n    command: [x]', /:5: service b: --grace soon: expected a duration/],
+    ['resolve: valut\n    reload: x', /:5: service b: --resolve accepts/],
+    ['template: missing=out', /:5: service b: --template missing: cannot read/],
     ['once: false', /:3: service b: expected a command/],
   ] as const
   for (const [fields, message] of cases) {

@@ -6,11 +6,11 @@ import { serveGroups } from '../../../agent/socket/serve-groups.test.kit.ts'
 import { spawnKonor } from '../../../simulations/kit/spawn-konor.test.kit.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 
-async function startServices(t: ExecutionContext, services: object) {
+async function startServices(t: ExecutionContext, services: object, env = {}) {
   const [folder, { groups, path }] = [tempDir(t), await serveGroups(t)]
   groups.activate('g', { limit: 1 })
   writeFileSync(join(folder, 's.yaml'), JSON.stringify({ services }))
-  const running = spawnKonor(t, ['run', '--services', join(folder, 's.yaml'), '--socket', path])
+  const running = spawnKonor(t, ['run', '--services', join(folder, 's.yaml'), '--socket', path], { env })
   return { folder, groups, running }
 }
 
@@ -46,4 +46,12 @@ test('konor run --services exits with the first failure when all services have f
   })
   t.like(await running.exited, { code: 7 })
   t.regex(running.stderr, /done: finished/)
+})
+
+test('no program gets the Vault token that one of the services uses', async t => {
+  const printing = { group: 'g', once: true, command: ['sh', '-c', 'echo "token=$VAULT_TOKEN"'] }
+  const services = { resolving: { ...printing, resolve: 'vault=false' }, plain: printing }
+  const { running } = await startServices(t, services, { VAULT_TOKEN: 'hidden' })
+  await running.exited
+  t.is(running.stdout, 'token=\ntoken=\n')
 })

@@ -4,6 +4,7 @@ import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { reexecUnderInit } from '../../../agent/run/init-process.ts'
 import { deliveryOf, type RunCommandOptions } from '../../../agent/run/run-command-options.ts'
+import { usesVault, withoutVaultToken } from '../../../agent/run/secrets/vault-token.ts'
 import { openSession } from '../session.ts'
 import { checkServices } from './check-services.ts'
 import { readServices } from './read-services.ts'
@@ -11,6 +12,8 @@ import { type ServiceHost, superviseServices } from './supervise-services.ts'
 
 /** The flags that apply to the whole file, and are not fields of a service. */
 const FILE_FLAGS = ['services', 'dry-run']
+/** A dry run validates only the file, because the shell may lack the variables that a systemd unit has. */
+const DRY_RUN_ENVIRONMENT = { VAULT_ADDR: 'https://vault.invalid', VAULT_TOKEN: 'unused' }
 
 /** How `konor run` handles one service. */
 export interface ServiceRunner<Settings> {
@@ -47,20 +50,25 @@ export async function runServices<Settings extends RunCommandOptions & { readonl
   const socket = named ? { socket: resolve(named) } : {}
   // Programs and hooks inherit the directory, so that their relative paths agree with those of the fields.
   process.chdir(dirname(resolve(file)))
-  const services = checkServices(declared, ({ line, flags }) => ({
-    ...socket,
-    ...runner.settingsOf(line, flags),
-  }))
+  const services = await checkServices(
+    declared,
+    ({ line, flags }) => ({ ...socket, ...runner.settingsOf(line, flags) }),
+    dryRun ? DRY_RUN_ENVIRONMENT : process.env,
+  )
   if (dryRun) {
     io.out(`${file} is valid: ${services.map(([name]) => name).join(', ')}\n`)
     return 0
   }
+  // A service that resolves references hides the token from its own program. The other services must not get it either.
+  const hasToken = services.some(([, settings]) => usesVault(settings))
+  const environmentOf = (settings: Settings): NodeJS.ProcessEnv =>
+    hasToken && !usesVault(settings) ? withoutVaultToken(process.env) : process.env
   return superviseServices(
     services.map(([name, settings]) => ({
       name,
       once: settings.once === true,
       stopSignal: deliveryOf(settings).stopSignal,
-      run: host => runner.start(settings, host),
+      run: host => runner.start({ ...settings, environment: environmentOf(settings) }, host),
     })),
   )
 }
