@@ -28,6 +28,7 @@ const TESTS = [
     'an operation uses*',
   ],
   ['environments', 'simulations/end-to-end/environments'],
+  ['templates', 'simulations/end-to-end/nginx-and-postgresql'],
   ['browser', 'simulations/browser/pages'],
   ['single-file', 'runtime/cli/install/single-file'],
   ['chart', 'simulations/end-to-end/helm-chart'],

@@ -20,6 +20,7 @@ const PROGRAMS = {
     debianPackage: 'chromium',
     elsewhere: 'https://www.chromium.org/getting-involved/download-chromium',
   },
+  curl: { debianPackage: 'curl', elsewhere: 'https://curl.se' },
   etcd: { debianPackage: 'etcd-server', elsewhere: 'https://etcd.io/docs/latest/install' },
   'git-lfs': { debianPackage: 'git-lfs', elsewhere: 'https://git-lfs.com' },
   ip: { debianPackage: 'iproute2', elsewhere: 'your distribution; it exists only on Linux' },
