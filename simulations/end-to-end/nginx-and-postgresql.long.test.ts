@@ -57,21 +57,26 @@ async function serve(
   return `${address}:${port}`
 }
 
-/** Creates what Debian's packages would install on a node, below `root`. Returns the guide's services for it. */
-function prepareNode(root: string, databasePort: number): string {
-  const bin = join('/usr/lib/postgresql', readdirSync('/usr/lib/postgresql').at(-1) ?? '', 'bin')
-  const data = join(root, 'postgresql')
-  mkdirSync(join(root, 'nginx/conf.d'), { recursive: true })
+/** Creates a database with the role `app`, which has no password yet. Each node gets a copy. */
+function createDatabase(data: string): void {
   output('install', ['-d', '-o', 'postgres', data])
-  const access = ['--auth-local=peer', '--auth-host=scram-sha-256']
-  output('setpriv', [...AS_POSTGRES, join(bin, 'initdb'), '--no-sync', '--no-locale', ...access, data])
-  output(
-    'setpriv',
-    [...AS_POSTGRES, join(bin, 'postgres'), '--single', '-F', '-D', data],
-    'CREATE ROLE app LOGIN\n',
-  )
+  const flags = ['--no-sync', '--no-locale', '--auth-local=peer', '--auth-host=scram-sha-256']
+  output('setpriv', [...AS_POSTGRES, join(postgresFolder(), 'initdb'), ...flags, data])
+  const single = [join(postgresFolder(), 'postgres'), '--single', '-F', '-D', data]
+  output('setpriv', [...AS_POSTGRES, ...single], 'CREATE ROLE app LOGIN\n')
   output('install', ['-d', '-o', 'postgres', join(data, 'conf.d')])
   writeFileSync(join(data, 'pg_hba.conf'), 'host all app 127.0.0.0/8 scram-sha-256\n', { flag: 'a' })
+}
+
+function postgresFolder(): string {
+  return join('/usr/lib/postgresql', readdirSync('/usr/lib/postgresql').at(-1) ?? '', 'bin')
+}
+
+/** Creates what Debian's packages would install on a node, below `root`. Returns the guide's services for it. */
+function prepareNode(root: string, database: string, databasePort: number): string {
+  const data = join(root, 'postgresql')
+  mkdirSync(join(root, 'nginx/conf.d'), { recursive: true })
+  output('cp', ['-a', database, data])
   writeFileSync(
     join(data, 'postgresql.conf'),
     `port = ${databasePort}\nunix_socket_directories = '${data}'\nfsync = off\ninclude_dir = 'conf.d'\n`,
@@ -90,7 +95,7 @@ function prepareNode(root: string, databasePort: number): string {
   return fromGuide('services.yaml')
     .replace('nginx -t', `${nginx.join(' ')} -t`)
     .replace('[nginx,', `[${nginx.join(', ')},`)
-    .replace('/usr/lib/postgresql/15/bin', bin)
+    .replace('/usr/lib/postgresql/15/bin', postgresFolder())
     .replaceAll('/etc/postgresql/15/main', data)
     .replaceAll('/etc/', `${root}/`)
 }
@@ -128,13 +133,14 @@ async function startShop(t: ExecutionContext, vaultProgram: string) {
     .replace('bake: 5m', 'bake: 1s')
   t.like(await konor(['apply', '-f', '-', '--wait'], { input: manifest }), { code: 0 })
   chmodSync(home, 0o755)
+  createDatabase(join(home, 'database'))
   const VAULT_TOKEN = await vault.tokenFor('secret/data/shop/db')
   const startNode = async (number: number) => {
     const [name, address, root] = [`n${number}`, `127.0.0.1${number}`, join(home, `etc${number}`)]
     const labels = ['--label', `address=${address}`, '--label', `ring=${number === 1 ? 'first' : 'rest'}`]
     await agent(name, (await konor(['token', 'create', 'shop'])).out.trim(), labels)
     const file = join(root, 'services.yaml')
-    writeFileSync(file, prepareNode(root, databasePort))
+    writeFileSync(file, prepareNode(root, join(home, 'database'), databasePort))
     const database = { PGHOST: join(root, 'postgresql'), PGPORT: `${databasePort}` }
     const running = spawnKonor(t, ['run', '--services', file, '--socket', join(home, `${name}.sock`)], {
       env: { ...vault.env, VAULT_TOKEN, ...database, NODE_ADDRESS: address, no_proxy: '*' },
