@@ -13,6 +13,8 @@ const [OUT, ERR] = [1, 2] as const
 const FULL_PIPE_MS = 5
 /** How long to wait for remaining output after the process exits, if its children still hold the pipe. */
 const DRAIN_TIMEOUT_MS = 250
+/** The wait runs in steps. After a stall, a single timer would expire before the event loop reads the pipe. */
+const DRAIN_STEPS = 10
 
 /**
  * Forwards a process's output to our own, and retains the last lines to explain an exit. It uses named pipes because a
@@ -66,10 +68,15 @@ export class ProcessOutput {
    * pipe.
    */
   async drained(): Promise<void> {
-    let cancel = (): void => undefined
-    const late = new Promise<void>(resolve => (cancel = this.#clock.startTimer(DRAIN_TIMEOUT_MS, resolve)))
-    await Promise.race([this.#forwarded, late])
-    cancel()
+    const done = this.#forwarded.then(() => true)
+    for (let step = 0, isDone = false; step < DRAIN_STEPS && !isDone; step++) {
+      let cancel = (): void => undefined
+      const late = new Promise<boolean>(
+        resolve => (cancel = this.#clock.startTimer(DRAIN_TIMEOUT_MS / DRAIN_STEPS, () => resolve(false))),
+      )
+      isDone = await Promise.race([done, late])
+      cancel()
+    }
   }
 
   /** Returns the last lines of standard error, or else of standard output. */
