@@ -49,4 +49,11 @@ export const LANGUAGES: readonly Language[] = [
       'io.konorkestra.conformance.ConformanceClient',
     ],
   },
+  {
+    name: 'Go',
+    needs: ['go'],
+    build: ['go', '-C', 'agent/go', 'build', '-race', '-o', 'target/', './internal/conformance'],
+    // By default, the race detector only reports a race, and it delays every exit by a second.
+    command: ['env', 'GORACE=halt_on_error=1 atexit_sleep_ms=0', 'agent/go/target/conformance'],
+  },
 ]

@@ -1,0 +1,137 @@
+// This program is the Go client of the SDK conformance suite. agent/conformance/README.md specifies it.
+package main
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log"
+	"os"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	konorkestra "konorkestra/sdk"
+)
+
+var (
+	group, process = os.Args[1], os.Args[2]
+	lastChange     atomic.Value
+	turns          = make(chan string, 4096)
+)
+
+func main() {
+	konor := connect(process)
+	lastChange.Store("none")
+	konor.OnPrepare(func(_ context.Context, change konorkestra.Change) error {
+		return refusal(change.Next, "refuse-before")
+	})
+	konor.OnChange(apply)
+	fmt.Println("ready")
+	for lines := bufio.NewScanner(os.Stdin); lines.Scan() && lines.Text() != "close"; {
+		command, argument, _ := strings.Cut(lines.Text(), " ")
+		fmt.Println(respond(konor, command, argument))
+	}
+	check(konor.Close())
+	fmt.Println("closed")
+}
+
+func connect(name string) *konorkestra.Client {
+	options := []konorkestra.Option{
+		konorkestra.WithConnectTimeout(500 * time.Millisecond), konorkestra.WithSettle(100 * time.Millisecond),
+	}
+	if name == "with-secrets" {
+		count := 0
+		options = append(options, konorkestra.WithConnectTimeout(time.Minute),
+			konorkestra.WithSecretResolver(func(_ context.Context, reference string) (string, error) {
+				if reference == "test:missing" {
+					return "", errors.New("no such secret")
+				}
+				count++
+				return fmt.Sprintf("secret-%s-%d", strings.TrimPrefix(reference, "test:"), count), nil
+			}))
+	}
+	konor, err := konorkestra.Connect(context.Background(), group, name, options...)
+	check(err)
+	return konor
+}
+
+func refusal(snapshot *konorkestra.Snapshot, key string) error {
+	if reason, found := snapshot.Get(key); found {
+		return fmt.Errorf("%v", reason)
+	}
+	return nil
+}
+
+func apply(_ context.Context, change konorkestra.Change) error {
+	var keys []string
+	for _, one := range change.Keys {
+		keys = append(keys, fmt.Sprintf("%s:%s", one.Kind, one.Key))
+	}
+	lastChange.Store(strings.Join(keys, " "))
+	select {
+	case turns <- change.Next.Text("turn", ""):
+	default:
+	}
+	if err := refusal(change.Next, "refuse-after"); err != nil {
+		return err
+	}
+	switch change.Next.Text(process, "") {
+	case "refuse":
+		return fmt.Errorf("%s was told to refuse", process)
+	case "hang":
+		select {}
+	case "die":
+		os.Exit(1)
+	}
+	return nil
+}
+
+func respond(konor *konorkestra.Client, command, argument string) any {
+	count, _ := strconv.Atoi(argument)
+	switch command {
+	case "get":
+		value, found := konor.Get(argument)
+		if !found {
+			return "missing"
+		}
+		text, err := json.Marshal(value)
+		check(err)
+		return string(text)
+	case "state":
+		snapshot := konor.Snapshot()
+		freshness := map[bool]string{true: "stale", false: "fresh"}[snapshot.Stale()]
+		return fmt.Sprint(snapshot.Revision(), snapshot.Activation(), " ", freshness)
+	case "changes":
+		return lastChange.Load()
+	case "hear":
+		return <-turns
+	case "time":
+		timeReads(konor, count)
+		return timeReads(konor, count)
+	case "connect":
+		for range count {
+			check(connect(process + "-more").Close())
+		}
+		return "done"
+	}
+	return "unknown command"
+}
+
+func timeReads(konor *konorkestra.Client, count int) float64 {
+	start := time.Now()
+	for range count {
+		konor.Int("rate-limit", 0)
+	}
+	return float64(time.Since(start)) / float64(cmp.Or(count, 1))
+}
+
+func check(err error) {
+	if err != nil {
+		log.Fatal(err)
+	}
+}

@@ -1,0 +1,144 @@
+package konorkestra
+
+import (
+	"fmt"
+	"iter"
+	"log/slog"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+)
+
+// Snapshot is the immutable content of one revision. Its typed reads return the fallback if the key is
+// missing or the value has another type. The client logs a wrong type once for each key.
+type Snapshot struct {
+	group, digest        string
+	revision, activation int64
+	stale                bool
+	values               map[string]any
+	warnings             *typeWarnings
+}
+
+// Group returns the name of the group.
+func (s *Snapshot) Group() string { return s.group }
+
+// Revision returns the group's revision number, which decreases on a rollback.
+func (s *Snapshot) Revision() int64 { return s.revision }
+
+// Activation increases whenever the node serves other values. It is 0 until the first values arrive.
+func (s *Snapshot) Activation() int64 { return s.activation }
+
+// Stale reports whether the values may be out of date.
+func (s *Snapshot) Stale() bool { return s.stale }
+
+// String names the revision without its values, which may be secret.
+func (s *Snapshot) String() string { return fmt.Sprintf("%s revision %d", s.group, s.revision) }
+
+// Get returns nil, a bool, an int64, a float64, a string, a []byte, a []any or a [*Map]. The slices are
+// shared, so the caller must not modify them.
+func (s *Snapshot) Get(key string) (any, bool) {
+	value, ok := s.values[key]
+	return value, ok
+}
+
+// All iterates over the entries, sorted by key.
+func (s *Snapshot) All() iter.Seq2[string, any] {
+	return (&Map{keys: slices.Sorted(maps.Keys(s.values)), values: s.values}).All()
+}
+
+// Bool returns a boolean.
+func (s *Snapshot) Bool(key string, fallback bool) bool { return read(s, key, fallback, as[bool]) }
+
+// Int returns an integer.
+func (s *Snapshot) Int(key string, fallback int) int { return read(s, key, fallback, asInt) }
+
+// Float returns any number.
+func (s *Snapshot) Float(key string, fallback float64) float64 {
+	return read(s, key, fallback, asFloat)
+}
+
+// Text returns a string.
+func (s *Snapshot) Text(key, fallback string) string { return read(s, key, fallback, as[string]) }
+
+// Duration returns a duration that is written like 250ms, 1.5s, 1h30m or 2d.
+func (s *Snapshot) Duration(key string, fallback time.Duration) time.Duration {
+	return read(s, key, fallback, asDuration)
+}
+
+func read[T any](s *Snapshot, key string, fallback T, convert func(any) (T, bool)) T {
+	value, found := s.values[key]
+	if !found {
+		return fallback
+	}
+	if converted, ok := convert(value); ok {
+		return converted
+	}
+	s.warnings.warnOnce(key)
+	return fallback
+}
+
+func as[T any](value any) (T, bool) {
+	typed, ok := value.(T)
+	return typed, ok
+}
+
+func asInt(value any) (int, bool) {
+	number, ok := value.(int64)
+	return int(number), ok && int64(int(number)) == number
+}
+
+func asFloat(value any) (float64, bool) {
+	if number, ok := value.(int64); ok {
+		return float64(number), true
+	}
+	return as[float64](value)
+}
+
+var durationUnits = map[string]time.Duration{
+	"ms": time.Millisecond, "s": time.Second, "m": time.Minute, "h": time.Hour, "d": 24 * time.Hour,
+}
+
+// asDuration differs from time.ParseDuration: it knows days, and it does not allocate an error.
+func asDuration(value any) (time.Duration, bool) {
+	text, _ := value.(string)
+	for sum := 0.0; ; {
+		afterNumber := strings.TrimLeft(text, "0123456789.")
+		rest := strings.TrimLeft(afterNumber, "msdh")
+		digits := text[:len(text)-len(afterNumber)]
+		unit, known := durationUnits[afterNumber[:len(afterNumber)-len(rest)]]
+		if !known || digits == "" || digits == "." || strings.Count(digits, ".") > 1 {
+			return 0, false
+		}
+		number, err := strconv.ParseFloat(digits, 64)
+		if sum += math.Round(number * float64(unit)); err != nil || sum >= math.MaxInt64 {
+			return 0, false
+		}
+		if text = rest; text == "" {
+			return time.Duration(sum), true
+		}
+	}
+}
+
+// typeWarnings copies its set on each addition, so that reads need no lock.
+type typeWarnings struct {
+	logger *slog.Logger
+	keys   atomic.Pointer[map[string]bool]
+}
+
+func (w *typeWarnings) warnOnce(key string) {
+	known := w.keys.Load()
+	if known != nil && (*known)[key] {
+		return
+	}
+	next := map[string]bool{strings.Clone(key): true}
+	if known != nil {
+		maps.Copy(next, *known)
+	}
+	if w.keys.CompareAndSwap(known, &next) {
+		w.logger.Warn("the value has the wrong type, so the default is used", "key", strings.Clone(key))
+	}
+}
