@@ -64,3 +64,54 @@ test('an application receives change and staleness events until it replaces the 
   konor.setStale(true)
   t.deepEqual(received, [])
 })
+
+const SWITCH = { state: 'ENABLED', variants: { on: true, off: false }, defaultVariant: 'off' }
+
+function split(percent: number) {
+  const fractional = [
+    ['on', percent],
+    ['off', 100 - percent],
+  ]
+  return { 'new-checkout': { $flag: { ...SWITCH, targeting: { fractional } } } }
+}
+
+test('a user enters a split at the bucket that flagd computes', async t => {
+  const konor = createTestClient(split(0))
+  const client = await clientOf(konor, t.title)
+  for (const [targetingKey, bucket] of Object.entries({ 'user-1': 49, zoë: 9, '用户-7': 57, '🙂': 92 }))
+    for (const [percent, variant] of [
+      [bucket, 'off'],
+      [bucket + 1, 'on'],
+    ] as const) {
+      await konor.push(split(percent))
+      const details = await client.getBooleanDetails('new-checkout', false, { targetingKey })
+      t.like(details, { value: variant === 'on', variant, reason: 'TARGETING_MATCH' })
+    }
+  t.like(await client.getBooleanDetails('new-checkout', true), { value: false, reason: 'DEFAULT' })
+})
+
+test('a flag that is disabled, invalid or of another type returns the default', async t => {
+  const konor = createTestClient({
+    fixed: { $flag: { ...SWITCH, metadata: { team: 'shop' } } },
+    disabled: { $flag: { ...SWITCH, state: 'DISABLED' } },
+    open: { $flag: { ...SWITCH, defaultVariant: null } },
+    broken: { $flag: 7 },
+    plain: { $flag: 7, other: 1 },
+  })
+  const client = await clientOf(konor, t.title)
+  const flagMetadata = { team: 'shop', revision: 1 }
+  t.like(await client.getBooleanDetails('fixed', true), { value: false, reason: 'STATIC', flagMetadata })
+  t.like(await client.getStringDetails('fixed', 'x'), { value: 'x', errorCode: 'TYPE_MISMATCH' })
+  t.like(await client.getBooleanDetails('disabled', true), {
+    value: true,
+    reason: 'DISABLED',
+    errorCode: undefined,
+  })
+  t.like(await client.getBooleanDetails('open', true), {
+    value: true,
+    reason: 'DEFAULT',
+    errorCode: undefined,
+  })
+  t.like(await client.getBooleanDetails('broken', true), { value: true, errorCode: 'PARSE_ERROR' })
+  t.deepEqual(await client.getObjectValue('plain', {}), { $flag: 7, other: 1 })
+})

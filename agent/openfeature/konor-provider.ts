@@ -1,5 +1,6 @@
 import {
   ErrorCode,
+  type EvaluationContext,
   type JsonValue,
   OpenFeatureEventEmitter,
   type Provider,
@@ -9,6 +10,7 @@ import {
   StandardResolutionReasons,
 } from '@openfeature/server-sdk'
 import type { KeyChange, Snapshot } from '../sdk/index.ts'
+import { type CompiledFlag, compileFlag, type FlagdLibrary, type FlagOutcome } from './flagd-flag.ts'
 
 /** The part of a client that the provider needs. Every client satisfies it, whatever its configuration type. */
 export interface FlagSource {
@@ -20,8 +22,8 @@ export interface FlagSource {
 }
 
 /**
- * An OpenFeature provider whose flags are the keys of a group. The application creates and closes the client. The
- * evaluation context is ignored, because a node has one value per key.
+ * An OpenFeature provider whose flags are the keys of a group. The application creates and closes the client. An
+ * entry `{ $flag: DEFINITION }` is evaluated with the context. Any other entry has one value for all contexts.
  */
 export class KonorProvider implements Provider {
   readonly metadata = { name: 'konorkestra' } as const
@@ -31,6 +33,9 @@ export class KonorProvider implements Provider {
   #subscriptions: readonly (() => void)[] = []
   /** Whether the provider has reported that it is ready. */
   #isReady = false
+  #library: Promise<FlagdLibrary | undefined> | undefined
+  /** The parsed flags of each snapshot's values. */
+  readonly #flags = new WeakMap<object, Map<string, CompiledFlag>>()
 
   constructor(konor: FlagSource) {
     this.#konor = konor
@@ -50,38 +55,84 @@ export class KonorProvider implements Provider {
     for (const end of this.#subscriptions) end()
   }
 
-  async resolveBooleanEvaluation(key: string, fallback: boolean): Promise<ResolutionDetails<boolean>> {
-    return this.#resolve(key, fallback, value => typeof value === 'boolean')
+  resolveBooleanEvaluation(
+    key: string,
+    fallback: boolean,
+    context: EvaluationContext = {},
+  ): Promise<ResolutionDetails<boolean>> {
+    return this.#resolve(key, fallback, context, value => typeof value === 'boolean')
   }
 
-  async resolveStringEvaluation(key: string, fallback: string): Promise<ResolutionDetails<string>> {
-    return this.#resolve(key, fallback, value => typeof value === 'string')
+  resolveStringEvaluation(
+    key: string,
+    fallback: string,
+    context: EvaluationContext = {},
+  ): Promise<ResolutionDetails<string>> {
+    return this.#resolve(key, fallback, context, value => typeof value === 'string')
   }
 
-  async resolveNumberEvaluation(key: string, fallback: number): Promise<ResolutionDetails<number>> {
-    return this.#resolve(key, fallback, value => typeof value === 'number')
+  resolveNumberEvaluation(
+    key: string,
+    fallback: number,
+    context: EvaluationContext = {},
+  ): Promise<ResolutionDetails<number>> {
+    return this.#resolve(key, fallback, context, value => typeof value === 'number')
   }
 
-  async resolveObjectEvaluation<T extends JsonValue>(
+  resolveObjectEvaluation<T extends JsonValue>(
     key: string,
     fallback: T,
+    context: EvaluationContext = {},
   ): Promise<ResolutionDetails<T>> {
     return this.#resolve(
       key,
       fallback,
+      context,
       value => typeof value === 'object' && value !== null && !ArrayBuffer.isView(value),
     )
   }
 
-  #resolve<T>(key: string, fallback: T, fits: (value: unknown) => boolean): ResolutionDetails<T> {
+  async #resolve<T>(
+    key: string,
+    fallback: T,
+    context: EvaluationContext,
+    fits: (value: unknown) => boolean,
+  ): Promise<ResolutionDetails<T>> {
     const { activation, group, revision, stale, values } = this.#konor.snapshot
     if (activation === 0)
       return failed(fallback, ErrorCode.PROVIDER_NOT_READY, 'the agent has not responded yet')
-    const value: unknown = Object.getOwnPropertyDescriptor(values, key)?.value
-    if (value === undefined) return failed(fallback, ErrorCode.FLAG_NOT_FOUND, `${group} has no key ${key}`)
-    if (!fits(value)) return failed(fallback, ErrorCode.TYPE_MISMATCH, `${key} has a different type`)
-    const reason = stale ? StandardResolutionReasons.STALE : StandardResolutionReasons.STATIC
-    return { value: value as T, reason, flagMetadata: { revision } }
+    const entry = Object.getOwnPropertyDescriptor(values, key)?.value as JsonValue | undefined
+    if (entry === undefined) return failed(fallback, ErrorCode.FLAG_NOT_FOUND, `${group} has no key ${key}`)
+    let outcome: FlagOutcome = { value: entry, reason: StandardResolutionReasons.STATIC, flagMetadata: {} }
+    if (isFlag(entry)) {
+      const flag = await this.#compiled(values, key, entry.$flag)
+      if (flag === undefined)
+        return failed(
+          fallback,
+          ErrorCode.GENERAL,
+          `${key} is a flag: install @openfeature/flagd-core@4.0.1 to evaluate it`,
+        )
+      outcome = flag(context)
+    }
+    const details = { ...outcome, flagMetadata: { ...outcome.flagMetadata, revision } }
+    if (outcome.value === undefined) return { ...details, value: fallback }
+    if (!fits(outcome.value)) return failed(fallback, ErrorCode.TYPE_MISMATCH, `${key} has a different type`)
+    return {
+      ...details,
+      value: outcome.value as T,
+      ...(stale && { reason: StandardResolutionReasons.STALE }),
+    }
+  }
+
+  /** Returns undefined if the optional library is not installed. */
+  async #compiled(values: object, key: string, definition: unknown): Promise<CompiledFlag | undefined> {
+    this.#library ??= import('@openfeature/flagd-core').catch(() => undefined)
+    const library = await this.#library
+    if (library === undefined) return undefined
+    const flags = this.#flags.get(values) ?? new Map<string, CompiledFlag>()
+    const flag = flags.get(key) ?? compileFlag(library, key, definition)
+    this.#flags.set(values, flags.set(key, flag))
+    return flag
   }
 
   #changed(changes: readonly Pick<KeyChange, 'key'>[]): void {
@@ -99,6 +150,10 @@ export class KonorProvider implements Provider {
     this.#isReady = true
     this.events.emit(ProviderEvents.Ready)
   }
+}
+
+function isFlag(entry: JsonValue): entry is { $flag: JsonValue } {
+  return typeof entry === 'object' && entry !== null && '$flag' in entry && Object.keys(entry).length === 1
 }
 
 function failed<T>(value: T, errorCode: ErrorCode, errorMessage: string): ResolutionDetails<T> {

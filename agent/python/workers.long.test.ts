@@ -12,7 +12,7 @@ import { testWith, testWithout } from '../../simulations/kit/test-with.test.kit.
 import { serveGroups } from '../socket/serve-groups.test.kit.ts'
 
 const run = promisify(execFile)
-const PACKAGES = ['gunicorn', 'gevent', 'pyuwsgi', 'mypy', 'pyright', 'pydantic', 'openfeature-sdk']
+const PACKAGES = ['gunicorn', 'gevent', 'pyuwsgi', 'mypy', 'pyright', 'pydantic', 'openfeature-flagd-core']
 const packages = mkdtempSync(join(tmpdir(), 'konor-python-'))
 process.once('exit', () => rmSync(packages, { recursive: true, force: true }))
 const failure = await run('python3', [

@@ -94,8 +94,8 @@ export const LAYERS: readonly Layer[] = [
   },
   {
     folder: 'agent/openfeature',
-    mayImport: ['agent/sdk'],
-    packages: ['@openfeature/server-sdk'],
+    mayImport: ['agent/sdk', 'actors/vocabulary'],
+    packages: ['@openfeature/server-sdk', '@openfeature/core', '@openfeature/flagd-core'],
     why: 'The provider is a thin SDK wrapper for applications that use OpenFeature.',
   },
   {

@@ -1,4 +1,5 @@
 import unittest
+from importlib.metadata import distributions
 from importlib.util import find_spec
 from queue import SimpleQueue
 
@@ -37,3 +38,27 @@ class OpenFeature(unittest.TestCase):
         self.assertEqual(heard.get(timeout=10), "stale")
         self.assertEqual(client.get_integer_details("limit", 1).reason, Reason.STALE)
         api.shutdown()
+
+    @unittest.skipUnless(any(distributions(name="openfeature-flagd-core")), "openfeature-flagd-core is not installed")
+    def test_evaluates_flag_entries(self) -> None:
+        from openfeature.evaluation_context import EvaluationContext
+
+        from konorkestra.openfeature import KonorProvider
+
+        def flag(state: str, percent: int) -> dict[str, object]:
+            split = {"fractional": [["on", percent], ["off", 100 - percent]]}
+            definition = {"state": state, "variants": {"on": True, "off": False}, "defaultVariant": "off"}
+            return {"new-checkout": {"$flag": {**definition, "targeting": split, "description": "unused"}}}
+
+        konor = testing.client({})
+        provider = KonorProvider(konor)
+        for user, bucket in {"user-1": 49, "zoë": 9, "用户-7": 57, "🙂": 92}.items():
+            for percent, variant in ((bucket, "off"), (bucket + 1, "on")):
+                konor.push(flag("ENABLED", percent))
+                details = provider.resolve_boolean_details("new-checkout", False, EvaluationContext(user))
+                self.assertEqual((details.value, details.variant), (variant == "on", variant))
+        self.assertEqual(provider.resolve_float_details("new-checkout", 0.5).error_code, "TYPE_MISMATCH")
+        for state, expected in {"DISABLED": ("DISABLED", None), "MAYBE": ("ERROR", "PARSE_ERROR")}.items():
+            konor.push(flag(state, 0))
+            details = provider.resolve_boolean_details("new-checkout", True)
+            self.assertEqual((details.value, details.reason, details.error_code), (True, *expected))

@@ -9,6 +9,7 @@ import dev.openfeature.sdk.ProviderEvaluation;
 import dev.openfeature.sdk.ProviderEventDetails;
 import dev.openfeature.sdk.Reason;
 import dev.openfeature.sdk.Value;
+import dev.openfeature.sdk.exceptions.OpenFeatureError;
 import dev.openfeature.sdk.exceptions.ProviderNotReadyError;
 import io.konorkestra.Change;
 import io.konorkestra.KeyChange;
@@ -16,11 +17,12 @@ import io.konorkestra.Konor;
 import io.konorkestra.Snapshot;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
  * A provider for OpenFeature: the keys of a group are its flags. It reads from a client that the program made, and closes
- * itself. The evaluation context changes nothing: a node has one value.
+ * itself. Only an entry {@code {"$flag": DEFINITION}} depends on the evaluation context.
  *
  * <pre>{@code
  * OpenFeatureAPI.getInstance().setProvider(new KonorProvider(konor));
@@ -31,6 +33,10 @@ public final class KonorProvider extends EventProvider {
   private volatile List<Runnable> subscriptions = List.of();
   /** Whether applications were told that there are values. */
   private volatile boolean isReady;
+  private volatile Flags flags = new Flags(Map.of(), Map.of());
+
+  /** The flags that were parsed from one snapshot's values. */
+  private record Flags(Map<String, Object> values, Map<String, Flag> parsed) {}
 
   /**
    * A provider of one group.
@@ -62,42 +68,65 @@ public final class KonorProvider extends EventProvider {
 
   @Override
   public ProviderEvaluation<Boolean> getBooleanEvaluation(String key, Boolean fallback, EvaluationContext context) {
-    return resolve(key, fallback, value -> value instanceof Boolean one ? one : null);
+    return resolve(key, fallback, context, value -> value instanceof Boolean one ? one : null);
   }
 
   @Override
   public ProviderEvaluation<String> getStringEvaluation(String key, String fallback, EvaluationContext context) {
-    return resolve(key, fallback, value -> value instanceof String text ? text : null);
+    return resolve(key, fallback, context, value -> value instanceof String text ? text : null);
   }
 
   @Override
   public ProviderEvaluation<Integer> getIntegerEvaluation(String key, Integer fallback, EvaluationContext context) {
-    return resolve(key, fallback, value -> value instanceof Integer whole ? whole : null);
+    return resolve(key, fallback, context, value -> value instanceof Integer whole ? whole : null);
   }
 
   @Override
   public ProviderEvaluation<Double> getDoubleEvaluation(String key, Double fallback, EvaluationContext context) {
-    return resolve(key, fallback, value -> value instanceof Number number ? number.doubleValue() : null);
+    return resolve(key, fallback, context, value -> value instanceof Number number ? number.doubleValue() : null);
   }
 
   @Override
   public ProviderEvaluation<Value> getObjectEvaluation(String key, Value fallback, EvaluationContext context) {
-    return resolve(key, fallback,
+    return resolve(key, fallback, context,
         value -> value instanceof Map || value instanceof List ? Value.objectToValue(value) : null);
   }
 
   /** @param fit gives the value in the type that was asked for, null when it has none */
-  private <T> ProviderEvaluation<T> resolve(String key, T fallback, Function<Object, T> fit) {
+  private <T> ProviderEvaluation<T> resolve(String key, T fallback, EvaluationContext context, Function<Object, T> fit) {
     Snapshot snapshot = konor.snapshot();
     if (snapshot.activation() == 0)
       return failed(fallback, ErrorCode.PROVIDER_NOT_READY, "the agent has not responded yet");
     if (!snapshot.values().containsKey(key))
       return failed(fallback, ErrorCode.FLAG_NOT_FOUND, snapshot.group() + " has no key " + key);
-    T value = fit.apply(snapshot.values().get(key));
+    Object entry = snapshot.values().get(key);
+    var metadata = ImmutableMetadata.builder();
+    Flag.Outcome outcome = new Flag.Outcome(entry, null, Reason.STATIC);
+    if (entry instanceof Map<?, ?> map && map.size() == 1 && map.containsKey("$flag")) {
+      try {
+        Flag flag = parsed(snapshot).computeIfAbsent(key, unused -> new Flag(key, map.get("$flag")));
+        outcome = flag.evaluate(context);
+        flag.describe(metadata);
+      } catch (OpenFeatureError error) {
+        return failed(fallback, error.getErrorCode(), error.getMessage());
+      }
+    }
+    var details = ProviderEvaluation.<T>builder().variant(outcome.variant()).reason(outcome.reason().name())
+        .flagMetadata(metadata.addLong("revision", snapshot.revision()).build());
+    if (outcome.variant() == null && outcome.reason() != Reason.STATIC) return details.value(fallback).build();
+    T value = fit.apply(outcome.value());
     if (value == null) return failed(fallback, ErrorCode.TYPE_MISMATCH, key + " has a different type");
-    return ProviderEvaluation.<T>builder().value(value)
-        .reason(snapshot.stale() ? "STALE" : Reason.STATIC.name())
-        .flagMetadata(ImmutableMetadata.builder().addLong("revision", snapshot.revision()).build()).build();
+    if (snapshot.stale()) details.reason("STALE");
+    return details.value(value).build();
+  }
+
+  private Map<String, Flag> parsed(Snapshot snapshot) {
+    Flags current = flags;
+    if (current.values() != snapshot.values()) {
+      current = new Flags(snapshot.values(), new ConcurrentHashMap<>());
+      flags = current;
+    }
+    return current.parsed();
   }
 
   private static <T> ProviderEvaluation<T> failed(T fallback, ErrorCode code, String message) {

@@ -5,10 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.openfeature.sdk.Client;
 import dev.openfeature.sdk.ErrorCode;
 import dev.openfeature.sdk.FlagEvaluationDetails;
+import dev.openfeature.sdk.ImmutableContext;
 import dev.openfeature.sdk.OpenFeatureAPI;
 import dev.openfeature.sdk.ProviderState;
 import dev.openfeature.sdk.Value;
 import io.konorkestra.TestKonor;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
@@ -68,6 +70,42 @@ class KonorProviderTest {
     konor.setStale(false);
     assertEquals("ready", heard.poll(10, TimeUnit.SECONDS));
     assertEquals(ProviderState.READY, client.getProviderState());
+  }
+
+  @Test
+  void aUserEntersASplitAtTheBucketThatFlagdComputes() {
+    Map.of("user-1", 49, "zoë", 9, "用户-7", 57, "🙂", 92).forEach((user, bucket) -> {
+      for (int percent : List.of(bucket, bucket + 1)) {
+        konor.push(flag("ENABLED", percent));
+        var details = client.getBooleanDetails("new-checkout", false, new ImmutableContext(user));
+        expect(percent > bucket, "TARGETING_MATCH", null, details);
+        assertEquals(percent > bucket ? "on" : "off", details.getVariant());
+      }
+    });
+  }
+
+  @Test
+  void aFlagThatIsDisabledInvalidOrOfAnotherTypeReturnsTheDefault() {
+    konor.push(flag("ENABLED", 100));
+    expect(false, "DEFAULT", null, client.getBooleanDetails("new-checkout", true));
+    expect("x", "ERROR", ErrorCode.TYPE_MISMATCH, client.getStringDetails("new-checkout", "x"));
+    konor.push(flag("DISABLED", 100));
+    expect(true, "DISABLED", null, client.getBooleanDetails("new-checkout", true));
+    konor.push(flag("MAYBE", 100));
+    expect(true, "ERROR", ErrorCode.PARSE_ERROR, client.getBooleanDetails("new-checkout", true));
+  }
+
+  @Test
+  void bucketingValuesHaveTheirShortestEncoding() {
+    Map.<Object, String>of(1000.0, "1903e8", -100, "3863", -1.5, "f9be00", 0x1p-24, "f90001", 100000.5, "fa47c35040",
+        1.1, "fb3ff199999999999a", Map.of("aa", true, "b", List.of()), "a2616280626161f5")
+        .forEach((value, hex) -> assertEquals(hex, HexFormat.of().formatHex(DeterministicCbor.encode(value))));
+  }
+
+  private static Map<String, Object> flag(String state, int percent) {
+    var split = Map.of("fractional", List.of(List.of("on", percent), List.of("off", 100 - percent)));
+    return Map.of("new-checkout", Map.of("$flag", Map.of(
+        "state", state, "variants", Map.of("on", true, "off", false), "defaultVariant", "off", "targeting", split)));
   }
 
   private static <T> void expect(T value, String reason, ErrorCode error, FlagEvaluationDetails<T> details) {

@@ -1,0 +1,48 @@
+package io.konorkestra.openfeature;
+
+import io.github.jamsesso.jsonlogic.ast.JsonLogicArray;
+import io.github.jamsesso.jsonlogic.evaluator.JsonLogicEvaluationException;
+import io.github.jamsesso.jsonlogic.evaluator.JsonLogicEvaluator;
+import io.github.jamsesso.jsonlogic.evaluator.JsonLogicExpression;
+import java.util.List;
+import java.util.Map;
+import org.apache.commons.codec.digest.MurmurHash3;
+
+/** The {@code fractional} operation with the buckets of current flagd. The Java library still has older buckets. */
+final class Fractional implements JsonLogicExpression {
+  @Override
+  public String key() {
+    return "fractional";
+  }
+
+  @Override
+  public Object evaluate(JsonLogicEvaluator evaluator, JsonLogicArray arguments, Object data, String path)
+      throws JsonLogicEvaluationException {
+    List<Object> values = evaluator.evaluate(arguments, data, path);
+    if (values.isEmpty() || values.get(0) == null) return null;
+    if (!(values.get(0) instanceof List)) return choose(values.get(0), values.subList(1, values.size()));
+    if (data instanceof Map<?, ?> context && context.get("$flagd") instanceof Map<?, ?> flagd
+        && context.get("targetingKey") instanceof String user && !user.isEmpty())
+      return choose(List.of(flagd.get("flagKey"), user), values);
+    return null;
+  }
+
+  /** Returns null if a share is malformed or the total weight is out of range. */
+  private static Object choose(Object bucketingValue, List<Object> shares) {
+    long[] ends = new long[shares.size()];
+    long total = 0;
+    for (int index = 0; index < ends.length; index++) {
+      if (!(shares.get(index) instanceof List<?> share) || share.isEmpty() || share.size() > 2) return null;
+      Object given = share.size() == 2 ? share.get(1) : Integer.valueOf(1);
+      if (!(given instanceof Number weight) || weight.doubleValue() != Math.rint(weight.doubleValue())) return null;
+      if (weight.doubleValue() > Integer.MAX_VALUE - total) return null;
+      total += Math.max(0, weight.longValue());
+      ends[index] = total;
+    }
+    long hash = Integer.toUnsignedLong(MurmurHash3.hash32x86(DeterministicCbor.encode(bucketingValue)));
+    long bucket = (hash * total) >>> 32;
+    for (int index = 0; index < ends.length; index++)
+      if (bucket < ends[index]) return ((List<?>) shares.get(index)).get(0);
+    return null;
+  }
+}
