@@ -18,6 +18,7 @@ const AT_ONCE = 3
  */
 const TESTS = [
   ['go', 'runtime/go/modules'],
+  ['go', 'agent/go/modules'],
   ['helm', 'agent/engines/kubernetes/helm'],
   [
     'helm',

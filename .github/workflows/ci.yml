@@ -38,7 +38,7 @@ jobs:
       - uses: actions/setup-go@v5
         with:
           go-version-file: runtime/go/terraform-provider/go.mod
-          cache-dependency-path: runtime/go/*/go.sum
+          cache-dependency-path: '**/go.sum'
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

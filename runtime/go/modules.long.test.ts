@@ -3,7 +3,8 @@ import { join } from 'node:path'
 import { ChildProgram } from '../../simulations/kit/child-program.test.kit.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { startCluster } from '../cli/cluster.test.kit.ts'
-import { buildProgram, runTool, testNeeding, variablesFor } from './go.test.kit.ts'
+import { runTool, testNeeding } from '../../simulations/kit/go-tool.test.kit.ts'
+import { buildProgram, variablesFor } from './go.test.kit.ts'
 
 const withGo = testNeeding('go')
 const CLIENT = 'runtime/go/client'

@@ -5,7 +5,8 @@ import { connect } from '../../agent/sdk/index.ts'
 import { startPlatform } from '../../simulations/end-to-end/platform.test.kit.ts'
 import { ChildProgram } from '../../simulations/kit/child-program.test.kit.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
-import { buildProgram, testNeeding, variablesFor } from './go.test.kit.ts'
+import { testNeeding } from '../../simulations/kit/go-tool.test.kit.ts'
+import { buildProgram, variablesFor } from './go.test.kit.ts'
 
 export const withTerraform = testNeeding('go', 'terraform')
 

@@ -28,7 +28,7 @@ const TOOL_FILE_NAMES = new Set([
   '_helpers.tpl',
 ])
 /** SDKs and clients in other languages follow their own naming conventions. */
-const FOREIGN_CONVENTIONS = /^(agent\/(java|python)|runtime\/go)\//
+const FOREIGN_CONVENTIONS = /^(agent\/(go|java|python)|runtime\/go)\//
 const KEBAB_CASE = /^[a-z0-9]+(-[a-z0-9]+)*(\.[a-z0-9]+)*$/
 
 /** Returns a message for each top-level entry that is not allowed. */

@@ -170,7 +170,7 @@ ${io.paint('bold', 'The demo goes on running.')} The API is at ${cluster.url}/ap
   npx konor ui
   npx konor read ${DEMO_GROUP} --socket ${cluster.socket}
 
-Your own applications can read the same values with the Node, Java or Python SDK. See docs/guides/develop/, and set:
+Your own applications can read the same values with the Node, Go, Java or Python SDK. See docs/guides/develop/, and set:
 
   export KONOR_SOCKET=${cluster.socket}
 

@@ -53,10 +53,12 @@ async function startSubjects(
   await untilServed(http, GROUP, 1)
   const subjects: Subject[] = []
   for (const language of LANGUAGES) {
-    // Tests disable JVM optimizations, but the benchmark needs them.
+    // Tests disable JVM optimizations and enable Go's race detector. Both would distort the figures.
     const command = language.command.filter(part => !part.startsWith('-XX:'))
+    const build = language.build?.filter(part => part !== '-race')
+    const optimized = { ...language, command, ...(build && { build }) }
     const name = language.name.toLowerCase().replaceAll(' ', '-')
-    const program = await ClientProgram.start(context, { ...language, command }, agent.socketPath, name)
+    const program = await ClientProgram.start(context, optimized, agent.socketPath, name)
     await program.readLine()
     subjects.push({ name: language.name, program, latenciesMs: [] })
   }

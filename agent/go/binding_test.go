@@ -1,0 +1,67 @@
+package konorkestra
+
+import (
+	"errors"
+	"net/netip"
+	"testing"
+	"time"
+)
+
+type database struct{ Host, User string }
+
+type embedded struct{ Debug bool }
+
+type config struct {
+	embedded
+	RateLimit  uint8
+	APIVersion string
+	AllowedIPs []netip.Addr `konor:"allowed.ips"`
+	Timeout    time.Duration
+	DB         *database
+	Weights    map[string]float64
+	Skipped    int `konor:"-"`
+}
+
+func (c config) Validate() error {
+	if c.RateLimit == 0 {
+		return errors.New("the limit must be positive")
+	}
+	return nil
+}
+
+func TestBindDecodesOverDefaults(t *testing.T) {
+	defaults := config{RateLimit: 1, Timeout: time.Second, DB: &database{"localhost", "app"}}
+	konor := testClient(t, values{
+		"debug": true, "rate-limit": 5, "api-version": "v2", "allowed.ips": []string{"127.0.0.1"},
+		"db": values{"host": "db1"}, "weights": values{"a": 1}, "skipped": 1, "-": 1,
+	})
+	bound := must(Bind(konor.Client, defaults))
+	expect(t, *bound.Load(), config{
+		embedded{true}, 5, "v2", []netip.Addr{netip.MustParseAddr("127.0.0.1")}, time.Second,
+		&database{"db1", "app"}, map[string]float64{"a": 1}, 0,
+	})
+	expect(t, konor.Push(nil), nil)
+	expect(t, *bound.Load(), config{RateLimit: 1, Timeout: time.Second, DB: &database{"localhost", "app"}})
+}
+
+func TestBindRejectsInvalidRevisions(t *testing.T) {
+	konor := testClient(t, values{"rate-limit": 5})
+	bound := must(Bind(konor.Client, config{RateLimit: 1}))
+	for message, invalid := range map[string]values{
+		"rate-limit does not fit the type uint8":          {"rate-limit": 256},
+		"db.host does not fit the type string":            {"db": values{"host": nil}},
+		"allowed.ips[0] does not fit the type netip.Addr": {"allowed.ips": []string{"hunter2"}},
+		"the limit must be positive":                      {"rate-limit": 0},
+	} {
+		for _, err := range []error{konor.Prepare(invalid), konor.Push(invalid)} {
+			expect(t, errors.Is(err, ErrInvalidValue), true)
+			expect(t, err.Error(), "invalid value: "+message)
+		}
+		expect(t, bound.Load().RateLimit, 5)
+		expect(t, konor.Int("rate-limit", 0), 5)
+		expect(t, konor.Snapshot().Stale(), true)
+	}
+	expect(t, konor.Push(values{"rate-limit": 6}), nil)
+	expect(t, konor.Snapshot().Stale(), false)
+	expectError(t, konor.Snapshot().Decode(config{}), "must be a pointer to a struct")
+}
