@@ -29,6 +29,7 @@ const TESTS = [
     'an operation uses*',
   ],
   ['environments', 'simulations/end-to-end/environments'],
+  ['flags', 'agent/conformance/flags/flags'],
   ['templates', 'simulations/end-to-end/nginx-and-postgresql'],
   ['browser', 'simulations/browser/pages'],
   ['single-file', 'runtime/cli/install/single-file'],

@@ -44,7 +44,7 @@ export function compileFlag(library: FlagdLibrary, key: string, definition: unkn
     flag = new library.FeatureFlag(key, definition as Flag, SILENT, { disableDynamicCodeGeneration: true })
   } catch {
     const errorMessage = `${key} is not a valid flagd definition`
-    // oxlint-disable-next-line typescript/no-unsafe-enum-assignment -- Importing the enum would load an optional package.
+    // oxlint-disable-next-line typescript/no-unsafe-enum-assignment -- The enum is in an optional package.
     return () => ({ reason: 'ERROR', errorCode: 'PARSE_ERROR' as ErrorCode, errorMessage, flagMetadata: {} })
   }
   if (flag.state === 'DISABLED') return () => ({ reason: 'DISABLED', flagMetadata: flag.metadata })
@@ -65,9 +65,9 @@ function hashingCbor(fractional: Operation): Operation {
     if (isImplicit && (typeof targetingKey !== 'string' || targetingKey === '')) return null
     const value = isImplicit ? [$flagd.flagKey, targetingKey] : args[0]
     if (value === null || value === undefined) return null
-    const text = withCanonical((value === 0 ? 0 : value) as CborValue, bytes =>
-      Buffer.from(bytes).toString('latin1'),
-    )
+    // JSON turns -0 into 0 and a date into text.
+    const plain = JSON.parse(JSON.stringify(value)) as CborValue
+    const text = withCanonical(plain, bytes => Buffer.from(bytes).toString('latin1'))
     return fractional([text, ...args.slice(isImplicit ? 0 : 1)], data)
   }
 }

@@ -43,8 +43,8 @@ final class Flag {
 
   Outcome evaluate(EvaluationContext context) {
     if (!isEnabled) return new Outcome(null, null, Reason.DISABLED);
-    Object match = targeting == null ? null : targeting.apply(key, context == null ? new ImmutableContext() : context);
-    if (match != null) return outcome(nameOf(match), Reason.TARGETING_MATCH);
+    String match = targeting == null ? null : targeting.apply(key, context == null ? new ImmutableContext() : context);
+    if (match != null) return outcome(match, Reason.TARGETING_MATCH);
     if (defaultVariant == null) return new Outcome(null, null, Reason.DEFAULT);
     return outcome(defaultVariant, targeting == null ? Reason.STATIC : Reason.DEFAULT);
   }
@@ -62,13 +62,6 @@ final class Flag {
   private Outcome outcome(String variant, Reason reason) {
     if (!variants.containsKey(variant)) throw new GeneralError(key + " has no variant " + variant);
     return new Outcome(variants.get(variant), variant, reason);
-  }
-
-  /** The rule engine computes with doubles, but the result 1 names the variant "1". */
-  private static String nameOf(Object match) {
-    return match instanceof Double number && number == Math.rint(number)
-        ? Long.toString(number.longValue())
-        : match.toString();
   }
 
   private static ParseError invalid(String key) {

@@ -20,16 +20,24 @@ final class Targeting {
       // The library has no public way to replace an operation.
       Field engine = Operator.class.getDeclaredField("jsonLogicHandler");
       engine.setAccessible(true);
-      ((JsonLogic) engine.get(operator)).addOperation(new Fractional());
+      ((JsonLogic) engine.get(operator)).addOperation(new Fractional()).addOperation(new PartialVersions());
     } catch (ReflectiveOperationException otherVersion) {
       throw new LinkageError("unsupported version of flagd", otherVersion);
     }
   }
 
-  /** Returns the rule's result, or null if nothing matches. */
-  Object apply(String key, EvaluationContext context) {
+  /** The rule engine computes with doubles, but the number 1 has the text "1". */
+  static String textOf(Object value) {
+    return value instanceof Double number && number == Math.rint(number)
+        ? Long.toString(number.longValue())
+        : String.valueOf(value);
+  }
+
+  /** Returns the variant's name, or null if nothing matches. */
+  String apply(String key, EvaluationContext context) {
     try {
-      return operator.apply(key, rule, context);
+      Object result = operator.apply(key, rule, context);
+      return result == null ? null : textOf(result);
     } catch (Exception failure) {
       throw new GeneralError("the targeting rule of " + key + " failed", failure);
     }

@@ -96,6 +96,15 @@ class KonorProviderTest {
   }
 
   @Test
+  void partialVersionsAreCompared() {
+    for (Object version : List.of("V1.2", 1.2, 2, "1.2.0+build")) {
+      konor.push(Map.of("new", Map.of("$flag", Map.of("state", "ENABLED", "variants", Map.of("true", 1, "false", 0),
+          "targeting", Map.of("sem_ver", List.of(version, ">", "1.1"))))));
+      expect(1, "TARGETING_MATCH", null, client.getIntegerDetails("new", -1));
+    }
+  }
+
+  @Test
   void bucketingValuesHaveTheirShortestEncoding() {
     Map.<Object, String>of(1000.0, "1903e8", -100, "3863", -1.5, "f9be00", 0x1p-24, "f90001", 100000.5, "fa47c35040",
         1.1, "fb3ff199999999999a", Map.of("aa", true, "b", List.of()), "a2616280626161f5")

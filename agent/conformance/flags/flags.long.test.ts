@@ -1,0 +1,121 @@
+import { cpSync, readFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import test from 'ava'
+import { CrashCluster } from '../../../simulations/crash/crash-cluster.ts'
+import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
+import { findProgram } from '../../../simulations/kit/system-program.test.kit.ts'
+import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
+import { testWithout } from '../../../simulations/kit/test-with.test.kit.ts'
+import { build, ClientProgram, GROUP } from '../client-program.test.kit.ts'
+import type { Language } from '../languages.test.kit.ts'
+
+const missing = ['python3', 'mvn', 'java', 'go'].filter(program => findProgram(program) === undefined)
+const declare = missing.length === 0 ? test : testWithout(`The flag test needs ${missing.join(', ')}.`)
+
+const KEY = 'new-checkout'
+/** The keys differ in alphabet, and their lengths cross a boundary of the CBOR encoding. */
+const PREFIXES = ['user-', 'zoë-', '用户-', '🙂-', 'someone@shop.example/#']
+const USERS = Array.from({ length: 1_000 }, (_, index) => `${PREFIXES[index % PREFIXES.length]}${index}`)
+
+function split(percent: number) {
+  const fractional = [
+    ['on', percent],
+    ['off', 100 - percent],
+  ]
+  const variants = { on: true, off: false }
+  return { $flag: { state: 'ENABLED', variants, defaultVariant: 'off', targeting: { fractional } } }
+}
+
+/** Installs each provider's libraries and builds its client in the folder. */
+async function buildClients(folder: string): Promise<readonly Language[]> {
+  const [python, java, go] = [join(folder, 'python'), join(folder, 'java'), join(folder, 'go')]
+  cpSync('agent/java', java, { recursive: true, filter: path => basename(path) !== 'target' })
+  const maven = ['-B', '-q', '-f', java, '-pl', 'openfeature', '-am', '-Dmdep.outputFile=target/classpath']
+  const builds = {
+    python: [
+      'python3',
+      '-m',
+      'pip',
+      'install',
+      '--quiet',
+      '--no-compile',
+      '--target',
+      python,
+      'openfeature-flagd-core>=2,<3',
+    ],
+    java: [
+      'env',
+      'MAVEN_OPTS=-XX:TieredStopAtLevel=1',
+      'mvn',
+      ...maven,
+      'compile',
+      'dependency:build-classpath',
+    ],
+    go: ['go', '-C', 'agent/go/openfeature', 'build', '-o', go, './testdata/flagclient'],
+  }
+  await Promise.all(
+    Object.entries(builds).map(async ([name, command]) =>
+      build({ name, needs: [], command: [], build: command }),
+    ),
+  )
+  const libraries = readFileSync(join(java, 'openfeature/target/classpath'), 'utf8')
+  const classpath = `${java}/core/target/classes:${java}/openfeature/target/classes:${libraries}`
+  const commands = {
+    node: [process.execPath, 'build/agent/conformance/flags/flag-client.test.kit.js'],
+    python: [
+      'env',
+      `PYTHONPATH=agent/python/src:${python}`,
+      'python3',
+      '-B',
+      '-Xutf8',
+      'agent/python/flag_client.py',
+    ],
+    java: [
+      'java',
+      '-XX:TieredStopAtLevel=1',
+      '-cp',
+      classpath,
+      'agent/java/openfeature/src/test/java/io/konorkestra/conformance/FlagClient.java',
+    ],
+    go: [go],
+  }
+  return Object.entries(commands).map(([name, command]) => ({ name, needs: [], command }))
+}
+
+declare('four languages agree on 1,000 users while a rollout raises a flag from 10 % to 50 %', async t => {
+  t.timeout(10 * 60_000)
+  const languages = await buildClients(tempDir(t))
+  const groups = [{ name: GROUP, uses: 'gradual', with: { waves: [1, '50%', '100%'], bake: '1s' } }]
+  const cluster = await CrashCluster.start(t, { groups, nodes: languages.length, processesPerNode: 0 })
+  const programs = await Promise.all(
+    languages.map(async (language, index) => {
+      const program = await ClientProgram.start(t, language, cluster.socketOf(`n${index + 1}`), language.name)
+      t.is(await program.readLine(), 'ready')
+      return { name: language.name, program }
+    }),
+  )
+  await pollUntil(
+    'central knows all processes',
+    async () => (await cluster.control.group(GROUP)).counts.programs === programs.length,
+  )
+
+  const usersAt = async (percent: number): Promise<readonly string[]> => {
+    t.is((await cluster.control.put(`${GROUP}/${KEY}`, split(percent)))?.state, 'succeeded')
+    let agreed: readonly string[] | undefined
+    for (const { name, program } of programs) {
+      const variants = (await program.request(`${KEY} ${USERS.join(' ')}`)).split(' ')
+      agreed ??= variants
+      t.deepEqual([...new Set(variants)].toSorted(), ['off', 'on'], `${name} at ${percent} %`)
+      t.deepEqual(variants, agreed, `${name} at ${percent} %`)
+    }
+    return USERS.filter((_, index) => agreed?.[index] === 'on')
+  }
+  const before = await usersAt(10)
+  const after = await usersAt(50)
+  // The hash is deterministic, so a change of these counts means that a library has reassigned users.
+  t.deepEqual([before.length, after.length], [92, 490])
+  t.deepEqual(
+    before.filter(user => !after.includes(user)),
+    [],
+  )
+})
