@@ -33,6 +33,7 @@ console.log('ready')
 
 function resolveSecret(reference: string): string {
   if (reference === 'test:missing') throw new Error('no such secret')
+  if (reads === 7) throw new Error('the store is down')
   return `${reference.replace('test:', 'secret-')}-${++reads}`
 }
 

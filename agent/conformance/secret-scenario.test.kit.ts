@@ -7,7 +7,7 @@ import { deltaBetween, type Fields, generation, ScriptedAgent, stateWith } from 
 
 const secret = (name: string): Fields => ({ $secret: `test:${name}` })
 
-/** The client's resolver numbers its results, so each value shows when it was read. */
+/** The client's resolver numbers its results, so each value shows when it was read. It fails after the seventh. */
 export async function resolvesSecrets(t: ExecutionContext, language: Language): Promise<void> {
   const agent = new ScriptedAgent(t, join(tempDir(t), 'agent.sock'))
   await agent.start()
@@ -31,7 +31,7 @@ export async function resolvesSecrets(t: ExecutionContext, language: Language): 
   t.is(await program.request('get password'), '"secret-db-2"', 'a new revision reads again')
   t.is(await program.request('changes'), 'changed:db changed:n changed:password')
   t.like(await push('change', 3, first), { outcome: 'ok' })
-  t.is(await program.request('get password'), '"secret-db-1"', 'a rollback uses memory')
+  t.is(await program.request('get password'), '"secret-db-3"', 'earlier content reads again')
 
   for (const [event, phase, activation] of [
     ['prepare', 'prepare', 4],
@@ -43,7 +43,7 @@ export async function resolvesSecrets(t: ExecutionContext, language: Language): 
       String(failed['reason']),
       /^cannot resolve the secret password \(test:missing\): .*no such secret/,
     )
-    t.is(await program.request('get password'), '"secret-db-1"')
+    t.is(await program.request('get password'), '"secret-db-3"')
   }
 
   for (const [event, key, activation] of [
@@ -54,9 +54,14 @@ export async function resolvesSecrets(t: ExecutionContext, language: Language): 
     t.regex(String(refused['reason']), /•••$/)
     t.notRegex(String(refused['reason']), /secret-quoted/)
   }
-  t.is(await program.request('get refuse-after'), '"secret-quoted-4"')
+  t.is(await program.request('get refuse-after'), '"secret-quoted-5"')
   t.like(await push('change', 8, { 'refuse-after': secret('quoted') }), { outcome: 'rejected' })
-  t.is(await program.request('get refuse-after'), '"secret-quoted-5"', 'a rejected revision reads again')
+  t.is(await program.request('get refuse-after'), '"secret-quoted-6"', 'a rejected revision reads again')
+
+  t.like(await push('change', 9, first), { outcome: 'ok' })
+  t.like(await push('change', 10, { n: 10 }), { outcome: 'ok' })
+  t.like(await push('change', 11, first), { outcome: 'ok' })
+  t.is(await program.request('get password'), '"secret-db-7"', 'a rollback without the store uses memory')
 }
 
 export async function failsOnFirstSecret(t: ExecutionContext, language: Language): Promise<void> {

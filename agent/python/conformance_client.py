@@ -22,7 +22,9 @@ reads = itertools.count(1)
 def resolve_secret(reference: str) -> str:
     if reference == "test:missing":
         raise LookupError("no such secret")
-    return f"secret-{reference.removeprefix('test:')}-{next(reads)}"
+    if (read := next(reads)) > 7:
+        raise ConnectionError("the store is down")
+    return f"secret-{reference.removeprefix('test:')}-{read}"
 
 
 def options_of(process: str) -> dict[str, Any]:

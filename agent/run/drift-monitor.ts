@@ -27,6 +27,8 @@ export interface DriftOptions {
   readonly exclusively: (act: () => Promise<void>) => Promise<void>
   /** Writes the expected files again and makes the process load them. */
   readonly restore: () => Promise<void>
+  /** Whether a failed `restore` has written files that the process has not loaded. They still count as drifted. */
+  readonly isRestorePending: () => boolean
 }
 
 /** Notices when another writer changes or deletes a file that `konor run` has written. */
@@ -72,14 +74,19 @@ export class DriftMonitor {
     // Watch first, so that no edit falls between the comparison and the watch.
     await this.#watch()
     if (signal.aborted) return
-    const drifted = await driftedPaths(this.#expected)
+    const drifted = await this.#driftedOr(this.#drifted)
     if (drifted.length === 0 || onDrift !== 'restore' || !this.#takeRestore()) return this.#publish(drifted)
     try {
       await restore()
       warn(`restored ${drifted.join(', ')} after a change outside konor run`)
     } finally {
-      this.#publish(await driftedPaths(this.#expected))
+      this.#publish(await this.#driftedOr(drifted))
     }
+  }
+
+  async #driftedOr(restored: readonly string[]): Promise<string[]> {
+    const pending = this.#options.isRestorePending() ? restored : []
+    return [...new Set([...pending, ...(await driftedPaths(this.#expected))])]
   }
 
   #takeRestore(): boolean {

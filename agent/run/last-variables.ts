@@ -35,6 +35,12 @@ export async function lastVariables(files: readonly FileSpec[]): Promise<Record<
   return {}
 }
 
+/** Names what a start with these variables receives. Only a file with all entries can provide variables. */
+export function describeLastRun(variables: Readonly<Record<string, string>>): string {
+  const hasVariables = Object.keys(variables).length > 0
+  return hasVariables ? 'the values from the last run' : 'the files from the last run, and without variables'
+}
+
 async function variablesOf(
   path: string,
   format: EntriesFormat,

@@ -11,6 +11,8 @@ import {
 import type { FileSpec } from './run-command-options.ts'
 
 const KEYS_NAMED_MAX = 10
+/** Matches `values.NAME`, `values["NAME"]`, and without a name `values[variable]`, `values | …` and `values %}`. */
+const USE_OF_VALUES = /\bvalues(?:\.([\w-]+)|\[["']([^"'\n]*)|\[|\s*(?:\||-?%\}))/g
 
 /**
  * Returns the variables that a process and its hooks get from the entries. An entry that is too large for a variable
@@ -28,17 +30,29 @@ export function processVariables(
   // An entry that has its own file is not also a variable.
   const apart = files.flatMap(file => ('key' in file ? [file.key] : []))
   const given = withoutKeys(values, [...reserved, ...apart, ...keysThatHideProperties(values, files)])
-  const whole = files.find(file => 'format' in file || 'template' in file)
-  if (whole === undefined) return entriesAsEnvironment(given)
+  const whole = files.find(file => 'format' in file)
+  if (whole === undefined && !files.some(file => 'template' in file)) return entriesAsEnvironment(given)
+  const onlyIn = (subject: string): string =>
+    whole ? `${subject} only in ${whole.path}` : 'the program receives only what the templates print'
   const beyond = keysUnfitForVariables(given)
   if (beyond.length > 0)
-    warn(
-      `the value of ${beyond.join(', ')} does not fit in an environment variable: it is only in ${whole.path}`,
-    )
+    warn(`the value of ${beyond.join(', ')} does not fit in an environment variable: ${onlyIn('it is')}`)
   const rest = withoutKeys(given, beyond)
   if (Buffer.byteLength(JSON.stringify(rest)) <= ENVIRONMENT_MAX_BYTES / 2) return entriesAsEnvironment(rest)
-  warn(`the entries are too large for environment variables: they are only in ${whole.path}`)
+  warn(`the entries are too large for environment variables: ${onlyIn('they are')}`)
   return {}
+}
+
+/** Returns the keys that no file contains. A template has those that it names, or all if it uses `values` whole. */
+export function keysInNoFile(keys: readonly string[], files: readonly FileSpec[], values: Entries): string[] {
+  const contained = new Set<string | undefined>(files.flatMap(file => ('key' in file ? [file.key] : [])))
+  for (const file of files) {
+    if ('format' in file) return []
+    const text = 'text' in file ? file.text : 'template' in file && values[file.key]
+    if (typeof text !== 'string') continue
+    for (const [, name, quoted] of text.matchAll(USE_OF_VALUES)) contained.add(name ?? quoted)
+  }
+  return contained.has(undefined) ? [] : keys.filter(key => !contained.has(key))
 }
 
 /**

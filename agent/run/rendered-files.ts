@@ -10,6 +10,8 @@ export interface RenderedFile {
   readonly path: string
   readonly text: string | Buffer
   readonly access?: FileAccess | undefined
+  /** Whether root refuses to write it through another user's link. */
+  readonly isGuarded?: boolean
 }
 
 /**
@@ -35,7 +37,11 @@ export async function renderFiles(
     return text
   }
   const rendered: RenderedFile[] = []
-  for (const file of files) rendered.push({ path: file.path, text: await render(file), access: file.access })
+  for (const file of files) {
+    const { path, access } = file
+    const isGuarded = 'template' in file || (access?.uid ?? access?.gid) !== undefined
+    rendered.push({ path, text: await render(file), access, isGuarded })
+  }
   return rendered
 }
 
@@ -46,8 +52,9 @@ export async function anyFileDiffers(files: readonly RenderedFile[]): Promise<bo
 }
 
 export interface ReplacedFiles {
+  /** Whether any content changed. */
   readonly hasChanged: boolean
-  /** Restores the previous content and removes files that were new. Failures are reported as warnings. */
+  /** Restores the previous content, mode and owner, and removes files that were new. Failures are warnings. */
   restore(): Promise<void>
 }
 
@@ -57,20 +64,21 @@ export async function replaceFiles(
   newMode: number | undefined,
   warn: (message: string) => void,
 ): Promise<ReplacedFiles> {
-  const changed: (readonly [path: string, restore: () => Promise<void>])[] = []
+  const written: (readonly [path: string, restore: () => Promise<unknown>])[] = []
+  let hasChanged = false
   const restore = async (): Promise<void> => {
-    for (const [path, restoreOne] of changed.toReversed())
+    for (const [path, restoreOne] of written.toReversed())
       await restoreOne().catch((cause: unknown) => warn(`could not restore ${path}: ${String(cause)}`))
   }
   try {
-    for (const { path, text, access } of files) {
+    for (const { path, text, access, isGuarded = false } of files) {
       // Recorded first, because a write in place can fail halfway.
-      changed.push([path, await rememberFile(path)])
-      if (!(await writeEntriesFile(path, text, newMode, access))) changed.pop()
+      written.push([path, await rememberFile(path, isGuarded)])
+      if (await writeEntriesFile(path, text, newMode, access, isGuarded)) hasChanged = true
     }
   } catch (thrown) {
     await restore()
     throw thrown
   }
-  return { hasChanged: changed.length > 0, restore }
+  return { hasChanged, restore }
 }

@@ -41,6 +41,15 @@ export interface RenderedRevision extends Pick<Snapshot, 'revision' | 'digest' |
   readonly files: readonly RenderedFile[]
 }
 
+/** Whether two revisions are the same for a process. One digest can resolve to different secrets. */
+export function isSameRevision(one: RenderedRevision | undefined, other: RenderedRevision): boolean {
+  return (
+    one?.digest === other.digest &&
+    isDeepStrictEqual(one.variables, other.variables) &&
+    isDeepStrictEqual(one.files, other.files)
+  )
+}
+
 /** The process that a revision is applied to. */
 export interface Target {
   /** Whether the process may be running, and so may read its files at any time. */
@@ -90,7 +99,8 @@ export class RevisionApplier {
   readonly #warned = new Set<string>()
   /** The last revision that passed every step. */
   #good: RenderedRevision | undefined
-  #activeDigest: string | undefined
+  #activeValues: Entries | undefined
+  #isRestorePending = false
   /** The revision whose files are on disk. */
   #written: RenderedRevision | undefined
 
@@ -99,9 +109,14 @@ export class RevisionApplier {
     this.#templates = new TemplateRenderer({ ...options, group: options.group ?? '' })
   }
 
-  /** The digest of the last revision that was activated and not reverted since, whether or not it passed. */
-  get activeDigest(): string | undefined {
-    return this.#activeDigest
+  /** The values of the last revision that was activated and not reverted since, whether or not it passed. */
+  get activeValues(): Entries | undefined {
+    return this.#activeValues
+  }
+
+  /** Whether `rewrite` has changed files that the process has not loaded yet. */
+  get isRestorePending(): boolean {
+    return this.#isRestorePending
   }
 
   /** Resolves when the revision is applied. Throws the reason for rejecting it. */
@@ -110,12 +125,13 @@ export class RevisionApplier {
     const replaced = await this.#checkAndReplace(next, target)
     if (replaced === undefined) return
     try {
-      const loaded = this.#written === this.#good ? this.#good : undefined
+      const loaded = this.#written === this.#good && !this.#isRestorePending ? this.#good : undefined
       const hasSameFiles = !replaced.hasChanged && isDeepStrictEqual(next.files, loaded?.files)
       const isAdopted = loaded !== undefined && hasSameFiles && target.adopt?.(next, loaded) === true
-      this.#activeDigest = next.digest
+      this.#activeValues = next.values
       this.#noteWritten(next)
       if (!isAdopted) await target.activate(next, replaced.hasChanged)
+      this.#isRestorePending = false
       if ((target.settles && !isAdopted) || this.#options.verify !== undefined)
         await this.#settle(next, target)
       this.#good = next
@@ -128,7 +144,7 @@ export class RevisionApplier {
   /** Runs the last step of `apply` for a process that already runs with the revision. */
   async confirm(snapshot: Snapshot, target: Target): Promise<void> {
     const current = await this.render(snapshot)
-    this.#activeDigest = current.digest
+    this.#activeValues = current.values
     if (this.#written === undefined || isDeepStrictEqual(current.files, this.#written.files))
       this.#noteWritten(current)
     await this.#settle(current, target)
@@ -184,7 +200,9 @@ export class RevisionApplier {
     const { newFileMode, warn } = this.#options
     if (this.#written === undefined) return
     const { hasChanged } = await replaceFiles(this.#written.files, newFileMode, warn)
-    if (hasChanged && target.mayBeRunning) await target.activate(this.#written, true)
+    this.#isRestorePending ||= hasChanged
+    if (this.#isRestorePending && target.mayBeRunning) await target.activate(this.#written, true)
+    this.#isRestorePending = false
   }
 
   #noteWritten(revision: RenderedRevision | undefined): void {
@@ -265,10 +283,10 @@ export class RevisionApplier {
     const good = this.#good
     // Before the first good revision, only a process that was already running has files to restore.
     const canRestore =
-      good === undefined ? !hasCommand && replaced.hasChanged : good.digest !== rejected.digest
+      good === undefined ? !hasCommand && replaced.hasChanged : !isSameRevision(good, rejected)
     if (!canRestore) return
     const what = good === undefined ? 'the previous files' : `revision ${good.revision}`
-    this.#activeDigest = good?.digest
+    this.#activeValues = good?.values
     this.#noteWritten(good)
     try {
       if (good === undefined) await replaced.restore()

@@ -187,7 +187,7 @@ test('with none the command keeps running, and a warning names the changes that 
   t.deepEqual(run.lines(), ['1'])
   const [atStart = '', later = '', ...more] = printed.filter(line => line.includes('--file'))
   t.regex(atStart, /^the program reads environment variables only at startup/)
-  t.regex(later, /^rate-limit changed, but no --file contains it/)
+  t.regex(later, /^rate-limit changed, but no --file or --template contains it/)
   t.deepEqual(more, [])
   run.signals.emit('SIGTERM')
   await done

@@ -9,7 +9,7 @@ import { NO_ACK } from '../sdk/client-core.ts'
 import { type SocketClient, connectClient } from '../sdk/connect.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
 import { type Delivery, deliveryOf, printRunNote, type RunCommandOptions } from './run-command-options.ts'
-import { lastVariables } from './last-variables.ts'
+import { describeLastRun, lastVariables } from './last-variables.ts'
 import { cleanEnvironment } from './entries-as-environment.ts'
 import { RESTARTS_MAX, RestartBudget, STEADY_MS } from './restart-budget.ts'
 import { ReportFile } from './report-file.ts'
@@ -159,7 +159,7 @@ class CommandRun {
     } catch (thrown) {
       const isUnreachable = !this.#finished && isKonorError(thrown, 'KONOR_SOCKET_UNREACHABLE')
       if (last === undefined || !isUnreachable) throw thrown
-      this.#print('agent unreachable: starting with the values from the last run')
+      this.#print(`agent unreachable: starting with ${describeLastRun(last)}`)
       client = await this.#openClient(false, 0)
       isAgentUnreachable = true
     }
@@ -190,7 +190,7 @@ class CommandRun {
    */
   async #awaitTurn(client: SocketClient, next: Snapshot): Promise<void> {
     if (this.#delivery.onChange.does !== 'restart' || !this.#command.running) return
-    if (next.digest === this.#delivered?.digest) return
+    if (this.#command.runsWith(next)) return
     const waitMs = client.turnMs(this.#options.spreadMs ?? SPREAD_MS)
     if (waitMs === 0 || this.#relay.isStopping) return
     const turn = new Promise<void>(resolve => (this.#stopWaiting = resolve))

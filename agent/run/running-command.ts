@@ -3,6 +3,7 @@ import { closeSync } from 'node:fs'
 import { constants } from 'node:os'
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
+import { masked } from '../sdk/secret-mask.ts'
 import { ProcessOutput } from './process-output.ts'
 import { MARK, MARK_FD, newMark, openMarkFile, ProcessTree } from './process-tree.ts'
 
@@ -169,7 +170,7 @@ export class RunningCommand {
   async describeExit(): Promise<string> {
     const exit = await this.ended
     await this.#output.drained()
-    const lines = this.#output.lastLines()
+    const lines = masked(this.#output.lastLines())
     return lines === '' ? exitText(exit) : `${exitText(exit)}: ${lines}`
   }
 

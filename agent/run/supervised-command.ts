@@ -3,17 +3,18 @@ import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-e
 import type { Snapshot } from '../sdk/snapshot.ts'
 import { DriftMonitor, type DriftOptions } from './drift-monitor.ts'
 import type { Entries } from './entries-as-environment.ts'
-import { listKeys } from './process-variables.ts'
+import { keysInNoFile, listKeys } from './process-variables.ts'
 import { anyFileDiffers } from './rendered-files.ts'
 import {
   type ApplierOptions,
+  isSameRevision,
   type RenderedRevision,
   RevisionApplier,
   SETTLE_DEFAULT_MS,
   type Target,
 } from './revision-applier.ts'
 import type { Delivery } from './run-command-options.ts'
-import { type CommandExit, isExecutableUnavailable, RunningCommand } from './running-command.ts'
+import { type CommandExit, exitText, isExecutableUnavailable, RunningCommand } from './running-command.ts'
 
 /** How long a change waits for an executable that is being replaced, and how often it retries. */
 const REPLACING_MS = 10_000
@@ -26,6 +27,8 @@ export interface SupervisedCommandOptions
     Pick<ApplierOptions, 'group' | 'socket'>,
     Pick<ApplierOptions, 'check' | 'reload' | 'verify' | 'settleMs' | 'environment' | 'clock' | 'warn'> {
   readonly command: readonly string[]
+  /** The arguments of `--resolve`. */
+  readonly resolve?: readonly string[]
   readonly onDrift?: string | undefined
   /** Without it, the files are not monitored. */
   readonly drift?: Pick<DriftOptions, 'signal' | 'report'>
@@ -47,15 +50,18 @@ export class SupervisedCommand {
   /** The most recently started command. Its children may outlive it. */
   #latest: RunningCommand | undefined
   #starts = 0
-  #digest: string | undefined
+  /** The revision that the command last received. */
+  #active: RenderedRevision | undefined
+  /** Whether the latest command may hold secrets of an earlier run, which the mask does not know. */
+  #hasUnknownSecrets = false
   #variables: Readonly<Record<string, string>> = {}
   /** The entries that the running command was started with. */
   #startedWith: Entries = {}
   /**
-   * The digest of a change in progress for a foreground process. Daemonizing rejects it, and so does an exit under
+   * The values of a change in progress for a foreground process. Daemonizing rejects it, and so does an exit under
    * `--verify`.
    */
-  #replacingWith: string | undefined
+  #replacingWith: Entries | undefined
   /** Aborted when the command must no longer be started. */
   readonly #ending = new AbortController()
   /** Serializes starts and stops, so that there is never a second command. */
@@ -69,6 +75,7 @@ export class SupervisedCommand {
         ...options,
         ...options.drift,
         exclusively: act => this.#next(act),
+        isRestorePending: () => this.#applier.isRestorePending,
         restore: () => this.#restoreFiles(),
       })
     this.#applier = new RevisionApplier({
@@ -93,8 +100,8 @@ export class SupervisedCommand {
     return this.#latest !== undefined && this.#latest.exit === undefined
   }
 
-  runsWith({ digest }: Snapshot): boolean {
-    return this.running && this.#digest === digest
+  runsWith({ digest, values }: Snapshot): boolean {
+    return this.running && this.#active?.digest === digest && isDeepStrictEqual(this.#active.values, values)
   }
 
   /** Starts the command unless it already runs with these values. */
@@ -106,8 +113,8 @@ export class SupervisedCommand {
   beginWith(variables: Readonly<Record<string, string>>): Promise<void> {
     return this.#next(async () => {
       if (this.#running !== undefined) return
-      this.#digest = undefined
-      await this.#start(variables)
+      this.#active = undefined
+      await this.#start(variables, true)
       await this.#watch(this.#options.settleMs ?? SETTLE_DEFAULT_MS)
     })
   }
@@ -133,7 +140,10 @@ export class SupervisedCommand {
 
   /** Returns a description of the latest exit and its last output. */
   async describeExit(): Promise<string> {
-    return (await this.#latest?.describeExit()) ?? ''
+    if (this.#latest === undefined) return ''
+    const [latest, isWithheld] = [this.#latest, this.#hasUnknownSecrets]
+    const described = await latest.describeExit()
+    return isWithheld ? exitText(await latest.ended) : described
   }
 
   signal(signal: NodeJS.Signals): void {
@@ -173,13 +183,15 @@ export class SupervisedCommand {
 
   async #begin(snapshot: Snapshot): Promise<void> {
     await this.#adoptIfUnchanged(snapshot)
-    if (this.runsWith(snapshot)) return this.#applier.confirm(snapshot, this.#target(true))
+    const isSame =
+      this.runsWith(snapshot) && isSameRevision(this.#active, await this.#applier.render(snapshot))
+    if (isSame && this.running) return this.#applier.confirm(snapshot, this.#target(true))
     await this.#apply(snapshot, true)
   }
 
   async #apply(snapshot: Snapshot, restarts: boolean): Promise<void> {
     const mustStay = restarts || this.#options.verify !== undefined
-    this.#replacingWith = mustStay && this.running && this.#digest !== undefined ? snapshot.digest : undefined
+    this.#replacingWith = mustStay && this.running && this.#active !== undefined ? snapshot.values : undefined
     try {
       await this.#applier.apply(snapshot, this.#target(restarts))
     } finally {
@@ -189,10 +201,12 @@ export class SupervisedCommand {
 
   /** A command that was started with the values of an earlier run keeps running if those are still current. */
   async #adoptIfUnchanged(snapshot: Snapshot): Promise<void> {
-    if (this.#running === undefined || this.#digest !== undefined) return
-    const { variables, files } = await this.#applier.render(snapshot)
-    if (!isDeepStrictEqual(variables, this.#variables) || (await anyFileDiffers(files))) return
-    this.#digest = snapshot.digest
+    if (this.#running === undefined || this.#active !== undefined) return
+    const current = await this.#applier.render(snapshot)
+    if (!isDeepStrictEqual(current.variables, this.#variables) || (await anyFileDiffers(current.files)))
+      return
+    this.#active = current
+    this.#hasUnknownSecrets = false
     this.#startedWith = snapshot.values
   }
 
@@ -210,11 +224,12 @@ export class SupervisedCommand {
   #adopt(next: RenderedRevision, loaded: RenderedRevision, restarts: boolean): boolean {
     const { onChange, files } = this.#options
     // Without a file, a signal or a reload may be all that the user wants from a change.
-    if (!this.running || this.#digest !== loaded.digest || files.length === 0) return false
+    if (!this.running || !isSameRevision(this.#active, loaded) || files.length === 0) return false
     if (restarts && !isDeepStrictEqual(next.variables, this.#variables)) return false
     if (onChange.does === 'reload' && this.#applier.reloadNeeds(next, loaded)) return false
-    this.#digest = next.digest
-    this.#warnOfUnreachableKeys(next)
+    this.#active = next
+    if (!restarts)
+      this.#warnOfUnreachableKeys(next, onChange.does === 'reload' ? loaded.values : this.#startedWith)
     return true
   }
 
@@ -232,25 +247,26 @@ export class SupervisedCommand {
   async #notify(revision: RenderedRevision): Promise<void> {
     const { onChange } = this.#options
     if (this.#ending.signal.aborted) return
-    this.#digest = revision.digest
-    this.#warnOfUnreachableKeys(revision)
+    this.#active = revision
+    if (onChange.does !== 'reload') this.#warnOfUnreachableKeys(revision, this.#startedWith)
     if (onChange.does === 'signal') this.#running?.signal(onChange.signal)
     if (onChange.does === 'reload') await this.#applier.reload(revision)
   }
 
-  #warnOfUnreachableKeys({ values }: RenderedRevision): void {
-    const unreachable = this.#keysOnlyInVariables(values)
+  #warnOfUnreachableKeys({ values }: RenderedRevision, before: Entries): void {
+    const unreachable = this.#keysOnlyInVariables(values, before)
     if (unreachable.length > 0)
       this.#options.warn(
-        `${listKeys(unreachable)} changed, but no --file contains it: the program uses the old value until it restarts`,
+        `${listKeys(unreachable)} changed, but no --file or --template contains it: the program uses the old value until it restarts`,
       )
   }
 
-  async #startWith({ digest, values, variables }: RenderedRevision): Promise<void> {
+  async #startWith(revision: RenderedRevision): Promise<void> {
+    const { values, variables } = revision
+    const { does } = this.#options.onChange
     await this.#start(variables)
-    this.#digest = digest
-    this.#startedWith = {}
-    if (this.#keysOnlyInVariables(values).length > 0)
+    this.#active = revision
+    if (does !== 'restart' && does !== 'reload' && this.#keysOnlyInVariables(values, {}).length > 0)
       this.#applier.warnOnce(
         'the program reads environment variables only at startup: to change them, use --file or --on-change restart',
       )
@@ -258,7 +274,7 @@ export class SupervisedCommand {
   }
 
   /** The old command and all its descendants exit before the new one starts. */
-  async #start(variables: Readonly<Record<string, string>>): Promise<void> {
+  async #start(variables: Readonly<Record<string, string>>, isFromLastRun = false): Promise<void> {
     // The caller that requested the stop waits for it.
     if (this.#ending.signal.aborted) return
     this.#running = undefined
@@ -266,6 +282,7 @@ export class SupervisedCommand {
     if (this.#ending.signal.aborted) return
     const started = await this.#startReplaced({ ...this.#options.environment, ...variables })
     this.#latest = started
+    this.#hasUnknownSecrets = isFromLastRun && (this.#options.resolve ?? []).length > 0
     this.#starts++
     if (this.#ending.signal.aborted) return this.#stopWithinGrace(started)
     this.#running = started
@@ -312,7 +329,7 @@ export class SupervisedCommand {
     if (latest === undefined || (!this.running && this.#ending.signal.aborted)) return false
     const exit = await latest.settle(durationMs, this.#options.clock)
     if (exit === undefined) return true
-    if (exit.code !== 0) throw new Error(await latest.describeExit())
+    if (exit.code !== 0) throw new Error(await this.describeExit())
     if (!this.#isReplacing) return false
     const daemon = await this.#describeDaemon(latest)
     if (daemon !== undefined) throw new KonorError('KONOR_RUN_DAEMONIZED', daemon)
@@ -322,7 +339,11 @@ export class SupervisedCommand {
   }
 
   get #isReplacing(): boolean {
-    return this.#digest !== undefined && this.#digest === this.#replacingWith && !this.#ending.signal.aborted
+    return (
+      this.#active !== undefined &&
+      this.#active.values === this.#replacingWith &&
+      !this.#ending.signal.aborted
+    )
   }
 
   async #onExit(command: RunningCommand, exit: CommandExit): Promise<void> {
@@ -347,16 +368,10 @@ export class SupervisedCommand {
     return `${this.#options.command[0]} daemonized: it exited with 0 and left process ${listKeys(pids.map(String))} in the background`
   }
 
-  /** Keys that changed since the start of the command and that reach it only as variables. */
-  #keysOnlyInVariables(values: Entries): string[] {
-    const { files, onChange } = this.#options
-    if (onChange.does === 'restart' || onChange.does === 'reload') return []
-    if (files.some(file => 'format' in file || 'template' in file)) return []
-    const before = this.#startedWith
-    return Object.keys({ ...before, ...values }).filter(
-      key =>
-        !files.some(file => 'key' in file && file.key === key) &&
-        !isDeepStrictEqual(before[key], values[key]),
-    )
+  /** Keys that changed and that reach the command only as variables. */
+  #keysOnlyInVariables(values: Entries, before: Entries): string[] {
+    const keys = Object.keys({ ...before, ...values })
+    const changed = keys.filter(key => !isDeepStrictEqual(before[key], values[key]))
+    return keysInNoFile(changed, this.#options.files, values)
   }
 }

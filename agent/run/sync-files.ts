@@ -5,7 +5,7 @@ import { connectClient, type SocketClient } from '../sdk/connect.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
 import { DriftMonitor } from './drift-monitor.ts'
 import { cleanEnvironment } from './entries-as-environment.ts'
-import { type RenderedRevision, RevisionApplier, type Target } from './revision-applier.ts'
+import { isSameRevision, type RenderedRevision, RevisionApplier, type Target } from './revision-applier.ts'
 import { fileSpecsOf, printRunNote, type RunCommandOptions } from './run-command-options.ts'
 import { stalenessText } from './running-command.ts'
 import { withSecrets } from './with-secrets.ts'
@@ -57,8 +57,8 @@ class FileSync {
   readonly #over = new AbortController()
   #client: SocketClient | undefined
   #hasApplied = false
-  /** The digest of the revision that the process has loaded. Undefined after a failed reload or verification. */
-  #loaded: string | undefined
+  /** The revision that the process has loaded. Undefined after a failed reload or verification. */
+  #loaded: RenderedRevision | undefined
   #work: Promise<unknown> = Promise.resolve()
   #cancelRetry: () => void = () => undefined
 
@@ -73,8 +73,9 @@ class FileSync {
       signal: this.#over.signal,
       report: paths => this.#client?.drifted(paths),
       exclusively: act => this.#next(act),
+      isRestorePending: () => this.#applier.isRestorePending,
       restore: () =>
-        this.#applier.rewrite({ ...this.#target(''), activate: revision => this.#reload(revision) }),
+        this.#applier.rewrite({ ...this.#target(), activate: revision => this.#reload(revision) }),
     })
     this.#applier = new RevisionApplier({
       ...options,
@@ -140,12 +141,12 @@ class FileSync {
     return this.#next(async () => {
       this.#cancelRetry()
       try {
-        await this.#applier.apply(snapshot, this.#target(snapshot.digest))
+        await this.#applier.apply(snapshot, this.#target())
         this.#hasApplied = true
       } catch (thrown) {
         if (isHookFailure(thrown)) this.#loaded = undefined
         // The files still contain this revision. The process may still be starting, for example after a reboot.
-        if (isHookFailure(thrown) && this.#applier.activeDigest === snapshot.digest)
+        if (isHookFailure(thrown) && this.#applier.activeValues === snapshot.values)
           this.#retryLater(client, snapshot)
         throw thrown
       }
@@ -161,7 +162,7 @@ class FileSync {
   async #reload(revision: RenderedRevision): Promise<void> {
     this.#loaded = undefined
     await this.#applier.reload(revision)
-    this.#loaded = revision.digest
+    this.#loaded = revision
   }
 
   #retryLater(client: SocketClient, snapshot: Snapshot): void {
@@ -177,7 +178,7 @@ class FileSync {
     })
   }
 
-  #target(digest: string): Target {
+  #target(): Target {
     const { group, clock = nodeClock } = this.#options
     let hasReported = false
     return {
@@ -187,13 +188,13 @@ class FileSync {
         if (hasChangedFiles && !hasReported) this.#print(`wrote revision ${revision.revision} of ${group}`)
         hasReported = true
         // A revision that failed its check never reached the process, so its rollback needs no reload.
-        if (!hasChangedFiles && this.#loaded === digest) return
+        if (!hasChangedFiles && isSameRevision(this.#loaded, revision)) return
         await this.#reload(revision)
       },
       adopt: (next, loaded) => {
-        if (this.#loaded !== loaded.digest || next.files.length === 0) return false
+        if (!isSameRevision(this.#loaded, loaded) || next.files.length === 0) return false
         if (this.#applier.reloadNeeds(next, loaded)) return false
-        this.#loaded = next.digest
+        this.#loaded = next
         return true
       },
       watch: durationMs => new Promise(resolve => clock.startTimer(durationMs, () => resolve(true))),

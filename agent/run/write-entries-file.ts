@@ -1,25 +1,12 @@
 import { constants } from 'node:fs'
-import {
-  chmod,
-  type FileHandle,
-  lstat,
-  mkdir,
-  open,
-  readFile,
-  readlink,
-  rename,
-  rm,
-  stat,
-  unlink,
-} from 'node:fs/promises'
-import { dirname, isAbsolute, join, resolve } from 'node:path'
+import { type FileHandle, lstat, open, readFile, rename, rm, stat, unlink } from 'node:fs/promises'
+import { dirname } from 'node:path'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { type FileAccess, hasAccess } from './file-access.ts'
+import { withTarget } from './file-target.ts'
 
 const NEW_FILE_MODE = 0o600
-const NEW_FOLDER_MODE = 0o755
 const MODE_BITS = 0o7777
-const LINKS_MAX = 40
 
 /** Errors that prevent an atomic replace: the file is a mount point, or its folder or owner is not ours. */
 const IN_PLACE = new Set(['EACCES', 'EBUSY', 'ENOTSUP', 'EPERM', 'EROFS', 'EXDEV'])
@@ -29,50 +16,42 @@ const IN_PLACE = new Set(['EACCES', 'EBUSY', 'ENOTSUP', 'EPERM', 'EROFS', 'EXDEV
  * the mode, owner, group and symlinks. If that is impossible, as for a file mounted into a container, it writes in
  * place. A new file gets `newMode`, which defaults to owner-only. `access` overrides the mode and owner before the
  * content is visible. Creates missing folders. Resolves with whether the content changed. Throws
- * `KONOR_RUN_FILE_FAILED`.
+ * `KONOR_RUN_FILE_FAILED`. See `TargetOptions` for `isGuarded`.
  */
 export async function writeEntriesFile(
   path: string,
   text: string | Buffer,
   newMode = NEW_FILE_MODE,
   access: FileAccess = {},
+  isGuarded = false,
 ): Promise<boolean> {
-  try {
-    const target = await resolveLinks(path)
-    const existing = await unlessMissing(stat(target))
+  return withTarget(path, { isGuarded, makesFolders: true }, async target => {
+    const existing = await unlessMissing(lstat(target))
     const isSame = existing?.isFile() === true && (await readsAs(target, text))
     if (isSame && hasAccess(existing, access)) return false
-    if (existing === undefined) await makeFolders(dirname(resolve(target)))
     if (existing !== undefined && (!existing.isFile() || existing.nlink > 1))
       await writeInPlace(target, text, access)
     else await replaceOrWrite(target, text, existing, newMode, access)
     return !isSame
-  } catch (cause) {
+  }).catch((cause: unknown) => {
     const why = cause instanceof Error ? cause.message : String(cause)
     throw new KonorError('KONOR_RUN_FILE_FAILED', `cannot write ${path}: ${why}`, { cause })
-  }
+  })
 }
 
 /**
- * Snapshots a file before it is written. The returned function restores the content, or removes the file if it did not
- * exist. It leaves a pipe or an unreadable file unchanged.
+ * Snapshots a file before it is written. The returned function restores the content, mode and owner, or removes the
+ * file if it did not exist. It leaves a pipe or an unreadable file unchanged.
  */
-export async function rememberFile(path: string): Promise<() => Promise<void>> {
-  const existing = await stat(path).catch(codeOf)
-  if (existing === 'ENOENT') return async () => rm(await resolveLinks(path), { force: true })
-  if (typeof existing === 'string' || !existing.isFile()) return () => Promise.resolve()
-  const bytes = await readFile(path).catch(() => undefined)
-  return async () => {
-    if (bytes !== undefined) await writeEntriesFile(path, bytes, undefined, accessOf(existing))
-  }
-}
-
-/** The mode ignores the umask, because the file's reader may be another user. The file's own mode protects it. */
-async function makeFolders(folder: string): Promise<void> {
-  const first = await mkdir(folder, { recursive: true, mode: NEW_FOLDER_MODE })
-  if (first === undefined) return
-  for (let made = folder; made.length >= first.length; made = dirname(made))
-    await chmod(made, NEW_FOLDER_MODE)
+export async function rememberFile(path: string, isGuarded: boolean): Promise<() => Promise<unknown>> {
+  const leave = (): Promise<void> => Promise.resolve()
+  const remove = (): Promise<void> => unlessMissing(withTarget(path, { isGuarded }, unlink))
+  return withTarget(path, { isGuarded }, async target => {
+    const existing = await lstat(target)
+    if (!existing.isFile()) return leave
+    const bytes = await readFile(target, { flag: constants.O_RDONLY | constants.O_NOFOLLOW })
+    return () => writeEntriesFile(path, bytes, undefined, accessOf(existing), isGuarded)
+  }).catch((cause: unknown) => (codeOf(cause) === 'ENOENT' ? remove : leave))
 }
 
 async function replaceOrWrite(
@@ -133,13 +112,16 @@ async function setAccess(file: FileHandle, access: FileAccess): Promise<void> {
   const made = await file.stat()
   if (!made.isFile() || hasAccess(made, access)) return
   const { mode, uid = made.uid, gid = made.gid } = access
-  if (made.uid !== uid || made.gid !== gid) await file.chown(uid, gid)
+  const changesOwner = made.uid !== uid || made.gid !== gid
+  if (changesOwner && made.nlink > 1)
+    throw new Error('cannot change the owner of a file with several hard links')
+  if (changesOwner) await file.chown(uid, gid)
   if (mode !== undefined) await file.chmod(mode)
 }
 
 /** Writes before truncating, so that the file is never empty. */
 async function writeInPlace(path: string, text: string | Buffer, access: FileAccess): Promise<void> {
-  const file = await open(path, constants.O_WRONLY)
+  const file = await open(path, constants.O_WRONLY | constants.O_NOFOLLOW)
   try {
     await setAccess(file, access)
     const bytes = Buffer.from(text)
@@ -150,17 +132,6 @@ async function writeInPlace(path: string, text: string | Buffer, access: FileAcc
   } finally {
     await file.close()
   }
-}
-
-/** Resolves symlinks, even if the target does not exist yet. */
-async function resolveLinks(path: string): Promise<string> {
-  let target = path
-  for (let followed = 0; (await unlessMissing(lstat(target)))?.isSymbolicLink(); followed++) {
-    if (followed > LINKS_MAX) throw new Error('too many levels of symbolic links')
-    const next = await readlink(target)
-    target = isAbsolute(next) ? next : join(dirname(target), next)
-  }
-  return target
 }
 
 /** Used to skip unchanged files, so that a process that watches them is not woken. */

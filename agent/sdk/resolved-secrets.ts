@@ -1,8 +1,8 @@
 import { type CborValue, isCborMap } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
-import { textsOf, withoutSecrets } from '../../runtime/lib/masking/without-secrets.ts'
 import type { SecretResolver } from './konor-client.ts'
+import { masked, noteSecret } from './secret-mask.ts'
 import type { Snapshot } from './snapshot.ts'
 
 /** Limits of one revision: distinct references, the length of one, and the size of its value. */
@@ -19,14 +19,19 @@ export interface ResolvedSecretsOptions {
   /** Throws `KONOR_SECRET_UNAVAILABLE` to be called again. Any other error rejects the revision. */
   readonly resolver: SecretResolver
   readonly clock: Clock
-  /** Whether a resolver that exceeds its time is called again. Otherwise the revision is rejected. */
-  readonly retriesTimeouts?: boolean
+  /**
+   * Whether the resolver separates an outage from a refusal. A timeout is then an outage. Otherwise a return to good
+   * values uses memory after any failure, so that a rollback works without the store.
+   */
+  readonly detectsOutages?: boolean
   /** Reports each new reason for a wait, and each rejection that does not end the process. */
   readonly print?: (line: string) => void
 }
 
 interface Remembered {
   readonly digest: string
+  /** The latest revision with this digest. A rollback is a new revision. */
+  revision: number
   /** Values by reference. */
   readonly values: ReadonlyMap<string, string>
   /** False for a candidate, and after a rejection or a rollback. The secret may have been corrected since. */
@@ -35,7 +40,7 @@ interface Remembered {
 
 /**
  * Replaces `{ $secret: REFERENCE }` by its value. Each new revision reads all its references. The values of recent
- * revisions stay in memory, so that a rollback restores them without the store. It outlives a client's connection.
+ * revisions stay in memory, for a restart and for a rollback while the store is down. It outlives a connection.
  */
 export class ResolvedSecrets {
   readonly #options: ResolvedSecretsOptions
@@ -62,7 +67,7 @@ export class ResolvedSecrets {
     let lastWhy = ''
     for (let delayMs = RETRY_MIN_MS; ; delayMs = Math.min(2 * delayMs, RETRY_MAX_MS)) {
       try {
-        const values = await this.#valuesOf(snapshot.digest, references, signal)
+        const values = await this.#valuesOf(snapshot, references, signal)
         return { ...snapshot, values: replaced(snapshot.values, values) as Snapshot['values'] }
       } catch (thrown) {
         signal.throwIfAborted()
@@ -79,7 +84,7 @@ export class ResolvedSecrets {
   noteServed(digest: string): void {
     this.#hasServed = true
     const at = this.#revisions.findIndex(one => one.digest === digest)
-    if (at < 0) this.#remember({ digest, values: new Map(), isGood: true })
+    if (at < 0) this.#remember({ digest, revision: 0, values: new Map(), isGood: true })
     else this.#revisions.slice(at).forEach((one, later) => (one.isGood = later === 0))
   }
 
@@ -88,7 +93,7 @@ export class ResolvedSecrets {
     if (known !== undefined) known.isGood = isApplied
   }
 
-  /** Redacts every remembered value. */
+  /** Redacts every remembered value, and the other secrets that this process has resolved. */
   mask(text: string): string {
     return masked(
       text,
@@ -101,20 +106,23 @@ export class ResolvedSecrets {
   }
 
   async #valuesOf(
-    digest: string,
+    { digest, revision }: Snapshot,
     references: ReadonlyMap<string, string>,
     signal: AbortSignal,
   ): Promise<ReadonlyMap<string, string>> {
     const known = this.#revisions.find(one => one.digest === digest)
-    if (known?.isGood === true) return known.values
+    if (known?.isGood === true && known.revision === revision) return known.values
     try {
       const values = await this.#readAll(references, signal)
       signal.throwIfAborted()
-      this.#remember({ digest, values, isGood: false })
+      this.#remember({ digest, revision, values, isGood: false })
       return values
     } catch (thrown) {
-      if (known !== undefined && isKonorError(thrown, 'KONOR_SECRET_UNAVAILABLE')) return known.values
-      throw thrown
+      const mayBeOutage = this.#options.detectsOutages !== true && known?.isGood === true
+      if (known === undefined || !(mayBeOutage || isKonorError(thrown, 'KONOR_SECRET_UNAVAILABLE')))
+        throw thrown
+      known.revision = revision
+      return known.values
     }
   }
 
@@ -147,13 +155,13 @@ export class ResolvedSecrets {
     const failure = definite ?? failures[0]
     if (failure === undefined) return values
     const { key, thrown } = failure
-    const why = this.mask(masked(thrown instanceof Error ? thrown.message : String(thrown), values.values()))
+    const why = this.mask(thrown instanceof Error ? thrown.message : String(thrown))
     if (definite !== undefined) throw unresolved(key, why)
     throw new KonorError('KONOR_SECRET_UNAVAILABLE', `waiting for the secret ${key}: ${why}`)
   }
 
   async #read(reference: string, outer: AbortSignal): Promise<string> {
-    const { resolver, clock, retriesTimeouts = false } = this.#options
+    const { resolver, clock, detectsOutages = false } = this.#options
     outer.throwIfAborted()
     const reading = new AbortController()
     const { signal } = reading
@@ -164,13 +172,14 @@ export class ResolvedSecrets {
     outer.addEventListener('abort', abort)
     const cancel = clock.startTimer(RESOLVE_TIMEOUT_MS, () => {
       const why = `no response within ${RESOLVE_TIMEOUT_MS / 1_000} s`
-      reading.abort(retriesTimeouts ? new KonorError('KONOR_SECRET_UNAVAILABLE', why) : new Error(why))
+      reading.abort(detectsOutages ? new KonorError('KONOR_SECRET_UNAVAILABLE', why) : new Error(why))
     })
     try {
       const value: unknown = await Promise.race([aborted, resolver(reference, signal)])
       if (typeof value !== 'string') throw new Error('the resolver did not return a string')
       if (Buffer.byteLength(value) > SECRET_MAX_BYTES)
         throw new Error(`the value is larger than ${SECRET_MAX_BYTES / 1024} KiB`)
+      noteSecret(value)
       return value
     } finally {
       cancel()
@@ -189,15 +198,6 @@ export class ResolvedSecrets {
       signal.addEventListener('abort', end)
     })
   }
-}
-
-/** Quoted output has trimmed lines, and `…` marks where its start was cut off. */
-function masked(text: string, values: Iterable<string>): string {
-  const forms = [...new Set(values)].flatMap(textsOf).flatMap(form => [form, form.trim()])
-  return withoutSecrets(text, forms)
-    .split(/(?=…)/)
-    .map(part => (part.startsWith('…') ? withoutSecrets(part, forms) : part))
-    .join('')
 }
 
 function unresolved(key: string, why: string): KonorError {

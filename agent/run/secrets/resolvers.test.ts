@@ -3,6 +3,7 @@ import { createServer, type IncomingHttpHeaders, type ServerResponse } from 'nod
 import { createServer as createTlsServer } from 'node:https'
 import type { AddressInfo, Server } from 'node:net'
 import test, { type ExecutionContext } from 'ava'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
 import { selfSigned } from '../../../simulations/kit/self-signed.test.kit.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
@@ -10,6 +11,7 @@ import { testWith } from '../../../simulations/kit/test-with.test.kit.ts'
 import type { SecretResolver } from '../../sdk/konor-client.ts'
 import { RESOLVE_TIMEOUT_MS, ResolvedSecrets } from '../../sdk/resolved-secrets.ts'
 import { emptySnapshot, type Snapshot } from '../../sdk/snapshot.ts'
+import { QUOTING_FILTERS } from '../templates/quoting-filters.ts'
 import { commandResolver } from './command-resolver.ts'
 import { vaultResolver } from './vault-resolver.ts'
 
@@ -83,7 +85,7 @@ test('a --resolve command that hangs is retried', async t => {
       nodeClock.startTimer(delayMs === RESOLVE_TIMEOUT_MS ? 0 : delayMs, fire),
   }
   const resolver = commandResolver('sleep 600 | cat', process.env)
-  const secrets = new ResolvedSecrets({ resolver, clock, retriesTimeouts: true })
+  const secrets = new ResolvedSecrets({ resolver, clock, detectsOutages: true })
   const stop = new AbortController()
   const waiting = secrets.resolve(snapshotOf('a', { a: { $secret: 'x:a' } }), stop.signal, why =>
     stop.abort(new Error(why)),
@@ -110,4 +112,40 @@ test('rejected revisions do not displace the secrets of the good one, and cut va
   for (let bad = 0; bad < 20; bad++) await serve(`bad-${bad}`, false)
   t.is(await serve('good', true), 'long-secret-1')
   t.is(secrets.mask('exited 1: …secret-1 is wrong'), 'exited 1: …••• is wrong')
+})
+
+test('a new revision with an earlier digest asks the store, and uses memory only during an outage', async t => {
+  let respond = (): string => 'first-secret'
+  const secrets = new ResolvedSecrets({ resolver: () => respond(), clock: nodeClock, detectsOutages: true })
+  const serve = async (revision: number): Promise<unknown> => {
+    const { values } = await secrets.resolve(
+      { ...snapshotOf('a', { a: { $secret: 'x:a' } }), revision },
+      signal,
+    )
+    secrets.noteServed('a')
+    return values['a']
+  }
+  await serve(1)
+  respond = () => {
+    throw new Error('revoked')
+  }
+  t.is(await serve(1), 'first-secret')
+  await t.throwsAsync(serve(2), { message: /revoked/ })
+  respond = () => {
+    throw new KonorError('KONOR_SECRET_UNAVAILABLE', 'sealed')
+  }
+  t.is(await serve(3), 'first-secret')
+})
+
+test('a secret is masked after many revisions, and in the form of every quoting filter', async t => {
+  const secret = `Qa'Qb"Qc\\Qd\u2028Qe\r\nQf'Qg`
+  const secrets = new ResolvedSecrets({
+    resolver: name => (name === 'x:0' ? secret : name),
+    clock: nodeClock,
+  })
+  for (let at = 0; at < 20; at++)
+    await secrets.resolve(snapshotOf(`${at}`, { a: { $secret: `x:${at}` } }), signal)
+  for (const quote of Object.values(QUOTING_FILTERS))
+    for (const text of [quote(secret), quote(QUOTING_FILTERS.json(secret))])
+      for (const part of [text, ...text.split(/\r?\n/)]) t.notRegex(secrets.mask(part), /Q/, part)
 })

@@ -144,3 +144,74 @@ test('an invalid --resolve is refused before anything starts', async t => {
     await t.throwsAsync(runOnce({ group: 'g', socket, command: ['true'], resolve, environment }), { message })
   }
 })
+
+test('the command of another scheme does not receive the Vault token', async t => {
+  const { run, options } = await setup(t)
+  const environment = { VAULT_ADDR: 'http://127.0.0.1:1', VAULT_TOKEN: 'token' }
+  const resolve = ['vault', 'store=echo "${VAULT_TOKEN-unset}"']
+  const [file, { signal }] = [join(run.folder, 'file'), new AbortController()]
+  await syncFiles({ ...options, resolve, environment, files: [`password=${file}`], once: true, signal })
+  t.is(readFileSync(file, 'utf8'), 'unset')
+})
+
+test('a corrected secret reaches a command, and a bad one is undone, under the same digest', async t => {
+  const { run, options, put } = await setup(t)
+  const done = run.start(SERVICE, { ...options, verify: '[ "$PASSWORD" != wrong-secret ]' })
+  await until(() => outcomes(run).includes('1 ok') && run.lines().length === 1)
+  put('a', 'corrected')
+  run.groups.activate('g', reference('a'))
+  await until(() => outcomes(run).includes('2 ok') && run.lines().at(-1) === 'corrected')
+  put('a', 'wrong-secret')
+  const before = run.lines().length
+  run.groups.activate('g', reference('a'))
+  await until(() => outcomes(run).length === 3 && run.lines().slice(before).includes('corrected'))
+  t.regex(outcomes(run)[2] ?? '', /^3 rejected/)
+  run.signals.emit('SIGTERM')
+  await done
+})
+
+test('a corrected secret reaches a --reload command under the same digest', async t => {
+  const { run, options, put } = await setup(t)
+  const stop = new AbortController()
+  const reload = `echo "$PASSWORD" >> ${run.folder}/out`
+  const done = syncFiles({ ...options, files: [], reload, signal: stop.signal })
+  await until(() => outcomes(run).includes('1 ok'))
+  put('a', 'corrected')
+  run.groups.activate('g', reference('a'))
+  await until(() => outcomes(run).includes('2 ok'))
+  stop.abort()
+  await done
+  t.deepEqual(run.lines(), ['alpha-secret', 'corrected'])
+})
+
+test('a service without --resolve masks the secrets of another service', async t => {
+  const { run, options } = await setup(t)
+  const file = join(run.folder, 'file')
+  const once = { ...options, once: true, signal: new AbortController().signal }
+  await syncFiles({ ...once, files: [`password=${file}`] })
+  await t.throwsAsync(syncFiles({ ...once, resolve: [], files: [], reload: `cat ${file}; exit 1` }), {
+    message: /exited 1: •••$/,
+  })
+})
+
+test('the output of a start from the last run is not reported', async t => {
+  const { run, options, put, isWaiting } = await setup(t)
+  const file = join(run.folder, 'app.env')
+  put('app.env', 'PASSWORD=earlier-secret')
+  put('down', '')
+  await run.server.close()
+  const script = `echo "$PASSWORD"; echo $$ >> "$OUT"; exec sleep 600`
+  const done = run.start(script, { ...options, file, settleMs: 0 })
+  await until(() => run.lines().length === 1)
+  await run.restart()
+  await until(isWaiting)
+  process.kill(Number(run.lines()[0]), 'SIGKILL')
+  const failure = (): string | undefined =>
+    run.groups.happenings.flatMap(one =>
+      one.what === 'status' && one.status.state === 'failed' ? [one.status.said] : [],
+    )[0]
+  await until(() => failure() !== undefined)
+  t.is(failure(), 'was killed by SIGKILL')
+  run.signals.emit('SIGTERM')
+  await done
+})

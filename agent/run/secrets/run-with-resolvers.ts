@@ -28,7 +28,7 @@ export async function runWithResolvers<Result>(
   const { resolve, environment, clock = nodeClock } = settings
   const print = (line: string): void => settings.print(secrets.mask(line))
   const resolver = await resolverOf(resolve, environment)
-  const secrets: ResolvedSecrets = new ResolvedSecrets({ resolver, clock, print, retriesTimeouts: true })
+  const secrets: ResolvedSecrets = new ResolvedSecrets({ resolver, clock, print, detectsOutages: true })
   try {
     return await run({
       secrets,
@@ -45,6 +45,7 @@ export async function runWithResolvers<Result>(
 
 async function resolverOf(texts: readonly string[], environment: NodeJS.ProcessEnv): Promise<SecretResolver> {
   const resolvers = new Map<string, SecretResolver>()
+  const others = usesVault({ resolve: texts }) ? withoutVaultToken(environment) : environment
   for (const text of texts) {
     const [, name = '', script] = /^([a-z][a-z\d+.-]*)(?:=(.*\S.*))?$/is.exec(text) ?? []
     const scheme = name.toLowerCase()
@@ -56,7 +57,7 @@ async function resolverOf(texts: readonly string[], environment: NodeJS.ProcessE
       scheme,
       script === undefined
         ? (await import('./vault-resolver.ts')).vaultResolver(environment)
-        : commandResolver(script, environment),
+        : commandResolver(script, scheme === 'vault' ? environment : others),
     )
   }
   return (reference, signal) => {

@@ -63,3 +63,18 @@ test('a failure quotes no text of a template that is an entry, because it may be
   for (const text of [`{{${SECRET}}}`, `{%${SECRET}%}`, `{{ 1 | ${SECRET} }}`, `{{${SECRET}`])
     t.false(t.throws(() => render(text, true)).message.includes(SECRET))
 })
+
+test('no filter can build a list that expands beyond the memory limit', t => {
+  const scope = { values: { list: ['x'.repeat(1_000_000)] } }
+  const doubled =
+    '{% assign a = values.list %}{% for i in (1..6) %}{% assign a = a | concat: a %}{% endfor %}'
+  const grouped = '{% assign a = (1..64) | group_by_exp: "i", "values.list | reverse" | map: "name" %}'
+  for (const built of [doubled, grouped])
+    for (const use of ['{{ a | replace: "x", "" }}', '{% if "x" contains a %}{% endif %}'])
+      t.throws(() => renderLiquid({ name: 't', text: built + use, isEntry: false }, scope), {
+        message: /memory/,
+      })
+  const pushed =
+    '{% assign a = values.hosts %}{% for i in (1..1500) %}{% assign a = a | push: i %}{% endfor %}'
+  t.is(render(`${pushed}{{ a | size }}`), '1502')
+})

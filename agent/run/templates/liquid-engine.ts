@@ -53,19 +53,13 @@ function createLiquid(onToken: (token: Token) => void): Liquid {
   })
   for (const name of REMOVED_TAGS) delete liquid.tags[name]
   for (const name of Object.keys(liquid.filters)) if (REMOVED_FILTERS.test(name)) delete liquid.filters[name]
+  for (const [name, filter] of Object.entries(liquid.filters))
+    liquid.registerFilter(name, bounded(typeof filter === 'function' ? filter : filter.handler))
   for (const [name, quote] of Object.entries(QUOTING_FILTERS))
     liquid.registerFilter(name, function (value: unknown, argument: unknown) {
-      charge(this.context, value)
+      this.context.memoryLimit.use(expandedSize(value))
       return quote(toValue(value), argument)
     })
-  // A list that contains itself twice doubles in size at no cost, until another filter expands it.
-  for (const name of ['push', 'unshift']) {
-    const add = liquid.filters[name] as (list: unknown, item: unknown) => unknown
-    liquid.registerFilter(name, function (list: unknown, item: unknown) {
-      charge(this.context, item)
-      return add.call(this, list, item)
-    })
-  }
   const renderTemplates = liquid.renderer.renderTemplates.bind(liquid.renderer)
   liquid.renderer.renderTemplates = (templates, context, emitter) =>
     renderTemplates(
@@ -83,11 +77,33 @@ function* tracked(templates: readonly Template[], onToken: (token: Token) => voi
   }
 }
 
-/** Counts the expanded size of a value against the memory limit. */
-function charge(context: Context, value: unknown): void {
-  context.memoryLimit.use(typeof value === 'string' ? value.length : ITEM_UNITS)
-  if (typeof value === 'object' && value !== null && !(value instanceof Drop))
-    for (const member of Object.values(value)) charge(context, member)
+type Filter = Extract<Liquid['filters'][string], (...inputs: never) => unknown>
+
+/**
+ * A list can repeat a large value at no cost, until a filter or a comparison expands it. No filter may therefore return
+ * a list that would exceed the limit, and text that a filter makes from a list counts against it.
+ */
+function bounded(filter: Filter): Filter {
+  return function* (...inputs): Generator<unknown, unknown> {
+    const result: unknown = yield filter.apply(this, inputs)
+    if (isCollection(result) && expandedSize(result) > WORK_UNITS_MAX)
+      throw new TemplateValueError('rendering needs too much memory')
+    if (typeof result === 'string' && inputs.some(isCollection)) this.context.memoryLimit.use(result.length)
+    return result
+  }
+}
+
+function isCollection(value: unknown): value is object {
+  return typeof value === 'object' && value !== null && !(value instanceof Drop)
+}
+
+/** Stops counting above the limit. */
+function expandedSize(value: unknown): number {
+  if (!isCollection(value)) return typeof value === 'string' ? value.length + 1 : ITEM_UNITS
+  let size = ITEM_UNITS
+  for (const member of Array.isArray(value) ? (value as unknown[]) : Object.entries(value).flat())
+    if ((size += expandedSize(member)) > WORK_UNITS_MAX) break
+  return size
 }
 
 /** Collects the output of a template or a `capture`. */

@@ -1,12 +1,10 @@
+import { ESCAPES } from '../../../runtime/lib/masking/escapes.ts'
+
 /** A template used a value wrongly. The message never contains the value. */
 export class TemplateValueError extends Error {}
 
 /** Each filter returns a complete literal of its format, including the quotes. */
 export const QUOTING_FILTERS = { json, yaml, toml, shell, nginx, postgresql } as const
-
-/** YAML or TOML forbids these characters in a quoted string, or reads them as line breaks. */
-const UNPRINTABLE = /[\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]/g
-const BACKSLASH_ESCAPES: Readonly<Record<string, string>> = { '\n': 'n', '\r': 'r' }
 
 function json(value: unknown, indent?: unknown): string {
   return JSON.stringify(value ?? null, null, typeof indent === 'number' ? indent : 0)
@@ -32,7 +30,7 @@ function toml(value: unknown): string {
 }
 
 function shell(value: unknown): string {
-  return `'${scalarText('shell', value).replaceAll("'", "'\\''")}'`
+  return `'${ESCAPES.shell(scalarText('shell', value))}'`
 }
 
 /** nginx has no escape for `$`, so the template has to allow it with the argument `"variables"`. */
@@ -41,19 +39,14 @@ function nginx(value: unknown, allows?: unknown): string {
   const text = scalarText('nginx', value)
   if (text.includes('$') && allows !== 'variables')
     throw new TemplateValueError('nginx cannot escape a $ in a value. To allow it, use | nginx: "variables"')
-  return `"${text.replaceAll(/["\\\n\r]/g, withBackslash)}"`
+  return `"${ESCAPES.nginx(text)}"`
 }
 
 /** Quotes a value for `postgresql.conf`, where every type accepts the quoted form. It is not an SQL literal. */
 function postgresql(value: unknown): string {
   if (typeof value === 'boolean') return value ? 'on' : 'off'
   if (Number.isSafeInteger(value)) return json(value)
-  const text = scalarText('postgresql', value)
-  return `'${text.replaceAll(/[\\\n\r]/g, withBackslash).replaceAll("'", "''")}'`
-}
-
-function withBackslash(character: string): string {
-  return `\\${BACKSLASH_ESCAPES[character] ?? character}`
+  return `'${ESCAPES.postgresql(scalarText('postgresql', value))}'`
 }
 
 function scalarText(filter: string, value: unknown): string {
@@ -73,5 +66,5 @@ function membersOf(map: object, separator: string, quote: (value: unknown) => st
 }
 
 function doubleQuoted(text: string): string {
-  return json(text).replaceAll(UNPRINTABLE, one => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`)
+  return `"${ESCAPES.yamlOrToml(text)}"`
 }

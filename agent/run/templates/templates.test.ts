@@ -125,3 +125,49 @@ test('--on-drift restore pauses for a program that rewrites its file after each 
   await until(() => printed.some(line => line.startsWith('pausing --on-drift restore')))
   t.is(run.lines().length, 1 + RESTORES_MAX)
 })
+
+test('a failed reload after a restore leaves the drift, and is retried', async t => {
+  const run = await setupRun(t)
+  const [path, broken, printed] = [join(run.folder, 'page'), join(run.folder, 'broken'), [] as string[]]
+  run.groups.activate('g', { page: 'a' })
+  // It fails once after the test has created the file.
+  const reload = `! rm ${broken} 2>/dev/null && echo reloaded >> ${run.folder}/out`
+  void sync(t, run, {
+    files: [`page=${path}`],
+    reload,
+    onDrift: 'restore',
+    print: line => printed.push(line),
+  })
+  await until(() => outcomes(run).length === 1)
+  writeFileSync(broken, '')
+  rmSync(path)
+  await until(() => printed.includes(`${path} is no longer drifted`))
+  t.is(run.lines().length, 2)
+})
+
+for (const delivery of [{ onChange: 'none' }, { reload: 'true' }])
+  test(`a change that no template contains is a warning with ${Object.keys(delivery)[0]}`, async t => {
+    const run = await setupRun(t)
+    const printed: string[] = []
+    const template = [`key:page=${run.folder}/page`]
+    const done = run.start(SERVICE, { ...delivery, template, print: line => printed.push(line) })
+    const large = 'x'.repeat(100_000)
+    const huge = { a: large, b: large, c: large, d: large, e: large, f: large }
+    for (const [at, change] of [{}, { port: 2 }, { port: 2, 'rate-limit': 2 }, huge].entries()) {
+      run.groups.activate('g', { page: '{{ values.port }}', port: 1, 'rate-limit': 1, ...change })
+      await until(() => outcomes(run)[at] === `${at + 1} ok`)
+    }
+    run.signals.emit('SIGTERM')
+    await done
+    t.regex(printed.find(line => line.includes(' changed, ')) ?? '', /^rate-limit changed, but no --file/)
+    t.regex(printed.find(line => line.includes('too large')) ?? '', /only what the templates print$/)
+  })
+
+test('a start from templates alone reports that it has no variables', async t => {
+  const run = await setupRun(t)
+  const [path, printed] = [join(run.folder, 'page'), [] as string[]]
+  writeFileSync(path, 'a')
+  await run.server.close()
+  t.is(await run.start('true', { template: [`key:page=${path}`], print: line => printed.push(line) }), 0)
+  t.regex(printed.join('\n'), /starting with the files from the last run, and without variables/)
+})

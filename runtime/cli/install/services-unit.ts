@@ -1,9 +1,10 @@
 // Installs `konor run --services FILE` as a systemd service beside the agent.
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { existsSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import process from 'node:process'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { walkPath } from '../../../agent/run/walk-path.ts'
 import { type Step, tryOutput } from './machine.ts'
 import { isOurs, PATHS, quoted, SERVICE, systemctl, type Wanted } from './service-steps.ts'
 import { isSingleFile } from './single-file.ts'
@@ -11,16 +12,12 @@ import { isSingleFile } from './single-file.ts'
 export const SERVICES = 'konor-services'
 const UNIT = `/etc/systemd/system/${SERVICES}.service`
 const OTHERS_WRITE = 0o022
+const STICKY = 0o1000
 
 /** Validates the file, and returns the steps that run it. A service that already runs this content is left alone. */
 export function installServicesSteps(file: string, wanted: Wanted): readonly Step[] {
   mustBeValid(file)
-  const { uid, mode } = statSync(file)
-  if (uid !== 0 || (mode & OTHERS_WRITE) !== 0)
-    throw refusal(
-      `root runs the commands in ${file}, but another user can change it`,
-      'Give the file to root, and run chmod go-w on it.',
-    )
+  mustBelongToRoot(file)
   const [before, text] = [installedUnit(), unitOf(file, wanted)]
   if (before !== undefined && !isOurs(before))
     throw refusal(`${UNIT} was not written by this command`, 'Remove that unit, or omit --services.')
@@ -37,6 +34,18 @@ export function installServicesSteps(file: string, wanted: Wanted): readonly Ste
 export function uninstallServicesSteps(): readonly Step[] {
   if (!isOurs(installedUnit() ?? '')) return []
   return [systemctl('disable', '--now', SERVICES), { do: 'remove', path: UNIT }, systemctl('daemon-reload')]
+}
+
+/** A user who can change a folder or link on the path can replace the file. A sticky folder protects root's entries. */
+export function mustBelongToRoot(file: string): void {
+  for (const { path, stats } of walkPath(file).steps) {
+    const ignoresMode = stats.isSymbolicLink() || (stats.isDirectory() && (stats.mode & STICKY) !== 0)
+    if (stats.uid !== 0 || (!ignoresMode && (stats.mode & OTHERS_WRITE) !== 0))
+      throw refusal(
+        `root runs the commands in ${file}, but another user can change ${path}`,
+        `Move the file to /etc/konor, or give ${path} to root and run chmod go-w on it.`,
+      )
+  }
 }
 
 function installedUnit(): string | undefined {

@@ -1,5 +1,6 @@
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { encodedForms } from './encoded-forms.ts'
+import { ESCAPES } from './escapes.ts'
 
 /** Replaces a secret in redacted text. */
 export const HIDDEN = '•••'
@@ -8,13 +9,12 @@ const SHORT_LENGTH = 4
 /** The length at which a process and the agent truncate a reason. */
 const CUT_LENGTH = 1_024
 
-/** Returns every form in which a value could appear in an error: verbatim, line by line, as JSON and encoded. */
+/** Returns every form in which a value could appear in an error: verbatim, line by line, quoted and encoded. */
 export function textsOf(value: CborValue): readonly string[] {
   if (typeof value === 'string') {
-    const asJson = JSON.stringify(value).slice(1, -1)
-    return [...new Set([value, asJson, ...value.split('\n'), ...encodedForms(value)])].filter(
-      text => text.trim() !== '',
-    )
+    const plain = [...new Set([value, ESCAPES.json(value), ...value.split(/[\r\n]/)])]
+    const quoted = Object.values(ESCAPES).flatMap(escape => plain.map(escape))
+    return [...new Set([...plain, ...quoted, ...encodedForms(value)])].filter(text => text.trim() !== '')
   }
   if (value === null || typeof value !== 'object' || value instanceof Uint8Array)
     return textsOf(String(value))

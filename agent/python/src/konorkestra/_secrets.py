@@ -33,13 +33,14 @@ HIDDEN = "•••"
 @dataclass(repr=False)
 class _Remembered:
     digest: str
+    revision: int
     values: dict[str, str]
     is_good: bool = False
     """False for a candidate, and after a rejection or a rollback. The secret may have been corrected since."""
 
 
 class Secrets:
-    """Each new revision reads all its references. A rollback restores the earlier values from memory."""
+    """Each new revision reads all its references. If that fails, a rollback uses the earlier values."""
 
     def __init__(self, resolver: SecretResolver) -> None:
         self._resolver = resolver
@@ -52,9 +53,14 @@ class Secrets:
         for key, value in snapshot.values.items():
             _collect(value, key, references)
         known = next((one for one in self._revisions if one.digest == snapshot.digest), None)
-        if known is None or not known.is_good:
-            known = _Remembered(snapshot.digest, self._read_all(references))
-            self._remember(known)
+        if known is None or not known.is_good or known.revision != snapshot.revision:
+            try:
+                known = _Remembered(snapshot.digest, snapshot.revision, self._read_all(references))
+                self._remember(known)
+            except KonorError:
+                if known is None or not known.is_good:
+                    raise
+                known.revision = snapshot.revision
         if is_served:
             for one in self._revisions[self._revisions.index(known) :]:
                 one.is_good = one is known

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 
 /**
  * Replaces secret references by their values, and masks those values in rejection reasons. Each new revision reads all
- * its references. A rollback restores the earlier values from memory.
+ * its references. If that fails, a rollback uses the earlier values.
  */
 final class Secrets {
   /** The time limit for all references of one revision. */
@@ -41,6 +41,7 @@ final class Secrets {
     final Map<String, String> values;
     /** False for a candidate, and after a rejection or a rollback. The secret may have been corrected since. */
     volatile boolean isGood;
+    volatile long revision;
 
     Remembered(String digest, Map<String, String> values) {
       this.digest = digest;
@@ -62,7 +63,14 @@ final class Secrets {
     Map<String, String> references = new LinkedHashMap<>();
     snapshot.values().forEach((key, value) -> collect(value, key, references));
     Remembered known = revisions.stream().filter(one -> one.digest.equals(snapshot.digest()) && one.isGood)
-        .findAny().orElseGet(() -> remember(new Remembered(snapshot.digest(), readAll(references))));
+        .findAny().orElse(null);
+    try {
+      if (known == null || known.revision != snapshot.revision())
+        known = remember(new Remembered(snapshot.digest(), readAll(references)));
+    } catch (KonorException failed) {
+      if (known == null) throw failed;
+    }
+    known.revision = snapshot.revision();
     if (isServed)
       for (Remembered one : revisions.subList(revisions.indexOf(known), revisions.size())) one.isGood = one == known;
     if (references.isEmpty()) return snapshot;

@@ -56,6 +56,7 @@ public final class ConformanceClient {
 
   private static String secretOf(String reference) {
     if (reference.equals("test:missing")) throw new IllegalStateException("no such secret");
+    if (READS.get() == 7) throw new IllegalStateException("the store is down");
     return reference.replace("test:", "secret-") + "-" + READS.incrementAndGet();
   }
 
