@@ -37,12 +37,14 @@ type SecretResolver func(ctx context.Context, reference string) (string, error)
 
 type resolvedRevision struct {
 	digest string
-	values map[string]string
+	// revision is the latest one that read these values.
+	revision int64
+	values   map[string]string
 	// isGood is false for a candidate, and after a rejection or a rollback. Such secrets are read again.
 	isGood bool
 }
 
-// secrets resolves all references of each new revision. A rollback restores its values from memory.
+// secrets resolves all references of each new revision. If that fails, a rollback uses the earlier values.
 type secrets struct {
 	resolver SecretResolver
 	logger   *slog.Logger
@@ -63,13 +65,13 @@ func (s *secrets) resolve(ctx context.Context, snapshot *Snapshot, isServed bool
 		}
 	}
 	known := s.recall(snapshot.digest)
-	if known == nil {
-		values, err := s.readAll(ctx, references)
-		if err != nil {
+	if known == nil || known.revision != snapshot.revision {
+		if values, err := s.readAll(ctx, references); err == nil {
+			known = &resolvedRevision{digest: snapshot.digest, revision: snapshot.revision, values: values}
+			s.remember(known)
+		} else if known == nil {
 			return nil, err
 		}
-		known = &resolvedRevision{digest: snapshot.digest, values: values}
-		s.remember(known)
 	}
 	if isServed {
 		s.mu.Lock()

@@ -51,6 +51,9 @@ func connect(name string) *konorkestra.Client {
 				if reference == "test:missing" {
 					return "", errors.New("no such secret")
 				}
+				if count == 7 {
+					return "", errors.New("the store is down")
+				}
 				count++
 				return fmt.Sprintf("secret-%s-%d", strings.TrimPrefix(reference, "test:"), count), nil
 			}))
