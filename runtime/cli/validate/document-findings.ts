@@ -1,4 +1,5 @@
 // Checks across the documents of one job. Central runs the same checks, with its state in place of missing documents.
+import { flagProblems } from '../../core/manifest/flags/check-flag.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
 import { resolvePolicy } from '../../../policies/resolve-policy.ts'
@@ -55,7 +56,11 @@ export async function findingsAmong(documents: Documents): Promise<readonly Find
 async function remarksOn(document: ManifestDocument, all: Documents): Promise<readonly Remark[]> {
   switch (document.kind) {
     case 'ConfigSet':
-      return [...schemaViolations(document, all), ...doubtfulEntries(document)]
+      return [
+        ...flagProblems(document.entries, ['spec', 'entries']),
+        ...schemaViolations(document, all),
+        ...doubtfulEntries(document),
+      ]
     case 'Group':
       return orderCycles(document.name, all)
     case 'Policy':

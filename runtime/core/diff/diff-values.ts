@@ -1,3 +1,4 @@
+import { flagChanges } from './flag-changes.ts'
 import { redactLine, isSecretName, isLikelySecret } from '../manifest/detect-secrets.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import { changeParts, isLongLine, treeIn } from './change-parts.ts'
@@ -12,8 +13,8 @@ export function diffValues(change: ValueChange, bounds: DiffBounds): ValueDiff {
   const { key, before, after, isHidden } = change
   const sealed = sealedPart(change)
   if (sealed !== undefined) return { parts: [sealed], unshown: 0 }
-  const inJson = jsonChanges(key, before, after, bounds)
-  const changes = inJson.length > 0 ? inJson : memberChanges(key, before, after)
+  const inner = [...jsonChanges(key, before, after, bounds), ...flagChanges(key, before, after)]
+  const changes = inner.length > 0 ? inner : memberChanges(key, before, after)
   const needsRedaction = isHidden === undefined && [before, after].some(value => isLikelySecret(key, value))
   const parts = changes.slice(0, bounds.linesMax).flatMap(one => {
     const shown = changeParts(one, bounds)

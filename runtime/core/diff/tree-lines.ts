@@ -1,3 +1,4 @@
+import { flagIn } from '../manifest/flags/flag.ts'
 import { treeIn } from './change-parts.ts'
 import { diffText, type TextDiff } from './diff-text.ts'
 import { isTree } from './member-changes.ts'
@@ -25,6 +26,9 @@ export function treeLines(change: ValueChange, found: ValueDiff, bounds: DiffBou
   // A multi-line string inside a map would become one long line.
   const hasFile = found.parts.some(({ op, text }) => op === 'changed' && text !== undefined)
   if (hasFile || typeof before !== typeof after) return undefined
+  // The fields and the split of a flag are clearer by name. Only rules need their context.
+  const isFlag = [before, after].every(one => flagIn(one) !== undefined)
+  if (isFlag && !found.parts.some(({ path }) => path.startsWith(`${key}.targeting`))) return undefined
   const [old, updated] = [before, after].map(one => (typeof one === 'string' ? treeIn(one) : one))
   if (!isTree(old) || !isTree(updated)) return undefined
   if ([before, after].every(one => plainText(one).length <= SHORT_MAX)) return undefined

@@ -16,6 +16,8 @@ import { isRollback } from './group-order.ts'
 export interface PathRequest {
   readonly path: string
   readonly edit?: KeyEdit
+  /** The keys whose values the caller supplied. */
+  readonly written?: readonly string[]
   readonly broughtBack?: RestoredVersion
 }
 
@@ -44,8 +46,9 @@ export function documentAt(path: string, labels: Labels, entries: Entries): Conf
 
 /** A change with a base version applies that whole version, and not only the edited keys. */
 export function pathRequestOf({ path, set, remove, from, seal = [] }: EntryChange): PathRequest {
-  if (from !== undefined) return { path }
-  return { path, edit: { path, set: [...new Set([...Object.keys(set), ...seal])], remove } }
+  const written = Object.keys(set)
+  if (from !== undefined) return { path, written }
+  return { path, written, edit: { path, set: [...new Set([...written, ...seal])], remove } }
 }
 
 /** Seals the given keys, if present. The sealed form replaces the value everywhere downstream. */

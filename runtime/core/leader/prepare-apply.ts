@@ -6,10 +6,11 @@ import type { ApplyOptions, EntryChange } from '../contract/writes.ts'
 import { isPerson } from '../governance/person.ts'
 import { hiddenFrom } from '../governance/reader.ts'
 import { refuseSchemaViolations, schemaFor } from '../governance/schemas.ts'
-import { samePlaintext, type SealEntriesOptions } from '../governance/seal-entries.ts'
+import { samePlaintext } from '../governance/seal-entries.ts'
 import type { Blob } from '../../journal/journal.ts'
 import type { Entries, ManifestDocument } from '../manifest/manifest-document.ts'
 import type { Compiled } from '../planner/planning.ts'
+import { documentsToDeclare } from './documents-to-declare.ts'
 import { addedReferences, refuseHidden } from './added-references.ts'
 import { baselineOf, groupsBehindHead, liveVersions } from './baseline.ts'
 import { type CompiledJob, compileJob, declaredPolicies, headOf } from './compile-job.ts'
@@ -24,7 +25,6 @@ import {
   offerBlobs,
   plannedDocuments,
   repeatedChangeOf,
-  sealedDocuments,
   versionOfKey,
 } from './documents-to-changes.ts'
 import { documentAt, editedSet, type PathRequest, pathRequestOf, namedIn } from './edited-set.ts'
@@ -36,7 +36,6 @@ import {
   type DeclareBody,
   DRAFT_ACTION,
   packPlan,
-  ROLLBACK_ACTION,
   SEAL_ACTION,
   type SetChange,
   WITHDRAW_ACTION,
@@ -49,12 +48,6 @@ import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import { isSameLayering } from '../../../actors/vocabulary/layering.ts'
 import { refuseBadOrder } from './group-order.ts'
 import { prunedSets } from './pruned-sets.ts'
-
-/** How each job action treats sealed values. */
-const MODES: Readonly<Record<string, SealEntriesOptions['sealed']>> = {
-  [SEAL_ACTION]: 'renew',
-  [ROLLBACK_ACTION]: 'keep',
-}
 
 /** An apply as one input, with its sources. `from` is absent if the caller may not see the declared resources. */
 export interface PreparedApply extends Prepared {
@@ -85,11 +78,7 @@ export function prepareApply(
   refuseFailedChecks(preparation.evaluate, given)
   refuseBadOrder(preparation.view, given)
   const hooks = preparation.registry.applyHooks
-  const mutated = hooks.reduce(
-    (all, hook) => hook.mutate?.(preparation, request, all, pathRequests) ?? all,
-    given,
-  )
-  const declared = sealedDocuments(preparation, mutated, MODES[request.action])
+  const declared = documentsToDeclare(preparation, request, given, pathRequests)
   const edits = pathRequests.flatMap(({ edit }) => edit ?? [])
   const orders = hooks.flatMap(hook => hook.validate?.(preparation, request, declared, edits) ?? [])
   const adopted = adoptedGroups(preparation.view, declared, edits.length > 0)

@@ -19,6 +19,8 @@ export interface DocumentOrigin {
   readonly line: number
   /** The first few values that other YAML parsers read differently. */
   readonly asides?: readonly YamlWarning[]
+  /** The line of each invalid flag's problem, by pointer. Only the leader knows whether such a value is new. */
+  readonly flagLines?: Readonly<Record<string, number>>
 }
 
 /** Declares all entries of one path. Keys that it omits are removed from the head. */

@@ -1,3 +1,5 @@
+import { isFlagEntry } from './flags/flag.ts'
+import { FlagBudget } from './flags/check-flag.ts'
 import { whitespaceHint } from './normalize-source.ts'
 import { deferringChecks } from './deferred-checks.ts'
 import { YAML_WARNINGS_MAX, DOCUMENTS_MAX, refuseTooManyBytes, tooLarge } from './manifest-bounds.ts'
@@ -26,13 +28,15 @@ export function parseManifests(
   refuseTooManyBytes(sources)
   const problems = new Problems()
   const declared: Declared[] = []
+  const flags = new FlagBudget()
   let seen = 0
   for (const source of sources) {
     problems.hint = () => whitespaceHint(source.text)
     const found = readDocuments(source, (line, problem) => problems.add(source.file, () => line, problem))
     seen += found.length
     if (seen > DOCUMENTS_MAX) throw tooLarge(`more than ${DOCUMENTS_MAX} documents`, DOCUMENTS_MAX, seen)
-    for (const document of found) validate(source.file, document, { kinds, deferChecks }, declared, problems)
+    for (const document of found)
+      validate(source.file, document, { kinds, deferChecks, flags }, declared, problems)
   }
   problems.hint = () => ''
   refuseDuplicates(declared, problems)
@@ -45,10 +49,16 @@ export function parseManifests(
 
 type Declared = Extract<Validated, { readonly document: ManifestDocument }>
 
+interface Validation {
+  readonly kinds: readonly DocumentKind[]
+  readonly deferChecks: boolean
+  readonly flags: FlagBudget
+}
+
 function validate(
   file: string,
   read: ReadDocument,
-  { kinds, deferChecks }: { readonly kinds: readonly DocumentKind[]; readonly deferChecks: boolean },
+  { kinds, deferChecks, flags }: Validation,
   declared: Declared[],
   problems: Problems,
 ): void {
@@ -59,7 +69,7 @@ function validate(
   const validated = validateDocument(read.value, { file, line: read.lineOf(''), ...warnings }, kinds, checks)
   if ('document' in validated) {
     const { document } = validated
-    if (deferred.length === 0) declared.push(validated)
+    if (deferred.length === 0) declared.push({ ...validated, document: withFlagLines(document, read, flags) })
     else if (document.kind === 'Plain') declared.push({ ...validated, document: { ...document, deferred } })
     else throw new TypeError(`a ${document.kind} cannot carry deferred checks`)
   } else if ('unavailable' in validated) {
@@ -69,6 +79,17 @@ function validate(
     for (const { pointer, message } of validated.problems)
       problems.add(file, () => read.lineOf(pointer), { pointer: read.written?.(pointer) ?? pointer, message })
   }
+}
+
+function withFlagLines(document: ManifestDocument, read: ReadDocument, flags: FlagBudget): ManifestDocument {
+  if (document.kind !== 'ConfigSet') return document
+  const { entries } = document
+  const problems = Object.keys(entries)
+    .filter(key => isFlagEntry(entries[key]))
+    .flatMap(key => flags.problemOf(entries[key], ['spec', 'entries', key]) ?? [])
+  if (problems.length === 0) return document
+  const flagLines = Object.fromEntries(problems.map(({ pointer }) => [pointer, read.lineOf(pointer)]))
+  return { ...document, origin: { ...document.origin, flagLines } }
 }
 
 /** Rejects two documents for one resource, even if they are equal, because it is unclear which one to edit next. */

@@ -13,7 +13,7 @@ const entries = {
   type: 'object',
   maxProperties: ENTRIES_MAX,
   description:
-    'The key-value pairs. A key is a single-line string, and a value is any JSON value. { "$secret": "…" } is an opaque reference to an external secret.',
+    'The key-value pairs. A key is a single-line string, and a value is any JSON value. { "$secret": "…" } is an opaque reference to an external secret. { "$flag": … } is a feature flag in the format of flagd.',
 }
 
 /** The entries at a path. They are read and written per key, so the kind has custom routes: `config/{path}/{key}`. */

@@ -1,0 +1,63 @@
+import test from 'ava'
+import { writesOf } from '../../server/central/writes/writes.test.kit.ts'
+import { governed, manifests } from '../governance/central.test.kit.ts'
+import { flagEntry } from '../manifest/flags/flag.test.kit.ts'
+import { ADMIN, TestCore } from './core.test.kit.ts'
+import { SEAL_ACTION } from './commands/declare-body.ts'
+import { documentAt } from './edited-set.ts'
+import { prepareApply } from './prepare-apply.ts'
+
+const bad = flagEntry({ defaultVariant: 'zq-secret' })
+const declaring = (entries: object): string =>
+  manifests(`ConfigSet /shop ${JSON.stringify({ entries }, null, 1).replaceAll('\n', '\n ')}`)
+
+test('every write path refuses an invalid flag, and names its pointer', async t => {
+  const { first } = await governed(t)
+  const responses = {
+    put: await first('PUT', 'config/shop/k', { value: bad }),
+    patch: await first('PATCH', 'config/shop/', { set: { k: bad }, remove: [] }),
+    sealed: await first('PATCH', 'config/shop/', { set: { k: bad }, remove: [], seal: ['k'] }),
+    import: await first('POST', 'import', { changes: [{ path: '/shop', set: { k: bad } }] }),
+    apply: await first('POST', 'apply', declaring({ k: bad })),
+    diff: await first('POST', 'diff', declaring({ k: bad })),
+    request: await first('POST', 'requests', { changes: [{ path: '/shop', set: { k: bad } }], submit: true }),
+  }
+  for (const [name, { status, body }] of Object.entries(responses)) {
+    t.true(status >= 400, name)
+    t.regex(JSON.stringify(body), /k\/\$flag\/defaultVariant/, name)
+    t.notRegex(JSON.stringify(body), /zq-secret/, name)
+  }
+  t.like(responses.apply.body.errors[0], { pointer: '/spec/entries/k/$flag/defaultVariant', line: 13 })
+  t.is((await first('GET', 'config/shop/k')).status, 404)
+})
+
+test('an invalid flag of an earlier release blocks neither other changes nor an undo', async t => {
+  const core = await TestCore.start()
+  t.teardown(() => core.stop())
+  const old = { $flag: 'anything' }
+  // Resealing skips validation, so it can store what an earlier release stored.
+  const request = { id: 'earlier', caller: ADMIN, action: SEAL_ACTION, options: {} }
+  await core.leader.submit(preparation =>
+    prepareApply(preparation, request, [documentAt('/shop', {}, { old })]),
+  )
+  const writes = writesOf(core)
+  const change = (set: object, more = {}) =>
+    writes.changeEntries({ path: '/shop', set: { ...set }, remove: [], ...more }, ADMIN)
+  await t.notThrowsAsync(change({ limit: 1 }))
+  await t.notThrowsAsync(core.apply(declaring({ old, limit: 2 })))
+  await t.throwsAsync(change({ copy: old }), { message: /^invalid flag in \/shop: copy\/\$flag: / })
+  await change({ old: flagEntry() })
+  await t.notThrowsAsync(change({}, { isRollback: true }))
+  await t.notThrowsAsync(change({ limit: 3 }, { from: 1 }))
+})
+
+test('one job validates a bounded amount of flags, and unchanged flags do not count', async t => {
+  const core = await TestCore.start()
+  t.teardown(() => core.stop())
+  const large = flagEntry({ metadata: { text: 'x'.repeat(100_000) } })
+  const flags = (length: number) =>
+    declaring(Object.fromEntries(Array.from({ length }, (_, index) => [`k${index}`, large])))
+  await t.throwsAsync(core.apply(flags(12)), { message: /at most 1 MiB of flags/ })
+  await core.apply(flags(6))
+  await t.notThrowsAsync(core.apply(flags(12)))
+})
