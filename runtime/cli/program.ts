@@ -18,6 +18,7 @@ import { declareDelete } from './commands/delete.ts'
 import { declareDeploy } from './commands/deploy.ts'
 import { declareDescribe } from './commands/describe.ts'
 import { declareDiff } from './commands/diff.ts'
+import { declareFlag } from './commands/flag.ts'
 import { declareFreeze } from './commands/freeze.ts'
 import { declareGet } from './commands/get.ts'
 import { declareGossip } from './commands/gossip.ts'
@@ -66,6 +67,7 @@ const COMMAND_GROUPS: Readonly<Record<string, readonly DeclareCliCommand[]>> = {
     declarePlan,
     declareValidate,
     declareConfig,
+    declareFlag,
     declareDelete,
     declareRequest,
   ],

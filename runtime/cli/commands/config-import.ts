@@ -79,6 +79,7 @@ export function declareConfigImport(config: Command): void {
         'konor config import /shop maps.yaml --as configmap',
         'Import each Kubernetes ConfigMap as a ConfigSet',
       ],
+      ['konor config import /shop flags.json --as flagd', 'Import the feature flags of a flagd file'],
     ],
     next: 'konor config get PATH.',
   })

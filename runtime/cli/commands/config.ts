@@ -267,12 +267,7 @@ function keyRoute(path: string, key: string): string {
  * Resolves `PATH/KEY`. Imported keys can contain slashes, so the longest path that has the key wins. If none does,
  * throws central's error for the longest path, or `noPath` if no prefix is a valid path.
  */
-export async function keyAt(
-  client: Client,
-  named: string,
-  query: Query,
-  noPath: RemoteError,
-): Promise<KeyView> {
+export async function keyAt(client: Client, named: string, query: Query, noPath: Error): Promise<KeyView> {
   let absent: RemoteError | undefined
   for (let at = named.lastIndexOf('/', named.length - 2); at > 0; at = named.lastIndexOf('/', at - 1)) {
     const path = named.slice(0, at)

@@ -6,6 +6,7 @@ import { readText } from '../text-file.ts'
 import { FileFindings } from './file-findings.ts'
 import type { ImportedSet, StoreReader } from './imported-set.ts'
 import { readConfigMaps } from './read-configmaps.ts'
+import { readFlagd } from './read-flagd.ts'
 import { readConsul } from './read-consul.ts'
 import { FILE_FORMATS, formatOf, type ReadingOptions, readValues } from './read-values.ts'
 
@@ -13,6 +14,7 @@ import { FILE_FORMATS, formatOf, type ReadingOptions, readValues } from './read-
 const STORE_READERS: ReadonlyMap<string, StoreReader> = new Map([
   ['consul', readConsul],
   ['configmap', readConfigMaps],
+  ['flagd', readFlagd],
 ])
 
 export const IMPORT_FORMATS: readonly string[] = [...FILE_FORMATS, ...STORE_READERS.keys()]

@@ -42,7 +42,13 @@ function* leavesOf<Value>(
   above: string,
 ): Generator<readonly [string, Value]> {
   for (const [key, value] of Object.entries(values))
-    if (!isMap(value) || Object.keys(value).length === 0 || '$secret' in value || isSealed(value))
+    if (
+      !isMap(value) ||
+      Object.keys(value).length === 0 ||
+      '$secret' in value ||
+      '$flag' in value ||
+      isSealed(value)
+    )
       yield [above + key, value]
     else yield* leavesOf(value as Readonly<Record<string, Value>>, `${above}${key}.`)
 }

@@ -1,0 +1,103 @@
+import type { Command } from 'commander'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { CompiledFlag } from '../../../agent/openfeature/flagd-flag.ts'
+import { flagProblem } from '../../core/manifest/flags/check-flag.ts'
+import { type Fields, FLAG_KEY, isFields, isFlagEntry } from '../../core/manifest/flags/flag.ts'
+import { flagd } from '../../core/manifest/flags/flagd-library.ts'
+import { visibleText } from '../../lib/ports/printable-text.ts'
+import { isSealed } from '../../lib/sealing/sealed-value.ts'
+import { addExamples } from '../command-help.ts'
+import { openSession, type Session } from '../session.ts'
+import { keyAt } from './config.ts'
+
+interface EvalOptions {
+  readonly at?: string
+  readonly reveal?: boolean
+}
+
+export function declareFlag(program: Command): void {
+  const flag = program.command('flag').summary('evaluate feature flags')
+  flag.description('Evaluate feature flags. A flag is an entry, so konor config and konor apply change it.')
+  // The program consumes every --context, because that is also a global option.
+  const contexts: string[] = []
+  program.on('option:context', (value: string) => contexts.push(value))
+  const evaluate = flag
+    .command('eval')
+    .summary('print the variant of a flag that a user gets')
+    .argument('<path>', 'PATH/KEY of the flag')
+    .option(
+      '--context <json>',
+      'evaluation context as a JSON object; targetingKey identifies the user. To also select a cluster, repeat the option with its name',
+    )
+    .option('--at <version>', 'evaluate this version instead of the head')
+    .option('--reveal', 'decrypt a sealed flag; requires the publisher role and is audited')
+    .action(async (path: string, options: EvalOptions, command: Command) => {
+      const given = contexts.splice(0)
+      const cluster = given.findLast(one => !isJsonLike(one))
+      program.setOptionValueWithSource('context', cluster, cluster === undefined ? 'default' : 'cli')
+      const context = contextIn(given.findLast(isJsonLike) ?? '{}')
+      return printEvaluation(await openSession(command), path, context, options)
+    })
+  for (const command of [flag, evaluate])
+    addExamples(command, {
+      examples: [
+        [
+          `konor flag eval /shop/new-checkout --context '{"targetingKey":"user-1"}'`,
+          'Evaluate a flag for one user',
+        ],
+      ],
+      next: 'konor config set PATH KEY=@FILE changes the flag.',
+    })
+}
+
+function isJsonLike(text: string): boolean {
+  return /[{["=:]/.test(text)
+}
+
+async function printEvaluation(
+  session: Session,
+  path: string,
+  context: Fields,
+  options: EvalOptions,
+): Promise<void> {
+  const query = { version: options.at, reveal: options.reveal }
+  const noPath = usage(`expected PATH/KEY, such as /shop/new-checkout, found ${path}`)
+  const { key, value: entry, running = [] } = await keyAt(session.client(), path, query, noPath)
+  if (isSealed(entry)) throw usage(`${path} is sealed: add --reveal to evaluate it`)
+  if (!isFlagEntry(entry)) throw usage(`${path} is not a flag: expected a value of the form { "$flag": … }`)
+  const problem = flagProblem(entry, [])
+  if (problem !== undefined)
+    throw usage(`${path} is not a valid flag: ${problem.pointer}: ${problem.message}`)
+  const { compileFlag } = await import('../../../agent/openfeature/flagd-flag.ts')
+  const result = compileFlag(flagd(), key, entry[FLAG_KEY])(context as Parameters<CompiledFlag>[0])
+  if (result.errorCode !== undefined)
+    throw usage(`cannot evaluate ${path} for this context: ${result.errorMessage}`)
+  const { value = null, variant = null, reason } = result
+  const others = running.flatMap(({ groups }) => groups)
+  if (others.length > 0)
+    session.io.note(`this is the newest version; another one runs in ${others.join(', ')}`)
+  const served =
+    variant === null ? "the default in the program's code" : `${JSON.stringify(value)}, variant ${variant}`
+  await session.print({
+    data: { value, variant, reason },
+    names: [path],
+    text: () => `${visibleText(served)} (${reason})\n`,
+  })
+}
+
+function contextIn(text: string): Fields {
+  let context: unknown
+  try {
+    context = JSON.parse(text)
+  } catch {
+    // The error below explains the format.
+  }
+  if (isFields(context) && typeof (context['targetingKey'] ?? '') === 'string') return context
+  throw usage(
+    `--context expects a JSON object whose targetingKey is a string, such as '{"targetingKey":"user-1"}'`,
+  )
+}
+
+function usage(message: string): KonorError {
+  return new KonorError('KONOR_CLI_USAGE', message)
+}
