@@ -11,6 +11,7 @@ import './styles/frame.css'
 import './styles/overview.css'
 import './styles/orders.css'
 import './styles/environments.css'
+import './styles/flags.css'
 
 applyTheme()
 followLinks()

@@ -1,3 +1,4 @@
+import { type Flag, FLAG_KEY } from '../../../core/manifest/flags/flag.ts'
 import { useState } from 'preact/hooks'
 import { useMoment } from '../../data/moment.ts'
 import { session } from '../../data/session.ts'
@@ -16,6 +17,7 @@ import { type IsSecret, useSecrets } from './secrets.ts'
 import { BaseVersionChoice, useBaseVersion } from './base-version.tsx'
 import { isTypedSecret, type TypedText, typedTextOf } from './typed-value.ts'
 import { useEdits } from './use-edits.ts'
+import { FlagCard, shownFlag } from './flag-card.tsx'
 import { ValueField } from './value-field.tsx'
 
 /** Edits several keys together. Nothing is sent before the user has reviewed the impact. */
@@ -106,7 +108,64 @@ interface EntryProps {
   readonly edit: (key: string, text: TypedText | null | undefined) => void
 }
 
-function Entry({ path, version, name, value, text, canEdit, isSecret, edit }: EntryProps) {
+/** A flag has controls, unless the user asked to edit its JSON. */
+function Entry(props: EntryProps) {
+  const { name, value, text, canEdit, edit } = props
+  const [isJsonOpen, setJsonOpen] = useState(false)
+  const flag = isJsonOpen && text !== undefined ? undefined : shownFlag(name, value, text)
+  if (flag === undefined) {
+    const editJson: EntryProps['edit'] = (key, next) => {
+      setJsonOpen(next !== undefined)
+      edit(key, next)
+    }
+    return <PlainEntry {...props} edit={editJson} />
+  }
+  const change = (next: Flag): void => {
+    const entry = { [FLAG_KEY]: next }
+    setJsonOpen(false)
+    edit(name, JSON.stringify(entry) === JSON.stringify(value) ? undefined : typedTextOf(entry))
+  }
+  const openJson = (): void => {
+    setJsonOpen(true)
+    edit(name, text ?? typedTextOf(value))
+  }
+  return (
+    <li class={text === undefined ? undefined : 'edited'}>
+      <code>{name}</code>
+      <FlagCard name={name} flag={flag} change={canEdit ? change : undefined} />
+      <EntryActions {...props} open={openJson} />
+    </li>
+  )
+}
+
+function EntryActions({ path, name, text, canEdit, edit, open }: EntryProps & { readonly open: () => void }) {
+  return (
+    <span class="entry-actions">
+      <a href={keyHref(path, name)} aria-label={`History of ${name}`}>
+        History
+      </a>
+      {canEdit && (
+        <>
+          <button type="button" onClick={open} aria-label={`Edit ${name}`}>
+            Edit
+          </button>
+          {text === undefined ? (
+            <button type="button" onClick={() => edit(name, null)} aria-label={`Remove ${name}`}>
+              Remove
+            </button>
+          ) : (
+            <button type="button" onClick={() => edit(name, undefined)}>
+              Undo
+            </button>
+          )}
+        </>
+      )}
+    </span>
+  )
+}
+
+function PlainEntry(props: EntryProps) {
+  const { path, version, name, value, text, isSecret, edit } = props
   if (text === undefined || text === null)
     return (
       <li class={text === null ? 'removed' : undefined}>
@@ -118,27 +177,10 @@ function Entry({ path, version, name, value, text, canEdit, isSecret, edit }: En
           <Value name={name} value={value} lengthMax={1_000} />
         )}
         {text === undefined && (
-          <span class="entry-actions">
-            <a href={keyHref(path, name)} aria-label={`History of ${name}`}>
-              History
-            </a>
-            {canEdit && (
-              <>
-                <button
-                  type="button"
-                  onClick={() =>
-                    edit(name, isSealed(value) ? { type: 'text', text: '' } : typedTextOf(value))
-                  }
-                  aria-label={`Edit ${name}`}
-                >
-                  Edit
-                </button>
-                <button type="button" onClick={() => edit(name, null)} aria-label={`Remove ${name}`}>
-                  Remove
-                </button>
-              </>
-            )}
-          </span>
+          <EntryActions
+            {...props}
+            open={() => edit(name, isSealed(value) ? { type: 'text', text: '' } : typedTextOf(value))}
+          />
         )}
         {text === null && (
           <button type="button" onClick={() => edit(name, undefined)}>
