@@ -300,14 +300,12 @@ function mustChoose(cohort: Cohort, { before, after }: SubEvent): boolean {
   return before === null || (isOther && isShort(cohort))
 }
 
-function recordRejection(context: RolloutContext, { node, after }: SubEvent): Partial<RolloutContext> {
+function recordRejection(context: RolloutContext, { node, after, at }: SubEvent): Partial<RolloutContext> {
   const { refusals } = context
   if (after === null || phaseFor(after, context) !== 'rejected' || refusals.length >= REJECTIONS_KEPT_MAX)
     return {}
-  return { refusals: withRejection(refusals, node, after.progress?.reason ?? 'no reason given') }
-}
-
-function withRejection(refusals: readonly string[], node: string, reason: string): readonly string[] {
-  const text = `${node}: ${reason.slice(0, REJECTION_LENGTH_MAX).toWellFormed()}`
-  return refusals.includes(text) ? refusals : [...refusals, text]
+  const reason = after.progress?.reason ?? 'no reason given'
+  const isMarked = reason.length > REJECTION_LENGTH_MAX && (at.fold ?? 0) >= SINCE.truncationIsMarked
+  const text = `${node}: ${reason.slice(0, REJECTION_LENGTH_MAX).toWellFormed()}${isMarked ? '…' : ''}`
+  return { refusals: refusals.includes(text) ? refusals : [...refusals, text] }
 }

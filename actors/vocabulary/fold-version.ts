@@ -134,6 +134,8 @@ export const SINCE = {
   promotionNamesOrigin: 15,
   /** Under `rollback-all`, a group that a user already rolled back is not rolled back again. */
   siblingsKeepManualRollback: 15,
+  /** A node's rejection reason that a rollout truncates ends with an ellipsis. */
+  truncationIsMarked: 15,
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

@@ -1,16 +1,57 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { type CborValue, isCborMap } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import type { Entries } from './entries-as-environment.ts'
+import { listKeys, secretReferenceKeys } from './process-variables.ts'
 import { observeGroup } from './read-group.ts'
 import { TemplateRenderer, type TemplateRendererOptions } from './templates/template-renderer.ts'
-import { readTemplateSource } from './templates/template-spec.ts'
+import { keysReadBy, readTemplateSource, type TemplateSource } from './templates/template-spec.ts'
 
-/** `konor render`: renders a template with the revision that the agent serves. It cannot affect a rollout. */
+/**
+ * `konor render`: renders a template with the revision that the agent serves. It cannot affect a rollout. Each secret
+ * reference becomes a placeholder.
+ */
 export async function renderServed(
   options: TemplateRendererOptions & { readonly template: string },
+  warn: (message: string) => void,
 ): Promise<string> {
-  const source = readTemplateSource(options.template)
-  for await (const reading of observeGroup(options)) {
-    if (reading.activation === 0) break
-    return await new TemplateRenderer(options).render(source, reading)
+  const source = sourceOf(options.template)
+  for await (const { activation, revision, values } of observeGroup(options)) {
+    if (activation === 0) break
+    const read = new Set(keysReadBy(source, values))
+    const used = Object.entries(values).filter(([key]) => read.has(key))
+    const references = secretReferenceKeys(Object.fromEntries(used))
+    const shown = Object.fromEntries(
+      used.map(([key, value]) => [key, withPlaceholders(value, key)]),
+    ) as Entries
+    const text = await new TemplateRenderer(options).render(source, {
+      revision,
+      values: { ...values, ...shown },
+    })
+    if (references.length > 0)
+      warn(`the output has placeholders for ${listKeys(references)}: only konor run --resolve reads secrets`)
+    return text
   }
   throw new KonorError('KONOR_RUN_NO_REVISION', `group ${options.group} has no revision on this node yet`)
+}
+
+/** Replaces the usage line of `konor run` in an error. */
+function sourceOf(template: string): TemplateSource {
+  try {
+    return readTemplateSource(template)
+  } catch (thrown) {
+    throw new KonorError('KONOR_CLI_USAGE', (thrown as Error).message, {
+      help: 'konor render --group G --template FILE|key:NAME',
+    })
+  }
+}
+
+/** Every quoting filter accepts the placeholder. */
+function withPlaceholders(value: CborValue, path: string): CborValue {
+  if (Array.isArray(value))
+    return value.map((item: CborValue, at) => withPlaceholders(item, `${path}[${at}]`))
+  if (!isCborMap(value)) return value
+  if (Object.hasOwn(value, '$secret')) return `<unresolved secret ${path.replaceAll('$', '')}>`
+  return Object.fromEntries(
+    Object.entries(value).map(([key, member]) => [key, withPlaceholders(member, `${path}.${key}`)]),
+  )
 }

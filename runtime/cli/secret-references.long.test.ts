@@ -38,7 +38,14 @@ testWithVault(
     const script = `echo "$PASSWORD" > ${out}; case $PASSWORD in *broken) echo "login failed: $PASSWORD" >&2; exit 1;; esac; exec sleep 600`
     const flags = ['--group', 'payments', '--socket', join(home, 'n1.sock'), '--resolve', 'vault']
     const env = { ...vault.env, VAULT_TOKEN: await vault.tokenFor('secret/data/db') }
+    await vault.seal()
     const run = spawnKonor(t, ['run', ...flags, '--', 'sh', '-c', script], { cwd: home, env })
+    await pollUntil('the program is shown as waiting', async () =>
+      /sh +waiting .*is sealed/.test((await konor(['describe', 'node', 'n1'])).out),
+    )
+    t.regex((await konor(['get', 'groups', '-o', 'json'])).out, /"applied": 0/)
+    t.regex((await konor(['describe', 'group', 'payments'])).out, /delivered revision/)
+    await vault.unseal()
     const runsWith = (password: string) =>
       run.waitUntil(
         `it runs with ${password}`,
@@ -50,6 +57,7 @@ testWithVault(
         /"process": "sh",[^}]*"revision": \d/,
       ),
     )
+    t.regex((await konor(['get', 'groups', '-o', 'json'])).out, /"applied": 1/)
 
     const broken = await rotate(2)
     t.is(broken.code, 8)

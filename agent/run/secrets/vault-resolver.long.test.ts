@@ -33,10 +33,14 @@ testWithVault('a token that may only read its paths resolves both KV versions', 
   t.regex(await read('secret/app/db?version=3#password'), /^rejects: Vault has no such/)
   t.is(await read('secret/app/db#constructor'), 'rejects: the secret has no field constructor')
   t.regex(await read('secret/other#password'), /^rejects: Vault denied/)
+  t.regex(await read('secret/data/app/db#password'), /^rejects: write the path without data\/.*denied/)
 
   // Even the root token reaches only KV engines.
   writeFileSync(file, vault.env.VAULT_TOKEN)
   t.is(await read('secret/other#password'), 'hidden')
+  t.regex(await read('secret/data/other#password'), /^rejects: write the path without data\/.*no such/)
+  await vault.put('data/other', { password: 'nested' })
+  t.is(await read('secret/data/other#password'), 'nested')
   for (const path of ['auth/token/lookup-self#id', 'sys/mounts#data', 'cubbyhole/x#y'])
     t.is(await read(path), 'rejects: the path is not in a KV secrets engine')
   for (const path of ['..', '%2e%2E', '%252e%252e', 'a%2F..', 'a\\..', ''])

@@ -34,7 +34,13 @@ export function vaultResolver(environment: NodeJS.ProcessEnv): SecretResolver {
       return fieldOf(await vault.read(urlPath(segments), signal), field)
     }
     const query = version === undefined ? '' : `?version=${version}`
-    const secret = await vault.read(urlPath([...mountSegments, 'data', ...rest]) + query, signal)
+    const secret = await vault
+      .read(urlPath([...mountSegments, 'data', ...rest]) + query, signal)
+      .catch((thrown: unknown) => {
+        // A folder can be named `data`, so only a failed read shows that this is the path of Vault's API.
+        if (rest[0] !== 'data' || thrown instanceof KonorError) throw thrown
+        throw new Error(`write the path without data/, as for vault kv get. ${(thrown as Error).message}`)
+      })
     return fieldOf(mapOf(secret['data']), field)
   }
 }

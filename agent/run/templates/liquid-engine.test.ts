@@ -78,3 +78,25 @@ test('no filter can build a list that expands beyond the memory limit', t => {
     '{% assign a = values.hosts %}{% for i in (1..1500) %}{% assign a = a | push: i %}{% endfor %}'
   t.is(render(`${pushed}{{ a | size }}`), '1502')
 })
+
+test('a failure names the missing end tag', t => {
+  for (const [text, tag] of [
+    ['{% for h in values.hosts %}{% if h %}{% endif %}', 'for'],
+    ['{% if true %}', 'if'],
+    ['{% for h in values.hosts %}{% if h %}{% endfor %}', 'if'],
+    ['{% raw %}{% if %}{% endraw %}{% for h in values.hosts %}{% endif %}', 'for'],
+  ] as const)
+    t.throws(() => render(text, true), { message: new RegExp(`expected \\{% end${tag} %\\}$`) }, text)
+})
+
+test('a failure points out Go template syntax', t => {
+  for (const text of [
+    '{{ key "x" }}',
+    '{{ .Data.password }}',
+    '{{- with secret "secret/data/db" }}\n{{ end }}',
+    '{{ range service "web" }}',
+    '{{ $name := 1 }}',
+  ])
+    t.throws(() => render(`\n${text}`), { message: /line 2, .*looks like a Go template/ }, text)
+  t.notRegex(t.throws(() => render('{{ values.typo | default: values.none | append: "x" }}')).message, /Go/)
+})

@@ -29,14 +29,23 @@ Context.prototype.readProperty = function (this: Context, owner, key): unknown {
 
 /** Renders a Liquid template within the limits. Throws `KONOR_RUN_TEMPLATE_FAILED`. */
 export function renderLiquid(template: TemplateText, scope: object): string {
+  return withinLimits(template, liquid => liquid.parseAndRenderSync(template.text, scope)) as string
+}
+
+/** Throws `KONOR_RUN_TEMPLATE_FAILED` for a syntax error, or an unknown tag or filter. */
+export function checkLiquid(template: TemplateText): void {
+  withinLimits(template, liquid => liquid.parse(template.text))
+}
+
+function withinLimits(template: TemplateText, use: (liquid: Liquid) => unknown): unknown {
   let current: Token | undefined
   try {
     if (Buffer.byteLength(template.text) > TEMPLATE_BYTES_MAX)
       throw new TemplateValueError(`the template is larger than ${TEMPLATE_BYTES_MAX} bytes`)
     const liquid = createLiquid(token => (current = token))
-    const render = (): unknown => liquid.parseAndRenderSync(template.text, scope)
+    const render = (): unknown => use(liquid)
     // Liquid checks its own time limit only between tags. This one also interrupts the parser and a filter.
-    return new Script('render()').runInNewContext({ render }, { timeout: RENDER_MS_MAX }) as string
+    return new Script('render()').runInNewContext({ render }, { timeout: RENDER_MS_MAX })
   } catch (thrown) {
     throw templateError(template, thrown, current)
   }

@@ -53,7 +53,7 @@ function scalarText(filter: string, value: unknown): string {
   if (typeof value === 'number' || typeof value === 'boolean') return String(value)
   if (typeof value !== 'string')
     throw new TemplateValueError(
-      `the filter ${filter} needs a string, a number or a boolean. Convert a list with join, and resolve a $secret with --resolve`,
+      `the filter ${filter} needs a string, a number or a boolean. Convert a list with join, and resolve a $secret with konor run --resolve`,
     )
   if (value.includes('\0')) throw new TemplateValueError(`the filter ${filter} cannot quote a NUL character`)
   return value

@@ -2,9 +2,9 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Clock } from '../../../runtime/lib/ports/clock.ts'
 import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
 import { openAgentConnection } from '../../sdk/agent-connection.ts'
-import { ownValue, type Snapshot } from '../../sdk/snapshot.ts'
+import type { Snapshot } from '../../sdk/snapshot.ts'
 import { chosenSocketPath, thisSocketHost } from '../../socket/default-socket-path.ts'
-import type { TemplateSource } from './template-spec.ts'
+import { type TemplateSource, templateText } from './template-spec.ts'
 
 export interface TemplateRendererOptions {
   readonly group: string
@@ -33,10 +33,13 @@ export class TemplateRenderer {
     { revision, values }: Pick<Snapshot, 'revision' | 'values'>,
   ): Promise<string> {
     const name = source.template
-    const text = 'text' in source ? source.text : ownValue(values, source.key)
-    if (typeof text !== 'string') {
-      const why = text === undefined ? 'the group has no such entry' : 'the entry is not a string'
-      throw new KonorError('KONOR_RUN_TEMPLATE_FAILED', `template ${name}: ${why}`)
+    const text = templateText(source, values)
+    if (text === undefined) {
+      const exists = 'key' in source && Object.hasOwn(values, source.key)
+      const why = exists ? 'the entry is not a string' : 'the group has no such entry'
+      throw new KonorError('KONOR_RUN_TEMPLATE_FAILED', `template ${name}: ${why}`, {
+        help: 'After key:, name an entry whose value is the text of a template. `konor read GROUP` prints the entries.',
+      })
     }
     const node = /\bnode\b/.test(text) ? await this.#currentNode() : undefined
     const { renderLiquid } = await import('./liquid-engine.ts')

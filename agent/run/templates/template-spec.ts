@@ -1,5 +1,6 @@
 import { readFileSync, statSync } from 'node:fs'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { ownValue, type Snapshot } from '../../sdk/snapshot.ts'
 import { TEMPLATE_BYTES_MAX } from './template-limits.ts'
 
 /** `template` is the SOURCE as the user wrote it. The text is that of a local file, or the value of the entry `key`. */
@@ -30,10 +31,28 @@ export function readTemplateSource(template: string): TemplateSource {
     const file = statSync(template)
     if (!file.isFile()) throw new Error('it is not a regular file')
     if (file.size > TEMPLATE_BYTES_MAX) throw new Error(`it is larger than ${TEMPLATE_BYTES_MAX} bytes`)
-    return { template, text: decode(readFileSync(template)).replaceAll('\r\n', '\n') }
+    return { template, text: decode(readFileSync(template)) }
   } catch (cause) {
     throw usage(template, `cannot read the template: ${(cause as Error).message}`)
   }
+}
+
+/**
+ * Returns the text of a template without a byte order mark, and with LF line endings. A final CR remains from a CRLF
+ * that a shell's `$(…)` has cut. Returns undefined if the entry is missing or is not a string.
+ */
+export function templateText(source: TemplateSource, values: Snapshot['values']): string | undefined {
+  const text = 'text' in source ? source.text : ownValue(values, source.key)
+  return typeof text === 'string' ? text.replaceAll(/^\uFEFF|\r(?=\n|$)/g, '') : undefined
+}
+
+const VALUES_ACCESS = /\bvalues\b(?:\.([\w-]+)|\[["']([^"'\\]{1,256})["']\])?/g
+
+/** Returns the keys that a template may read: all of them if it uses `values` without a literal key. */
+export function keysReadBy(source: TemplateSource, values: Snapshot['values']): string[] {
+  const accesses = (templateText(source, values) ?? '').matchAll(VALUES_ACCESS)
+  const named = new Set(Array.from(accesses, ([, dotted, quoted]) => dotted ?? quoted))
+  return Object.keys(values).filter(key => named.has(undefined) || named.has(key))
 }
 
 /** The decoder removes a byte order mark. */

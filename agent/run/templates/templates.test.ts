@@ -171,3 +171,12 @@ test('a start from templates alone reports that it has no variables', async t =>
   t.is(await run.start('true', { template: [`key:page=${path}`], print: line => printed.push(line) }), 0)
   t.regex(printed.join('\n'), /starting with the files from the last run, and without variables/)
 })
+
+test('an entry template loses its byte order mark and CRLF, and a value keeps its own', async t => {
+  const run = await setupRun(t)
+  const path = join(run.folder, 'page')
+  const page = '\ufeffA={{ values.a | shell }}\r\n{{ "\\r" }}\r\nB=1\r'
+  run.groups.activate('g', { page, a: 'x\r\n' })
+  await sync(t, run, { template: [`key:page=${path}`], once: true })
+  t.is(readFileSync(path, 'utf8'), "A='x\r\n'\n\r\nB=1")
+})

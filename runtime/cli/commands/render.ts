@@ -13,7 +13,7 @@ export function declareRender(program: Command): void {
     .command('render')
     .summary("print a template with a group's configuration")
     .description(
-      'Render a Liquid template with the values that the local agent serves, and print the result. This command writes no file, resolves no secret reference and does not contact central.',
+      'Render a Liquid template with the values that the local agent serves, and print the result. This command writes no file and does not contact central. It prints a placeholder for each secret reference.',
     )
     .requiredOption('--group <name>', 'group to read')
     .requiredOption('--template <source>', 'local file, or key:NAME for an entry')
@@ -21,7 +21,7 @@ export function declareRender(program: Command): void {
     .action(async (options: RenderOptions, command: Command) => {
       const { io } = await openSession(command)
       const { renderServed } = await import('../../../agent/run/render-served.ts')
-      io.out(await renderServed(options))
+      io.out(await renderServed(options, message => io.note(`warning: ${message}`)))
     })
   addExamples(subcommand, {
     examples: [

@@ -45,7 +45,8 @@ const labelColumns: readonly Column<ReturnType<typeof labelsOf>[number]>[] = [
   { title: 'LABEL', cell: ({ label }) => label },
   {
     title: 'SOURCE',
-    cell: ({ isBound }) => (isBound ? 'join token (matched by selectors)' : 'agent (ignored by selectors)'),
+    cell: ({ isBound }) =>
+      isBound ? 'join token (matched by group selectors)' : 'agent (ignored by group selectors)',
   },
 ]
 

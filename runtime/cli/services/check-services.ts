@@ -43,16 +43,30 @@ export async function checkServices<Settings extends RunCommandOptions>(
   return checked
 }
 
+/**
+ * Throws `KONOR_CLI_CONFIG_INVALID` if a local template cannot be parsed. Only a dry run calls it, because at a real
+ * start one broken template must not stop the other services.
+ */
+export async function checkTemplates(service: DeclaredService, settings: RunCommandOptions): Promise<void> {
+  for (const file of deliveryOf(settings).files) {
+    if (!('text' in file)) continue
+    const { checkLiquid } = await import('../../../agent/run/templates/liquid-engine.ts')
+    const template = { name: file.template, text: file.text, isEntry: false }
+    await located(service, () => checkLiquid(template), 'template')
+  }
+}
+
 /** A usage error names its flag first, and the field has the same name. */
 async function located<Result>(
   service: DeclaredService,
   check: () => Result | Promise<Result>,
+  field?: string,
 ): Promise<Result> {
   try {
     return await check()
   } catch (thrown) {
     if (!isKonorError(thrown)) throw thrown
-    throw service.fault(thrown.message, /^--([a-z-]+)/.exec(thrown.message)?.[1])
+    throw service.fault(thrown.message, field ?? /^--([a-z-]+)/.exec(thrown.message)?.[1])
   }
 }
 

@@ -55,3 +55,21 @@ test('no program gets the Vault token that one of the services uses', async t =>
   await running.exited
   t.is(running.stdout, 'token=\ntoken=\n')
 })
+
+test('a dry run parses local templates, and names both lines', async t => {
+  const folder = tempDir(t)
+  writeFileSync(
+    join(folder, 's.yaml'),
+    'services:\n  web:\n    group: g\n    template: [key:a=a, page=out]\n',
+  )
+  for (const [text, code, output] of [
+    ['{{ values.any | shell }}', 0, /is valid/],
+    ['\n{{ values.any | shel }}', 2, /s.yaml:4: service web: template page, line 2, .*unknown filter shel/],
+    ['\n\n{% if values.any %}', 2, /s.yaml:4: service web: template page, line 3, .*endif/],
+  ] as const) {
+    writeFileSync(join(folder, 'page'), text)
+    const running = spawnKonor(t, ['run', '--services', join(folder, 's.yaml'), '--dry-run'])
+    t.like(await running.exited, { code })
+    t.regex(running.stdout + running.stderr, output)
+  }
+})

@@ -6,7 +6,7 @@ import { reexecUnderInit } from '../../../agent/run/init-process.ts'
 import { deliveryOf, type RunCommandOptions } from '../../../agent/run/run-command-options.ts'
 import { usesVault, withoutVaultToken } from '../../../agent/run/secrets/vault-token.ts'
 import { openSession } from '../session.ts'
-import { checkServices } from './check-services.ts'
+import { checkServices, checkTemplates } from './check-services.ts'
 import { readServices } from './read-services.ts'
 import { type ServiceHost, superviseServices } from './supervise-services.ts'
 
@@ -56,6 +56,8 @@ export async function runServices<Settings extends RunCommandOptions & { readonl
     dryRun ? DRY_RUN_ENVIRONMENT : process.env,
   )
   if (dryRun) {
+    for (const service of declared)
+      await checkTemplates(service, runner.settingsOf(service.line, service.flags))
     io.out(`${file} is valid: ${services.map(([name]) => name).join(', ')}\n`)
     return 0
   }

@@ -170,3 +170,16 @@ test('scanning nested settings is not much slower than scanning flat ones', t =>
   }
   t.true(costOf('{a:') < 50 * costOf('{a:1} '))
 })
+
+test('ignores a template that prints a password, but not a literal password in it', t => {
+  for (const text of [
+    'export DB_PASSWORD={{ values.db_password | shell }}\n',
+    'password = "{{ values.db_password }}"',
+    'port: 1\npassword: {{- values["db.password"] | yaml -}}\n',
+    'postgres://app:{{values.db_password}}@db/app',
+  ]) {
+    t.false(isLikelySecret('page', text), text)
+    t.true(isLikelySecret('page', `${text}\napi_token=hunter2`), text)
+  }
+  t.true(isLikelySecret('page', 'password={{ values.password | default: "hunter2" }}'))
+})

@@ -41,6 +41,8 @@ export const SCAN_LENGTH_MAX = 256 * 1_024
 /** Matches template variables and placeholder values. */
 const PLACEHOLDER =
   /\$\{[\w.-]+(?::?[-+=]?|:?\?[^}]*)\}|\$\([^)]*\)|\{\{[^}]*\}\}|^\$[A-Z_][A-Z\d_]*$|^%\w+%$|^<[^<>]*>$|^[*•.]+$|^[xX]{3,}$/g
+/** A template's output of a variable, such as `{{ values.password | shell }}`. Its spaces would end a setting. */
+const TEMPLATE_OUTPUT = /\{\{-? {0,4}[\w.][\w.[\]"'-]{0,99} {0,4}(?:\|[^{}"'=\n]{0,99}|-)?\}\}/g
 const PLACEHOLDER_LENGTH_MAX = 1_000
 const NOTHING = /^(?:true|false|yes|no|on|off|null|none|undefined)?$/i
 const REFERENCE = /^(?:[a-z][a-z\d+.-]{0,30}:\/\/|vault:|arn:|ENC\[|\{cipher\}|\$ANSIBLE_VAULT)/i
@@ -71,8 +73,9 @@ function isNamedSecret(name: string, text: string): boolean {
 }
 
 function holdsSecret(whole: string): boolean {
-  const text = whole.slice(0, SCAN_LENGTH_MAX)
-  if (SECRET_PREFIXES.test(text)) return true
+  const scanned = whole.slice(0, SCAN_LENGTH_MAX)
+  if (SECRET_PREFIXES.test(scanned)) return true
+  const text = scanned.replaceAll(TEMPLATE_OUTPUT, '${value}')
   if (text.includes('@'))
     for (const [, password, other] of text.matchAll(URL_PASSWORD))
       if (!isEmpty(password ?? other ?? '')) return true

@@ -3,7 +3,7 @@ import { displayName } from '../../contract/display-name.ts'
 import type { GroupNodeView, GroupView, RevisionView } from '../../contract/views.ts'
 import type { ProcessView } from '../../contract/process-view.ts'
 import type { Column } from '../column.ts'
-import { troubleOf } from './spread.ts'
+import { isWaitingToStart, troubleOf } from './spread.ts'
 
 export const groupColumns: readonly Column<GroupView>[] = [
   { title: 'NAME', cell: group => group.name },
@@ -44,7 +44,7 @@ export const groupNodeColumns: readonly Column<GroupNodeView>[] = [
 /** Processes as reported by their node. */
 export const processColumns: readonly Column<ProcessView>[] = [
   { title: 'PROCESS', cell: one => one.process },
-  { title: 'STATE', cell: one => displayName(one.state) },
+  { title: 'STATE', cell: one => (isWaitingToStart(one) ? 'waiting' : displayName(one.state)) },
   { title: 'REVISION', cell: one => one.revision },
   { title: 'SINCE', age: 'SINCE', cell: one => one.since },
   { title: 'MESSAGE', cell: one => one.said },
@@ -83,12 +83,14 @@ function processesText(processes: readonly ProcessView[] = []): string {
   return troubleOf(processes) ?? (names === '' ? 'none' : names)
 }
 
-function progressText({ absent, progress, fallback, programs }: GroupNodeView): string | undefined {
+function progressText(node: GroupNodeView): string | undefined {
+  const { absent, progress, fallback, programs, processes = [] } = node
   if (absent === true) return 'absent (rollouts do not wait for it)'
   if (fallback !== undefined) return `fell back from revision ${fallback.from}: ${fallback.reason}`
   if (progress === undefined) return undefined
   const { revision, reason } = progress
   // The agent has finished its part. Only processes can acknowledge a revision as applied.
-  const phase = progress.phase === 'applied' && programs !== 'running' ? 'delivered' : progress.phase
+  const isRunning = programs === 'running' && !processes.some(isWaitingToStart)
+  const phase = progress.phase === 'applied' && !isRunning ? 'delivered' : progress.phase
   return `${phase} revision ${revision}${reason === undefined ? '' : `: ${reason}`}`
 }

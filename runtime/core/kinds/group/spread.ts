@@ -47,6 +47,15 @@ function waitOf(processes: readonly ProcessView[]): string | undefined {
   return one && `${one.process} is ${one.said}`
 }
 
+/** Whether a process is connected, but waits for its secrets and so has never received any values. */
+export function isWaitingToStart({
+  state,
+  revision,
+  said,
+}: Pick<ProcessView, 'state' | 'revision' | 'said'>): boolean {
+  return state === 'running' && revision === null && said?.startsWith('waiting for ') === true
+}
+
 const STATE_DESCRIPTIONS = {
   running: 'is running',
   gone: 'has stopped',

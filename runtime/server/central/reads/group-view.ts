@@ -3,6 +3,7 @@ import {
   type GroupContext,
   type GroupRevision,
 } from '../../../../actors/group/context.ts'
+import { isWaitingToStart } from '../../../core/kinds/group/spread.ts'
 import type { SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
 import type { Revision } from '../../../../actors/vocabulary/revision.ts'
 import { jobDeliveringHead, pathsHeld } from '../../../core/leader/baseline.ts'
@@ -117,10 +118,10 @@ function countNodes(view: StateView, { name, nodes, offline, committed }: GroupC
 }
 
 function hasApplied(sub: SubscriptionContext, revision: Revision): boolean {
-  const { progress } = sub
+  const { progress, known = [] } = sub
   // A revision is active but not applied while an acknowledgement is outstanding or a process rejects it.
   const owed = progress !== null && progress.revision === revision && progress.phase !== 'applied'
-  return !owed && programsAt(sub) === 'running'
+  return !owed && programsAt(sub) === 'running' && !known.some(isWaitingToStart)
 }
 
 /** Computed on read, so that it never contradicts the heads. */
