@@ -9,6 +9,7 @@ import {
   withoutKeys,
 } from './entries-as-environment.ts'
 import type { FileSpec } from './run-command-options.ts'
+import { keysReadBy } from './templates/template-spec.ts'
 
 const KEYS_NAMED_MAX = 10
 /** Matches `values.NAME`, `values["NAME"]`, and without a name `values[variable]`, `values | …` and `values %}`. */
@@ -66,6 +67,35 @@ function keysThatHideProperties(values: Entries, files: readonly FileSpec[]): st
     value === null || Array.isArray(value) || (isCborMap(value) && Object.keys(value).length === 0)
       ? [key]
       : [],
+  )
+}
+
+interface Consumers {
+  readonly files: readonly FileSpec[]
+  readonly hasCommand: boolean
+  readonly check?: string | undefined
+  readonly reload?: string | undefined
+  readonly verify?: string | undefined
+}
+
+/**
+ * Returns the entries that reach the program. A template selects its entries, so beside one a hook is assumed to read
+ * only the variables that it names.
+ */
+export function entriesInUse(
+  values: Entries,
+  { files, hasCommand, check, reload, verify }: Consumers,
+): Entries {
+  const hooks = [check, reload, verify].filter(hook => hook !== undefined)
+  const hasTemplate = files.some(file => 'template' in file)
+  if (hasCommand || files.some(file => 'format' in file) || (hooks.length > 0 && !hasTemplate)) return values
+  const words = new Set(hooks.join(' ').split(/\W/))
+  const written = new Set(
+    files.flatMap(file => ('template' in file ? keysReadBy(file, values) : 'key' in file ? file.key : [])),
+  )
+  return withoutKeys(
+    values,
+    Object.keys(values).filter(key => !written.has(key) && !words.has(variableName(key))),
   )
 }
 

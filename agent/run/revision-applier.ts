@@ -9,9 +9,9 @@ import {
   newFileVariables,
   type StagedCheck,
 } from './check-staged-files.ts'
-import { type Entries, withoutKeys } from './entries-as-environment.ts'
+import type { Entries } from './entries-as-environment.ts'
 import { type HookContext, runHook } from './hook-command.ts'
-import { listKeys, processVariables, secretReferenceKeys } from './process-variables.ts'
+import { entriesInUse, listKeys, processVariables, secretReferenceKeys } from './process-variables.ts'
 import {
   anyFileDiffers,
   type RenderedFile,
@@ -166,7 +166,7 @@ export class RevisionApplier {
     const rendered = await renderFiles(files, values, hasCommand, warn, source =>
       this.#templates.render(source, { revision, values }),
     )
-    const references = secretReferenceKeys(hasVariables ? values : entriesInFiles(values, files))
+    const references = secretReferenceKeys(entriesInUse(values, this.#options))
     if (references.length > 0)
       warn(
         `unresolved $secret in ${listKeys(references)}: the program receives the reference, not the secret`,
@@ -308,13 +308,4 @@ async function checkInPlace(check: StagedCheck): Promise<void> {
   const environment = { ...check.environment, ...newFileVariables(check.files.map(file => file.path)) }
   const failure = await runHook('check', check.script, { ...check, environment })
   if (failure !== undefined) throw failure
-}
-
-function entriesInFiles(values: Entries, files: readonly FileSpec[]): Entries {
-  const isWritten = (key: string): boolean =>
-    files.some(file => 'format' in file || 'template' in file || file.key === key)
-  return withoutKeys(
-    values,
-    Object.keys(values).filter(key => !isWritten(key)),
-  )
 }

@@ -129,7 +129,7 @@ class BoundedOutput implements Emitter {
     const value: unknown = toValue(output) ?? ''
     if (typeof value !== 'string' && typeof value !== 'number' && typeof value !== 'boolean')
       throw new TemplateValueError(
-        'cannot print a list or a map. Use a filter such as json or join, and resolve a $secret with --resolve',
+        'cannot print a list or a map. Use a filter such as json or join, and resolve a $secret with konor run --resolve',
       )
     const text = String(value)
     this.#sizeBytes += Buffer.byteLength(text)

@@ -180,3 +180,20 @@ test('an entry template loses its byte order mark and CRLF, and a value keeps it
   await sync(t, run, { template: [`key:page=${path}`], once: true })
   t.is(readFileSync(path, 'utf8'), "A='x\r\n'\n\r\nB=1")
 })
+
+test('without a command, only a reference that a template or a hook reads causes a warning', async t => {
+  const run = await setupRun(t)
+  const reference = { $secret: 'vault://secret/db#password' }
+  for (const [page, reload, keys] of [
+    ['{{ values.port }}', 'true', undefined],
+    ['{{ values["db"] | json }}', 'true', 'db'],
+    ['{{ values.port }}', 'true "$OTHER"', 'other'],
+    ['{{ values | json }}', 'true', 'db, other'],
+  ] as const) {
+    const printed: string[] = []
+    run.groups.activate('g', { page, port: 1, db: reference, other: reference })
+    const template = [`key:page=${run.folder}/page`]
+    await sync(t, run, { template, reload, once: true, print: line => printed.push(line) })
+    t.is(/unresolved \$secret in (.*?):/.exec(printed.join('\n'))?.[1], keys, page)
+  }
+})

@@ -368,3 +368,14 @@ test('an edit requires a base version if groups run different versions of the pa
   t.is(core.group('web').candidate?.pins['/a']?.version, 3)
   await core.stop()
 })
+
+test('a truncated rejection reason ends with an ellipsis', async t => {
+  const core = await TestCore.start()
+  await core.apply(declare('one'))
+  await core.join('web', 'n1')
+  await core.applied('web', 1, 'n1')
+  const job = await core.apply(declare('poison'))
+  await core.report('n1', 'web', { revision: 2, phase: 'rejected', reason: 'x'.repeat(201) }, 1)
+  await core.applied('web', 3, 'n1')
+  t.is(core.job(job).reason, `web rolled-back (rejected: n1: ${'x'.repeat(200)}…)`)
+})
