@@ -84,13 +84,18 @@ function processesText(processes: readonly ProcessView[] = []): string {
 }
 
 function progressText(node: GroupNodeView): string | undefined {
-  const { absent, progress, fallback, programs, processes = [] } = node
+  const { absent, progress, fallback, programs, processes } = node
   if (absent === true) return 'absent (rollouts do not wait for it)'
   if (fallback !== undefined) return `fell back from revision ${fallback.from}: ${fallback.reason}`
   if (progress === undefined) return undefined
   const { revision, reason } = progress
   // The agent has finished its part. Only processes can acknowledge a revision as applied.
-  const isRunning = programs === 'running' && !processes.some(isWaitingToStart)
+  const isRunning = programs === 'running' && !hasWaiting(processes)
   const phase = progress.phase === 'applied' && !isRunning ? 'delivered' : progress.phase
   return `${phase} revision ${revision}${reason === undefined ? '' : `: ${reason}`}`
+}
+
+/** Older centrals list no processes. */
+function hasWaiting(processes: readonly ProcessView[] = []): boolean {
+  return processes.some(isWaitingToStart)
 }
