@@ -9,7 +9,6 @@ import {
   withoutKeys,
 } from './entries-as-environment.ts'
 import type { FileSpec } from './run-command-options.ts'
-import { keysReadBy } from './templates/template-spec.ts'
 
 const KEYS_NAMED_MAX = 10
 /** Matches `values.NAME`, `values["NAME"]`, and without a name `values[variable]`, `values | …` and `values %}`. */
@@ -88,15 +87,10 @@ export function entriesInUse(
 ): Entries {
   const hooks = [check, reload, verify].filter(hook => hook !== undefined)
   const hasTemplate = files.some(file => 'template' in file)
-  if (hasCommand || files.some(file => 'format' in file) || (hooks.length > 0 && !hasTemplate)) return values
+  if (hasCommand || (hooks.length > 0 && !hasTemplate)) return values
   const words = new Set(hooks.join(' ').split(/\W/))
-  const written = new Set(
-    files.flatMap(file => ('template' in file ? keysReadBy(file, values) : 'key' in file ? file.key : [])),
-  )
-  return withoutKeys(
-    values,
-    Object.keys(values).filter(key => !written.has(key) && !words.has(variableName(key))),
-  )
+  const unnamed = Object.keys(values).filter(key => !words.has(variableName(key)))
+  return withoutKeys(values, keysInNoFile(unnamed, files, values))
 }
 
 /** The paths, such as `db.password`, of all `{ $secret: … }` references in the entries. */

@@ -1,10 +1,9 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { type CborValue, isCborMap } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import type { Entries } from './entries-as-environment.ts'
-import { listKeys, secretReferenceKeys } from './process-variables.ts'
+import { entriesInUse, listKeys, secretReferenceKeys } from './process-variables.ts'
 import { observeGroup } from './read-group.ts'
 import { TemplateRenderer, type TemplateRendererOptions } from './templates/template-renderer.ts'
-import { keysReadBy, readTemplateSource, type TemplateSource } from './templates/template-spec.ts'
+import { readTemplateSource, type TemplateSource } from './templates/template-spec.ts'
 
 /**
  * `konor render`: renders a template with the revision that the agent serves. It cannot affect a rollout. Each secret
@@ -17,16 +16,12 @@ export async function renderServed(
   const source = sourceOf(options.template)
   for await (const { activation, revision, values } of observeGroup(options)) {
     if (activation === 0) break
-    const read = new Set(keysReadBy(source, values))
-    const used = Object.entries(values).filter(([key]) => read.has(key))
-    const references = secretReferenceKeys(Object.fromEntries(used))
+    const files = [{ ...source, path: '' }]
+    const references = secretReferenceKeys(entriesInUse(values, { files, hasCommand: false }))
     const shown = Object.fromEntries(
-      used.map(([key, value]) => [key, withPlaceholders(value, key)]),
-    ) as Entries
-    const text = await new TemplateRenderer(options).render(source, {
-      revision,
-      values: { ...values, ...shown },
-    })
+      Object.entries(values).map(([key, value]) => [key, withPlaceholders(value, key)]),
+    )
+    const text = await new TemplateRenderer(options).render(source, { revision, values: shown })
     if (references.length > 0)
       warn(`the output has placeholders for ${listKeys(references)}: only konor run --resolve reads secrets`)
     return text

@@ -9,6 +9,7 @@ import {
   newFileVariables,
   type StagedCheck,
 } from './check-staged-files.ts'
+import type { Entries } from './entries-as-environment.ts'
 import { type HookContext, runHook } from './hook-command.ts'
 import { entriesInUse, listKeys, processVariables, secretReferenceKeys } from './process-variables.ts'
 import {

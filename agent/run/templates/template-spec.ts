@@ -46,15 +46,6 @@ export function templateText(source: TemplateSource, values: Snapshot['values'])
   return typeof text === 'string' ? text.replaceAll(/^\uFEFF|\r(?=\n|$)/g, '') : undefined
 }
 
-const VALUES_ACCESS = /\bvalues\b(?:\.([\w-]+)|\[["']([^"'\\]{1,256})["']\])?/g
-
-/** Returns the keys that a template may read: all of them if it uses `values` without a literal key. */
-export function keysReadBy(source: TemplateSource, values: Snapshot['values']): string[] {
-  const accesses = (templateText(source, values) ?? '').matchAll(VALUES_ACCESS)
-  const named = new Set(Array.from(accesses, ([, dotted, quoted]) => dotted ?? quoted))
-  return Object.keys(values).filter(key => named.has(undefined) || named.has(key))
-}
-
 /** The decoder removes a byte order mark. */
 function decode(bytes: Buffer): string {
   if (bytes[0] === 0xfe && bytes[1] === 0xff) bytes.swap16()
