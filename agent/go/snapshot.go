@@ -26,7 +26,7 @@ type Snapshot struct {
 // Group returns the name of the group.
 func (s *Snapshot) Group() string { return s.group }
 
-// Revision returns the group's revision number, which decreases on a rollback.
+// Revision returns the group's revision number, which decreases when a node returns to the committed revision.
 func (s *Snapshot) Revision() int64 { return s.revision }
 
 // Activation increases whenever the node serves other values. It is 0 until the first values arrive.

@@ -48,8 +48,13 @@ export function compileFlag(library: FlagdLibrary, key: string, definition: unkn
     return () => ({ reason: 'ERROR', errorCode: 'PARSE_ERROR' as ErrorCode, errorMessage, flagMetadata: {} })
   }
   if (flag.state === 'DISABLED') return () => ({ reason: 'DISABLED', flagMetadata: flag.metadata })
-  const targeting = Reflect.get(flag, '_targeting') as { readonly _engine: RuleEngine } | undefined
+  const targeting = Reflect.get(flag, '_targeting') as { readonly _engine?: RuleEngine } | undefined
   const engine = targeting?.['_engine']
+  if (targeting !== undefined && engine === undefined) {
+    const errorMessage = 'this version of @openfeature/flagd-core would select other users: install 4.0.1'
+    // oxlint-disable-next-line typescript/no-unsafe-enum-assignment -- The enum is in an optional package.
+    return () => ({ reason: 'ERROR', errorCode: 'GENERAL' as ErrorCode, errorMessage, flagMetadata: {} })
+  }
   engine?.addMethod('fractional', hashingCbor(engine.methods.fractional.method))
   return context => flag.evaluate(context)
 }

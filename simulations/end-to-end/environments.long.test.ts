@@ -23,14 +23,20 @@ test('the tutorial works, and a bad value stops in staging although central is k
   const changeWithCrashes = async (pool: number) => {
     const { body } = await control.send<JobView>('PUT', '/api/v1/config/shop/base/pool', { value: pool })
     const seen: string[] = []
-    const job = await pollUntil('the job ends', async () => {
-      const { body: now } = await control.send<JobView>('GET', `/api/v1/jobs/${body.id}`)
-      const step = now.groups.map(({ group, revision, outcome }) => `${group} ${revision} ${outcome}`).join()
-      if (seen.includes(step)) return now.finishedAt !== undefined && now
-      seen.push(step)
-      await central.restart()
-      return false
-    }, PATIENT)
+    const job = await pollUntil(
+      'the job ends',
+      async () => {
+        const { body: now } = await control.send<JobView>('GET', `/api/v1/jobs/${body.id}`)
+        const step = now.groups
+          .map(({ group, revision, outcome }) => `${group} ${revision} ${outcome}`)
+          .join()
+        if (seen.includes(step)) return now.finishedAt !== undefined && now
+        seen.push(step)
+        await central.restart()
+        return false
+      },
+      PATIENT,
+    )
     t.log(seen)
     return job
   }

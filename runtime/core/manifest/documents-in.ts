@@ -65,7 +65,17 @@ function isEntry(item: ReadValue): boolean {
 
 function group(read: ReadDocument, view: Fields): ReadDocument {
   const { labels: nodes = null, namespace: nodesOf = null } = (view['selector'] ?? {}) as Fields
-  const fields = ['sets', 'merge', 'overrides', 'policy', 'absentAfter', 'processes', 'nodes', 'nodesOf', 'after']
+  const fields = [
+    'sets',
+    'merge',
+    'overrides',
+    'policy',
+    'absentAfter',
+    'processes',
+    'nodes',
+    'nodesOf',
+    'after',
+  ]
   return named(read, 'Group', { ...view, nodes, nodesOf }, fields)
 }
 

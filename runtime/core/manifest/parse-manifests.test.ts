@@ -211,7 +211,7 @@ test('reports unknown and missing fields with a hint', t => {
     ),
     [
       '4 /spec expected the field "policy"',
-      '6 /spec/polcy unknown field; expected one of sets, policy, absentAfter, nodes, nodesOf, processes (did you mean "policy"?)',
+      '6 /spec/polcy unknown field; expected one of sets, policy, merge, overrides, absentAfter, nodes, nodesOf, after, processes (did you mean "policy"?)',
     ],
   )
   t.deepEqual(

@@ -17,6 +17,7 @@ test('valid flags and values that are not flags have no problem', t => {
     targeted({ if: [{ in: [{ var: 'targetingKey' }, ids] }, 'on'] }),
     targeted({ fractional: [{ cat: [{ var: '$flagd.flagKey' }, { var: 'team' }] }, ['on'], ['off', 3]] }),
     targeted({ var: 'variant' }),
+    { $flag: { state: 'ENABLED', variants: { on: true } } },
     { nested: { $flag: 'plain data' } },
   ]
   for (const value of values) t.is(flagProblem(value, []), undefined, JSON.stringify(value).slice(0, 300))
@@ -30,6 +31,7 @@ const INVALID: readonly (readonly [pointer: string, value: unknown, message: Reg
   ['/$flag/targetting', flagEntry({ targetting: {} }), /unknown field/],
   ['/$flag/variants', flagEntry({ variants: {} }), /at least one/],
   ['/$flag/variants/off', flagEntry({ variants: { on: true, off: 'no' } }), /one type/],
+  ['/$flag/variants/R&D', flagEntry({ variants: { off: false, 'R&D': true } }), /without quotes/],
   ['/$flag/defaultVariant', flagEntry({ defaultVariant: 'toString' }), /variants/],
   ['/$flag/metadata/a', flagEntry({ metadata: { a: [] } }), /a boolean/],
   ['/$flag/targeting', targeted('on'), /an object/],

@@ -61,14 +61,14 @@ function fieldFault(flag: Fields): Fault | undefined {
   const unknown = Object.keys(flag).find(field => !FLAG_FIELDS.includes(field))
   if (unknown !== undefined)
     return { steps: [unknown], message: `unknown field: expected one of ${FLAG_FIELDS.join(', ')}` }
-  const { state, variants, defaultVariant, metadata = {} } = flag
+  const { state, variants, defaultVariant = null, metadata = {} } = flag
   if (state !== 'ENABLED' && state !== 'DISABLED')
     return { steps: ['state'], message: 'expected ENABLED or DISABLED' }
   if (!isFields(variants) || Object.keys(variants).length === 0)
     return { steps: ['variants'], message: 'expected an object with at least one variant' }
   const isVariant = typeof defaultVariant === 'string' && Object.hasOwn(variants, defaultVariant)
   if (!isVariant && defaultVariant !== null) {
-    const hint = typeof defaultVariant === 'string' || defaultVariant === undefined ? '' : ', as a string'
+    const hint = typeof defaultVariant === 'string' ? '' : ', as a string'
     return { steps: ['defaultVariant'], message: `expected the name of one of the flag's variants${hint}` }
   }
   return variantFault(variants) ?? metadataFault(metadata)
@@ -79,6 +79,9 @@ function variantFault(variants: Fields): Fault | undefined {
   for (const [name, value] of Object.entries(variants)) {
     const steps = ['variants', name]
     if (name === '') return { steps, message: 'expected a variant with a name' }
+    // flagd's Go library compares a rule's result in its JSON encoding, which escapes these characters.
+    if (/["\\<>&\p{Cc}\p{Zl}\p{Zp}]/u.test(name))
+      return { steps, message: 'expected a name without quotes, backslashes, <, >, & or control characters' }
     if (value === null || Array.isArray(value))
       return { steps, message: 'expected a boolean, a string, a number or an object' }
     if (typeof value !== type)

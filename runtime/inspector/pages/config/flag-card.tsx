@@ -91,8 +91,10 @@ function FlagSwitch({ name, flag, change }: FlagProps) {
   const served = variants[defaultVariant ?? '']
   const opposite = Object.keys(variants).find(one => typeof served === 'boolean' && variants[one] === !served)
   const isEnabled = state === 'ENABLED'
+  // The switch must not change its meaning between two clicks.
+  const [wasEnabled] = useState(isEnabled)
   const [label, isOn, next]: readonly [string, boolean, Flag] =
-    isEnabled && !hasTargeting(flag) && opposite !== undefined
+    wasEnabled && isEnabled && !hasTargeting(flag) && opposite !== undefined
       ? ['On for everyone', served === true, { ...flag, defaultVariant: opposite }]
       : ['Enabled', isEnabled, { ...flag, state: isEnabled ? 'DISABLED' : 'ENABLED' }]
   return (

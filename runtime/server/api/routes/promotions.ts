@@ -126,7 +126,9 @@ async function readSide(
     const hasOverrides = (reads.group(group).overrides ?? []).length > 0
     const warnings = [
       ...(revision === null ? [`${name} has no committed revision`] : []),
-      ...(hasOverrides ? [`the comparison omits the overrides of ${name}, so some nodes may have other values`] : []),
+      ...(hasOverrides
+        ? [`the comparison omits the overrides of ${name}, so some nodes may have other values`]
+        : []),
     ]
     return { entries, from, warnings }
   }
