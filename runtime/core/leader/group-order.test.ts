@@ -94,7 +94,7 @@ const STOPS: Record<string, [(pipeline: Pipeline) => Promise<unknown>, RegExp]> 
   'a deleted upstream group': [one => one.core.deleteGroup('staging'), /staging was deleted/],
   'an abort': [one => one.writes.rollout('prod', 'abort', ADMIN), /^aborted$/],
   'a cancellation': [
-    one => one.writes.cancelJob(waitOf(one.core.leader.view, 'prod')!.job, 'stop-after-current', ADMIN),
+    one => one.writes.cancelJob(waitOf(one.core.leader.view, 'prod')?.job ?? '', 'stop-after-current', ADMIN),
     /^cancelled$/,
   ],
   'a superseding fix': [

@@ -74,7 +74,10 @@ export class Pipeline {
   /** The values of the group's newest revision. */
   async values(name: string) {
     const { candidate, committed } = this.core.group(name)
-    return { ...mapInBlob((await this.core.journal.getBlob((candidate ?? committed)!.digest))!) }
+    const revision = candidate ?? committed
+    const bytes = revision && (await this.core.journal.getBlob(revision.digest))
+    if (!bytes) throw new Error(`${name} has no revision`)
+    return { ...mapInBlob(bytes) }
   }
 
   reason(job: string, group: string) {

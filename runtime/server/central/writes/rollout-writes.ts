@@ -70,18 +70,7 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
         return { input: inputOf(caller, 'rollback', { ...body, to }) }
       })
     },
-    async cancelJob(id, mode, caller) {
-      const body = { job: id, mode, idempotency: idempotencyOf(caller) }
-      await submitPlain(context, caller, 'cancel', body)
-      const job = reads.job(id)
-      if (mode === 'abort-and-observe' || job.finishedAt !== undefined) return job
-      // Only groups that waited for others were stopped.
-      const fate = job.groups.some(({ reason }) => reason === 'cancelled')
-        ? 'was cancelled only where it had not started'
-        : 'was not cancelled'
-      const warning = `job ${id} is already ${job.deployments ? 'being applied' : 'rolling out'} and ${fate}. To roll back its uncommitted changes, use the mode abort-and-observe (konor job cancel ${id} --abort)`
-      return { ...job, warnings: [warning] }
-    },
+    cancelJob: (...args) => cancelJob(context, ...args),
     async retryJob(id, caller) {
       for (const module of context.modules) {
         const retried = module.retryJob?.(context, id, caller)
@@ -91,6 +80,22 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
       return submitJob(context, submission, preparation => prepareRetryOf(preparation, submission, id))
     },
   }
+}
+
+async function cancelJob(
+  context: WritesContext,
+  ...[id, mode, caller]: Parameters<RolloutWrites['cancelJob']>
+): Promise<JobView> {
+  const body = { job: id, mode, idempotency: idempotencyOf(caller) }
+  await submitPlain(context, caller, 'cancel', body)
+  const job = context.reads.job(id)
+  if (mode === 'abort-and-observe' || job.finishedAt !== undefined) return job
+  // Only groups that waited for others were stopped.
+  const fate = job.groups.some(({ reason }) => reason === 'cancelled')
+    ? 'was cancelled only where it had not started'
+    : 'was not cancelled'
+  const warning = `job ${id} is already ${job.deployments ? 'being applied' : 'rolling out'} and ${fate}. To roll back its uncommitted changes, use the mode abort-and-observe (konor job cancel ${id} --abort)`
+  return { ...job, warnings: [warning] }
 }
 
 async function skipWait(
