@@ -28,6 +28,8 @@ const TESTS = [
     'crossplane: creates*',
     'an operation uses*',
   ],
+  ['upgrades', 'simulations/end-to-end/upgrades'],
+  ['terraform', 'agent/engines/terraform/terraform'],
   ['environments', 'simulations/end-to-end/environments'],
   ['flags', 'agent/conformance/flags/flags'],
   ['flags', 'simulations/end-to-end/flag-commands'],
@@ -43,7 +45,6 @@ const TESTS = [
     'an unhealthy release is rolled back once*',
   ],
   ['ansible', 'agent/engines/ansible/ansible', 'ansible: creates*', 'a removal is destructive*'],
-  ['terraform', 'agent/engines/terraform/terraform'],
   ['terraform', 'simulations/end-to-end/adoption'],
   ...[
     'overview',
@@ -61,16 +62,15 @@ const TESTS = [
   ['gossip', 'simulations/end-to-end/agents-gossip'],
   ['gossip', 'simulations/end-to-end/peer-last-good'],
   ['templates', 'simulations/end-to-end/templates'],
-  ['templates', 'agent/run/templates/quoting-filters'],
   ['promotion', 'simulations/end-to-end/promotion'],
   ['secrets', 'runtime/cli/secret-references'],
-  ['secrets', 'agent/run/secrets/vault-resolver'],
   ['waves', 'simulations/end-to-end/waves'],
   ['drift', 'simulations/end-to-end/drift'],
-  ['upgrades', 'simulations/end-to-end/upgrades'],
-  ['install', 'runtime/cli/install/install-agent'],
   ['git', 'runtime/cli/configuration-from-git'],
   ['openapi', 'runtime/cli/documented-responses'],
+  ['templates', 'agent/run/templates/quoting-filters'],
+  ['install', 'runtime/cli/install/install-agent'],
+  ['secrets', 'agent/run/secrets/vault-resolver'],
 ]
 
 const requested = process.argv.slice(2)

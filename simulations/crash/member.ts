@@ -1,5 +1,5 @@
 import { ChildProgram } from '../kit/child-program.test.kit.ts'
-import { KONOR_MAIN } from '../kit/spawn-konor.test.kit.ts'
+import { KONOR_MAIN, QUICK_START } from '../kit/spawn-konor.test.kit.ts'
 import type { TeardownContext } from '../kit/teardown-context.test.kit.ts'
 import { journalVariables } from '../kit/test-journal.test.kit.ts'
 
@@ -49,6 +49,7 @@ export class Member {
     const inherited = Object.keys(process.env).filter(name => name.startsWith('KONOR_'))
     const env: Record<string, string | undefined> = {
       ...Object.fromEntries(inherited.map(name => [name, undefined])),
+      ...QUICK_START,
       NO_COLOR: '1',
       KONOR_GOSSIP: '127.0.0.1:0',
       KONOR_FAULT_POINT: armed === undefined ? undefined : `${armed.point}:${armed.nth}`,

@@ -6,6 +6,9 @@ import { journalVariables } from './test-journal.test.kit.ts'
 /** Path of the built `konor`, in the same build as this file. */
 export const KONOR_MAIN = fileURLToPath(new URL('../../runtime/cli/main.js', import.meta.url))
 
+/** Extra CA certificates more than double Node's startup time. A test that needs them sets the variable itself. */
+export const QUICK_START = { NODE_EXTRA_CA_CERTS: undefined }
+
 /**
  * Starts the built `konor` as a child process: `spawnKonor(t, ['up', '--data', dir])`. It inherits no `KONOR_*`
  * variables, so tests must set them explicitly.
@@ -19,6 +22,13 @@ export function spawnKonor(
   const removed = Object.fromEntries(inherited.map(name => [name, undefined]))
   // Gossip binds any free port, because other tests' clusters run concurrently.
   const journal = journalVariables(args, options.cwd)
-  const env = { ...removed, NO_COLOR: '1', KONOR_GOSSIP: '127.0.0.1:0', ...journal, ...options.env }
+  const env = {
+    ...removed,
+    ...QUICK_START,
+    NO_COLOR: '1',
+    KONOR_GOSSIP: '127.0.0.1:0',
+    ...journal,
+    ...options.env,
+  }
   return new ChildProgram(t, process.execPath, [main, ...args], { ...options, env })
 }

@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { findProjectRoot } from '../tidy/project-files.ts'
 import { ChildProgram } from './child-program.test.kit.ts'
-import { KONOR_MAIN } from './spawn-konor.test.kit.ts'
+import { KONOR_MAIN, QUICK_START } from './spawn-konor.test.kit.ts'
 import type { TeardownContext } from './teardown-context.test.kit.ts'
 
 /** Returns a page's `sh` blocks, each with the `text` block that directly follows it. */
@@ -24,7 +24,7 @@ export class TutorialShell {
     writeFileSync(join(bin, 'konor'), script, { mode: 0o755 })
     this.#bash = new ChildProgram(t, 'bash', ['-e'], {
       cwd,
-      env: { ...env, PATH: `${bin}:${process.env['PATH']}` },
+      env: { ...QUICK_START, ...env, PATH: `${bin}:${process.env['PATH']}` },
     })
   }
 

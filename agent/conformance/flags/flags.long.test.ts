@@ -51,7 +51,8 @@ async function buildClients(folder: string): Promise<readonly Language[]> {
       'compile',
       'dependency:build-classpath',
     ],
-    go: ['go', '-C', 'agent/go/openfeature', 'build', '-o', go, './testdata/flagclient'],
+    // The provider's own tests use the race detector. The same flag lets both share one compilation.
+    go: ['go', '-C', 'agent/go/openfeature', 'build', '-race', '-o', go, './testdata/flagclient'],
   }
   await Promise.all(
     Object.entries(builds).map(async ([name, command]) =>
