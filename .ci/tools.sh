@@ -13,8 +13,7 @@ install_tools() {
   install_conda ci opentofu=1.11 terraform=1.15 kubernetes-helm=4 kubernetes-server=1.34 kubernetes-client=1.34 \
     etcd docker-compose=5 vault=2 &&
     install_conda linters ruff=0.16 mypy=2 actionlint=1 &&
-    install_debian ansible-core binutils busybox-static chromium chromium-headless-shell docker.io iproute2 \
-      iptables || return
+    install_debian ansible-core binutils busybox-static chromium docker.io iproute2 iptables || return
   [ "${1:-}" = full ] || return 0
   install_conda full kubernetes-node=1.34 coredns &&
     install_debian conntrack containerd containernetworking-plugins debootstrap docker-registry rpm runc systemd-container

@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { type Browser, type BrowserContext, chromium, type Page } from 'playwright-core'
-import { findProgram } from '../kit/system-program.test.kit.ts'
 import type { CrashCluster } from '../crash/crash-cluster.ts'
 import type { TeardownContext } from '../kit/teardown-context.test.kit.ts'
 
@@ -81,13 +80,9 @@ export class InspectorUser {
   }
 }
 
-/**
- * Opens a browser that closes with the test. Chromium's sandbox does not work as root. Its headless shell is preferred,
- * because it needs about a quarter less CPU time.
- */
-export async function openBrowser(t: TeardownContext, path: string): Promise<Browser> {
-  const executablePath = findProgram('chromium-headless-shell') ?? path
-  const browser = await chromium.launch({ executablePath, args: ['--no-sandbox', '--disable-gpu'] })
+/** Opens a browser that closes with the test. Chromium's sandbox does not work as root. */
+export async function openBrowser(t: TeardownContext, executablePath: string): Promise<Browser> {
+  const browser = await chromium.launch({ executablePath, args: ['--no-sandbox'] })
   t.teardown(() => browser.close())
   return browser
 }
