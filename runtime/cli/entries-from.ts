@@ -63,7 +63,7 @@ export async function withEntriesFrom(
   }
   const isData = (source: ManifestSource): boolean =>
     !expanded.has(source) && !['stdin', ...named].includes(source.file) && reader.hasRead(source.file)
-  // Report a broken manifest alone. The files that it names would otherwise appear as invalid manifests too.
+  // Report only the broken manifest. The files that it names would otherwise appear as invalid manifests too.
   for (const source of broken) if (!isData(source)) parseManifests([source], WRITTEN_KINDS)
   return found.filter(source => !isData(source)).map(source => expanded.get(source) ?? source)
 }

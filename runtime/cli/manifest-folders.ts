@@ -5,7 +5,7 @@ import process from 'node:process'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { isWithin } from '../platform/sources/disk/is-within.ts'
 
-/** The folders that `-f` names. A file stands for its folder, and standard input for the current directory. */
+/** The folders that `-f` names. A file means its folder, and standard input the current directory. */
 export class ManifestFolders {
   readonly #written: readonly string[]
   readonly #real: readonly string[]

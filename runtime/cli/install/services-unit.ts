@@ -14,7 +14,7 @@ const UNIT = `/etc/systemd/system/${SERVICES}.service`
 const OTHERS_WRITE = 0o022
 const STICKY = 0o1000
 
-/** Validates the file, and returns the steps that run it. A service that already runs this content is left alone. */
+/** Validates the file, and returns the steps that run it. A service that already runs this content is unchanged. */
 export function installServicesSteps(file: string, wanted: Wanted): readonly Step[] {
   mustBeValid(file)
   mustBelongToRoot(file)

@@ -81,7 +81,7 @@ export function valueIn(entries: Entries, key: string): CborValue | undefined {
   return Object.hasOwn(entries, key) ? entries[key] : undefined
 }
 
-/** Returns a function that compares two values of a path by plaintext. Undefined stands for a missing key. */
+/** Returns a function that compares two values of a path by plaintext. Undefined means a missing key. */
 export function sameAt(seals: Seals, path: string) {
   const isSame = samePlaintext(seals, path)
   return (key: string, one: CborValue | undefined, other: CborValue | undefined): boolean =>

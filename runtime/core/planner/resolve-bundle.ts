@@ -51,7 +51,7 @@ export function layerEntries(layers: readonly Layer[], keys?: ReadonlySet<string
   return effective
 }
 
-/** A map with one of these keys stands for a single value. */
+/** A map with one of these keys is a single value. */
 const MARKER_KEYS = ['$sealed', '$secret', '$flag']
 
 function isMergeable(value: CborValue | undefined): value is Entries {

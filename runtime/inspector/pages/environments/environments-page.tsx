@@ -31,7 +31,7 @@ function Environments({ groups }: { readonly groups: readonly GroupView[] }) {
   const shown = known.slice(0, SIDES_MAX)
   const names = shown.map(({ name }) => name)
   const unknown = ordered.filter(name => !known.some(group => group.name === name))
-  // A comma stands for an empty choice, because a missing parameter selects the first chain.
+  // A comma means an empty choice, because a missing parameter selects the first chain.
   const hrefOf = (chosen: readonly string[]): string =>
     withQuery(route, { groups: chosen.join() || ',', page: null })
   return (
