@@ -1,8 +1,9 @@
 // Builds the messages that a group sends to its rollouts and jobs.
 import type { GroupOutcome } from '../vocabulary/group-plan.ts'
-import type { GroupContext } from './context.ts'
+import type { On } from '../vocabulary/statechart.ts'
+import type { GroupContext, GroupEvent } from './context.ts'
 import { type Instruction, send } from '../vocabulary/instruction.ts'
-import { rolloutAddress, jobAddress } from '../vocabulary/addresses.ts'
+import { groupAddress, rolloutAddress, jobAddress } from '../vocabulary/addresses.ts'
 
 /** Rolls back the holder's rollout: the candidate's before the commit, the committed revision's after it. */
 export function undoRollout({ name, candidate, committed }: GroupContext, reason: string): Instruction {
@@ -25,4 +26,22 @@ export function endAll(
   return waiting.flatMap(({ job, outcome, reason }) =>
     toJob(job, { type: 'GROUP_ENDED', group, revision, outcome, reason }),
   )
+}
+
+/**
+ * Rolls back a job's committed revision, unless a user already did. A second rollback would restore the job's revision.
+ */
+export function revert(
+  { name, committed }: GroupContext,
+  { job, revision }: On<GroupEvent, 'REVERT'>,
+): Instruction {
+  if (committed?.restores === undefined || committed.restores >= revision)
+    return send(groupAddress(name), { type: 'ROLLBACK', job, to: null, outcome: 'rolled-back' })
+  return send(jobAddress(job), {
+    type: 'GROUP_ENDED',
+    group: name,
+    revision: committed.revision,
+    outcome: 'rolled-back',
+    reason: null,
+  })
 }

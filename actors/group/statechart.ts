@@ -1,5 +1,4 @@
-import { revert } from './revert.ts'
-import { endAll, outcomeOf, toJob, undoRollout } from './messages.ts'
+import { endAll, outcomeOf, revert, toJob, undoRollout } from './messages.ts'
 import { jobAddress, policyRunAddress, rolloutAddress } from '../vocabulary/addresses.ts'
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
 import { defineStatechart, type On } from '../vocabulary/statechart.ts'
