@@ -167,7 +167,8 @@ const separatesPastFromPresent: Scenario = async (t, { person, page }) => {
   await page.clock.fastForward('05:00:00')
   await (await retryRequest).finished()
   await person.context.setOffline(true)
-  await page.clock.fastForward(2_000)
+  // Offline mode leaves the open event stream intact. The page notices the outage at its next ticket request.
+  await page.clock.fastForward(30_000)
   const said = await page.getByText(/Central is unreachable. This page was last updated/).innerText()
   t.regex(said, /updated \d+s ago/)
   await person.context.setOffline(false)
