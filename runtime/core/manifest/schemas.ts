@@ -1,7 +1,7 @@
 import { BOUND_LABELS_MAX } from '../../../actors/vocabulary/node-labels.ts'
 import { NAME_LENGTH_MAX, PATH_LENGTH_MAX } from '../../../actors/vocabulary/names.ts'
 import type { DocumentKind } from './document-kind.ts'
-import { closed, type Schema } from './json-schema.ts'
+import { closed, type Schema, text } from './json-schema.ts'
 import { LABELS_MAX, LABEL_LENGTH_MAX } from './manifest-bounds.ts'
 
 export const API_VERSION = 'konorkestra/v1'
@@ -10,7 +10,7 @@ const SEGMENT = '[a-z0-9]([a-z0-9._-]{0,126}[a-z0-9])?'
 
 /** Matches `isName`. Error messages use `description`. */
 export const nameSchema = {
-  type: 'string',
+  ...text(),
   minLength: 1,
   maxLength: NAME_LENGTH_MAX,
   pattern: `^${SEGMENT}$`,
@@ -19,7 +19,7 @@ export const nameSchema = {
 
 /** Matches `isPath`. */
 export const pathSchema = {
-  type: 'string',
+  ...text(),
   minLength: 2,
   maxLength: PATH_LENGTH_MAX,
   pattern: `^(/${SEGMENT})+$`,
@@ -40,11 +40,11 @@ const labelsSchema = {
 } as const
 
 /** The schema for token labels and group selectors. */
-export const nodeLabelsSchema = {
+export const nodeLabelsSchema: Schema<Readonly<Record<string, string>>> = {
   ...labelsSchema,
   minProperties: 1,
   maxProperties: BOUND_LABELS_MAX,
-} as const
+}
 
 export function documentSchema({ kind, namedBy, spec, isOwnable }: DocumentKind): Schema {
   const named = { [namedBy]: namedBy === 'name' ? nameSchema : pathSchema }

@@ -11,6 +11,7 @@ import type { ApiContext } from './api-context.ts'
 import { recordAccessStep } from './route-access.ts'
 import { type BrowserSession, type Sessions, setSessionCookie } from './sessions/sessions.ts'
 import { joinedMessage } from '../../core/contract/change-message.ts'
+import { invalidRequest } from './error-handler.ts'
 
 /** Safe methods, which need no CSRF token. */
 const SAFE_METHODS = new Set(['GET', 'HEAD'])
@@ -193,7 +194,7 @@ function idempotencyKeyOf(request: FastifyRequest): string | undefined {
   if (typeof key === 'string' && key.length <= IDEMPOTENCY_KEY_LENGTH_MAX && /^[\x21-\x7e]+$/.test(key))
     return key
   const expected = `header Idempotency-Key: expected 1 to ${IDEMPOTENCY_KEY_LENGTH_MAX} visible ASCII characters`
-  throw new KonorError('KONOR_API_INVALID_REQUEST', expected, { errors: [{ message: expected }] })
+  throw invalidRequest(expected)
 }
 
 /** Non-ASCII text arrives percent-encoded. A `%` that encodes nothing, as in `50% more`, is preserved. */

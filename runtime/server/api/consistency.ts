@@ -3,7 +3,7 @@ import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/kono
 import { INDEX_WAIT_MS_MAX } from '../../core/contract/rest-terms.ts'
 import type { AccessReads, StateReads } from '../../core/contract/reads.ts'
 import type { Reader } from '../../core/governance/vocabulary.ts'
-import { integer, type Schema } from '../../core/manifest/json-schema.ts'
+import { integer } from '../../core/manifest/json-schema.ts'
 import type { ApiContext } from './api-context.ts'
 import { sendProblem } from './error-handler.ts'
 import { admittedOf } from './authenticate.ts'
@@ -59,7 +59,7 @@ function refuseUnwritten(index: string, at: string): void {
 }
 
 /** The `at` parameter of routes that read only the state. */
-export const atQuery: Readonly<Record<string, Schema>> = {
+export const atQuery = {
   at: {
     ...integer,
     minimum: 1,
@@ -68,7 +68,7 @@ export const atQuery: Readonly<Record<string, Schema>> = {
 }
 
 /** The `at` parameter of routes that list journal history, which need no replay. */
-export const historyAtQuery: Readonly<Record<string, Schema>> = {
+export const historyAtQuery = {
   at: { ...integer, minimum: 1, description: 'include only records up to this journal sequence number' },
 }
 

@@ -58,7 +58,7 @@ const FRAMEWORK_CODES: Readonly<Record<string, KonorError['code']>> = {
  */
 export function toKonorError(thrown: FastifyError): KonorError {
   if (thrown instanceof KonorError) return thrown
-  if (thrown.validation !== undefined) return invalidRequest(thrown)
+  if (thrown.validation !== undefined) return schemaViolation(thrown)
   const code = FRAMEWORK_CODES[thrown.code]
   if (code !== undefined) return new KonorError(code, thrown.message, { cause: thrown })
   if (thrown.statusCode !== undefined && thrown.statusCode >= 400 && thrown.statusCode < 500)
@@ -68,7 +68,7 @@ export function toKonorError(thrown: FastifyError): KonorError {
   })
 }
 
-function invalidRequest(thrown: FastifyError): KonorError {
+function schemaViolation(thrown: FastifyError): KonorError {
   const where = thrown.validationContext ?? 'body'
   const errors = (thrown.validation ?? []).map(
     ({ instancePath, message = 'is not valid', params, ...error }): ErrorDetail => {
@@ -160,4 +160,9 @@ function errorOf(cause: Error & { readonly code?: string }): KonorError {
         cause,
       })
   }
+}
+
+/** Returns the error for a request that passed its schema but is still invalid. */
+export function invalidRequest(message: string): KonorError {
+  return new KonorError('KONOR_API_INVALID_REQUEST', message, { errors: [{ message }] })
 }

@@ -1,3 +1,4 @@
+import type { FastifyReply } from 'fastify'
 import { once } from 'node:events'
 import type { ServerResponse } from 'node:http'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
@@ -91,7 +92,7 @@ function repeat(clock: Clock, everyMs: number, act: () => void): () => void {
 export const EVENT_ID_PATTERN = '^[0-9]{1,15}-[0-9]{1,15}\\.[0-9]{1,15}$'
 
 /** The stream's starting point, as an event ID or a duration. */
-export const sinceSchema: Schema = {
+export const sinceSchema: Schema<string> = {
   type: 'string',
   pattern: `${EVENT_ID_PATTERN}|${DURATION_PATTERN}`,
   title: 'an event ID or a duration,',
@@ -134,7 +135,7 @@ export const EVENT_STREAM = 'text/event-stream'
  * Closes the connection with its stream. A keep-alive connection would delay shutdown until it has been idle for over
  * a minute.
  */
-export const STREAM_HEADERS = { 'Content-Type': EVENT_STREAM, 'X-Accel-Buffering': 'no', Connection: 'close' }
+const STREAM_HEADERS = { 'Content-Type': EVENT_STREAM, 'X-Accel-Buffering': 'no', Connection: 'close' }
 
 /** Limits open event streams per client, so that one client's leak cannot starve others. */
 export interface StreamLimits {
@@ -174,4 +175,10 @@ function exhausted(bound: number): KonorError {
     `you already have ${bound} open event streams: close one first`,
     { details: { bound } },
   )
+}
+
+/** Takes the response over from Fastify and writes the head of an event stream. */
+export function beginStream(reply: FastifyReply, headers: Readonly<Record<string, string>> = {}): void {
+  reply.hijack()
+  reply.raw.writeHead(200, { ...reply.getHeaders(), ...STREAM_HEADERS, ...headers } as Record<string, string>)
 }

@@ -11,6 +11,7 @@ import { MANIFEST_BODY_BYTES_MAX, SOURCES_MEDIA_TYPE } from '../../core/contract
 import type { Schema } from '../../core/manifest/json-schema.ts'
 import { YAML_TYPE } from './representations.ts'
 import { aliasAdder } from './add-aliases.ts'
+import { invalidRequest } from './error-handler.ts'
 
 const CONFIG = '/api/v1/config/'
 const HISTORY = '/api/v1/history/'
@@ -91,7 +92,7 @@ export function rewriteActorUrl(url: string): string {
 export function assertConfigPath(path: string): string {
   if (isPath(path)) return path
   const message = `${JSON.stringify(path)} is not a ConfigSet path: use names of a-z, 0-9, "-", "." and "_", separated by slashes. A key must follow a path. To list keys, end the path with a slash`
-  throw new KonorError('KONOR_API_INVALID_REQUEST', message, { errors: [{ message }] })
+  throw invalidRequest(message)
 }
 
 /** Parses bodies as strict JSON, and retains the raw bytes for the idempotency digest. */

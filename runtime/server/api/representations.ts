@@ -3,6 +3,7 @@ import type { FastifyReply, FastifyRequest } from 'fastify'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { yamlText } from '../../lib/ports/yaml-text.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { invalidRequest } from './error-handler.ts'
 
 export const JSON_TYPE = 'application/json'
 export const YAML_TYPE = 'application/yaml'
@@ -105,12 +106,15 @@ export function requiredVersion(headers: IncomingHttpHeaders): number | undefine
   const noneMatch = headers['if-none-match']
   if (noneMatch !== undefined) {
     if (noneMatch.trim() !== '*' || match !== undefined)
-      throw invalid('If-None-Match', 'only `*` (the key must not exist yet), without If-Match')
+      throw invalidRequest(
+        'header If-None-Match: expected only `*` (the key must not exist yet), without If-Match',
+      )
     return 0
   }
   if (match === undefined) return undefined
   const version = /^"(\d{1,15})(?:-yaml|-text)?"$/.exec(match.trim())?.[1]
-  if (version === undefined) throw invalid('If-Match', 'one strong ETag with a version, such as "7"')
+  if (version === undefined)
+    throw invalidRequest('header If-Match: expected one strong ETag with a version, such as "7"')
   return Number(version)
 }
 
@@ -118,10 +122,4 @@ export function requiredVersion(headers: IncomingHttpHeaders): number | undefine
 function matchesIfNoneMatch(headers: IncomingHttpHeaders, wanted: string): boolean {
   const tags = headers['if-none-match']?.split(',').map(tag => tag.trim().replace(/^W\//, ''))
   return tags !== undefined && (tags.includes('*') || tags.includes(wanted))
-}
-
-function invalid(header: string, expected: string): KonorError {
-  return new KonorError('KONOR_API_INVALID_REQUEST', `header ${header}: expected ${expected}`, {
-    errors: [{ message: `header ${header}: expected ${expected}` }],
-  })
 }

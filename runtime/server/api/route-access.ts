@@ -43,7 +43,7 @@ export function enforceAccessRules(app: FastifyInstance): void {
   app.addHook('onRoute', route => {
     const { access, security } = route.schema ?? {}
     const name = `${String(route.method)} ${route.url}`
-    if (access === undefined) throw new Error(`route ${name} has no access rule: declare it with routeSchema`)
+    if (access === undefined) throw new Error(`route ${name} has no access rule: declare it with addRoute`)
     if ((access === 'public') !== (security?.length === 0))
       throw new Error(`route ${name} must skip authentication if and only if its access rule is public`)
     const { handler } = route

@@ -1,23 +1,18 @@
 import type { FastifyInstance } from 'fastify'
-import type { ActorFilter } from '../../../core/contract/reads.ts'
 import type { ApiContext } from '../api-context.ts'
-import { historyRequest, type PageQuery, pageRequest, sealPage } from '../cursor.ts'
+import { historyRequest, pageRequest, sealPage } from '../cursor.ts'
 import { requireActorAccess } from '../guard-reads.ts'
 import { atQuery, historyAtQuery, readerOf, readsAt, disconnectSignal } from '../consistency.ts'
 import { pageOf } from '../schemas/components.ts'
-import { pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
+import { pageQuery, query, addRoute } from '../schemas/route-schema.ts'
 import { ref, text } from '../../../core/manifest/json-schema.ts'
-
-interface OfActor {
-  readonly Params: { readonly address: string }
-}
 
 const tag = 'actors'
 const params = { address: text('an actor address, such as `job/01J…`. Slashes do not need to be encoded') }
 
 export function actorRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
-  const listSchema = routeSchema({
+  addRoute(app, 'GET', '/api/v1/actors', {
     access: 'filtered',
     tag,
     summary: 'List actors, sorted by address',
@@ -27,51 +22,37 @@ export function actorRoutes(app: FastifyInstance, context: ApiContext): void {
       state: text('filter by state, as shown in the list'),
     }),
     answers: { 200: pageOf('Actor') },
-  })
-  app.get<{ Querystring: PageQuery & ActorFilter }>(
-    '/api/v1/actors',
-    { schema: listSchema },
-    async (request, reply) => {
-      const { kind, state, ...page } = request.query
-      const filter = { ...(kind === undefined ? {} : { kind }), ...(state === undefined ? {} : { state }) }
+    async handler(request, reply) {
       const reads = await readsAt(context, request, reply)
-      return sealPage('actors', reads.actors(pageRequest('actors', page), filter))
+      return sealPage('actors', reads.actors(pageRequest('actors', request.query), request.query))
     },
-  )
+  })
 
-  const oneSchema = routeSchema({
+  addRoute(app, 'GET', '/api/v1/actors/:address', {
     access: 'filtered',
     tag,
     summary: 'Get an actor with its state and statechart, now or at a past record',
     params,
     query: query(atQuery),
     answers: { 200: ref('ActorDetail') },
-  })
-  app.get<OfActor & { Querystring: { readonly at?: number } }>(
-    '/api/v1/actors/:address',
-    { schema: oneSchema },
-    async (request, reply) => {
+    async handler(request, reply) {
       requireActorAccess(readerOf(context, request), request.params.address)
       return control.actor(request.params.address, request.query.at, disconnectSignal(context, reply))
     },
-  )
+  })
 
-  const eventsSchema = routeSchema({
+  addRoute(app, 'GET', '/api/v1/actors/:address/events', {
     access: 'filtered',
     tag,
     summary: 'List the journal history of an actor, newest first. A short page can still have a next page',
     params,
     query: pageQuery(historyAtQuery),
     answers: { 200: pageOf('Event') },
-  })
-  app.get<OfActor & { Querystring: PageQuery & { readonly at?: number } }>(
-    '/api/v1/actors/:address/events',
-    { schema: eventsSchema },
-    async request => {
+    async handler(request) {
       const { address } = request.params
       requireActorAccess(readerOf(context, request), address)
       const list = `actors/${address}/events`
       return sealPage(list, await control.actorEvents(address, historyRequest(list, request.query)))
     },
-  )
+  })
 }

@@ -22,10 +22,10 @@ import type { ApiContext } from '../api-context.ts'
 import { guardedAudit } from '../guard-audit.ts'
 import { callerOf } from '../authenticate.ts'
 import { assertConfigPath } from '../parse-request.ts'
-import { type PageQuery, pageRequest, sealPage, seqIn } from '../cursor.ts'
+import { pageRequest, sealPage, seqIn } from '../cursor.ts'
 import { requirePathAccess, guardReads } from '../guard-reads.ts'
 import { readerOf } from '../consistency.ts'
-import { jobResponses, pageQuery, routeSchema } from '../schemas/route-schema.ts'
+import { jobResponses, pageQuery, addRoute } from '../schemas/route-schema.ts'
 import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { Entries } from '../../../core/manifest/manifest-document.ts'
 import { diffEntries, layerEntries } from '../../../core/planner/resolve-bundle.ts'
@@ -58,31 +58,32 @@ function statusRoute(app: FastifyInstance, context: ApiContext): void {
     frozen: boolean,
     checks: array(object({ name: text(), ok: boolean, detail: text() })),
   })
-  const schema = routeSchema({
+
+  addRoute(app, 'GET', '/api/v1/admin/status', {
     access: 'authenticated',
     tag,
     summary: 'Get the cluster health and the current leader',
     answers: { 200: status },
-  })
-  app.get('/api/v1/admin/status', { schema }, async request => {
-    const { ready, checks, cluster, epoch } = control.health()
-    const nodes = list(request)
-    return {
-      status: ready ? 'healthy' : 'degraded',
-      cluster,
-      leader: nodes.find(({ role }) => role === 'leading') ?? null,
-      raftTerm: epoch,
-      raftIndex: seqIn(control.index()),
-      nodes,
-      frozen: control.frozen(),
-      checks,
-    }
+    async handler(request) {
+      const { ready, checks, cluster, epoch } = control.health()
+      const nodes = list(request)
+      return {
+        status: ready ? 'healthy' : 'degraded',
+        cluster,
+        leader: nodes.find(({ role }) => role === 'leading') ?? null,
+        raftTerm: epoch,
+        raftIndex: seqIn(control.index()),
+        nodes,
+        frozen: control.frozen(),
+        checks,
+      }
+    },
   })
 }
 
 function rollbackRoute(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
-  const schema = routeSchema({
+  addRoute(app, 'POST', '/api/v1/admin/rollback', {
     access: 'filtered-command',
     tag,
     summary: 'Restore an earlier version of a ConfigSet as a new version, and roll it out',
@@ -97,18 +98,14 @@ function rollbackRoute(app: FastifyInstance, context: ApiContext): void {
       },
     ),
     answers: jobResponses,
-  })
-  app.post<{ Body: { readonly namespace: string; readonly version?: number } }>(
-    '/api/v1/admin/rollback',
-    { schema },
-    async (request, reply) => {
+    async handler(request, reply) {
       const { namespace: path, version: from } = request.body
       requirePathAccess(readerOf(context, request), path)
       const version = from === undefined ? {} : { from }
       const change = { path, set: {}, remove: [], ...version, isRollback: true } as const
       return respondWithJob(context, request, reply, await control.changeEntries(change, callerOf(request)))
     },
-  )
+  })
 }
 
 function auditRoute(app: FastifyInstance, context: ApiContext): void {
@@ -131,18 +128,14 @@ function auditRoute(app: FastifyInstance, context: ApiContext): void {
       workflow: object({ requestId: text(), state: text() }),
     },
   )
-  const schema = routeSchema({
+  addRoute(app, 'GET', `${ADMIN_AUDIT}:namespace`, {
     access: 'filtered',
     tag,
     summary: 'List changes at and below a path, with their authors and old and new values, newest first',
     query: pageQuery(),
     params: { namespace: text('a path. Slashes do not need to be encoded') },
     answers: { 200: object({ items: array(event), next: nullable(text()) }) },
-  })
-  app.get<{ Params: { readonly namespace: string }; Querystring: PageQuery }>(
-    `${ADMIN_AUDIT}:namespace`,
-    { schema },
-    async request => {
+    async handler(request) {
       const namespace = assertConfigPath(request.params.namespace)
       const reader = readerOf(context, request)
       requirePathAccess(reader, namespace)
@@ -153,7 +146,7 @@ function auditRoute(app: FastifyInstance, context: ApiContext): void {
       const items = await Promise.all(page.items.map(entry => eventsOf(reads, entry, namespace)))
       return sealPage(list, { items: items.flat(), next: page.next })
     },
-  )
+  })
 }
 
 /** Whether an audit entry changes a ConfigSet in the namespace, or one of the namespace's own documents. */

@@ -7,9 +7,9 @@ import type { ApiContext } from '../api-context.ts'
 import { readerOf } from '../consistency.ts'
 import { allRoutesHave } from '../route-facts.ts'
 import { callerOf } from '../authenticate.ts'
-import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
+import { pageRequest, sealPage } from '../cursor.ts'
 import { pageOf } from '../schemas/components.ts'
-import { pageQuery, routeSchema } from '../schemas/route-schema.ts'
+import { pageQuery, addRoute } from '../schemas/route-schema.ts'
 
 interface ByName {
   readonly Params: { readonly node: string; readonly name: string }
@@ -17,6 +17,10 @@ interface ByName {
 
 const tag = 'apps'
 const params = { node: text(), name: text() }
+
+const rollbackBody = nullable(
+  closed({}, { to: text('the commit to roll back to (default: the previous release)') }),
+)
 
 const SUMMARIES: Readonly<Record<AppAction, string>> = {
   rollback: 'Roll an application back to a healthy release and pin it',
@@ -34,64 +38,44 @@ export function appRoutes(app: FastifyInstance, { control }: ApiContext): void {
       throw viewDenied(`the applications of node ${node}`)
     return node
   }
-  app.get<{ Querystring: PageQuery }>(
-    '/api/v1/apps',
-    {
-      schema: routeSchema({
-        access: 'filtered',
-        tag,
-        summary: 'List the Git-deployed applications on all servers',
-        query: pageQuery(),
-        answers: { 200: pageOf('App') },
-      }),
-    },
-    async request => {
+
+  addRoute(app, 'GET', '/api/v1/apps', {
+    access: 'filtered',
+    tag,
+    summary: 'List the Git-deployed applications on all servers',
+    query: pageQuery(),
+    answers: { 200: pageOf('App') },
+    async handler(request) {
       const reader = readerOf({ control }, request)
       return sealPage(
         'apps',
         control.apps(pageRequest('apps', request.query), node => reader.reads(nodeAddress(node))),
       )
     },
-  )
+  })
 
-  app.get<ByName>(
-    '/api/v1/apps/:node/:name',
-    {
-      schema: routeSchema({
-        access: 'filtered',
-        tag,
-        summary: 'Get an application on a server',
-        params,
-        answers: { 200: ref('App') },
-      }),
-    },
-    async request => control.app(readableNode(request), request.params.name),
-  )
+  addRoute(app, 'GET', '/api/v1/apps/:node/:name', {
+    access: 'filtered',
+    tag,
+    summary: 'Get an application on a server',
+    params,
+    answers: { 200: ref('App') },
+    handler: async request => control.app(readableNode(request), request.params.name),
+  })
 
   for (const action of APP_ACTIONS)
-    app.post<ByName & { readonly Body: { readonly to?: string } | null }>(
-      `/api/v1/apps/:node/:name/${action}`,
-      {
-        schema: routeSchema({
-          access: 'filtered-command',
-          tag,
-          summary: SUMMARIES[action],
-          params,
-          ...(action === 'rollback'
-            ? {
-                body: nullable(
-                  closed({}, { to: text('the commit to roll back to (default: the previous release)') }),
-                ),
-              }
-            : {}),
-          answers: { 202: ref('App') },
-        }),
-      },
-      async (request, reply) => {
+    addRoute(app, 'POST', `/api/v1/apps/:node/:name/${action}`, {
+      access: 'filtered-command',
+      tag,
+      summary: SUMMARIES[action],
+      params,
+      ...(action === 'rollback' && { body: rollbackBody }),
+      answers: { 202: ref('App') },
+      async handler(request, reply) {
         const [node, name] = [readableNode(request), request.params.name]
         const to = request.body?.to
         const command = { node, app: name, action, ...(to === undefined ? {} : { to }) }
         return reply.status(202).send(await control.controlApp(command, callerOf(request)))
       },
-    )
+    })
 }

@@ -4,7 +4,7 @@ import { readerOf } from '../consistency.ts'
 import { requireClusterWide } from '../guard-reads.ts'
 import { allRoutesHave } from '../route-facts.ts'
 import { callerOf } from '../authenticate.ts'
-import { routeSchema } from '../schemas/route-schema.ts'
+import { addRoute } from '../schemas/route-schema.ts'
 import { array, boolean, closed, object, ref, text } from '../../../core/manifest/json-schema.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { LINK_CENTRALS_MAX, LINK_TEXT_LENGTH_MAX } from '../../../network/links/message-bounds.ts'
@@ -12,62 +12,45 @@ import { announcedSchema, type CentralView, handOverSchema } from '../../../core
 
 const tag = 'cluster'
 const answers = { 200: object({ frozen: boolean }) }
+const FREEZE_ACTIONS = [
+  ['freeze', 'Freeze the cluster: pause all new rollouts'],
+  ['thaw', 'Thaw the cluster'],
+] as const
 
 /** Routes for the cluster-wide freeze, which blocks new staging but allows rollbacks. */
 export function clusterRoutes(app: FastifyInstance, { control }: ApiContext): void {
-  app.get(
-    '/api/v1/freeze',
-    {
-      schema: routeSchema({
-        access: 'authenticated',
-        tag,
-        summary: 'Get the freeze status of the cluster',
-        answers,
-      }),
-    },
-    async () => ({ frozen: control.frozen() }),
-  )
+  addRoute(app, 'GET', '/api/v1/freeze', {
+    access: 'authenticated',
+    tag,
+    summary: 'Get the freeze status of the cluster',
+    answers,
+    handler: async () => ({ frozen: control.frozen() }),
+  })
 
-  app.post(
-    '/api/v1/freeze',
-    {
+  for (const [action, summary] of FREEZE_ACTIONS)
+    addRoute(app, 'POST', `/api/v1/${action}`, {
+      access: 'command',
+      tag,
+      summary,
+      answers,
       config: { hasNoRateLimit: true },
-      schema: routeSchema({
-        access: 'command',
-        tag,
-        summary: 'Freeze the cluster: pause all new rollouts',
-        answers,
-      }),
-    },
-    async request => {
-      await control.freeze(callerOf(request))
-      return { frozen: control.frozen() }
-    },
-  )
-
-  app.post(
-    '/api/v1/thaw',
-    {
-      config: { hasNoRateLimit: true },
-      schema: routeSchema({ access: 'command', tag, summary: 'Thaw the cluster', answers }),
-    },
-    async request => {
-      await control.thaw(callerOf(request))
-      return { frozen: control.frozen() }
-    },
-  )
+      async handler(request) {
+        await control[action](callerOf(request))
+        return { frozen: control.frozen() }
+      },
+    })
 }
 
 /** Routes for listing centrals with their roles and lag, for handover, and for address announcements. */
 export function centralRoutes(app: FastifyInstance, context: ApiContext): void {
   const list = centralsOf(context)
-  const schema = routeSchema({
+  addRoute(app, 'GET', '/api/v1/centrals', {
     access: 'authenticated',
     tag: 'cluster',
     summary: 'List the centrals with their roles and replication lag',
     answers: { 200: object({ items: array(ref('Central')) }) },
+    handler: async request => ({ items: list(request) }),
   })
-  app.get('/api/v1/centrals', { schema }, async request => ({ items: list(request) }))
   handOverRoute(app, context)
   announceRoute(app, context)
 }
@@ -77,34 +60,30 @@ const ANNOUNCED_MAX = LINK_CENTRALS_MAX / 2
 
 function announceRoute(app: FastifyInstance, { control }: ApiContext): void {
   const address = { ...text('a link address, as HOST:PORT'), maxLength: LINK_TEXT_LENGTH_MAX }
-  const schema = routeSchema({
+  addRoute(app, 'POST', '/api/v1/centrals/announce', {
     access: 'command',
     tag: 'cluster',
     summary: "Announce central's future addresses to agents. An empty list withdraws the announcement",
     body: closed({ addresses: { ...array(address), maxItems: ANNOUNCED_MAX, uniqueItems: true } }),
     answers: { 200: announcedSchema },
+    handler: request => control.announce(request.body.addresses, callerOf(request)),
   })
-  app.post<{ Body: { readonly addresses: readonly string[] } }>(
-    '/api/v1/centrals/announce',
-    { schema },
-    request => control.announce(request.body.addresses, callerOf(request)),
-  )
 }
 
 function handOverRoute(app: FastifyInstance, { centrals }: ApiContext): void {
-  const schema = routeSchema({
+  addRoute(app, 'POST', '/api/v1/centrals/hand-over', {
     access: 'command',
     tag: 'cluster',
     summary: 'Hand leadership over to another central, and wait until it is the leader',
     body: closed({}, { to: text('the name of the new leader (default: any other central)') }),
     answers: { 200: handOverSchema },
-  })
-  app.post<{ Body: { readonly to?: string } }>('/api/v1/centrals/hand-over', { schema }, async request => {
-    if (centrals !== undefined) return centrals.handOver(callerOf(request), request.body.to)
-    throw new KonorError(
-      'KONOR_ENGINE_NO_SUCCESSOR',
-      'this is the only central: a handover requires a journal on NATS (konor up --journal)',
-    )
+    async handler(request) {
+      if (centrals !== undefined) return centrals.handOver(callerOf(request), request.body.to)
+      throw new KonorError(
+        'KONOR_ENGINE_NO_SUCCESSOR',
+        'this is the only central: a handover requires a journal on NATS (konor up --journal)',
+      )
+    },
   })
 }
 
@@ -128,33 +107,24 @@ export function centralsOf({ centrals, control, clock }: ApiContext) {
 /** Routes for gossip status and key rotation. */
 export function gossipRoutes(app: FastifyInstance, { control }: ApiContext): void {
   allRoutesHave(app, { answeredBy: 'leader' })
-  app.get(
-    '/api/v1/gossip',
-    {
-      schema: routeSchema({
-        access: 'filtered',
-        tag: 'gossip',
-        summary: 'Get the gossip members and the key rotation status',
-        answers: { 200: ref('Gossip') },
-      }),
-    },
-    async request => {
+  addRoute(app, 'GET', '/api/v1/gossip', {
+    access: 'filtered',
+    tag: 'gossip',
+    summary: 'Get the gossip members and the key rotation status',
+    answers: { 200: ref('Gossip') },
+    async handler(request) {
       requireClusterWide(readerOf({ control }, request), 'the gossip members')
       return control.gossip()
     },
-  )
+  })
 
-  app.post(
-    '/api/v1/gossip/rotation',
-    {
-      config: { happensAgain: true },
-      schema: routeSchema({
-        access: 'command',
-        tag: 'gossip',
-        summary: 'Rotate the gossip key without disconnecting members',
-        answers: { 202: ref('Gossip') },
-      }),
-    },
-    async (request, reply) => reply.status(202).send(await control.rotateGossipKey(callerOf(request))),
-  )
+  addRoute(app, 'POST', '/api/v1/gossip/rotation', {
+    access: 'command',
+    tag: 'gossip',
+    summary: 'Rotate the gossip key without disconnecting members',
+    answers: { 202: ref('Gossip') },
+    config: { happensAgain: true },
+    handler: async (request, reply) =>
+      reply.status(202).send(await control.rotateGossipKey(callerOf(request))),
+  })
 }

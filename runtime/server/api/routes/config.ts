@@ -11,7 +11,7 @@ import { type PageQuery, pageRequest, sealCursor, sealPage } from '../cursor.ts'
 import { requiredVersion, JSON_TYPE, RAW_TYPE, sendConfiguration, YAML_TYPE } from '../representations.ts'
 import { atQuery, readsAt } from '../consistency.ts'
 import { pageOf } from '../schemas/components.ts'
-import { forceQuery, jobResponses, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
+import { forceQuery, jobResponses, pageQuery, query, addRoute } from '../schemas/route-schema.ts'
 import { MANIFEST_BYTES_MAX } from '../../../core/manifest/manifest-bounds.ts'
 import {
   anyValue,
@@ -26,20 +26,8 @@ import {
 import type { Page, PathView } from '../../../core/contract/views.ts'
 import { sealing, startVersion } from '../../../core/contract/request-views.ts'
 
-interface OfPath {
-  readonly Params: { readonly path: string }
-}
 interface OfKey {
   readonly Params: { readonly path: string; readonly key: string }
-}
-interface VersionQuery {
-  readonly version?: number
-}
-interface RevealQuery {
-  readonly reveal?: boolean
-}
-interface ListQuery extends VersionQuery, RevealQuery, PageQuery {
-  readonly recursive?: boolean
 }
 
 const tag = 'config'
@@ -72,20 +60,16 @@ export function configRoutes(app: FastifyInstance, context: ApiContext): void {
 function readPaths(app: FastifyInstance, context: ApiContext): void {
   const listSets = (reads: StateReads, prefix: string, page: PageQuery) =>
     sealPage('config', reads.paths(prefix, pageRequest('config', page)))
-
-  const rootSchema = routeSchema({
-    access: 'filtered',
-    tag,
-    summary: 'List ConfigSets',
-    query: pageQuery(atQuery),
-    answers: { 200: pageOf('ConfigSet') },
-  })
   for (const url of ['/api/v1/config', '/api/v1/config/'])
-    app.get<{ Querystring: PageQuery }>(url, { schema: rootSchema }, async (request, reply) =>
-      listSets(await readsAt(context, request, reply), '/', request.query),
-    )
-
-  const pathSchema = routeSchema({
+    addRoute(app, 'GET', url, {
+      access: 'filtered',
+      tag,
+      summary: 'List ConfigSets',
+      query: pageQuery(atQuery),
+      answers: { 200: pageOf('ConfigSet') },
+      handler: async (request, reply) => listSets(await readsAt(context, request, reply), '/', request.query),
+    })
+  addRoute(app, 'GET', '/api/v1/config/:path/', {
     access: 'filtered',
     tag,
     summary:
@@ -94,11 +78,8 @@ function readPaths(app: FastifyInstance, context: ApiContext): void {
     params: pathParams,
     answers: { 200: { anyOf: [ref('Path'), pageOf('ConfigSet')] }, 304: null },
     produces: [JSON_TYPE, YAML_TYPE],
-  })
-  app.get<OfPath & { Querystring: ListQuery }>(
-    '/api/v1/config/:path/',
-    { config: { isVersioned: true }, schema: pathSchema },
-    async (request, reply) => {
+    config: { isVersioned: true },
+    async handler(request, reply) {
       const path = assertConfigPath(request.params.path)
       const reads = await readsAt(context, request, reply)
       if (request.query.recursive === true) return listSets(reads, path, request.query)
@@ -113,11 +94,11 @@ function readPaths(app: FastifyInstance, context: ApiContext): void {
       }
       return sendConfiguration(request, reply, { ...head, ...page })
     },
-  )
+  })
 }
 
 function readKeys(app: FastifyInstance, context: ApiContext): void {
-  const schema = routeSchema({
+  addRoute(app, 'GET', '/api/v1/config/:path/:key', {
     access: 'filtered',
     tag,
     summary: 'Get one key from the head version, or from `version`',
@@ -125,11 +106,8 @@ function readKeys(app: FastifyInstance, context: ApiContext): void {
     params: keyParams,
     answers: { 200: ref('Key'), 304: null },
     produces: [JSON_TYPE, YAML_TYPE, RAW_TYPE],
-  })
-  app.get<OfKey & { Querystring: VersionQuery & RevealQuery }>(
-    '/api/v1/config/:path/:key',
-    { config: { isVersioned: true }, schema },
-    async (request, reply) => {
+    config: { isVersioned: true },
+    async handler(request, reply) {
       const { path, key } = request.params
       const reads = await readsAt(context, request, reply)
       const view = await reads.key(assertConfigPath(path), key, request.query.version)
@@ -141,7 +119,7 @@ function readKeys(app: FastifyInstance, context: ApiContext): void {
       }
       return sendConfiguration(request, reply, view, view.value)
     },
-  )
+  })
 }
 
 function writeKeys(app: FastifyInstance, context: ApiContext): void {
@@ -169,65 +147,50 @@ function writeKeys(app: FastifyInstance, context: ApiContext): void {
     description: 'whether to seal the value (default: unchanged, or as the schema requires)',
   }
   const body = closed({ value: anyValue }, { seal })
-  app.put<OfKey & { Querystring: FromQuery; Body: KeyBody }>(
-    '/api/v1/config/:path/:key',
-    {
-      config: { isVersioned: true },
-      schema: routeSchema({
-        access: 'command',
-        tag,
-        summary: 'Set one key',
-        query: query(fromQuery),
-        params: keyParams,
-        body,
-        answers: jobResponses,
-      }),
-    },
-    async (request, reply) => change(request, reply, editOf(request.params.key, request.body)),
-  )
+  addRoute(app, 'PUT', '/api/v1/config/:path/:key', {
+    access: 'command',
+    tag,
+    summary: 'Set one key',
+    query: query(fromQuery),
+    params: keyParams,
+    body,
+    answers: jobResponses,
+    config: { isVersioned: true },
+    handler: async (request, reply) => change(request, reply, editOf(request.params.key, request.body)),
+  })
 
-  app.delete<OfKey & { Querystring: FromQuery }>(
-    '/api/v1/config/:path/:key',
-    {
-      config: { isVersioned: true },
-      schema: routeSchema({
-        access: 'command',
-        tag,
-        summary: 'Remove one key',
-        query: query(fromQuery),
-        params: keyParams,
-        answers: jobResponses,
-      }),
-    },
-    async (request, reply) => change(request, reply, { set: {}, remove: [request.params.key] }),
-  )
+  addRoute(app, 'DELETE', '/api/v1/config/:path/:key', {
+    access: 'command',
+    tag,
+    summary: 'Remove one key',
+    query: query(fromQuery),
+    params: keyParams,
+    answers: jobResponses,
+    config: { isVersioned: true },
+    handler: async (request, reply) => change(request, reply, { set: {}, remove: [request.params.key] }),
+  })
 
   removePathRoute(app, context)
 }
 
 function removePathRoute(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
-  app.delete<OfPath & { Querystring: { readonly force?: boolean } }>(
-    '/api/v1/config/:path/',
-    {
-      config: { isVersioned: true },
-      schema: routeSchema({
-        access: 'command',
-        tag,
-        summary: 'Delete a ConfigSet that no group uses',
-        query: query(forceQuery),
-        params: pathParams,
-        answers: jobResponses,
-      }),
-    },
-    async (request, reply) => {
+  addRoute(app, 'DELETE', '/api/v1/config/:path/', {
+    access: 'command',
+    tag,
+    summary: 'Delete a ConfigSet that no group uses',
+    query: query(forceQuery),
+    params: pathParams,
+    answers: jobResponses,
+    config: { isVersioned: true },
+    async handler(request, reply) {
       const path = assertConfigPath(request.params.path)
       const version = requiredVersion(request.headers)
       const { force = false } = request.query
       const job = await control.remove('configset', path, version, callerOf(request), { force })
       return respondWithJob(context, request, reply, job)
     },
-  )
+  })
 }
 
 interface KeyBody {
@@ -243,11 +206,9 @@ function editOf(
   return { set: { [key]: value }, remove: [], ...sealed }
 }
 
-type ChangeBody = Partial<Pick<EntryChange, 'set' | 'remove' | 'seal' | 'unseal'>>
-
 /** Changes several keys of one path in one job. */
 function changeRoute(app: FastifyInstance, context: ApiContext): void {
-  const schema = routeSchema({
+  addRoute(app, 'PATCH', '/api/v1/config/:path/', {
     access: 'command',
     tag,
     summary: 'Set and remove several keys of a ConfigSet in one job. `If-Match` takes the ConfigSet version',
@@ -255,11 +216,9 @@ function changeRoute(app: FastifyInstance, context: ApiContext): void {
     params: pathParams,
     body: closed({}, { set: mapOf(anyValue), remove: array(text()), ...sealing }),
     answers: jobResponses,
-  })
-  app.patch<OfPath & { Querystring: FromQuery; Body: ChangeBody }>(
-    '/api/v1/config/:path/',
-    { config: { isVersioned: true }, schema, bodyLimit: MANIFEST_BYTES_MAX },
-    async (request, reply) => {
+    config: { isVersioned: true },
+    bodyLimit: MANIFEST_BYTES_MAX,
+    async handler(request, reply) {
       const path = assertConfigPath(request.params.path)
       const version = requiredVersion(request.headers)
       const { set = {}, remove = [], ...sealed } = request.body
@@ -272,11 +231,11 @@ function changeRoute(app: FastifyInstance, context: ApiContext): void {
         await context.control.changeEntries(change, callerOf(request)),
       )
     },
-  )
+  })
 }
 
 export function historyRoutes(app: FastifyInstance, context: ApiContext): void {
-  const schema = routeSchema({
+  addRoute(app, 'GET', '/api/v1/history/:path', {
     access: 'filtered',
     tag: 'config',
     summary: 'List the versions of a ConfigSet, newest first',
@@ -287,21 +246,18 @@ export function historyRoutes(app: FastifyInstance, context: ApiContext): void {
     }),
     params: { path: text('the ConfigSet path. Slashes do not need to be encoded') },
     answers: { 200: pageOf('History') },
-  })
-  app.get<{
-    Params: { readonly path: string }
-    Querystring: PageQuery & { readonly changes?: boolean; readonly key?: string }
-  }>('/api/v1/history/:path', { schema }, async (request, reply) => {
-    const { params, query } = request
-    const path = assertConfigPath(params.path)
-    const list = `history${path}`
-    const page = pageRequest(list, query)
-    const reads = await readsAt(context, request, reply)
-    const includesChanges = query.changes === true || query.key !== undefined
-    return sealPage(
-      list,
-      includesChanges ? await reads.changes(path, page, query.key) : reads.history(path, page),
-    )
+    async handler(request, reply) {
+      const { params, query } = request
+      const path = assertConfigPath(params.path)
+      const list = `history${path}`
+      const page = pageRequest(list, query)
+      const reads = await readsAt(context, request, reply)
+      const includesChanges = query.changes === true || query.key !== undefined
+      return sealPage(
+        list,
+        includesChanges ? await reads.changes(path, page, query.key) : reads.history(path, page),
+      )
+    },
   })
 }
 

@@ -1,33 +1,33 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import { array, boolean, closed, nullable, type Schema, text } from '../../../core/manifest/json-schema.ts'
+import {
+  array,
+  boolean,
+  closed,
+  nullable,
+  text,
+  integer,
+  type Schema,
+} from '../../../core/manifest/json-schema.ts'
 import { nameSchema, nodeLabelsSchema, pathSchema } from '../../../core/manifest/schemas.ts'
 import type { ApiContext } from '../api-context.ts'
 import { readerOf } from '../consistency.ts'
 import { listed } from '../guard-reads.ts'
 import { callerOf } from '../authenticate.ts'
-import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
+import { pageRequest, sealPage } from '../cursor.ts'
 import { pageOf } from '../schemas/components.ts'
-import { nameParam, pageQuery, routeSchema } from '../schemas/route-schema.ts'
+import { nameParam, pageQuery, addRoute } from '../schemas/route-schema.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { parseDuration } from '../../../../actors/vocabulary/duration.ts'
 import { timeout } from '../../../../policies/kit/option-schemas.ts'
 import { keyOwner, newApiKeySchema } from '../../../core/contract/access-views.ts'
 import { newTokenSchema } from '../../../core/contract/token-views.ts'
 
-interface KeyBody {
-  readonly name: string
-  readonly readOnly?: boolean
-  readonly teams?: readonly string[]
-  readonly person?: string
-  readonly expires?: string
-}
-
 const tag = 'keys'
 
 /** Routes for the API keys of users and services. */
 export function keyRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
-  const schema = routeSchema({
+  addRoute(app, 'POST', '/api/v1/keys', {
     access: 'command',
     tag,
     summary: 'Create an API key. The secret is returned only once',
@@ -36,79 +36,62 @@ export function keyRoutes(app: FastifyInstance, context: ApiContext): void {
       { readOnly: boolean, teams: array(text()), person: keyOwner, expires: expiresSchema },
     ),
     answers: { 201: newApiKeySchema },
-  })
-  app.post<{ Body: KeyBody }>('/api/v1/keys', { schema }, async (request, reply) => {
-    const { expires, ...wanted } = request.body
-    const expiry = expires === undefined ? {} : { expiresInMs: expiryMs(expires) }
-    const created = await control.createApiKey({ ...wanted, ...expiry }, callerOf(request))
-    return reply.status(201).header('Location', `/api/v1/keys/${created.id}`).send(created)
+    async handler(request, reply) {
+      const { expires, ...wanted } = request.body
+      const expiry = expires === undefined ? {} : { expiresInMs: expiryMs(expires) }
+      const created = await control.createApiKey({ ...wanted, ...expiry }, callerOf(request))
+      return reply.status(201).header('Location', `/api/v1/keys/${created.id}`).send(created)
+    },
   })
 
-  const rotation = routeSchema({
+  addRoute(app, 'POST', '/api/v1/keys/rotation', {
     access: 'command',
     tag,
     summary: 'Rotate the root key. Call this with the current root key. The response contains the new one',
     answers: { 201: newApiKeySchema },
+    handler: async (request, reply) => reply.status(201).send(await control.rotateRootKey(callerOf(request))),
   })
-  app.post('/api/v1/keys/rotation', { schema: rotation }, async (request, reply) =>
-    reply.status(201).send(await control.rotateRootKey(callerOf(request))),
-  )
 
-  app.get<{ Querystring: PageQuery }>(
-    '/api/v1/keys',
-    {
-      schema: routeSchema({
-        access: 'filtered',
-        tag,
-        summary: 'List API keys, without their secrets',
-        query: pageQuery(),
-        answers: { 200: pageOf('ApiKey') },
-      }),
-    },
-    async request =>
+  addRoute(app, 'GET', '/api/v1/keys', {
+    access: 'filtered',
+    tag,
+    summary: 'List API keys, without their secrets',
+    query: pageQuery(),
+    answers: { 200: pageOf('ApiKey') },
+    handler: async request =>
       sealPage(
         'keys',
         control.apiKeys(pageRequest('keys', request.query), listed(readerOf(context, request), 'key')),
       ),
-  )
+  })
 
-  app.delete<{ Params: { readonly id: string } }>(
-    '/api/v1/keys/:id',
-    {
-      schema: routeSchema({
-        access: 'command',
-        tag,
-        summary: "Revoke an API key. With `person/NAME`, lock out a user's sessions, tokens and keys",
-        params: { id: text() },
-        answers: { 204: null },
-      }),
-    },
-    async (request, reply) => {
+  addRoute(app, 'DELETE', '/api/v1/keys/:id', {
+    access: 'command',
+    tag,
+    summary: "Revoke an API key. With `person/NAME`, lock out a user's sessions, tokens and keys",
+    params: { id: text() },
+    answers: { 204: null },
+    async handler(request, reply) {
       await control.revokeApiKey(request.params.id, callerOf(request))
       return reply.status(204).send()
     },
-  )
+  })
 
   allowRoute(app, context)
 }
 
 function allowRoute(app: FastifyInstance, { control }: ApiContext): void {
-  app.post<{ Params: { readonly id: string } }>(
-    '/api/v1/keys/:id/allow',
-    {
-      schema: routeSchema({
-        access: 'command',
-        tag,
-        summary: 'Restore access for `person/NAME`. The user must sign in again',
-        params: { id: text() },
-        answers: { 204: null },
-      }),
-    },
-    async (request, reply) => {
+  addRoute(app, 'POST', '/api/v1/keys/:id/allow', {
+    access: 'command',
+    tag,
+    summary: 'Restore access for `person/NAME`. The user must sign in again',
+    params: { id: text() },
+    answers: { 204: null },
+    async handler(request, reply) {
       await control.allowPerson(request.params.id, callerOf(request))
       return reply.status(204).send()
     },
-  )
+  })
 }
 
 interface TokenBody {
@@ -128,9 +111,9 @@ function tokenCreation(app: FastifyInstance, { control }: ApiContext): void {
         'token labels for each node that joins with this token. Group selectors match these labels',
     },
     namespace: { ...pathSchema, description: 'the Namespace that owns the nodes (default: none)' },
-    uses: { type: 'integer', minimum: 1, maximum: 1_000_000 },
+    uses: { ...integer, minimum: 1, maximum: 1_000_000 },
     ephemeral: {
-      type: 'boolean',
+      ...boolean,
       description:
         'creates ephemeral nodes, which central removes after they stop. `uses` then limits concurrent nodes',
     },
@@ -149,73 +132,59 @@ function tokenCreation(app: FastifyInstance, { control }: ApiContext): void {
     const created = await control.createToken(group, wanted, callerOf(request))
     return reply.status(201).header('Location', `/api/v1/tokens/${created.id}`).send(created)
   }
-  const ofGroup = routeSchema({
+
+  addRoute(app, 'POST', '/api/v1/groups/:name/tokens', {
     access: 'command',
     tag: 'tokens',
     summary: 'Create a join token for a group. The secret is returned only once',
     params: nameParam,
     body: nullable(closed({}, fields)),
     answers,
+    handler: (request, reply) => create({ ...request.body, group: request.params.name }, request, reply),
   })
-  app.post<{ Params: { readonly name: string }; Body: TokenBody | null | undefined }>(
-    '/api/v1/groups/:name/tokens',
-    { schema: ofGroup },
-    (request, reply) => create({ ...request.body, group: request.params.name }, request, reply),
-  )
-  const schema = routeSchema({
+
+  addRoute(app, 'POST', '/api/v1/tokens', {
     access: 'command',
     tag: 'tokens',
     summary: 'Create a join token for labels, a group, or both. The secret is returned only once',
     body: closed({}, { group: nameSchema, ...fields }),
     answers,
+    handler: (request, reply) => create(request.body, request, reply),
   })
-  app.post<{ Body: TokenBody }>('/api/v1/tokens', { schema }, (request, reply) =>
-    create(request.body, request, reply),
-  )
 }
 
 export function tokenRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
   tokenCreation(app, context)
 
-  app.get<{ Querystring: PageQuery }>(
-    '/api/v1/tokens',
-    {
-      schema: routeSchema({
-        access: 'filtered',
-        tag: 'tokens',
-        summary: 'List join tokens',
-        query: pageQuery(),
-        answers: { 200: pageOf('Token') },
-      }),
-    },
-    async request =>
+  addRoute(app, 'GET', '/api/v1/tokens', {
+    access: 'filtered',
+    tag: 'tokens',
+    summary: 'List join tokens',
+    query: pageQuery(),
+    answers: { 200: pageOf('Token') },
+    handler: async request =>
       sealPage(
         'tokens',
         control.tokens(pageRequest('tokens', request.query), listed(readerOf(context, request), 'token')),
       ),
-  )
+  })
 
-  app.delete<{ Params: { readonly id: string } }>(
-    '/api/v1/tokens/:id',
-    {
-      schema: routeSchema({
-        access: 'command',
-        tag: 'tokens',
-        summary: 'Revoke a join token',
-        params: { id: text() },
-        answers: { 204: null },
-      }),
-    },
-    async (request, reply) => {
+  addRoute(app, 'DELETE', '/api/v1/tokens/:id', {
+    access: 'command',
+    tag: 'tokens',
+    summary: 'Revoke a join token',
+    params: { id: text() },
+    answers: { 204: null },
+    async handler(request, reply) {
       await control.revokeToken(request.params.id, callerOf(request))
       return reply.status(204).send()
     },
-  )
+  })
 }
 
 /** The `expires` field of keys and tokens. */
-const expiresSchema: Schema = { ...timeout, examples: ['30m', '24h', '7d'] }
+const expiresSchema: Schema<string> = { ...timeout, examples: ['30m', '24h', '7d'] }
 
 /** Parses `expires` to milliseconds. Throws `KONOR_API_INVALID_REQUEST` unless it is a positive duration. */
 function expiryMs(text: string): number {

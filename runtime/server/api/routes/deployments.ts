@@ -1,26 +1,27 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { isPath } from '../../../../actors/vocabulary/names.ts'
 import type { DeploymentFilter, JobLogView } from '../../../core/contract/deployment-views.ts'
 import { DEPLOYMENT_STATES } from '../../../core/contract/deployment-states.ts'
-import { boolean, closed, nullable, oneOf, ref, text } from '../../../core/manifest/json-schema.ts'
+import {
+  boolean,
+  closed,
+  nullable,
+  oneOf,
+  ref,
+  text,
+  type Schema,
+} from '../../../core/manifest/json-schema.ts'
 import { respondWithJob } from '../respond-with-job.ts'
 import type { ApiContext } from '../api-context.ts'
 import { callerOf, clientOf, isCredentialValid } from '../authenticate.ts'
 import { atQuery, readsAt, disconnectSignal } from '../consistency.ts'
 import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
-import { EVENT_STREAM, STREAM_HEADERS } from '../event-stream.ts'
+import { EVENT_STREAM, beginStream } from '../event-stream.ts'
 import { assertConfigPath } from '../parse-request.ts'
 import { requiredVersion, JSON_TYPE, negotiate } from '../representations.ts'
 import { pageOf } from '../schemas/components.ts'
-import {
-  forceQuery,
-  jobResponses,
-  nameParam,
-  pageQuery,
-  query,
-  routeSchema,
-} from '../schemas/route-schema.ts'
+import { forceQuery, jobResponses, nameParam, pageQuery, query, addRoute } from '../schemas/route-schema.ts'
+import { invalidRequest } from '../error-handler.ts'
 
 /** Poll interval of a followed log, and the number of polls between keepalive comments for proxies. */
 const FOLLOW_MS = 250
@@ -37,36 +38,32 @@ interface ByPath {
   readonly Params: { readonly path: string }
 }
 
-interface ByName {
-  readonly Params: { readonly name: string }
-}
-
 const tag = 'deployments'
 const params = { path: text('the deployment path, including its slashes') }
 
 export function catalogRoutes(app: FastifyInstance, context: ApiContext): void {
-  const list = routeSchema({
+  addRoute(app, 'GET', '/api/v1/catalog', {
     access: 'filtered',
     tag,
     summary: "List the offers that the caller's teams may deploy",
     query: pageQuery({ search: text('search terms to match in the name and description'), ...atQuery }),
     answers: { 200: pageOf('CatalogEntry') },
-  })
-  app.get<{ Querystring: PageQuery & { readonly search?: string } }>(
-    '/api/v1/catalog',
-    { schema: list },
-    async (request, reply) => {
+    async handler(request, reply) {
       const reads = await readsAt(context, request, reply)
       const page = pageRequest('catalog', request.query)
       return sealPage('catalog', reads.catalog(page, request.query.search))
     },
-  )
-  const one = { tag, summary: 'Get an offer with its form', query: query(atQuery), params: nameParam }
-  app.get<ByName>(
-    '/api/v1/catalog/:name',
-    { schema: routeSchema({ access: 'filtered', ...one, answers: { 200: ref('CatalogEntry') } }) },
-    async (request, reply) => (await readsAt(context, request, reply)).offer(request.params.name),
-  )
+  })
+
+  addRoute(app, 'GET', '/api/v1/catalog/:name', {
+    access: 'filtered',
+    tag,
+    summary: 'Get an offer with its form',
+    query: query(atQuery),
+    params: nameParam,
+    answers: { 200: ref('CatalogEntry') },
+    handler: async (request, reply) => (await readsAt(context, request, reply)).offer(request.params.name),
+  })
 }
 
 interface ListQuery extends PageQuery, Omit<DeploymentFilter, 'state'> {
@@ -76,7 +73,7 @@ interface ListQuery extends PageQuery, Omit<DeploymentFilter, 'state'> {
 const SEARCH_LENGTH_MAX = 200
 
 function listRoute(app: FastifyInstance, context: ApiContext): void {
-  const schema = routeSchema({
+  addRoute(app, 'GET', '/api/v1/deployments', {
     access: 'filtered',
     tag,
     summary: 'List deployments, with counts by state',
@@ -102,19 +99,19 @@ function listRoute(app: FastifyInstance, context: ApiContext): void {
       ...atQuery,
     }),
     answers: { 200: ref('Deployments') },
-  })
-  app.get<{ Querystring: ListQuery }>('/api/v1/deployments', { schema }, async (request, reply) => {
-    const filter = filterIn(request.query)
-    const list = filter.sort === 'trouble' ? `${tag} by trouble` : tag
-    const reads = await readsAt(context, request, reply)
-    const found = await reads.deployments(pageRequest(list, request.query), filter)
-    return { ...found, ...sealPage(list, found) }
+    async handler(request, reply) {
+      const filter = filterIn(request.query)
+      const list = filter.sort === 'trouble' ? `${tag} by trouble` : tag
+      const reads = await readsAt(context, request, reply)
+      const found = await reads.deployments(pageRequest(list, request.query), filter)
+      return { ...found, ...sealPage(list, found) }
+    },
   })
 }
 
 function filterIn({ state, ...rest }: ListQuery): DeploymentFilter {
   const refuse = (message: string): never => {
-    throw new KonorError('KONOR_API_INVALID_REQUEST', message, { errors: [{ message }] })
+    throw invalidRequest(message)
   }
   const { below = '/' } = rest
   if (below !== '/' && !isPath(below.replace(/\/$/, '')))
@@ -134,25 +131,22 @@ const pathOf = (request: FastifyRequest<ByPath>): string => assertConfigPath(req
 
 export function deploymentRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
-  const read = (summary: string, answer: string) => ({
-    schema: routeSchema({
-      access: 'filtered',
-      tag,
-      summary,
-      query: query(atQuery),
-      params,
-      answers: { 200: ref(answer) },
-    }),
-  })
   listRoute(app, context)
-  app.get<ByPath>(`${url}/:path`, read('Get a deployment', 'Deployment'), async (request, reply) =>
-    (await readsAt(context, request, reply)).deployment(pathOf(request)),
-  )
-  app.get<ByPath>(
-    '/api/v1/engine-plans/:path',
-    read('Get the latest engine plan of a deployment', 'EnginePlan'),
-    async (request, reply) => (await readsAt(context, request, reply)).deploymentPlan(pathOf(request)),
-  )
+  const read = { access: 'filtered', tag, query: query(atQuery), params } as const
+  addRoute(app, 'GET', `${url}/:path`, {
+    ...read,
+    summary: 'Get a deployment',
+    answers: { 200: ref('Deployment') },
+    handler: async (request, reply) => (await readsAt(context, request, reply)).deployment(pathOf(request)),
+  })
+
+  addRoute(app, 'GET', '/api/v1/engine-plans/:path', {
+    ...read,
+    summary: 'Get the latest engine plan of a deployment',
+    answers: { 200: ref('EnginePlan') },
+    handler: async (request, reply) =>
+      (await readsAt(context, request, reply)).deploymentPlan(pathOf(request)),
+  })
   const summary =
     'Delete a deployment and destroy its resources. A publisher must approve the plan. The deployment is removed after the engine finishes'
   const forget = {
@@ -160,19 +154,15 @@ export function deploymentRoutes(app: FastifyInstance, context: ApiContext): voi
     description:
       'remove the deployment without running its engine, so its resources may still exist. Requires the publisher role',
   }
-  app.delete<ByPath & { Querystring: { readonly forget?: boolean } }>(
-    `${url}/:path`,
-    {
-      schema: routeSchema({
-        access: 'command',
-        tag,
-        summary,
-        query: query({ ...forceQuery, forget }),
-        params,
-        answers: jobResponses,
-      }),
-    },
-    async (request, reply) => {
+
+  addRoute(app, 'DELETE', `${url}/:path`, {
+    access: 'command',
+    tag,
+    summary,
+    query: query({ ...forceQuery, forget }),
+    params,
+    answers: jobResponses,
+    async handler(request, reply) {
       const version = requiredVersion(request.headers)
       const asked = [pathOf(request), version, callerOf(request)] as const
       const job = await (request.query.forget === true
@@ -180,7 +170,7 @@ export function deploymentRoutes(app: FastifyInstance, context: ApiContext): voi
         : control.remove('deployment', ...asked))
       return respondWithJob(context, request, reply, job)
     },
-  )
+  })
   controlRoutes(app, context)
 }
 
@@ -193,14 +183,18 @@ function controlRoutes(app: FastifyInstance, context: ApiContext): void {
     },
   }
   for (const [action, tail, about] of CONTROLS) {
-    const body = nullable(closed({}, action === 'promote' ? seen : {}))
-    app.post<ByPath & { Body: { readonly plan?: string } | null | undefined }>(
-      `${url}/:path/${tail}`,
-      {
-        config: { hasNoRateLimit: action === 'abort' },
-        schema: routeSchema({ access: 'command', tag, summary: about, params, body, answers: jobResponses }),
-      },
-      async (request, reply) => {
+    const body: Schema<{ readonly plan?: string } | null> = nullable(
+      action === 'promote' ? closed({}, seen) : closed({}),
+    )
+    addRoute(app, 'POST', `${url}/:path/${tail}`, {
+      access: 'command',
+      tag,
+      summary: about,
+      params,
+      body,
+      answers: jobResponses,
+      config: { hasNoRateLimit: action === 'abort' },
+      async handler(request, reply) {
         const job = await control.controlDeployment(
           pathOf(request),
           action,
@@ -209,12 +203,12 @@ function controlRoutes(app: FastifyInstance, context: ApiContext): void {
         )
         return respondWithJob(context, request, reply, job)
       },
-    )
+    })
   }
 }
 
 export function jobLogRoutes(app: FastifyInstance, context: ApiContext): void {
-  const schema = routeSchema({
+  addRoute(app, 'GET', '/api/v1/jobs/:id/log', {
     access: 'filtered',
     tag: 'jobs',
     summary:
@@ -223,29 +217,28 @@ export function jobLogRoutes(app: FastifyInstance, context: ApiContext): void {
     params: { id: text() },
     answers: { 200: ref('JobLog') },
     produces: [JSON_TYPE, EVENT_STREAM],
-  })
-  app.get<{ Params: { readonly id: string } }>('/api/v1/jobs/:id/log', { schema }, async (request, reply) => {
-    const read = async (): Promise<JobLogView> =>
-      (await readsAt(context, request, reply)).jobLog(request.params.id)
-    const log = await read()
-    if (
-      request.method === 'HEAD' ||
-      negotiate(request.headers.accept, [JSON_TYPE, EVENT_STREAM]) === JSON_TYPE
-    )
-      return log
-    const leave = context.streams.take(clientOf(request))
-    reply.hijack()
-    reply.raw.writeHead(200, { ...reply.getHeaders(), ...STREAM_HEADERS } as Record<string, string>)
-    reply.raw.flushHeaders()
-    try {
-      await followLog(context, request, reply, read)
-    } catch (err) {
-      context.logger.warn({ err, traceId: request.traceId }, 'stopped streaming a job log')
-    } finally {
-      leave()
-      reply.raw.end()
-    }
-    return reply
+    async handler(request, reply) {
+      const read = async (): Promise<JobLogView> =>
+        (await readsAt(context, request, reply)).jobLog(request.params.id)
+      const log = await read()
+      if (
+        request.method === 'HEAD' ||
+        negotiate(request.headers.accept, [JSON_TYPE, EVENT_STREAM]) === JSON_TYPE
+      )
+        return log
+      const leave = context.streams.take(clientOf(request))
+      beginStream(reply)
+      reply.raw.flushHeaders()
+      try {
+        await followLog(context, request, reply, read)
+      } catch (err) {
+        context.logger.warn({ err, traceId: request.traceId }, 'stopped streaming a job log')
+      } finally {
+        leave()
+        reply.raw.end()
+      }
+      return reply
+    },
   })
 }
 

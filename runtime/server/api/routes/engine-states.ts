@@ -1,18 +1,14 @@
 import type { FastifyInstance } from 'fastify'
 import { ENGINE_STATE_BYTES_MAX, MANIFEST_BODY_BYTES_MAX } from '../../../core/contract/rest-terms.ts'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { closed, object, text } from '../../../core/manifest/json-schema.ts'
 import { respondWithJob } from '../respond-with-job.ts'
 import type { ApiContext } from '../api-context.ts'
 import { callerOf } from '../authenticate.ts'
 import { assertConfigPath } from '../parse-request.ts'
-import { jobResponses, routeSchema } from '../schemas/route-schema.ts'
+import { jobResponses, addRoute } from '../schemas/route-schema.ts'
 import { viewDenied } from '../../../core/governance/reader.ts'
 import { readerOf } from '../consistency.ts'
-
-interface ByPath {
-  readonly Params: { readonly path: string }
-}
+import { invalidRequest } from '../error-handler.ts'
 
 export const stateField = text(
   `the base64-encoded state file, at most ${ENGINE_STATE_BYTES_MAX / 2 ** 20} MiB`,
@@ -25,7 +21,7 @@ export function decodeState(base64: string): Uint8Array {
       ? 'state: expected base64'
       : bytes.length > ENGINE_STATE_BYTES_MAX && `state: expected at most ${ENGINE_STATE_BYTES_MAX} bytes`
   if (message === false) return bytes
-  throw new KonorError('KONOR_API_INVALID_REQUEST', message, { errors: [{ message }] })
+  throw invalidRequest(message)
 }
 
 export function engineStateRoutes(app: FastifyInstance, context: ApiContext): void {
@@ -35,33 +31,29 @@ export function engineStateRoutes(app: FastifyInstance, context: ApiContext): vo
     tag: 'deployments',
     params: { path: text('the deployment path, including its slashes') },
   } as const
-  const pull = routeSchema({
+  addRoute(app, 'GET', url, {
     ...common,
     summary: "Get a deployment's engine state. Requires the publisher role and is recorded in the audit log",
     answers: { 200: object({ path: text(), state: stateField }) },
+    config: { answeredBy: 'leader' },
+    async handler(request, reply) {
+      const path = assertConfigPath(request.params.path)
+      const state = await context.control.pullState(path, callerOf(request))
+      return reply
+        .header('cache-control', 'no-store')
+        .send({ path, state: Buffer.from(state).toString('base64') })
+    },
   })
-  app.get<ByPath>(url, { config: { answeredBy: 'leader' }, schema: pull }, async (request, reply) => {
-    const path = assertConfigPath(request.params.path)
-    const state = await context.control.pullState(path, callerOf(request))
-    return reply
-      .header('cache-control', 'no-store')
-      .send({ path, state: Buffer.from(state).toString('base64') })
-  })
-  const push = routeSchema({
+
+  addRoute(app, 'POST', '/api/v1/deployments/:path/state/push', {
     ...common,
     summary: "Replace a deployment's engine state. Requires the publisher role, and approval rules apply",
     body: closed({ state: stateField }),
     answers: jobResponses,
-  })
-  app.post<ByPath & { Body: { readonly state: string } }>(
-    '/api/v1/deployments/:path/state/push',
-    {
-      config: { holdsValues: true },
-      schema: push,
-      bodyLimit: MANIFEST_BODY_BYTES_MAX,
-      attachValidation: true,
-    },
-    async (request, reply) => {
+    config: { holdsValues: true },
+    bodyLimit: MANIFEST_BODY_BYTES_MAX,
+    attachValidation: true,
+    async handler(request, reply) {
       const path = assertConfigPath(request.params.path)
       // A caller without a role gets 403, regardless of the body.
       if (!readerOf(context, request).may('viewer', path)) throw viewDenied(path)
@@ -74,5 +66,5 @@ export function engineStateRoutes(app: FastifyInstance, context: ApiContext): vo
         await context.control.pushState(path, state, callerOf(request)),
       )
     },
-  )
+  })
 }

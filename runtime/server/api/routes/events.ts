@@ -1,19 +1,13 @@
 import type { FastifyInstance } from 'fastify'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { ApiContext } from '../api-context.ts'
 import { clientOf, isCredentialValid } from '../authenticate.ts'
-import { EVENT_ID_PATTERN, EVENT_STREAM, sinceSchema, STREAM_HEADERS, streamEvents } from '../event-stream.ts'
+import { EVENT_ID_PATTERN, EVENT_STREAM, sinceSchema, beginStream, streamEvents } from '../event-stream.ts'
 import { redactEvent } from '../redact.ts'
 import { negotiate } from '../representations.ts'
 import { readerOf } from '../consistency.ts'
-import { query, routeSchema } from '../schemas/route-schema.ts'
+import { query, addRoute } from '../schemas/route-schema.ts'
 import { boolean, text } from '../../../core/manifest/json-schema.ts'
-
-interface EventsQuery {
-  readonly since?: string
-  readonly group?: string
-  readonly typed: boolean
-}
+import { invalidRequest } from '../error-handler.ts'
 
 const STREAM =
   'Each message has an `id`, the event type in `event`, and an `Event` in `data`. ' +
@@ -26,7 +20,7 @@ const RECONNECT_MS = 1000
 
 export function eventRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control, streams, closing, clock, metrics, logger } = context
-  const schema = routeSchema({
+  addRoute(app, 'GET', '/api/v1/events', {
     access: 'filtered',
     tag: 'events',
     summary: 'Stream events (SSE). Resume without gaps with `Last-Event-ID` or `since`',
@@ -41,11 +35,8 @@ export function eventRoutes(app: FastifyInstance, context: ApiContext): void {
     }),
     answers: { 200: text(STREAM) },
     produces: [EVENT_STREAM],
-  })
-  app.get<{ Querystring: EventsQuery }>(
-    '/api/v1/events',
-    { schema, exposeHeadRoute: false },
-    (request, reply) => {
+    exposeHeadRoute: false,
+    handler(request, reply) {
       negotiate(request.headers.accept, [EVENT_STREAM])
       // A reconnecting browser sends the header, which is newer than the position in the URL.
       const since = lastEventId(request.headers['last-event-id']) ?? request.query.since
@@ -59,9 +50,7 @@ export function eventRoutes(app: FastifyInstance, context: ApiContext): void {
         if (!isCredentialValid(context, request)) gone.abort()
         return !gone.signal.aborted
       }
-      reply.hijack()
-      const headers = { ...reply.getHeaders(), ...STREAM_HEADERS }
-      reply.raw.writeHead(200, { ...headers, 'Konor-Index': control.index() } as Record<string, string>)
+      beginStream(reply, { 'Konor-Index': control.index() })
       reply.raw.write(`retry: ${RECONNECT_MS}\n\n`)
       const events = control.events(since, signal)
       const { group, typed: isTyped } = request.query
@@ -79,12 +68,11 @@ export function eventRoutes(app: FastifyInstance, context: ApiContext): void {
         .catch((err: unknown) => logger.error({ err, traceId: request.traceId }, 'event stream failed'))
         .finally(leave)
     },
-  )
+  })
 }
 
 function lastEventId(header: string | string[] | undefined): string | undefined {
   if (header === undefined || header === '') return undefined
   if (typeof header === 'string' && new RegExp(EVENT_ID_PATTERN).test(header)) return header
-  const message = 'header Last-Event-ID: expected TIMELINE-SEQ.K'
-  throw new KonorError('KONOR_API_INVALID_REQUEST', message, { errors: [{ message }] })
+  throw invalidRequest('header Last-Event-ID: expected TIMELINE-SEQ.K')
 }

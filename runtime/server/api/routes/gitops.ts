@@ -1,4 +1,4 @@
-import type { FastifyInstance, FastifyRequest } from 'fastify'
+import type { FastifyInstance } from 'fastify'
 import { addressNamed } from '../../../../actors/vocabulary/address.ts'
 import { COMMIT_ACTION } from '../../../core/contract/deployment-states.ts'
 import { PAGE_ITEMS_MAX } from '../../../core/contract/rest-terms.ts'
@@ -9,9 +9,9 @@ import type { ApiContext } from '../api-context.ts'
 import { guardedAudit } from '../guard-audit.ts'
 import { callerOf } from '../authenticate.ts'
 import { readerOf, readsAt } from '../consistency.ts'
-import { historyRequest, type PageQuery, pageRequest, sealPage } from '../cursor.ts'
+import { historyRequest, pageRequest, sealPage } from '../cursor.ts'
 import { assertConfigPath } from '../parse-request.ts'
-import { jobResponses, pageQuery, routeSchema } from '../schemas/route-schema.ts'
+import { jobResponses, pageQuery, addRoute } from '../schemas/route-schema.ts'
 import { maySeeSource, syncSource } from './sources.ts'
 
 const tag = 'gitops'
@@ -25,46 +25,43 @@ export function gitopsRoutes(app: FastifyInstance, context: ApiContext): void {
 }
 
 function statusRoute(app: FastifyInstance, context: ApiContext): void {
-  const schema = routeSchema({
+  const config = { answeredBy: 'leader' } as const
+  addRoute(app, 'GET', '/api/v1/gitops/status', {
     access: 'filtered',
     tag,
     summary: 'List all sources, and the deployments that are delivered to Git with their last Argo CD status',
     query: pageQuery(),
     answers: { 200: object({ sources: array(ref('Source')), items: array(ref('Deployment')), next }) },
-  })
-  const config = { answeredBy: 'leader' } as const
-  app.get<{ Querystring: PageQuery }>('/api/v1/gitops/status', { config, schema }, async (request, reply) => {
-    const reader = readerOf(context, request)
-    const sources = context.control.sources({ limit: PAGE_ITEMS_MAX }).items
-    const reads = await readsAt(context, request, reply)
-    const found = await reads.deployments(pageRequest(tag, request.query), { delivered: true })
-    return { sources: sources.filter(one => maySeeSource(reader, one)), ...sealPage(tag, found) }
+    config,
+    async handler(request, reply) {
+      const reader = readerOf(context, request)
+      const sources = context.control.sources({ limit: PAGE_ITEMS_MAX }).items
+      const reads = await readsAt(context, request, reply)
+      const found = await reads.deployments(pageRequest(tag, request.query), { delivered: true })
+      return { sources: sources.filter(one => maySeeSource(reader, one)), ...sealPage(tag, found) }
+    },
   })
 }
 
-type SyncBody = { readonly source: string } | { readonly deployment: string }
-
 function syncRoute(app: FastifyInstance, context: ApiContext): void {
-  const body = closed(
-    {},
-    {
-      source: { ...nameSchema, description: 'the source to poll now, as with `sources/{name}/sync`' },
-      deployment: text('the path of a deployment to deliver and sync again, as with `rollout/retry`'),
-    },
-  )
-  const schema = routeSchema({
+  const choices = {
+    source: { ...nameSchema, description: 'the source to poll now, as with `sources/{name}/sync`' },
+    deployment: text('the path of a deployment to deliver and sync again, as with `rollout/retry`'),
+  }
+  const body = { ...closed({}, choices), minProperties: 1, maxProperties: 1 }
+  addRoute(app, 'POST', '/api/v1/gitops/sync', {
     access: 'command',
     tag,
     summary: 'Poll a source now, or start a job that reconciles a deployment in Git and Argo CD',
-    body: { ...body, minProperties: 1, maxProperties: 1 },
+    body,
     answers: { ...jobResponses, 200: { anyOf: [ref('Sync'), ref('Job')] } },
-  })
-  app.post('/api/v1/gitops/sync', { schema }, async (request: FastifyRequest<{ Body: SyncBody }>, reply) => {
-    const asked = request.body
-    if ('source' in asked) return syncSource(context, request, asked.source, false)
-    const path = assertConfigPath(asked.deployment)
-    const job = await context.control.controlDeployment(path, 'retry', callerOf(request))
-    return respondWithJob(context, request, reply, job)
+    async handler(request, reply) {
+      const { source, deployment = '' } = request.body
+      if (source !== undefined) return syncSource(context, request, source, false)
+      const path = assertConfigPath(deployment)
+      const job = await context.control.controlDeployment(path, 'retry', callerOf(request))
+      return respondWithJob(context, request, reply, job)
+    },
   })
 }
 
@@ -79,17 +76,14 @@ function historyRoute(app: FastifyInstance, context: ApiContext): void {
     job: text(),
     by: text('the caller who requested the change'),
   })
-  const schema = routeSchema({
+
+  addRoute(app, 'GET', '/api/v1/gitops/history', {
     access: 'filtered',
     tag,
     summary: 'List deployment commits from the audit log, newest first. Includes deleted deployments',
     query: pageQuery({ deployment: text('filter by deployment path') }),
     answers: { 200: object({ items: array(commit), next }) },
-  })
-  app.get<{ Querystring: PageQuery & { readonly deployment?: string } }>(
-    '/api/v1/gitops/history',
-    { schema },
-    async request => {
+    async handler(request) {
       const { deployment: path } = request.query
       const reader = readerOf(context, request)
       const found = await guardedAudit(context.control, reader, historyRequest('commits', request.query), {
@@ -103,5 +97,5 @@ function historyRoute(app: FastifyInstance, context: ApiContext): void {
       }))
       return sealPage('commits', { items, next: found.next })
     },
-  )
+  })
 }

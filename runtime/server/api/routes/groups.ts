@@ -1,19 +1,15 @@
 import type { FastifyInstance } from 'fastify'
 import type { ApiContext } from '../api-context.ts'
-import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
+import { pageRequest, sealPage } from '../cursor.ts'
 import { requiredVersion, JSON_TYPE, sendConfiguration, YAML_TYPE } from '../representations.ts'
 import { atQuery, readerOf, readsAt } from '../consistency.ts'
 import { requireListed } from '../guard-reads.ts'
 import { pageOf } from '../schemas/components.ts'
-import { jobResponses, nameParam, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
+import { jobResponses, nameParam, pageQuery, query, addRoute } from '../schemas/route-schema.ts'
 import { boolean, closed, integer, nullable, object, ref, text } from '../../../core/manifest/json-schema.ts'
 import type { RolloutAction } from '../../../core/contract/writes.ts'
 import { respondWithJob } from '../respond-with-job.ts'
 import { callerOf } from '../authenticate.ts'
-
-interface ByName {
-  readonly Params: { readonly name: string }
-}
 
 const tag = 'groups'
 const params = nameParam
@@ -21,67 +17,54 @@ const awaited = { ...boolean, description: 'return only nodes that have a proble
 
 /** Routes for a group's subresources. `kindRoutes` serves the group itself. */
 export function groupRoutes(app: FastifyInstance, context: ApiContext): void {
-  const revisions = routeSchema({
+  addRoute(app, 'GET', '/api/v1/groups/:name/revisions', {
     access: 'filtered',
     tag,
     summary: 'List the revisions of a group, newest first',
     query: pageQuery(atQuery),
     params,
     answers: { 200: pageOf('Revision') },
-  })
-  app.get<ByName & { Querystring: PageQuery }>(
-    '/api/v1/groups/:name/revisions',
-    { schema: revisions },
-    async (request, reply) => {
+    async handler(request, reply) {
       const { name } = request.params
       const list = `groups/${name}/revisions`
       const reads = await readsAt(context, request, reply)
       return sealPage(list, reads.groupRevisions(name, pageRequest(list, request.query)))
     },
-  )
+  })
 
-  const diffQuery = query({ from: integer, to: integer, ...atQuery })
-  const diff = routeSchema({
+  addRoute(app, 'GET', '/api/v1/groups/:name/diff', {
     access: 'filtered',
     tag,
     summary: 'Compare two revisions',
-    query: { ...diffQuery, required: ['from', 'to'] },
+    query: query(atQuery, { from: integer, to: integer }),
     params,
     answers: { 200: ref('Diff') },
-  })
-  app.get<ByName & { Querystring: { readonly from: number; readonly to: number } }>(
-    '/api/v1/groups/:name/diff',
-    { schema: diff },
-    async (request, reply) => {
+    async handler(request, reply) {
       const { from, to } = request.query
       return (await readsAt(context, request, reply)).groupDiff(request.params.name, from, to)
     },
-  )
+  })
 
-  const nodes = routeSchema({
+  addRoute(app, 'GET', '/api/v1/groups/:name/nodes', {
     access: 'filtered',
     tag,
     summary: 'List the nodes of a group with their rollout progress',
     query: pageQuery({ awaited, ...atQuery }),
     params,
     answers: { 200: pageOf('GroupNode') },
-  })
-  app.get<ByName & { Querystring: PageQuery & { readonly awaited?: boolean } }>(
-    '/api/v1/groups/:name/nodes',
-    { schema: nodes },
-    async (request, reply) => {
+    async handler(request, reply) {
       const { name } = request.params
       const list = `groups/${name}/nodes`
       const reads = await readsAt(context, request, reply)
       return sealPage(list, reads.groupNodes(name, pageRequest(list, request.query), request.query))
     },
-  )
+  })
 
   effectiveRoute(app, context)
 }
 
 function effectiveRoute(app: FastifyInstance, context: ApiContext): void {
-  const effective = routeSchema({
+  addRoute(app, 'GET', '/api/v1/groups/:name/effective', {
     access: 'filtered',
     tag,
     summary:
@@ -94,16 +77,12 @@ function effectiveRoute(app: FastifyInstance, context: ApiContext): void {
     params,
     answers: { 200: ref('Effective') },
     produces: [JSON_TYPE, YAML_TYPE],
-  })
-  app.get<ByName & { Querystring: { readonly revision?: number; readonly node?: string } }>(
-    '/api/v1/groups/:name/effective',
-    { schema: effective },
-    async (request, reply) => {
+    async handler(request, reply) {
       const reads = await readsAt(context, request, reply)
       const view = await reads.effective(request.params.name, request.query.revision, request.query.node)
       return sendConfiguration(request, reply, view)
     },
-  )
+  })
 }
 
 const SUMMARIES: Readonly<Record<RolloutAction, string>> = {
@@ -137,86 +116,71 @@ export function rolloutRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
   const common = { tag: 'rollouts', params, answers: jobResponses }
   for (const action of ACTIONS)
-    app.post<ByName & { Body: { readonly wave?: number } | null | undefined }>(
-      `/api/v1/groups/:name/rollout/${action}`,
-      {
-        config: { hasNoRateLimit: action === 'pause' || action === 'resume' || action === 'abort' },
-        schema: routeSchema({
-          access: 'command',
-          ...common,
-          summary: SUMMARIES[action],
-          ...(action === 'promote' && { body: promotion }),
-        }),
-      },
-      async (request, reply) => {
+    addRoute(app, 'POST', `/api/v1/groups/:name/rollout/${action}`, {
+      access: 'command',
+      ...common,
+      summary: SUMMARIES[action],
+      ...(action === 'promote' && { body: promotion }),
+      config: { hasNoRateLimit: action === 'pause' || action === 'resume' || action === 'abort' },
+      async handler(request, reply) {
         const seen = requiredVersion(request.headers)
         const wave = action === 'promote' ? request.body?.wave : undefined
         const job = await control.rollout(request.params.name, action, callerOf(request), seen, wave)
         return respondWithJob(context, request, reply, job)
       },
-    )
+    })
 
   skipWaitRoute(app, context)
 
-  const summary = 'Accept a rollback: make the running version the head of each held path'
-  app.post<ByName>(
-    '/api/v1/groups/:name/rollout/keep',
-    { schema: routeSchema({ access: 'command', ...common, summary }) },
-    async (request, reply) => {
+  addRoute(app, 'POST', '/api/v1/groups/:name/rollout/keep', {
+    access: 'command',
+    ...common,
+    summary: 'Accept a rollback: make the running version the head of each held path',
+    async handler(request, reply) {
       const seen = requiredVersion(request.headers)
       const job = await control.keepRunning(request.params.name, callerOf(request), seen)
       return respondWithJob(context, request, reply, job)
     },
-  )
+  })
 
-  const undo = routeSchema({
+  addRoute(app, 'GET', '/api/v1/groups/:name/undo', {
     access: 'filtered',
     tag: 'rollouts',
     summary: 'Get the revision that a rollback would restore by default',
     params,
     answers: { 200: object({ to: nullable(integer) }) },
-  })
-  app.get<ByName>(
-    '/api/v1/groups/:name/undo',
-    { config: { answeredBy: 'leader' }, schema: undo },
-    async request => ({
+    config: { answeredBy: 'leader' },
+    handler: async request => ({
       to: await control.undoTarget(requireListed(readerOf(context, request), 'group', request.params.name)),
     }),
-  )
+  })
 
-  const schema = routeSchema({
+  addRoute(app, 'POST', '/api/v1/groups/:name/rollback', {
     access: 'command',
     tag: 'rollouts',
     summary: 'Roll back: create a revision that restores revision `to`, or the previous revision',
     params,
     body: nullable(closed({}, { to: integer })),
     answers: jobResponses,
-  })
-  app.post<ByName & { Body: { readonly to?: number } | null | undefined }>(
-    '/api/v1/groups/:name/rollback',
-    { config: { hasNoRateLimit: true }, schema },
-    async (request, reply) => {
+    config: { hasNoRateLimit: true },
+    async handler(request, reply) {
       const seen = requiredVersion(request.headers)
       const job = await control.rollback(request.params.name, request.body?.to, callerOf(request), seen)
       return respondWithJob(context, request, reply, job)
     },
-  )
+  })
 }
 
 function skipWaitRoute(app: FastifyInstance, context: ApiContext): void {
   const retry = { ...boolean, description: 'roll out the held paths, whatever the upstream groups run' }
-  const schema = routeSchema({
+  addRoute(app, 'POST', '/api/v1/groups/:name/rollout/skip-wait', {
     access: 'command',
     tag: 'rollouts',
     summary: 'Start a change that is waiting for the groups in `after`',
     params,
     body: nullable(closed({}, { retry })),
     answers: jobResponses,
-  })
-  app.post<ByName & { Body: { readonly retry?: boolean } | null | undefined }>(
-    '/api/v1/groups/:name/rollout/skip-wait',
-    { schema },
-    async (request, reply) => {
+    async handler(request, reply) {
       const job = await context.control.skipWait(
         request.params.name,
         callerOf(request),
@@ -224,5 +188,5 @@ function skipWaitRoute(app: FastifyInstance, context: ApiContext): void {
       )
       return respondWithJob(context, request, reply, job)
     },
-  )
+  })
 }

@@ -2,40 +2,30 @@ import type { FastifyInstance } from 'fastify'
 import type { ApiContext } from '../api-context.ts'
 import { readerOf } from '../consistency.ts'
 import { listed } from '../guard-reads.ts'
-import { routeSchema } from '../schemas/route-schema.ts'
+import { addRoute } from '../schemas/route-schema.ts'
 import { object, oneOf, ref, text } from '../../../core/manifest/json-schema.ts'
 import { negotiate, RAW_TYPE } from '../representations.ts'
 
 export function healthRoutes(app: FastifyInstance, { control, centrals }: ApiContext): void {
-  app.get(
-    '/health',
-    {
-      schema: routeSchema({
-        access: 'public',
-        tag: 'health',
-        summary: 'Check liveness',
-        answers: { 200: object({ status: oneOf('live'), version: text() }) },
-      }),
-    },
-    async () => ({ status: 'live', version: control.health().version }),
-  )
+  addRoute(app, 'GET', '/health', {
+    access: 'public',
+    tag: 'health',
+    summary: 'Check liveness',
+    answers: { 200: object({ status: oneOf('live'), version: text() }) },
+    handler: async () => ({ status: 'live', version: control.health().version }),
+  })
 
-  app.get(
-    '/health/ready',
-    {
-      schema: routeSchema({
-        access: 'public',
-        tag: 'health',
-        summary: 'Check readiness, with the result of each check',
-        answers: { 200: ref('Health'), 503: ref('Health') },
-      }),
-    },
-    async (_request, reply) => {
+  addRoute(app, 'GET', '/health/ready', {
+    access: 'public',
+    tag: 'health',
+    summary: 'Check readiness, with the result of each check',
+    answers: { 200: ref('Health'), 503: ref('Health') },
+    async handler(_request, reply) {
       const health = control.health()
       const role = health.role ?? (centrals?.leads() === false ? 'following' : 'leading')
       return reply.status(health.ready ? 200 : 503).send({ ...health, role })
     },
-  )
+  })
 }
 
 /** The media type of the Prometheus text format. Scrapers that prefer other formats also support it. */
@@ -47,18 +37,13 @@ const SERIES_OF_POLICY = /^\w+\{(?:.*,)?policy="([^"]*)".*\n/gm
 export function metricsRoutes(app: FastifyInstance, { control, metrics, streams }: ApiContext): void {
   const stop = metrics.onScrape(() => metrics.set('konor_event_streams', {}, streams.open))
   app.addHook('onClose', async () => stop())
-  app.get(
-    '/metrics',
-    {
-      schema: routeSchema({
-        access: 'filtered',
-        tag: 'health',
-        summary: 'Get metrics in the Prometheus text format',
-        answers: { 200: text() },
-        produces: [RAW_TYPE],
-      }),
-    },
-    async (request, reply) => {
+  addRoute(app, 'GET', '/metrics', {
+    access: 'filtered',
+    tag: 'health',
+    summary: 'Get metrics in the Prometheus text format',
+    answers: { 200: text() },
+    produces: [RAW_TYPE],
+    async handler(request, reply) {
       negotiate(request.headers.accept, [RAW_TYPE])
       const isListed = listed(readerOf({ control }, request), 'policy')
       const text = (await metrics.text()).replaceAll(SERIES_OF_POLICY, (line, policy: string) =>
@@ -66,5 +51,5 @@ export function metricsRoutes(app: FastifyInstance, { control, metrics, streams 
       )
       return reply.type(PROMETHEUS_TYPE).send(text)
     },
-  )
+  })
 }

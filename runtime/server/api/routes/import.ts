@@ -1,28 +1,25 @@
 import type { FastifyInstance } from 'fastify'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import type { ImportedEntries } from '../../../core/contract/writes.ts'
 import { anyValue, array, closed, mapOf, text } from '../../../core/manifest/json-schema.ts'
 import { DOCUMENTS_MAX, MANIFEST_BYTES_MAX } from '../../../core/manifest/manifest-bounds.ts'
 import { pathSchema } from '../../../core/manifest/schemas.ts'
 import type { ApiContext } from '../api-context.ts'
 import { callerOf } from '../authenticate.ts'
 import { respondWithJob } from '../respond-with-job.ts'
-import { routeSchema, jobResponses } from '../schemas/route-schema.ts'
+import { addRoute, jobResponses } from '../schemas/route-schema.ts'
 
 /** Sets keys in several ConfigSets in one job. */
 export function importRoutes(app: FastifyInstance, context: ApiContext): void {
   const change = closed({ path: pathSchema, set: mapOf(anyValue) }, { seal: array(text()) })
-  const schema = routeSchema({
+  addRoute(app, 'POST', '/api/v1/import', {
     access: 'command',
     tag: 'config',
     summary: 'Set keys in several ConfigSets in one job. Their other keys remain unchanged',
     body: closed({ changes: { ...array(change), minItems: 1, maxItems: DOCUMENTS_MAX } }),
     answers: jobResponses,
-  })
-  app.post<{ Body: { readonly changes: readonly ImportedEntries[] } }>(
-    '/api/v1/import',
-    { config: { holdsValues: true }, schema, bodyLimit: MANIFEST_BYTES_MAX },
-    async (request, reply) => {
+    config: { holdsValues: true },
+    bodyLimit: MANIFEST_BYTES_MAX,
+    async handler(request, reply) {
       const { changes } = request.body
       const twice = changes.find(({ path }, at) => changes.findIndex(one => one.path === path) !== at)
       if (twice !== undefined)
@@ -30,5 +27,5 @@ export function importRoutes(app: FastifyInstance, context: ApiContext): void {
       const job = await context.control.importEntries(changes, callerOf(request))
       return respondWithJob(context, request, reply, job)
     },
-  )
+  })
 }

@@ -6,20 +6,11 @@ import type { StateReads } from '../../../core/contract/reads.ts'
 import type { JobView } from '../../../core/contract/views.ts'
 import type { ApiContext } from '../api-context.ts'
 import { callerOf } from '../authenticate.ts'
-import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
+import { pageRequest, sealPage } from '../cursor.ts'
 import { atQuery, readerOf, readsAt } from '../consistency.ts'
 import { pageOf } from '../schemas/components.ts'
-import { jobResponses, pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
+import { jobResponses, pageQuery, query, addRoute } from '../schemas/route-schema.ts'
 import { closed, nullable, oneOf, ref, text } from '../../../core/manifest/json-schema.ts'
-
-interface JobsQuery extends PageQuery {
-  readonly state?: string
-  readonly group?: string
-}
-
-interface CancelBody {
-  readonly mode?: 'stop-after-current' | 'abort-and-observe'
-}
 
 interface ById {
   readonly Params: { readonly id: string }
@@ -30,62 +21,47 @@ const params = { id: text() }
 const states = oneOf('accepted', 'queued', 'running', 'paused', 'succeeded', 'failed', 'cancelled')
 
 export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
-  const listSchema = routeSchema({
+  addRoute(app, 'GET', '/api/v1/jobs', {
     access: 'filtered',
     tag,
     summary: 'List jobs, newest first',
     query: pageQuery({ state: states, group: text(), ...atQuery }),
     answers: { 200: pageOf('Job') },
-  })
-  app.get<{ Querystring: JobsQuery }>('/api/v1/jobs', { schema: listSchema }, async (request, reply) => {
-    const { query: wanted } = request
-    const filter = {
-      ...(wanted.state === undefined ? {} : { state: wanted.state }),
-      ...(wanted.group === undefined ? {} : { group: wanted.group }),
-    }
-    const reads = await readsAt(context, request, reply)
-    const { items, next } = reads.jobs(pageRequest('jobs', wanted), filter)
-    return sealPage('jobs', { items: await Promise.all(items.map(job => withSummary(reads, job))), next })
+    async handler(request, reply) {
+      const reads = await readsAt(context, request, reply)
+      const { items, next } = reads.jobs(pageRequest('jobs', request.query), request.query)
+      return sealPage('jobs', { items: await Promise.all(items.map(job => withSummary(reads, job))), next })
+    },
   })
 
-  app.get<ById>(
-    '/api/v1/jobs/:id',
-    {
-      schema: routeSchema({
-        access: 'filtered',
-        tag,
-        summary: 'Get a job',
-        query: query(atQuery),
-        params,
-        answers: { 200: ref('Job') },
-      }),
-    },
-    async (request, reply) => {
+  addRoute(app, 'GET', '/api/v1/jobs/:id', {
+    access: 'filtered',
+    tag,
+    summary: 'Get a job',
+    query: query(atQuery),
+    params,
+    answers: { 200: ref('Job') },
+    async handler(request, reply) {
       const reads = await readsAt(context, request, reply)
       return withSummary(reads, reads.job(request.params.id))
     },
-  )
+  })
 
-  app.get<ById>(
-    '/api/v1/jobs/:id/plan',
-    {
-      schema: routeSchema({
-        access: 'filtered',
-        tag,
-        summary: 'Get the plan of a job',
-        query: query(atQuery),
-        params,
-        answers: { 200: ref('Plan') },
-      }),
-    },
-    async (request, reply) => (await readsAt(context, request, reply)).jobPlan(request.params.id),
-  )
+  addRoute(app, 'GET', '/api/v1/jobs/:id/plan', {
+    access: 'filtered',
+    tag,
+    summary: 'Get the plan of a job',
+    query: query(atQuery),
+    params,
+    answers: { 200: ref('Plan') },
+    handler: async (request, reply) => (await readsAt(context, request, reply)).jobPlan(request.params.id),
+  })
   controlRoutes(app, context)
 }
 
 function controlRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
-  const cancelSchema = routeSchema({
+  addRoute(app, 'POST', '/api/v1/jobs/:id/cancel', {
     access: 'filtered-command',
     tag,
     summary:
@@ -93,36 +69,27 @@ function controlRoutes(app: FastifyInstance, context: ApiContext): void {
     params,
     body: nullable(closed({}, { mode: oneOf('stop-after-current', 'abort-and-observe') })),
     answers: jobResponses,
-  })
-  app.post<ById & { Body: CancelBody | null | undefined }>(
-    '/api/v1/jobs/:id/cancel',
-    { schema: cancelSchema },
-    async (request, reply) => {
+    async handler(request, reply) {
       const mode = request.body?.mode ?? 'stop-after-current'
       const job = await control.cancelJob(shownId(context, request), mode, callerOf(request))
       return respondWithJob(context, request, reply, job)
     },
-  )
+  })
 
-  app.post<ById>(
-    '/api/v1/jobs/:id/retry',
-    {
-      schema: routeSchema({
-        access: 'filtered-command',
-        tag,
-        summary: 'Retry a paused or failed job',
-        params,
-        answers: jobResponses,
-      }),
-    },
-    async (request, reply) =>
+  addRoute(app, 'POST', '/api/v1/jobs/:id/retry', {
+    access: 'filtered-command',
+    tag,
+    summary: 'Retry a paused or failed job',
+    params,
+    answers: jobResponses,
+    handler: async (request, reply) =>
       respondWithJob(
         context,
         request,
         reply,
         await control.retryJob(shownId(context, request), callerOf(request)),
       ),
-  )
+  })
 }
 
 /** Authorize first, because a later rejection would name the paths of a hidden job. */

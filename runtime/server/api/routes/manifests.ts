@@ -1,5 +1,4 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
-import type { Digest } from '../../../../actors/vocabulary/canonical/digest.ts'
 import {
   array,
   boolean,
@@ -16,7 +15,7 @@ import { callerOf } from '../authenticate.ts'
 import { readerOf } from '../consistency.ts'
 import { requireFullAccess, shownDiff, shownPlan } from '../guard-reads.ts'
 import { acceptManifestBodies, type ManifestBody } from '../parse-request.ts'
-import { jobResponses, query, routeSchema } from '../schemas/route-schema.ts'
+import { jobResponses, query, addRoute } from '../schemas/route-schema.ts'
 import type { ApplyOptions } from '../../../core/contract/writes.ts'
 import { dryRunSchema } from '../../../core/contract/diff-views.ts'
 import { fleetDiffSchema } from '../../../core/contract/fleet-views.ts'
@@ -27,13 +26,6 @@ import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 interface PruneQuery {
   readonly prune?: string
   readonly forcePrune?: boolean
-}
-
-interface ApplyQuery extends PruneQuery {
-  readonly dryRun?: boolean
-  readonly plan?: Digest
-  readonly onFailure?: 'keep' | 'rollback-all'
-  readonly supersede?: boolean
 }
 
 /** The shape that the body parsers produce from manifests in any accepted media type. */
@@ -71,8 +63,7 @@ function pruneOptions({ prune: prefix, forcePrune = false }: PruneQuery): Pick<A
 export function manifestRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
   acceptManifestBodies(app)
-
-  const schema = routeSchema({
+  addRoute(app, 'POST', '/api/v1/apply', {
     access: 'command',
     tag,
     summary: 'Apply manifests atomically. With `dryRun`, only report the result',
@@ -85,11 +76,8 @@ export function manifestRoutes(app: FastifyInstance, context: ApiContext): void 
     }),
     body,
     answers: { ...jobResponses, 200: { anyOf: [ref('Job'), dryRunSchema] } },
-  })
-  app.post<{ Body: ManifestBody; Querystring: ApplyQuery }>(
-    '/api/v1/apply',
-    { config: { takesManifests: true, holdsValues: true }, schema },
-    async (request, reply) => {
+    config: { takesManifests: true, holdsValues: true },
+    async handler(request, reply) {
       const { dryRun, plan: planDigest, onFailure, supersede } = request.query
       const { sources } = request.body
       const caller = callerOf(request)
@@ -102,7 +90,7 @@ export function manifestRoutes(app: FastifyInstance, context: ApiContext): void 
       if (dryRun === true) return dryRunResponse(context, request, sources, options)
       return respondWithJob(context, request, reply, await control.apply(sources, options, caller))
     },
-  )
+  })
 
   fleetDiffRoute(app, context)
   checkRoute(app, context)
@@ -123,80 +111,60 @@ export async function dryRunResponse(
 
 function previewRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
-  app.post<{ Body: ManifestBody; Querystring: PruneQuery }>(
-    '/api/v1/plan',
-    {
-      config: { takesManifests: true, isPreview: true },
-      schema: routeSchema({
-        access: 'filtered-command',
-        tag,
-        summary: 'Compile manifests into a plan, and return it with its digest',
-        query: query(pruneQuery),
-        body,
-        answers: { 200: ref('Plan') },
-      }),
-    },
-    async request => {
-      const { plan } = await control.preview(
-        request.body.sources,
-        callerOf(request),
-        pruneOptions(request.query),
-      )
+  const common = {
+    access: 'filtered-command',
+    tag,
+    query: query(pruneQuery),
+    body,
+    config: { takesManifests: true, isPreview: true },
+  } as const
+  const preview = (request: FastifyRequest<{ Body: ManifestBody; Querystring: PruneQuery }>) =>
+    control.preview(request.body.sources, callerOf(request), pruneOptions(request.query))
+
+  addRoute(app, 'POST', '/api/v1/plan', {
+    ...common,
+    summary: 'Compile manifests into a plan, and return it with its digest',
+    answers: { 200: ref('Plan') },
+    async handler(request) {
+      const { plan } = await preview(request)
       return shownPlan(control, readerOf(context, request), plan)
     },
-  )
+  })
 
-  app.post<{ Body: ManifestBody; Querystring: PruneQuery }>(
-    '/api/v1/diff',
-    {
-      config: { takesManifests: true, isPreview: true },
-      schema: routeSchema({
-        access: 'filtered-command',
-        tag,
-        summary: 'Show what manifests would change',
-        query: query(pruneQuery),
-        body,
-        answers: { 200: ref('Diff') },
-      }),
-    },
-    async request => {
-      const { diff } = await control.preview(
-        request.body.sources,
-        callerOf(request),
-        pruneOptions(request.query),
-      )
+  addRoute(app, 'POST', '/api/v1/diff', {
+    ...common,
+    summary: 'Show what manifests would change',
+    answers: { 200: ref('Diff') },
+    async handler(request) {
+      const { diff } = await preview(request)
       return shownDiff(control, readerOf(context, request), diff)
     },
-  )
+  })
 }
 
 function fleetDiffRoute(app: FastifyInstance, context: ApiContext): void {
-  const schema = routeSchema({
+  addRoute(app, 'GET', '/api/v1/fleet/diff', {
     access: 'filtered',
     tag,
     summary: 'Preview a takeover: compare the revisions on the nodes with restored or copied data',
     answers: { 200: fleetDiffSchema },
-  })
-  app.get('/api/v1/fleet/diff', { config: { answeredBy: 'leader' }, schema }, async request => {
-    // Node bundles do not record the source path of a value, so they cannot be filtered per reader.
-    requireFullAccess(readerOf(context, request), 'the configuration of all nodes')
-    return context.control.fleetDiff()
+    config: { answeredBy: 'leader' },
+    async handler(request) {
+      // Node bundles do not record the source path of a value, so they cannot be filtered per reader.
+      requireFullAccess(readerOf(context, request), 'the configuration of all nodes')
+      return context.control.fleetDiff()
+    },
   })
 }
 
 function checkRoute(app: FastifyInstance, { control }: ApiContext): void {
-  app.post<{ Body: ManifestBody }>(
-    '/api/v1/policies/check',
-    {
-      config: { takesManifests: true, isPreview: true },
-      schema: routeSchema({
-        access: 'command',
-        tag: 'policies',
-        summary: 'Check policies, and return the shortest counterexample for a violated guarantee',
-        body,
-        answers: { 200: ref('PolicyVerdict') },
-      }),
-    },
-    async request => control.checkPolicies(request.body.sources, callerOf(request)),
-  )
+  addRoute(app, 'POST', '/api/v1/policies/check', {
+    access: 'command',
+    tag: 'policies',
+    summary: 'Check policies, and return the shortest counterexample for a violated guarantee',
+    body,
+    answers: { 200: ref('PolicyVerdict') },
+    config: { takesManifests: true, isPreview: true },
+    handler: async request => control.checkPolicies(request.body.sources, callerOf(request)),
+  })
 }

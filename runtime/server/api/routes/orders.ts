@@ -9,13 +9,14 @@ import {
   oneOf,
   ref,
   text,
+  integer,
+  type Infer,
 } from '../../../core/manifest/json-schema.ts'
 import type { ManifestSource } from '../../../core/manifest/manifest-document.ts'
 import { respondWithJob } from '../respond-with-job.ts'
 import type { ApiContext } from '../api-context.ts'
 import { callerOf } from '../authenticate.ts'
-import { jobResponses, nameParam, routeSchema } from '../schemas/route-schema.ts'
-import type { OrderFlags } from '../../../../actors/vocabulary/engine-plan.ts'
+import { jobResponses, nameParam, addRoute } from '../schemas/route-schema.ts'
 import { MANIFEST_BODY_BYTES_MAX } from '../../../core/contract/rest-terms.ts'
 import type { OrderOptions } from '../../../core/contract/writes.ts'
 import { dryRunSchema } from '../../../core/contract/diff-views.ts'
@@ -28,13 +29,9 @@ const REPLACED_MAX = 32
 
 type OrderBody = Parameters<typeof deploymentDocument>[0]
 
-interface Orders {
-  readonly Body: { readonly deployments: readonly OrderBody[] }
-}
-
 const required = { path: text('the deployment path'), uses: text('the name of an offer in the catalog') }
 const optional = {
-  version: { type: 'integer', minimum: 1, description: 'the offer version to pin' },
+  version: { ...integer, minimum: 1, description: 'the offer version to pin' },
   with: {
     ...mapOf(anyValue),
     description: 'the input values. Reference another deployment\'s output with { "$output": "PATH#NAME" }',
@@ -61,43 +58,36 @@ const orderWithOptions = closed(required, {
   state: stateField,
 })
 
-interface Deploy {
-  readonly Body: OrderBody &
-    Pick<OrderFlags, 'replace' | 'adopt'> & { readonly forceConflicts?: boolean; readonly state?: string }
-}
-
 function deployRoutes(app: FastifyInstance, context: ApiContext): void {
   const common = { access: 'command', tag: 'deployments', body: orderWithOptions } as const
   const bodyLimit = MANIFEST_BODY_BYTES_MAX
   const summary = 'Create or update a deployment'
-  app.post<Deploy>(
-    '/api/v1/deploy',
-    {
-      config: { holdsValues: true },
-      schema: routeSchema({ ...common, summary, answers: jobResponses }),
-      bodyLimit,
-    },
-    async (request, reply) =>
+  addRoute(app, 'POST', '/api/v1/deploy', {
+    ...common,
+    summary,
+    answers: jobResponses,
+    config: { holdsValues: true },
+    bodyLimit,
+    handler: async (request, reply) =>
       respondWithJob(
         context,
         request,
         reply,
         await context.control.apply(...applyOf(request.body), callerOf(request)),
       ),
-  )
-  const preview = routeSchema({
+  })
+
+  addRoute(app, 'POST', '/api/v1/deploy/preview', {
     ...common,
     summary: 'Preview the plan for a deployment without changing anything',
     answers: { 200: dryRunSchema },
+    config: { isPreview: true },
+    bodyLimit,
+    handler: request => dryRunResponse(context, request, ...applyOf(request.body)),
   })
-  app.post<Deploy>(
-    '/api/v1/deploy/preview',
-    { config: { isPreview: true }, schema: preview, bodyLimit },
-    request => dryRunResponse(context, request, ...applyOf(request.body)),
-  )
 }
 
-function applyOf({ replace, forceConflicts, adopt, state, ...body }: Deploy['Body']) {
+function applyOf({ replace, forceConflicts, adopt, state, ...body }: Infer<typeof orderWithOptions>) {
   const options: OrderOptions = {
     ...(replace && { replace }),
     ...(forceConflicts === true && { forceConflicts }),
@@ -120,36 +110,27 @@ export function orderRoutes(app: FastifyInstance, context: ApiContext): void {
     body: closed({ deployments: { ...array(order), minItems: 1, maxItems: VALIDATED_MAX } }),
     answers: { 200: ref('Validation') },
   }
-  const sourcesOf = ({ deployments }: Orders['Body']) =>
+  const sourcesOf = ({ deployments }: Infer<typeof validation.body>) =>
     deployments.map((one, at) => sourceOf(one, `deployments/${at}`))
-  app.post<Orders>(
-    '/api/v1/validate-dependencies',
-    {
-      config: { isPreview: true },
-      schema: routeSchema({
-        access: 'command',
-        tag,
-        summary: 'Validate deployments without changing anything',
-        ...validation,
-      }),
-    },
-    async request => control.validateOrders(sourcesOf(request.body), callerOf(request)),
-  )
+  addRoute(app, 'POST', '/api/v1/validate-dependencies', {
+    access: 'command',
+    tag,
+    summary: 'Validate deployments without changing anything',
+    ...validation,
+    config: { isPreview: true },
+    handler: async request => control.validateOrders(sourcesOf(request.body), callerOf(request)),
+  })
   const forTeam = 'Validate deployments as a member of this team, without changing anything'
-  app.post<Orders & { Params: { readonly name: string } }>(
-    '/api/v1/teams/:name/validate',
-    {
-      config: { isPreview: true },
-      schema: routeSchema({
-        access: 'command',
-        tag: 'teams',
-        summary: forTeam,
-        params: nameParam,
-        ...validation,
-      }),
-    },
-    async request => control.validateOrders(sourcesOf(request.body), callerOf(request), request.params.name),
-  )
+  addRoute(app, 'POST', '/api/v1/teams/:name/validate', {
+    access: 'command',
+    tag: 'teams',
+    summary: forTeam,
+    params: nameParam,
+    ...validation,
+    config: { isPreview: true },
+    handler: async request =>
+      control.validateOrders(sourcesOf(request.body), callerOf(request), request.params.name),
+  })
 }
 
 function sourceOf(body: OrderBody, file: string): ManifestSource {

@@ -12,7 +12,7 @@ import { ALL } from '../overview/group-cases.ts'
 import { type NeedsInput, needsOf } from '../overview/needs.ts'
 import { overviewOf } from '../overview/overview.ts'
 import { NEWEST_MAX, search } from '../overview/search.ts'
-import { query, routeSchema } from '../schemas/route-schema.ts'
+import { query, addRoute } from '../schemas/route-schema.ts'
 import { withBlockers } from './requests.ts'
 import { maySeeSource } from './sources.ts'
 
@@ -23,29 +23,26 @@ const tag = 'overview'
  * perform.
  */
 export function overviewRoutes(app: FastifyInstance, context: ApiContext): void {
-  const needs = routeSchema({
+  addRoute(app, 'GET', '/api/v1/needs', {
     access: 'filtered',
     tag,
     summary: 'List the problems that need attention, most severe first, with one item per cause',
     query: query(atQuery),
     answers: { 200: needsSchema },
+    handler: async (request, reply) =>
+      needsOf(await collectNeedsInput(context, request, await readsAt(context, request, reply))),
   })
-  app.get('/api/v1/needs', { schema: needs }, async (request, reply) =>
-    needsOf(await collectNeedsInput(context, request, await readsAt(context, request, reply))),
-  )
 
-  const moving = routeSchema({
+  addRoute(app, 'GET', '/api/v1/overview', {
     access: 'filtered',
     tag,
     summary: 'List the rollouts and deployments in progress, with counts for the rest',
     query: query(atQuery),
     answers: { 200: overviewSchema },
+    handler: async (request, reply) => overviewOf(await readsAt(context, request, reply)),
   })
-  app.get('/api/v1/overview', { schema: moving }, async (request, reply) =>
-    overviewOf(await readsAt(context, request, reply)),
-  )
 
-  const schema = routeSchema({
+  addRoute(app, 'GET', '/api/v1/search', {
     access: 'filtered',
     tag,
     summary:
@@ -62,17 +59,13 @@ export function overviewRoutes(app: FastifyInstance, context: ApiContext): void 
       ...atQuery,
     }),
     answers: { 200: searchSchema },
-  })
-  app.get<{ Querystring: { readonly search?: string; readonly limit: number } }>(
-    '/api/v1/search',
-    { schema },
-    async (request, reply) => {
+    async handler(request, reply) {
       const reads = await readsAt(context, request, reply)
       const requests = await requestsOf(reads, readerOf(context, request))
       const keys = context.control.apiKeys(ALL, listed(readerOf(context, request), 'key')).items
       return search({ reads, keys, requests }, request.query.search ?? '', request.query.limit)
     },
-  )
+  })
 }
 
 async function collectNeedsInput(

@@ -1,8 +1,17 @@
 import type { FastifyInstance } from 'fastify'
-import { array, boolean, closed, digest, flag, ref, text } from '../../../core/manifest/json-schema.ts'
+import {
+  array,
+  boolean,
+  closed,
+  digest,
+  flag,
+  ref,
+  text,
+  type Infer,
+} from '../../../core/manifest/json-schema.ts'
 import { SIDES_MAX } from '../../../core/contract/rest-terms.ts'
 import { pathSchema } from '../../../core/manifest/schemas.ts'
-import { jobResponses, query, routeSchema } from '../schemas/route-schema.ts'
+import { jobResponses, query, addRoute } from '../schemas/route-schema.ts'
 import type { Promotion, ComparedSide } from '../../../core/contract/writes.ts'
 import { BUNDLE_KEYS_MAX } from '../../../core/manifest/manifest-bounds.ts'
 import { startVersion } from '../../../core/contract/request-views.ts'
@@ -18,12 +27,10 @@ import { respondWithRequest, submitDraft } from './requests.ts'
 import { atQuery, readsAt } from '../consistency.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
 import { isName, isPath } from '../../../../actors/vocabulary/names.ts'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { invalidRequest } from '../error-handler.ts'
 
 const tag = 'config'
 const GROUP_PREFIX = 'group/'
-
-type PromotionBody = Promotion & { readonly all?: true }
 
 const body = closed(
   { from: pathSchema, to: pathSchema },
@@ -43,65 +50,54 @@ const body = closed(
 export function promotionRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
   comparisonRoute(app, context)
-
-  const preview = routeSchema({
+  addRoute(app, 'POST', '/api/v1/promotions/preview', {
     access: 'command',
     tag,
     summary: 'Show what a promotion would change, and where its values ran',
     body,
     answers: { 200: promotionSchema },
+    config: { isPreview: true },
+    handler: async request => control.previewPromotion(promotionOf(request.body), callerOf(request)),
   })
-  app.post<{ Body: PromotionBody }>(
-    '/api/v1/promotions/preview',
-    { config: { isPreview: true }, schema: preview },
-    async request => control.previewPromotion(promotionOf(request.body), callerOf(request)),
-  )
 
-  const promote = routeSchema({
+  addRoute(app, 'POST', '/api/v1/promotions', {
     access: 'command',
     tag,
     summary:
       'Copy committed values to another ConfigSet. Creates a job, or submits a change request (201) if approvals are required',
     body,
     answers: { ...jobResponses, 201: ref('Request') },
-  })
-  app.post<{ Body: PromotionBody }>('/api/v1/promotions', { schema: promote }, async (request, reply) => {
-    const caller = callerOf(request)
-    const made = await control.promote(promotionOf(request.body), caller)
-    if ('job' in made) return respondWithJob(context, request, reply, made.job)
-    return respondWithRequest(reply, made.request, await submitDraft(control, made.request.id, caller))
+    async handler(request, reply) {
+      const caller = callerOf(request)
+      const made = await control.promote(promotionOf(request.body), caller)
+      if ('job' in made) return respondWithJob(context, request, reply, made.job)
+      return respondWithRequest(reply, made.request, await submitDraft(control, made.request.id, caller))
+    },
   })
 }
 
-function promotionOf({ all, ...promotion }: PromotionBody): Promotion {
+function promotionOf({ all, ...promotion }: Infer<typeof body>): Promotion {
   const { from, to, keys, job } = promotion
   if ([keys, all, job].filter(one => one !== undefined).length !== 1)
-    throw invalid('expected exactly one of `keys`, `all` and `job`')
-  if (from === to) throw invalid(`cannot promote ${from} to itself`)
+    throw invalidRequest('expected exactly one of `keys`, `all` and `job`')
+  if (from === to) throw invalidRequest(`cannot promote ${from} to itself`)
   return promotion
 }
 
 function comparisonRoute(app: FastifyInstance, context: ApiContext): void {
-  const schema = routeSchema({
+  addRoute(app, 'GET', '/api/v1/comparison', {
     access: 'filtered',
     tag,
     summary: 'Compare the head versions of ConfigSets or the committed values of groups, key by key',
-    query: {
-      ...query({
-        sides: text(`up to ${SIDES_MAX} paths or \`group/NAME\`, separated by commas`),
-        differing: { ...boolean, description: 'return only the keys that differ' },
-        ...atQuery,
-      }),
-      required: ['sides'],
-    },
+    query: query(
+      { differing: { ...boolean, description: 'return only the keys that differ' }, ...atQuery },
+      { sides: text(`up to ${SIDES_MAX} paths or \`group/NAME\`, separated by commas`) },
+    ),
     answers: { 200: comparisonSchema },
-  })
-  app.get<{ Querystring: { readonly sides: string; readonly differing?: boolean } }>(
-    '/api/v1/comparison',
-    { config: { answeredBy: 'leader' }, schema },
-    async (request, reply): Promise<ComparisonView> => {
+    config: { answeredBy: 'leader' },
+    async handler(request, reply): Promise<ComparisonView> {
       const names = request.query.sides.split(',')
-      if (names.length > SIDES_MAX) throw invalid(`at most ${SIDES_MAX} sides can be compared`)
+      if (names.length > SIDES_MAX) throw invalidRequest(`at most ${SIDES_MAX} sides can be compared`)
       const reads = await readsAt(context, request, reply)
       const sides = await Promise.all(names.map(name => readSide(reads, name)))
       const rows = await context.control.compare(sides)
@@ -113,7 +109,7 @@ function comparisonRoute(app: FastifyInstance, context: ApiContext): void {
         ...(warnings.length > 0 && { warnings }),
       }
     },
-  )
+  })
 }
 
 async function readSide(
@@ -133,12 +129,8 @@ async function readSide(
     return { entries, from, warnings }
   }
   if (!isPath(name))
-    throw invalid(`expected a path such as /shop/prod, or group/NAME, got ${JSON.stringify(name)}`)
+    throw invalidRequest(`expected a path such as /shop/prod, or group/NAME, got ${JSON.stringify(name)}`)
   const { entries, version, running } = await reads.path(name, undefined)
   const warning = `some groups do not run version ${version} of ${name}: it was rolled back or is still rolling out. To compare what they run, use group/NAME`
   return { entries, from: name, warnings: running === undefined ? [] : [warning] }
-}
-
-function invalid(message: string): KonorError {
-  return new KonorError('KONOR_API_INVALID_REQUEST', message, { errors: [{ message }] })
 }

@@ -5,23 +5,17 @@ import type { ApiContext } from '../api-context.ts'
 import { guardedAudit } from '../guard-audit.ts'
 import { PAGE_ITEMS_DEFAULT, PAGE_ITEMS_MAX } from '../../../core/contract/rest-terms.ts'
 import { requireFullAccess } from '../guard-reads.ts'
-import { historyAtQuery, readerOf } from '../consistency.ts'
-import { pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
-import type { AuditFilter } from '../../../core/contract/reads.ts'
+import { historyAtQuery, readerOf, disconnectSignal } from '../consistency.ts'
+import { pageQuery, query, addRoute } from '../schemas/route-schema.ts'
 import { momentSchema, recordDetailSchema, recordsSchema } from '../../../core/contract/record-views.ts'
-import { historyRequest, type PageQuery, sealPage } from '../cursor.ts'
+import { historyRequest, sealPage } from '../cursor.ts'
 import { pageOf } from '../schemas/components.ts'
-
-interface RecordsQuery {
-  readonly around?: number
-  readonly limit: number
-}
 
 /** Routes for the records that `?at=SEQ` can name. */
 export function recordRoutes(app: FastifyInstance, context: ApiContext): void {
-  const { control, closing } = context
+  const { control } = context
   momentRoute(app, context)
-  const schema = routeSchema({
+  addRoute(app, 'GET', '/api/v1/records', {
     access: 'filtered',
     tag: 'events',
     summary:
@@ -31,57 +25,48 @@ export function recordRoutes(app: FastifyInstance, context: ApiContext): void {
       limit: { ...integer, minimum: 1, maximum: PAGE_ITEMS_MAX, default: PAGE_ITEMS_DEFAULT },
     }),
     answers: { 200: recordsSchema },
-  })
-  app.get<{ Querystring: RecordsQuery }>('/api/v1/records', { schema }, async request => {
-    requireFullAccess(readerOf(context, request), 'the journal records')
-    return control.records(request.query.around, request.query.limit)
+    async handler(request) {
+      requireFullAccess(readerOf(context, request), 'the journal records')
+      return control.records(request.query.around, request.query.limit)
+    },
   })
 
-  app.get<{ Params: { readonly seq: number } }>(
-    '/api/v1/records/:seq',
-    {
-      schema: routeSchema({
-        access: 'filtered',
-        tag: 'events',
-        summary: 'Get a journal record with the messages between its actors',
-        params: { seq: { ...integer, minimum: 1 } },
-        answers: { 200: recordDetailSchema },
-      }),
-    },
-    async (request, reply) => {
+  addRoute(app, 'GET', '/api/v1/records/:seq', {
+    access: 'filtered',
+    tag: 'events',
+    summary: 'Get a journal record with the messages between its actors',
+    params: { seq: { ...integer, minimum: 1 } },
+    answers: { 200: recordDetailSchema },
+    async handler(request, reply) {
       requireFullAccess(readerOf(context, request), 'the journal records')
-      const gone = new AbortController()
-      reply.raw.once('close', () => gone.abort())
-      return control.record(request.params.seq, AbortSignal.any([gone.signal, closing]))
+      return control.record(request.params.seq, disconnectSignal(context, reply))
     },
-  )
+  })
 }
 
 /** Open to every caller, because a sequence number and two timestamps reveal nothing that a Namespace protects. */
 function momentRoute(app: FastifyInstance, { control }: ApiContext): void {
-  const schema = routeSchema({
+  addRoute(app, 'GET', '/api/v1/moment', {
     access: 'authenticated',
     tag: 'events',
     summary: 'Find the latest record at a point in time. Pass it as `?at=` to read the state at that time',
     query: query({ time: { ...time, description: 'ISO 8601 with a time zone (default: now)' } }),
     answers: { 200: momentSchema },
-  })
-  app.get<{ Querystring: { readonly time?: string } }>('/api/v1/moment', { schema }, async request => {
-    const { time: asked } = request.query
-    const wallMs = asked === undefined ? undefined : Date.parse(asked)
-    if (Number.isNaN(wallMs))
-      throw new KonorError(
-        'KONOR_API_INVALID_REQUEST',
-        'time: expected a timestamp such as 2026-03-01T12:00:00Z',
-      )
-    return control.moment(wallMs)
+    async handler(request) {
+      const { time: asked } = request.query
+      const wallMs = asked === undefined ? undefined : Date.parse(asked)
+      if (Number.isNaN(wallMs))
+        throw new KonorError(
+          'KONOR_API_INVALID_REQUEST',
+          'time: expected a timestamp such as 2026-03-01T12:00:00Z',
+        )
+      return control.moment(wallMs)
+    },
   })
 }
 
-const FILTERS = ['actor', 'resource', 'action', 'from', 'to'] as const
-
 export function auditRoutes(app: FastifyInstance, context: ApiContext): void {
-  const schema = routeSchema({
+  addRoute(app, 'GET', '/api/v1/audit', {
     access: 'filtered',
     tag: 'audit',
     summary: 'List audit log entries, newest first',
@@ -94,16 +79,11 @@ export function auditRoutes(app: FastifyInstance, context: ApiContext): void {
       to: time,
     }),
     answers: { 200: pageOf('Audit') },
-  })
-  app.get<{ Querystring: PageQuery & AuditFilter & { readonly at?: number } }>(
-    '/api/v1/audit',
-    { schema },
-    async request => {
+    async handler(request) {
       const { query } = request
       const reader = readerOf(context, request)
-      const given = FILTERS.flatMap(name => (query[name] === undefined ? [] : [[name, query[name]] as const]))
       const page = historyRequest('audit', query)
-      return sealPage('audit', await guardedAudit(context.control, reader, page, Object.fromEntries(given)))
+      return sealPage('audit', await guardedAudit(context.control, reader, page, query))
     },
-  )
+  })
 }

@@ -1,8 +1,6 @@
 import type { ServerResponse } from 'node:http'
 import type { FastifyInstance } from 'fastify'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import type { ManifestSource } from '../../../core/manifest/manifest-document.ts'
-import type { RehearsalRequest } from '../../../core/rehearsals/rehearsal-view.ts'
 import {
   FAULT_PROFILES,
   INJECTED_FAULT_KINDS,
@@ -17,24 +15,26 @@ import {
   MANIFEST_BODY_BYTES_MAX,
 } from '../../../core/contract/rest-terms.ts'
 import { callerOf, clientOf } from '../authenticate.ts'
-import { EVENT_STREAM, STREAM_HEADERS } from '../event-stream.ts'
+import { EVENT_STREAM, beginStream } from '../event-stream.ts'
 import { negotiate } from '../representations.ts'
-import { routeSchema } from '../schemas/route-schema.ts'
-import { array, closed, object, oneOf, ref, type Schema, text } from '../../../core/manifest/json-schema.ts'
+import { addRoute } from '../schemas/route-schema.ts'
+import {
+  array,
+  closed,
+  object,
+  oneOf,
+  ref,
+  type Schema,
+  text,
+  integer,
+} from '../../../core/manifest/json-schema.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
-
-interface StartBody extends RehearsalRequest {
-  readonly manifests: readonly ManifestSource[]
-}
-
-interface ById {
-  readonly Params: { readonly id: string }
-}
+import { disconnectSignal } from '../consistency.ts'
 
 const tag = 'rehearsals'
 const params = { id: text() }
-const share: Schema = { type: 'number', minimum: 0, maximum: 1 }
-const milliseconds: Schema = { type: 'integer', minimum: 0, maximum: 3_600_000 }
+const share: Schema<number> = { type: 'number', minimum: 0, maximum: 1 }
+const milliseconds: Schema<number> = { type: 'integer', minimum: 0, maximum: 3_600_000 }
 
 const limits = closed(
   {},
@@ -44,7 +44,7 @@ const limits = closed(
     maxFailed: share,
     maxBlast: share,
     maxRejected: share,
-    maxTime: closed({ quantile: share, ms: { type: 'integer', minimum: 0 } }),
+    maxTime: closed({ quantile: share, ms: integer }),
   },
 )
 const injectedFault = closed(
@@ -54,8 +54,8 @@ const injectedFault = closed(
 const body = closed(
   { manifests: array(closed({ file: text(), text: text() })) },
   {
-    seeds: { type: 'integer', minimum: 1 },
-    seed: { type: 'integer', minimum: 0 },
+    seeds: { ...integer, minimum: 1 },
+    seed: integer,
     faults: oneOf(...FAULT_PROFILES),
     strikes: { ...array(injectedFault), maxItems: INJECTED_FAULTS_MAX },
     rejectShare: share,
@@ -67,80 +67,61 @@ const body = closed(
 /** Routes for rehearsals, which run in the background on this central and are stored in memory. */
 export function rehearsalRoutes(app: FastifyInstance, context: ApiContext): void {
   allRoutesHave(app, { answeredBy: 'leader' })
-  app.post<{ Body: StartBody }>(
-    '/api/v1/rehearsals',
-    {
-      bodyLimit: MANIFEST_BODY_BYTES_MAX,
-      config: { happensAgain: true, isPreview: true },
-      schema: routeSchema({
-        access: 'command',
-        tag,
-        summary: 'Rehearse manifests on a simulated copy of this cluster, without changing anything',
-        body,
-        answers: { 202: ref('Rehearsal') },
-      }),
-    },
-    async (request, reply) => {
+  addRoute(app, 'POST', '/api/v1/rehearsals', {
+    access: 'command',
+    tag,
+    summary: 'Rehearse manifests on a simulated copy of this cluster, without changing anything',
+    body,
+    answers: { 202: ref('Rehearsal') },
+    bodyLimit: MANIFEST_BODY_BYTES_MAX,
+    config: { happensAgain: true, isPreview: true },
+    async handler(request, reply) {
       const { manifests, ...wanted } = request.body
       const started = await rehearsalsOf(context).start(manifests, wanted, callerOf(request).principal)
       return reply.status(202).header('Location', `/api/v1/rehearsals/${started.id}`).send(started)
     },
-  )
+  })
 
   const list = object({
     items: array(ref('Rehearsal')),
     next: { type: 'null', description: 'always null, because the list has one page' },
   })
-  app.get(
-    '/api/v1/rehearsals',
-    {
-      schema: routeSchema({
-        access: 'command',
-        tag,
-        summary: "List the caller's recent rehearsals on this central, newest first",
-        answers: { 200: list },
-      }),
-    },
-    async request => ({
+
+  addRoute(app, 'GET', '/api/v1/rehearsals', {
+    access: 'command',
+    tag,
+    summary: "List the caller's recent rehearsals on this central, newest first",
+    answers: { 200: list },
+    handler: async request => ({
       items: rehearsalsOf(context).list(callerOf(request).principal).map(withoutReport),
       next: null,
     }),
-  )
+  })
 
-  app.get<ById>(
-    '/api/v1/rehearsals/:id',
-    {
-      schema: routeSchema({
-        access: 'command',
-        tag,
-        summary: 'Get a rehearsal, with its report if it has finished',
-        params,
-        answers: { 200: ref('Rehearsal') },
-      }),
-    },
-    async request => rehearsalsOf(context).get(request.params.id, callerOf(request).principal),
-  )
+  addRoute(app, 'GET', '/api/v1/rehearsals/:id', {
+    access: 'command',
+    tag,
+    summary: 'Get a rehearsal, with its report if it has finished',
+    params,
+    answers: { 200: ref('Rehearsal') },
+    handler: async request => rehearsalsOf(context).get(request.params.id, callerOf(request).principal),
+  })
 
-  app.delete<ById>(
-    '/api/v1/rehearsals/:id',
-    {
-      schema: routeSchema({
-        access: 'command',
-        tag,
-        summary: 'Cancel a rehearsal. The report covers the completed seeds',
-        params,
-        answers: { 200: ref('Rehearsal') },
-      }),
-    },
-    async request => rehearsalsOf(context).cancel(request.params.id, callerOf(request).principal),
-  )
+  addRoute(app, 'DELETE', '/api/v1/rehearsals/:id', {
+    access: 'command',
+    tag,
+    summary: 'Cancel a rehearsal. The report covers the completed seeds',
+    params,
+    answers: { 200: ref('Rehearsal') },
+    handler: async request => rehearsalsOf(context).cancel(request.params.id, callerOf(request).principal),
+  })
 
   progressRoute(app, context)
 }
 
 function progressRoute(app: FastifyInstance, context: ApiContext): void {
-  const { streams, closing, clock, logger } = context
-  const schema = routeSchema({
+  const { streams, clock, logger } = context
+  addRoute(app, 'GET', '/api/v1/rehearsals/:id/events', {
     access: 'command',
     tag,
     summary: 'Stream the progress of a rehearsal (SSE). The final `ended` event contains the report',
@@ -149,22 +130,19 @@ function progressRoute(app: FastifyInstance, context: ApiContext): void {
       200: text('`progress` messages and a final `ended` message, each with a `Rehearsal` in `data`'),
     },
     produces: [EVENT_STREAM],
-  })
-  app.get<ById>('/api/v1/rehearsals/:id/events', { schema, exposeHeadRoute: false }, (request, reply) => {
-    negotiate(request.headers.accept, [EVENT_STREAM])
-    const rehearsals = rehearsalsOf(context)
-    const { principal } = callerOf(request)
-    const { id } = rehearsals.get(request.params.id, principal)
-    const leave = streams.take(clientOf(request))
-    const gone = new AbortController()
-    const signal = AbortSignal.any([gone.signal, closing])
-    reply.raw.once('close', () => gone.abort())
-    reply.hijack()
-    const headers = { ...reply.getHeaders(), ...STREAM_HEADERS }
-    reply.raw.writeHead(200, headers as Record<string, string>)
-    streamRehearsal({ raw: reply.raw, rehearsals, id, principal, signal, clock })
-      .catch((err: unknown) => logger.error({ err, rehearsal: id }, 'rehearsal progress stream failed'))
-      .finally(leave)
+    exposeHeadRoute: false,
+    handler(request, reply) {
+      negotiate(request.headers.accept, [EVENT_STREAM])
+      const rehearsals = rehearsalsOf(context)
+      const { principal } = callerOf(request)
+      const { id } = rehearsals.get(request.params.id, principal)
+      const leave = streams.take(clientOf(request))
+      const signal = disconnectSignal(context, reply)
+      beginStream(reply)
+      streamRehearsal({ raw: reply.raw, rehearsals, id, principal, signal, clock })
+        .catch((err: unknown) => logger.error({ err, rehearsal: id }, 'rehearsal progress stream failed'))
+        .finally(leave)
+    },
   })
 }
 

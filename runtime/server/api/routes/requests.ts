@@ -1,11 +1,9 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { RequestContext } from '../../../../actors/request/statechart.ts'
-import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
 import { requestAddress } from '../../../../actors/vocabulary/addresses.ts'
-import type { Digest } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { isKonorError, KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
-import type { EntryChange, RequestContent, RequestStep } from '../../../core/contract/writes.ts'
+import type { RequestContent, RequestStep } from '../../../core/contract/writes.ts'
 import { type RequestView, sealing, startVersion, whoSchema } from '../../../core/contract/request-views.ts'
 import {
   anyValue,
@@ -17,6 +15,8 @@ import {
   nullable,
   ref,
   text,
+  anyOf,
+  type Infer,
 } from '../../../core/manifest/json-schema.ts'
 import { pathSchema } from '../../../core/manifest/schemas.ts'
 import type { ApiContext } from '../api-context.ts'
@@ -24,28 +24,13 @@ import { viewDenied } from '../../../core/governance/reader.ts'
 import { allRoutesHave } from '../route-facts.ts'
 import { MANIFEST_BODY_BYTES_MAX } from '../../../core/contract/rest-terms.ts'
 import { callerOf, callerOfSecond } from '../authenticate.ts'
-import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
+import { pageRequest, sealPage } from '../cursor.ts'
 import { shownRequest, shownRequestDiff } from '../guard-reads.ts'
 import { atQuery, readerOf, readsAt } from '../consistency.ts'
 import { pageOf } from '../schemas/components.ts'
-import { pageQuery, query, routeSchema } from '../schemas/route-schema.ts'
+import { pageQuery, query, addRoute } from '../schemas/route-schema.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
-
-interface Body {
-  readonly title?: string
-  readonly changes?: readonly (Pick<EntryChange, 'path'> & Partial<RequestContent['changes'][number]>)[]
-  readonly documents?: string | readonly CborValue[]
-  readonly submit?: boolean
-}
-
-interface ById {
-  readonly Params: { readonly id: string }
-}
-
-interface StepBody {
-  readonly reason?: string
-  readonly digest?: Digest
-}
+import { invalidRequest } from '../error-handler.ts'
 
 const tag = 'requests'
 const params = { id: text() }
@@ -68,7 +53,7 @@ const body = closed(
       ),
       maxItems: CHANGES_MAX,
     },
-    documents: { anyOf: [text('manifests as YAML'), array({ type: 'object' })] },
+    documents: anyOf(text('manifests as YAML'), array({ type: 'object' })),
     submit: boolean,
   },
 )
@@ -77,22 +62,22 @@ const body = closed(
 export function requestRoutes(app: FastifyInstance, context: ApiContext): void {
   allRoutesHave(app, { holdsValues: true })
   const { control } = context
-
-  const create = routeSchema({
+  addRoute(app, 'POST', '/api/v1/requests', {
     access: 'command',
     tag,
     summary: 'Create a change request. With `submit`, also submit it for review',
     body,
     answers: { 201: ref('Request') },
-  })
-  app.post<{ Body: Body }>('/api/v1/requests', { schema: create, bodyLimit }, async (request, reply) => {
-    const caller = callerOf(request)
-    const made = await control.createRequest(contentOf(request.body), caller)
-    return respondWithRequest(
-      reply,
-      made,
-      request.body.submit === true ? await submitDraft(control, made.id, caller) : made,
-    )
+    bodyLimit,
+    async handler(request, reply) {
+      const caller = callerOf(request)
+      const made = await control.createRequest(contentOf(request.body), caller)
+      return respondWithRequest(
+        reply,
+        made,
+        request.body.submit === true ? await submitDraft(control, made.id, caller) : made,
+      )
+    },
   })
 
   readRoutes(app, context)
@@ -125,18 +110,14 @@ export function respondWithRequest(
 function readRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
   const answers = { 200: ref('Request') }
-  const list = routeSchema({
+  addRoute(app, 'GET', '/api/v1/requests', {
     access: 'filtered',
     tag,
     summary:
       'List your own change requests and those for resources that you may edit or publish, newest first',
     query: pageQuery({ ...atQuery, state: text('filter by state') }),
     answers: { 200: pageOf('Request') },
-  })
-  app.get<{ Querystring: PageQuery & { readonly state?: string; readonly at?: number } }>(
-    '/api/v1/requests',
-    { schema: list },
-    async (request, reply) => {
+    async handler(request, reply) {
       const { state, ...page } = request.query
       const reader = readerOf(context, request)
       const keep = ({ id }: RequestContext): boolean => !reader.mentionsHidden(requestAddress(id))
@@ -146,21 +127,16 @@ function readRoutes(app: FastifyInstance, context: ApiContext): void {
       const items = found.items.map(one => withBlockers(context, request, shownRequest(reader, one)))
       return sealPage('requests', { ...found, items })
     },
-  )
+  })
 
-  app.get<ById>(
-    '/api/v1/requests/:id',
-    {
-      schema: routeSchema({
-        access: 'filtered',
-        tag,
-        summary: 'Get a change request',
-        params,
-        query: query(atQuery),
-        answers,
-      }),
-    },
-    async (request, reply) => {
+  addRoute(app, 'GET', '/api/v1/requests/:id', {
+    access: 'filtered',
+    tag,
+    summary: 'Get a change request',
+    params,
+    query: query(atQuery),
+    answers,
+    async handler(request, reply) {
       const reads = await readsAt(context, request, reply)
       return withBlockers(
         context,
@@ -168,42 +144,40 @@ function readRoutes(app: FastifyInstance, context: ApiContext): void {
         await readVisibleRequest(context, request, request.params.id, reads),
       )
     },
-  )
+  })
 
-  const diff = routeSchema({
+  addRoute(app, 'GET', '/api/v1/requests/:id/diff', {
     access: 'filtered',
     tag,
     summary: 'Show what publishing the change request would change now',
     params,
     answers: { 200: ref('Diff') },
-  })
-  app.get<ById>(
-    '/api/v1/requests/:id/diff',
-    { config: { answeredBy: 'leader' }, schema: diff },
-    async request => {
+    config: { answeredBy: 'leader' },
+    async handler(request) {
       await readVisibleRequest(context, request, request.params.id)
       const found = await control.requestDiff(request.params.id)
       return shownRequestDiff(control, readerOf(context, request), found)
     },
-  )
+  })
 }
 
 function editRoute(app: FastifyInstance, { control }: ApiContext): void {
-  const edit = routeSchema({
+  addRoute(app, 'PUT', '/api/v1/requests/:id', {
     access: 'command',
     tag,
     summary: 'Replace the content of a change request. This clears its approvals',
     params,
     body,
     answers: { 200: ref('Request') },
-  })
-  app.put<ById & { Body: Body }>('/api/v1/requests/:id', { schema: edit, bodyLimit }, async request => {
-    const { id } = request.params
-    const caller = callerOf(request)
-    const found = await control.editRequest(id, contentOf(request.body), caller)
-    return request.body.submit === true && found.state !== 'pending-review'
-      ? control.stepRequest(id, 'submit', {}, callerOfSecond(caller))
-      : found
+    bodyLimit,
+    async handler(request) {
+      const { id } = request.params
+      const caller = callerOf(request)
+      const found = await control.editRequest(id, contentOf(request.body), caller)
+      return request.body.submit === true && found.state !== 'pending-review'
+        ? control.stepRequest(id, 'submit', {}, callerOfSecond(caller))
+        : found
+    },
   })
 }
 
@@ -220,19 +194,14 @@ const STEPS: Readonly<Record<RequestStep, string>> = {
 
 function stepRoutes(app: FastifyInstance, context: ApiContext): void {
   for (const [step, summary] of Object.entries(STEPS))
-    app.post<ById & { Body: StepBody | null }>(
-      `/api/v1/requests/:id/${step}`,
-      {
-        schema: routeSchema({
-          access: 'filtered-command',
-          tag,
-          summary,
-          params,
-          body: stepBody,
-          answers: { 200: ref('Request') },
-        }),
-      },
-      async request => {
+    addRoute(app, 'POST', `/api/v1/requests/:id/${step}`, {
+      access: 'filtered-command',
+      tag,
+      summary,
+      params,
+      body: stepBody,
+      answers: { 200: ref('Request') },
+      async handler(request) {
         const { id } = request.params
         const taken = await context.control.stepRequest(
           id,
@@ -242,7 +211,7 @@ function stepRoutes(app: FastifyInstance, context: ApiContext): void {
         )
         return shownRequest(readerOf(context, request), taken)
       },
-    )
+    })
 }
 
 function publishRoute(app: FastifyInstance, context: ApiContext): void {
@@ -251,49 +220,50 @@ function publishRoute(app: FastifyInstance, context: ApiContext): void {
     pattern: String.raw`\S`,
     description: "an admin's reason for skipping approvals",
   }
-  const schema = routeSchema({
+
+  addRoute(app, 'POST', '/api/v1/requests/:id/publish', {
     access: 'filtered-command',
     tag,
     summary: 'Publish an approved change request as a job',
     params,
     body: nullable(closed({}, { reason, breakGlass: force })),
     answers: { 200: ref('Request') },
-  })
-  app.post<ById & { Body: { readonly reason?: string; readonly breakGlass?: string } | null }>(
-    '/api/v1/requests/:id/publish',
-    { schema },
-    async request => {
+    async handler(request) {
       // Authorize first, because rejecting a premature publish would reveal the state of a hidden request.
       await readVisibleRequest(context, request, request.params.id)
       return context.control.publishRequest(request.params.id, request.body ?? {}, callerOf(request))
     },
-  )
+  })
 }
 
 export function whoAmIRoute(app: FastifyInstance, { control }: ApiContext): void {
-  const schema = routeSchema({
+  addRoute(app, 'GET', '/api/v1/whoami', {
     access: 'filtered-command',
     tag: 'keys',
     summary: "Get the caller's identity and permissions",
     query: query({ about: text('an address: `group/NAME`, `node/NAME`, `key/NAME` or `configset/PATH`') }),
     answers: { 200: whoSchema },
-  })
-  app.get<{ Querystring: { readonly about?: string } }>('/api/v1/whoami', { schema }, async request => {
-    const caller = callerOf(request)
-    const { about } = request.query
-    const reader = readerOf({ control }, request)
-    // A denial would name the paths of the group or node.
-    const isHidden = about !== undefined && /^(group|node)\//.test(about) && !reader.sees(about)
-    const unless = isHidden ? viewDenied(about).message : about && control.blocker(caller.principal, about)
-    return { ...control.whoAmI(caller), ...(unless ? { unless } : {}) }
+    async handler(request) {
+      const caller = callerOf(request)
+      const { about } = request.query
+      const reader = readerOf({ control }, request)
+      // A denial would name the paths of the group or node.
+      const isHidden = about !== undefined && /^(group|node)\//.test(about) && !reader.sees(about)
+      const unless = isHidden ? viewDenied(about).message : about && control.blocker(caller.principal, about)
+      return { ...control.whoAmI(caller), ...(unless ? { unless } : {}) }
+    },
   })
 }
 
-function contentOf({ title, changes = [], documents = [] }: Body): RequestContent & { title?: string } {
+function contentOf({
+  title,
+  changes = [],
+  documents = [],
+}: Infer<typeof body>): RequestContent & { title?: string } {
   const texts = typeof documents === 'string' ? [documents] : documents.map(one => JSON.stringify(one))
-  if (changes.length + texts.length === 0) throw invalid('expected `changes` or `documents`')
+  if (changes.length + texts.length === 0) throw invalidRequest('expected `changes` or `documents`')
   const twice = changes.find(({ path }, index) => changes.findIndex(one => one.path === path) !== index)
-  if (twice !== undefined) throw invalid(`duplicate path ${twice.path}: specify one change per path`)
+  if (twice !== undefined) throw invalidRequest(`duplicate path ${twice.path}: specify one change per path`)
   return {
     ...(title === undefined ? {} : { title }),
     changes: changes.map(({ path, set = {}, remove = [], ...more }) => ({ path, set, remove, ...more })),
@@ -336,8 +306,4 @@ function keptAsDraft(thrown: unknown, id: string): unknown {
   const { code, message, details, errors } = thrown
   const withDraftHint = `${message}. The request was saved as a draft: konor request show ${id}`
   return new KonorError(code, withDraftHint, { details, errors, cause: thrown })
-}
-
-function invalid(message: string): KonorError {
-  return new KonorError('KONOR_API_INVALID_REQUEST', message, { errors: [{ message }] })
 }

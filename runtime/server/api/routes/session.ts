@@ -7,7 +7,7 @@ import type { AuthenticatedCaller, CredentialHolder } from '../../../core/contra
 import { resumedSessionSchema, ticketSchema, sessionSchema } from '../../../core/contract/session-views.ts'
 import type { ApiContext } from '../api-context.ts'
 import { inNoTeam, verifyOrDeny } from '../authenticate.ts'
-import { routeSchema } from '../schemas/route-schema.ts'
+import { addRoute } from '../schemas/route-schema.ts'
 import {
   clearSessionCookie,
   type BrowserSession,
@@ -19,12 +19,6 @@ import { centralsOf } from './cluster.ts'
 
 /** Providers return a code and a state, and some add more. */
 const RETURNED_LENGTH_MAX = 8_192
-
-interface SignInBody {
-  readonly apiKey?: string
-  readonly code?: string
-  readonly returned?: string
-}
 
 const tag = 'session'
 const answers = { 200: sessionSchema }
@@ -49,18 +43,14 @@ const signInBody = {
 export function sessionRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control, sessions, clock, random } = context
   const codes = new SignInCodes(clock, random)
-
-  const signInSchema = routeSchema({
+  addRoute(app, 'POST', '/api/v1/session', {
     access: 'public',
     tag,
     summary: 'Sign in a browser and set a session cookie',
     body: signInBody,
     answers,
-  })
-  app.post<{ Body: SignInBody }>(
-    '/api/v1/session',
-    { config: { needsNoJournal: true }, schema: signInSchema },
-    async (request, reply) => {
+    config: { needsNoJournal: true },
+    async handler(request, reply) {
       const { apiKey, code = '', returned } = request.body
       if (returned !== undefined) return finishSignIn(app, context, request, reply, returned)
       const holder = apiKey === undefined ? codes.redeem(code) : { keyDigest: apiKeyDigest(apiKey) }
@@ -71,14 +61,15 @@ export function sessionRoutes(app: FastifyInstance, context: ApiContext): void {
       }
       return startSession(context, request, reply, holder, principal)
     },
-  )
+  })
   providerRoutes(app, context)
-
-  const whoSchema = routeSchema({ access: 'authenticated', tag, summary: 'Get the current session', answers })
-  app.get(
-    '/api/v1/session',
-    { config: { needsNoJournal: true }, schema: whoSchema },
-    async (request, reply) => {
+  addRoute(app, 'GET', '/api/v1/session', {
+    access: 'authenticated',
+    tag,
+    summary: 'Get the current session',
+    answers,
+    config: { needsNoJournal: true },
+    async handler(request, reply) {
       const { principal, session } = request
       if (principal !== undefined && session !== undefined) return sessionView(context, principal, session)
       return app.deny(
@@ -87,30 +78,29 @@ export function sessionRoutes(app: FastifyInstance, context: ApiContext): void {
         'no session: POST an API key or a sign-in code to this route to start one',
       )
     },
-  )
+  })
 
-  const endSchema = routeSchema({ access: 'authenticated', tag, summary: 'Sign out', answers: { 204: null } })
-  app.delete(
-    '/api/v1/session',
-    { config: { answeredBy: 'each' }, schema: endSchema },
-    async (request, reply) => {
+  addRoute(app, 'DELETE', '/api/v1/session', {
+    access: 'authenticated',
+    tag,
+    summary: 'Sign out',
+    answers: { 204: null },
+    config: { answeredBy: 'each' },
+    async handler(request, reply) {
       // Clear the cookie first, so that the browser signs out even if the disk is full.
       clearSessionCookie(sessions, request, reply)
       if (request.session !== undefined) await sessions.end(request.session)
       return reply.status(204).send()
     },
-  )
+  })
 
-  const codeSchema = routeSchema({
+  addRoute(app, 'POST', '/api/v1/session/codes', {
     access: 'authenticated',
     tag,
     summary: 'Create a single-use browser sign-in code for the caller, valid for 10 minutes',
     answers: { 201: object({ code: text(), expiresAt: time }) },
-  })
-  app.post(
-    '/api/v1/session/codes',
-    { config: { needsNoJournal: true }, schema: codeSchema },
-    async (request: FastifyRequest, reply) => {
+    config: { needsNoJournal: true },
+    async handler(request: FastifyRequest, reply) {
       const { holder, principal } = request
       if (holder === undefined || principal === undefined)
         return app.deny(request, reply, 'an API key is required')
@@ -118,7 +108,7 @@ export function sessionRoutes(app: FastifyInstance, context: ApiContext): void {
       const expiresAt = new Date(clock.wallMs() + expiresInMs).toISOString()
       return reply.status(201).send({ code, expiresAt })
     },
-  )
+  })
 }
 
 /** Routes that describe the identity provider and start an SSO sign-in. */
@@ -131,19 +121,18 @@ function providerRoutes(app: FastifyInstance, { sessions, options: { identity } 
     },
     { clientSecret: text('the secret of that client, if the provider requires one. It is not confidential') },
   )
-  const providerSchema = routeSchema({
+  addRoute(app, 'GET', '/api/v1/sign-in', {
     access: 'public',
     tag,
     summary: 'Get the SSO identity provider, if one is configured',
     answers: {
       200: object({}, { provider: object({ name: text('the host name of the provider') }, { terminal }) }),
     },
+    handler: async () =>
+      identity === undefined ? {} : { provider: { name: identity.name, terminal: identity.terminal } },
   })
-  app.get('/api/v1/sign-in', { schema: providerSchema }, async () =>
-    identity === undefined ? {} : { provider: { name: identity.name, terminal: identity.terminal } },
-  )
 
-  const startSchema = routeSchema({
+  addRoute(app, 'POST', '/api/v1/sign-in', {
     access: 'public',
     tag,
     summary:
@@ -152,11 +141,7 @@ function providerRoutes(app: FastifyInstance, { sessions, options: { identity } 
       returnTo: { ...text('the URL of the /sign-in page, as seen by the browser'), maxLength: 2_048 },
     }),
     answers: { 200: object({ url: text() }) },
-  })
-  app.post<{ Body: { readonly returnTo: string } }>(
-    '/api/v1/sign-in',
-    { schema: startSchema },
-    async (request, reply) => {
+    async handler(request, reply) {
       const { returnTo } = request.body
       if (identity === undefined) throw new KonorError('KONOR_API_NOT_FOUND', NO_PROVIDER)
       // The provider redirects only to URLs that are registered with it.
@@ -166,7 +151,7 @@ function providerRoutes(app: FastifyInstance, { sessions, options: { identity } 
       setSignInCookie(sessions, memory, request, reply)
       return { url }
     },
-  )
+  })
 }
 
 /** Completes an SSO sign-in, only for the browser that started it. */
@@ -213,8 +198,7 @@ const TICKET_LENGTH_MAX = 2_048
 export function sessionTicketRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control, sessions, logger } = context
   const centrals = centralsOf(context)
-
-  const createSchema = routeSchema({
+  addRoute(app, 'POST', '/api/v1/session/tickets', {
     access: 'authenticated',
     tag,
     summary:
@@ -222,20 +206,17 @@ export function sessionTicketRoutes(app: FastifyInstance, context: ApiContext): 
     answers: {
       201: ticketSchema,
     },
-  })
-  app.post(
-    '/api/v1/session/tickets',
-    { config: { answeredBy: 'each' }, schema: createSchema },
-    async (request, reply) => {
+    config: { answeredBy: 'each' },
+    async handler(request, reply) {
       const { session, host } = request
       if (session === undefined) return app.deny(request, reply, 'tickets require a browser session')
       return reply
         .status(201)
         .send({ ticket: sessions.tickets.create(session, host), centrals: centrals(request) })
     },
-  )
+  })
 
-  const redeemSchema = routeSchema({
+  addRoute(app, 'POST', '/api/v1/session/continue', {
     access: 'public',
     tag,
     summary: 'Redeem a failover ticket and set the same session cookie on this central',
@@ -243,11 +224,8 @@ export function sessionTicketRoutes(app: FastifyInstance, context: ApiContext): 
     answers: {
       200: resumedSessionSchema,
     },
-  })
-  app.post<{ Body: { readonly ticket: string } }>(
-    '/api/v1/session/continue',
-    { config: { answeredBy: 'each' }, schema: redeemSchema },
-    async (request, reply) => {
+    config: { answeredBy: 'each' },
+    async handler(request, reply) {
       const ticket = sessions.tickets.open(request.body.ticket)
       const principal = ticket && control.principalOf(ticket.session.holder)
       if (ticket === undefined || principal === undefined)
@@ -266,7 +244,7 @@ export function sessionTicketRoutes(app: FastifyInstance, context: ApiContext): 
       )
       return { ...sessionView(context, principal, session), from }
     },
-  )
+  })
 }
 
 /** The session warning in recovery mode. */

@@ -8,21 +8,10 @@ import { respondWithJob } from '../respond-with-job.ts'
 import type { ApiContext } from '../api-context.ts'
 import { callerOf } from '../authenticate.ts'
 import { readerOf } from '../consistency.ts'
-import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
+import { pageRequest, sealPage } from '../cursor.ts'
 import { requiredVersion } from '../representations.ts'
 import { pageOf } from '../schemas/components.ts'
-import {
-  forceQuery,
-  jobResponses,
-  nameParam,
-  pageQuery,
-  query,
-  routeSchema,
-} from '../schemas/route-schema.ts'
-
-interface ByName {
-  readonly Params: { readonly name: string }
-}
+import { forceQuery, jobResponses, nameParam, pageQuery, query, addRoute } from '../schemas/route-schema.ts'
 
 /** Webhooks are unauthenticated, and each is buffered in memory until it is verified. */
 const HOOK_BYTES_MAX = 5 * 1024 * 1024
@@ -54,44 +43,46 @@ export async function syncSource(context: ApiContext, request: FastifyRequest, n
 
 export function sourceRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
-  const list = routeSchema({
+  addRoute(app, 'GET', url, {
     access: 'filtered',
     tag,
     summary:
       'List sources with their sync status. Includes only sources whose resources the caller can all view',
     query: pageQuery(),
     answers: { 200: pageOf('Source') },
+    config,
+    async handler(request) {
+      const reader = readerOf(context, request)
+      const { items, next } = control.sources(pageRequest(tag, request.query))
+      return sealPage(tag, { items: items.filter(source => maySeeSource(reader, source)), next })
+    },
   })
-  app.get<{ Querystring: PageQuery }>(url, { config, schema: list }, async request => {
-    const reader = readerOf(context, request)
-    const { items, next } = control.sources(pageRequest(tag, request.query))
-    return sealPage(tag, { items: items.filter(source => maySeeSource(reader, source)), next })
-  })
-  const one = routeSchema({
+
+  addRoute(app, 'GET', `${url}/:name`, {
     access: 'filtered',
     tag,
     summary: 'Get a source',
     params,
     answers: { 200: ref('Source') },
+    config,
+    handler: async request => shown(context, request, control.source(request.params.name)),
   })
-  app.get<ByName>(`${url}/:name`, { config, schema: one }, async request =>
-    shown(context, request, control.source(request.params.name)),
-  )
   const summary = 'Delete a source. Its resources remain and can be edited manually'
-  const remove = routeSchema({
+  addRoute(app, 'DELETE', `${url}/:name`, {
     access: 'command',
     tag,
     summary,
     query: query(forceQuery),
     params,
     answers: jobResponses,
+    async handler(request, reply) {
+      const version = requiredVersion(request.headers)
+      const job = await control.remove('source', request.params.name, version, callerOf(request))
+      return respondWithJob(context, request, reply, job)
+    },
   })
-  app.delete<ByName>(`${url}/:name`, { schema: remove }, async (request, reply) => {
-    const version = requiredVersion(request.headers)
-    const job = await control.remove('source', request.params.name, version, callerOf(request))
-    return respondWithJob(context, request, reply, job)
-  })
-  const sync = routeSchema({
+
+  addRoute(app, 'POST', `${url}/:name/sync`, {
     access: 'filtered-command',
     tag,
     summary:
@@ -101,12 +92,8 @@ export function sourceRoutes(app: FastifyInstance, context: ApiContext): void {
     }),
     params,
     answers: { 200: ref('Sync') },
+    handler: request => syncSource(context, request, request.params.name, request.query.prune === true),
   })
-  app.post<ByName & { Querystring: { readonly prune?: boolean } }>(
-    `${url}/:name/sync`,
-    { schema: sync },
-    request => syncSource(context, request, request.params.name, request.query.prune === true),
-  )
 }
 
 export function gitHookRoute(app: FastifyInstance, { control }: ApiContext): void {
@@ -114,20 +101,17 @@ export function gitHookRoute(app: FastifyInstance, { control }: ApiContext): voi
   app.removeAllContentTypeParsers()
   app.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body))
   const answer = object({ outcome: oneOf('woken', 'other-branch') })
-  const schema = routeSchema({
+  addRoute(app, 'POST', '/api/v1/hooks/git', {
     access: 'public',
     tag,
     summary:
       'Receive a GitHub, GitLab, Gitea or Forgejo webhook, and sync the sources whose `webhookSecretFile` matches its signature',
     answers: { 200: answer },
-  })
-  app.post<{ Body: Buffer | undefined }>(
-    '/api/v1/hooks/git',
-    { schema, bodyLimit: HOOK_BYTES_MAX },
-    async (request, reply) => {
+    bodyLimit: HOOK_BYTES_MAX,
+    async handler(request, reply) {
       const outcome = await control.wakeSources({
         headers: request.headers,
-        body: request.body ?? Buffer.alloc(0),
+        body: Buffer.isBuffer(request.body) ? request.body : Buffer.alloc(0),
       })
       if (outcome !== 'unsigned') return { outcome }
       return app.deny(
@@ -136,5 +120,5 @@ export function gitHookRoute(app: FastifyInstance, { control }: ApiContext): voi
         'the webhook signature does not match the webhookSecretFile of any source',
       )
     },
-  )
+  })
 }

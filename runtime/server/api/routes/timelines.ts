@@ -1,39 +1,24 @@
 import type { FastifyInstance } from 'fastify'
-import {
-  type NodeMapQuery,
-  nodeMapSchema,
-  rolloutTimelineSchema,
-} from '../../../core/contract/timeline-views.ts'
+import { nodeMapSchema, rolloutTimelineSchema } from '../../../core/contract/timeline-views.ts'
 import { integer, text } from '../../../core/manifest/json-schema.ts'
 import type { ApiContext } from '../api-context.ts'
 import { atQuery, historyAtQuery, readerOf, readsAt, disconnectSignal } from '../consistency.ts'
 import { requireListed } from '../guard-reads.ts'
 import { redactTimeline } from '../redact.ts'
-import { nameParam, query, routeSchema } from '../schemas/route-schema.ts'
-
-interface TimelineRequest {
-  readonly Params: { readonly name: string; readonly revision: number }
-  readonly Querystring: { readonly node?: string; readonly at?: number }
-}
+import { nameParam, query, addRoute } from '../schemas/route-schema.ts'
 
 /** Routes for rollout timelines and the node map. */
 export function timelineRoutes(app: FastifyInstance, context: ApiContext): void {
-  const timelineSchema = routeSchema({
-    access: 'filtered',
-    tag: 'rollouts',
-    summary: 'Get the rollout timeline of a revision: waves, nodes, checks and decisions',
-    query: query({ node: text('a node whose timeline is returned in `way`'), ...historyAtQuery }),
-    params: { ...nameParam, revision: integer },
-    answers: { 200: rolloutTimelineSchema },
-  })
-  for (const [last, schema] of Object.entries({
-    timeline: timelineSchema,
-    course: { ...timelineSchema, deprecated: true },
-  }))
-    app.get<TimelineRequest>(
-      `/api/v1/groups/:name/revisions/:revision/${last}`,
-      { schema },
-      async (request, reply) => {
+  for (const last of ['timeline', 'course'])
+    addRoute(app, 'GET', `/api/v1/groups/:name/revisions/:revision/${last}`, {
+      access: 'filtered',
+      tag: 'rollouts',
+      summary: 'Get the rollout timeline of a revision: waves, nodes, checks and decisions',
+      deprecated: last === 'course',
+      query: query({ node: text('a node whose timeline is returned in `way`'), ...historyAtQuery }),
+      params: { ...nameParam, revision: integer },
+      answers: { 200: rolloutTimelineSchema },
+      async handler(request, reply) {
         const { name, revision } = request.params
         const { node, at } = request.query
         const reader = readerOf(context, request)
@@ -48,9 +33,8 @@ export function timelineRoutes(app: FastifyInstance, context: ApiContext): void 
           ),
         )
       },
-    )
-
-  const mapSchema = routeSchema({
+    })
+  addRoute(app, 'GET', '/api/v1/node-map', {
     access: 'filtered',
     tag: 'nodes',
     summary: 'List all node names, grouped by a label and by rollout status',
@@ -60,8 +44,6 @@ export function timelineRoutes(app: FastifyInstance, context: ApiContext): void 
       ...atQuery,
     }),
     answers: { 200: nodeMapSchema },
+    handler: async (request, reply) => (await readsAt(context, request, reply)).nodeMap(request.query),
   })
-  app.get<{ Querystring: NodeMapQuery }>('/api/v1/node-map', { schema: mapSchema }, async (request, reply) =>
-    (await readsAt(context, request, reply)).nodeMap(request.query),
-  )
 }

@@ -1,17 +1,13 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { upgradeAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
-import {
-  type UpgradeAction,
-  upgradeActionPath,
-  type UpgradeOptions,
-} from '../../../core/contract/upgrade-states.ts'
+import { type UpgradeAction, upgradeActionPath } from '../../../core/contract/upgrade-states.ts'
 import { closed, integer, nullable, ref } from '../../../core/manifest/json-schema.ts'
 import { nameSchema } from '../../../core/manifest/schemas.ts'
 import type { ApiContext } from '../api-context.ts'
 import { callerOf } from '../authenticate.ts'
 import { atQuery, readerOf, readsAt } from '../consistency.ts'
-import { nameParam, query, routeSchema } from '../schemas/route-schema.ts'
+import { nameParam, query, addRoute } from '../schemas/route-schema.ts'
 
 const SUMMARIES: Readonly<Record<UpgradeAction, string>> = {
   start: "Upgrade an offer's deployments to its latest version, in waves",
@@ -51,23 +47,25 @@ export function upgradeRoutes(app: FastifyInstance, context: ApiContext): void {
     return reads.upgrade(name, { isOwner, shows: path => reader.may('viewer', path) })
   }
   const summary = 'Get the upgrade of an offer, with its waves and outdated deployments'
-  app.get<ByName>(
-    `${url}/rollout`,
-    { schema: routeSchema({ access: 'filtered', ...common, summary, query: query(atQuery) }) },
-    async (request, reply) => shown(await readsAt(context, request, reply), request),
-  )
+  addRoute(app, 'GET', `${url}/rollout`, {
+    access: 'filtered',
+    ...common,
+    summary,
+    query: query(atQuery),
+    handler: async (request, reply) => shown(await readsAt(context, request, reply), request),
+  })
   for (const action of Object.keys(SUMMARIES) as UpgradeAction[]) {
     const body = nullable(closed({}, action === 'start' || action === 'retry' ? { ...seen, policy } : seen))
-    app.post<ByName & { Body: UpgradeOptions | null | undefined }>(
-      `${url}/${upgradeActionPath(action)}`,
-      {
-        config: { hasNoRateLimit: action === 'abort' || action === 'pause' },
-        schema: routeSchema({ access: 'filtered-command', ...common, summary: SUMMARIES[action], body }),
-      },
-      async request => {
+    addRoute(app, 'POST', `${url}/${upgradeActionPath(action)}`, {
+      access: 'filtered-command',
+      ...common,
+      summary: SUMMARIES[action],
+      body,
+      config: { hasNoRateLimit: action === 'abort' || action === 'pause' },
+      async handler(request) {
         await control.controlUpgrade(request.params.name, action, callerOf(request), request.body ?? {})
         return shown(control, request)
       },
-    )
+    })
   }
 }

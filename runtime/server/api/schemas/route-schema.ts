@@ -1,48 +1,90 @@
+import type {
+  FastifyInstance,
+  FastifyReply,
+  FastifyRequest,
+  HTTPMethods,
+  RouteShorthandOptions,
+} from 'fastify'
 import { JSON_TYPE } from '../representations.ts'
 import type { Access } from '../route-access.ts'
 import { PROBLEM_MEDIA_TYPE } from '../../../core/contract/problem.ts'
-import { closed, ref, type Schema, text } from '../../../core/manifest/json-schema.ts'
+import { boolean, closed, type Infer, ref, type Schema, text } from '../../../core/manifest/json-schema.ts'
 import { PAGE_ITEMS_DEFAULT, PAGE_ITEMS_MAX } from '../../../core/contract/rest-terms.ts'
+import type { PageQuery } from '../cursor.ts'
 
-interface Route {
+type Members = Readonly<Record<string, Schema>>
+type ValuesOf<Of> = { readonly [Name in keyof Of]: Infer<Of[Name]> }
+
+/** A query parameter is optional, unless its schema has a default. */
+type QueryOf<Of> = Partial<ValuesOf<Of>> & {
+  readonly [Name in keyof Of as Of[Name] extends { default: unknown } ? Name : never]: Infer<Of[Name]>
+}
+
+/** Response schemas by status. `null` means no body. */
+type Answers = Readonly<Record<number, Schema | null>>
+
+/** The types of a validated request. */
+interface Parts<Params, Query, Body> {
+  readonly Params: ValuesOf<Params>
+  readonly Querystring: Query
+  readonly Body: Body
+}
+
+interface Route<Params, Query, Body> extends Pick<
+  RouteShorthandOptions,
+  'config' | 'bodyLimit' | 'attachValidation' | 'exposeHeadRoute'
+> {
   readonly access: Access
   readonly tag: string
   readonly summary: string
-  readonly query?: Schema
-  readonly params?: Readonly<Record<string, Schema>>
-  readonly body?: Schema
-  /** Response schemas by status. `null` means no body. */
-  readonly answers: Readonly<Record<number, Schema | null>>
+  readonly deprecated?: boolean
+  readonly query?: Schema<Query>
+  readonly params?: Params
+  readonly body?: Schema<Body>
+  readonly answers: Answers
   /** Response media types. Defaults to JSON. */
   readonly produces?: readonly string[]
+  readonly handler: (request: FastifyRequest<Parts<Params, Query, Body>>, reply: FastifyReply) => unknown
 }
 
-/** Builds a route schema for Fastify and the OpenAPI document, adding the common problem response. */
-export function routeSchema(route: Route): Record<string, unknown> {
-  const produces = route.produces ?? [JSON_TYPE]
+/** Declares a route for Fastify and the OpenAPI document. The handler's request gets its types from the schemas. */
+export function addRoute<Params extends Members, Query, Body>(
+  app: FastifyInstance,
+  method: HTTPMethods,
+  url: string,
+  route: Route<Params, Query, Body>,
+): void {
+  const { access, tag, summary, deprecated, query: own, params, body, answers, produces, ...options } = route
+  const schema = {
+    access,
+    tags: [tag],
+    summary,
+    querystring: own ?? query(),
+    response: responsesOf(answers, produces),
+    ...(params && { params: closed(params) }),
+    ...(body && { body }),
+    ...(deprecated && { deprecated }),
+    ...(access === 'public' && { security: [] }),
+  }
+  app.route<Parts<Params, Query, Body>>({ ...options, method, url, schema })
+}
+
+/** Describes a route's responses, including the common problem response. */
+function responsesOf(answers: Answers, produces: readonly string[] = [JSON_TYPE]): object {
   const response: Record<string, unknown> = {
     default: {
       description: 'An error (RFC 9457 problem details)',
       content: { [PROBLEM_MEDIA_TYPE]: { schema: ref('Problem') } },
     },
   }
-  for (const [status, schema] of Object.entries(route.answers)) {
+  for (const [status, schema] of Object.entries(answers)) {
     const description = DESCRIPTIONS[status] ?? 'OK'
     response[status] =
       schema === null
         ? { description, type: 'null' }
         : { description, content: Object.fromEntries(produces.map(type => [type, { schema }])) }
   }
-  return {
-    access: route.access,
-    tags: [route.tag],
-    summary: route.summary,
-    querystring: route.query ?? query(),
-    ...(route.params === undefined ? {} : { params: closed(route.params) }),
-    ...(route.body === undefined ? {} : { body: route.body }),
-    response,
-    ...(route.access === 'public' ? { security: [] } : {}),
-  }
+  return response
 }
 
 const DESCRIPTIONS: Readonly<Record<string, string>> = {
@@ -61,9 +103,9 @@ export const jobResponses: Readonly<Record<number, Schema>> = {
   202: ref('Job'),
 }
 
-export const nameParam: Readonly<Record<string, Schema>> = { name: text() }
+export const nameParam = { name: text() }
 
-const consistency: Readonly<Record<string, Schema>> = {
+const consistency: Members = {
   index: {
     type: 'string',
     pattern: '^[0-9]{1,15}-[0-9]{1,15}$',
@@ -72,26 +114,30 @@ const consistency: Readonly<Record<string, Schema>> = {
   fresh: { type: 'boolean', description: 'perform a linearizable read' },
 }
 
-const paging: Readonly<Record<string, Schema>> = {
+const paging: Members = {
   limit: { type: 'integer', minimum: 1, maximum: PAGE_ITEMS_MAX, default: PAGE_ITEMS_DEFAULT },
   cursor: { type: 'string', minLength: 1, description: 'the `next` value of the previous page' },
 }
 
 /** Builds a query schema from the common parameters and `own`. Unknown parameters are rejected. */
-export function query(own: Readonly<Record<string, Schema>> = {}): Schema {
-  return { type: 'object', properties: { ...consistency, ...own }, additionalProperties: false }
+export function query<Own extends Members = {}, Always extends Members = {}>(
+  own?: Own,
+  required?: Always,
+): Schema<QueryOf<Own> & ValuesOf<Always>> {
+  const properties = { ...consistency, ...required, ...own }
+  return { type: 'object', properties, required: Object.keys(required ?? {}), additionalProperties: false }
 }
 
 /** The `force` parameter of deletions. */
-export const forceQuery: Readonly<Record<string, Schema>> = {
+export const forceQuery = {
   force: {
-    type: 'boolean',
+    ...boolean,
     description:
       'delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources',
   },
 }
 
 /** Builds the query schema of a list. */
-export function pageQuery(own: Readonly<Record<string, Schema>> = {}): Schema {
-  return query({ ...paging, ...own })
+export function pageQuery<Own extends Members = {}>(own?: Own): Schema<QueryOf<Own> & PageQuery> {
+  return { type: 'object', properties: { ...consistency, ...paging, ...own }, additionalProperties: false }
 }
