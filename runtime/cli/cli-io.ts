@@ -108,15 +108,24 @@ export function printWarnings(
 }
 
 /**
- * Prints `text` and exits on Ctrl-C, to explain that the watched work continues. Returns a function that removes the
- * handler.
+ * Runs `work`, then clears its progress. On Ctrl-C, prints `text` and exits, to explain that the watched work
+ * continues.
  */
-export function printOnInterrupt(io: CliIo, text: string): () => void {
+export async function withInterruptHint<Result>(
+  io: CliIo,
+  text: string,
+  work: () => Promise<Result>,
+): Promise<Result> {
   const leave = (): void => {
     io.progress(undefined)
     io.note(text)
     process.exit(128 + constants.signals.SIGINT)
   }
   process.once('SIGINT', leave)
-  return () => void process.off('SIGINT', leave)
+  try {
+    return await work()
+  } finally {
+    process.off('SIGINT', leave)
+    io.progress(undefined)
+  }
 }

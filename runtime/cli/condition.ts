@@ -1,4 +1,3 @@
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { DeploymentView } from '../core/contract/deployment-views.ts'
 import type { GroupView, JobView, NodeView } from '../core/contract/views.ts'
 import { isSpread } from '../core/kinds/group/spread.ts'
@@ -6,6 +5,7 @@ import type { UpgradeView } from '../core/contract/upgrade-views.ts'
 import { displayName } from '../core/contract/display-name.ts'
 import { DEPLOYMENT_STATES, isInDesiredState } from '../core/contract/deployment-states.ts'
 import { OPEN_UPGRADE_STATES, UPGRADE_STATES } from '../core/contract/upgrade-states.ts'
+import { usageError } from './arguments.ts'
 
 /** Whether a condition holds, may hold later, or never will. */
 export type ConditionState = 'holds' | 'not-yet' | 'never'
@@ -31,10 +31,7 @@ export function conditionOf(kind: string, wanted: string): Condition {
   const own = OF_KIND[kind]?.(text)
   if (own !== undefined) return view => (view === undefined ? 'not-yet' : own(view))
   const known = [...(KNOWN[kind] ?? []), 'exists', 'deleted'].join(', ')
-  throw new KonorError(
-    'KONOR_CLI_USAGE',
-    `--for=${text}: unknown condition for kind ${kind}; expected ${known}`,
-  )
+  throw usageError(`--for=${text}: unknown condition for kind ${kind}; expected ${known}`)
 }
 
 const KNOWN: Readonly<Record<string, readonly string[]>> = {

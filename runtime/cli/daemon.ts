@@ -5,9 +5,9 @@ import { countRepeats } from '../lib/ports/counting-logger.ts'
 import { createEnvFaults } from '../lib/ports/node/env-faults.ts'
 import { nodeClock } from '../lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../lib/ports/node/node-random.ts'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { DhtOptions } from '../network/links/swarm/load-hyperswarm.ts'
 import type { Settings } from './settings/resolve-settings.ts'
+import { invalidValue, usageError } from './arguments.ts'
 
 const SIGNALS = ['SIGTERM', 'SIGINT'] as const
 
@@ -59,11 +59,9 @@ export async function programPorts(name: string, settings: Settings) {
 export function swarmSettings(settings: Settings): DhtOptions | undefined {
   const bootstrap = settings.list('swarm-bootstrap')
   for (const node of bootstrap)
-    if (!/^[^\s:/[\]]+:\d{1,5}$/.test(node)) {
-      const got = JSON.stringify(node)
-      throw new KonorError('KONOR_CLI_USAGE', `--swarm-bootstrap: expected HOST:PORT, with IPv4, got ${got}`)
-    }
+    if (!/^[^\s:/[\]]+:\d{1,5}$/.test(node))
+      throw invalidValue('--swarm-bootstrap', 'HOST:PORT, with IPv4', node)
   if (settings.isOn('swarm')) return { bootstrap }
   if (bootstrap.length === 0) return undefined
-  throw new KonorError('KONOR_CLI_USAGE', '--swarm-bootstrap requires --swarm')
+  throw usageError('--swarm-bootstrap requires --swarm')
 }

@@ -1,7 +1,7 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { DeploymentView } from '../core/contract/deployment-views.ts'
 import { isInDesiredState } from '../core/contract/deployment-states.ts'
-import { printOnInterrupt } from './cli-io.ts'
+import { withInterruptHint } from './cli-io.ts'
 import { type Client, retryingClient } from './client/client.ts'
 import { unlessMissing } from '../client/remote-error.ts'
 import { followOutputs } from './follow-job.ts'
@@ -28,14 +28,13 @@ export async function followDeployment(
 ): Promise<void> {
   const { io } = session
   const first = await client.get<DeploymentView>(deployments.route(path))
-  const removeInterruptHint = printOnInterrupt(
-    io,
-    `the operation continues; follow it with: konor rollout status ${path}`,
-  )
-  const view = await (follow ? untilSettled(session, client, first) : Promise.resolve(first)).finally(
-    removeInterruptHint,
-  )
-  io.progress(undefined)
+  const view = follow
+    ? await withInterruptHint(
+        io,
+        `the operation continues; follow it with: konor rollout status ${path}`,
+        () => untilSettled(session, client, first),
+      )
+    : first
   const names = [`deployment${first.path}`]
   if (view === undefined)
     return session.print({ data: { path, deleted: true }, names, text: () => `${names[0]} deleted\n` })
@@ -76,10 +75,8 @@ async function untilSettled(
   let printed = ''
   while (view !== undefined && isInProgress(view)) {
     const line = `${view.path} is ${view.state}, waiting for ${view.waitsFor}`
-    if (isTimedOut({ state: view.state, waitsFor: view.waitsFor })) {
-      io.progress(undefined)
+    if (isTimedOut({ state: view.state, waitsFor: view.waitsFor }))
       throw new KonorError('KONOR_CLI_TIMED_OUT', line)
-    }
     if (line !== printed) io.note(line)
     printed = line
     await sleep(POLL_MS)

@@ -3,7 +3,7 @@ import { advisesFlag, type DeploymentView, overriddenText } from '../core/contra
 import { hasEnded, isCausedBy } from '../core/contract/job-end.ts'
 import type { GroupOutcome, GroupView, JobView } from '../core/contract/views.ts'
 import { visibleText } from '../lib/ports/printable-text.ts'
-import { printOnInterrupt } from './cli-io.ts'
+import { withInterruptHint } from './cli-io.ts'
 import { type Client, retryingClient } from './client/client.ts'
 import { RemoteError } from '../client/remote-error.ts'
 import { jobColumns } from './output/columns.ts'
@@ -15,6 +15,7 @@ import { createTimeoutCheck } from './follow-timeout.ts'
 import type { Session } from './session.ts'
 import { sleep } from './sleep.ts'
 import { noteText } from '../../actors/vocabulary/engine-plan.ts'
+import { jobRoute, groupRoute } from './client/routes.ts'
 
 const POLL_MS = 200
 const NOTED_DEPLOYMENTS_MAX = 20
@@ -32,9 +33,7 @@ export async function followJob(
 ): Promise<JobView> {
   const { io } = session
   const interruptHint = `the job continues; check it with: konor job show ${accepted.id}\nor stop it with: konor job cancel ${accepted.id} --abort`
-  const removeInterruptHint = printOnInterrupt(io, interruptHint)
-  const job = await untilEnded(session, client, accepted).finally(removeInterruptHint)
-  io.progress(undefined)
+  const job = await withInterruptHint(io, interruptHint, () => untilEnded(session, client, accepted))
   await session.print(oneOf(job, jobColumns, `job/${job.id}`))
   if (job.state === 'succeeded') {
     // Even in a successful job, a process may have rejected the revision or crashed.
@@ -70,21 +69,18 @@ export async function followOutputs(
 ): Promise<void> {
   const { io } = session
   const reads = retryingClient(client, io, session.timeoutMs, true)
-  const found = await reads
-    .get<JobView>(`/api/v1/jobs/${encodeURIComponent(rollout)}`)
-    .catch((error: unknown) => {
-      if (error instanceof RemoteError && [403, 404].includes(error.problem.status)) return undefined
-      throw error
-    })
+  const found = await reads.get<JobView>(jobRoute(rollout)).catch((error: unknown) => {
+    if (error instanceof RemoteError && [403, 404].includes(error.problem.status)) return undefined
+    throw error
+  })
   const what = `the outputs of ${path}`
   if (found === undefined)
     return io.note(`${what} roll out in job ${rollout}, which has expired or which you cannot read`)
-  const removeInterruptHint = printOnInterrupt(
+  const job = await withInterruptHint(
     io,
     `${what} continue to roll out; check them with: konor job show ${rollout}`,
+    () => untilEnded(session, client, found),
   )
-  const job = await untilEnded(session, client, found).finally(removeInterruptHint)
-  io.progress(undefined)
   const isOld = !isNew(found) && hasEnded(found.state)
   if (job.state !== 'succeeded' && !isOld) throw failureOf(job, `${what} did not roll out: `)
   const groups = job.groups.map(outcomeText).join(', ') || 'no group got a new revision'
@@ -143,7 +139,6 @@ export async function untilEnded(session: Session, client: Client, accepted: Job
   if (!hasEnded(job.state)) await client.learnOthers()
   while (!hasEnded(job.state)) {
     if (isTimedOut(job)) {
-      io.progress(undefined)
       const defaultHint =
         job.needsPerson === true || job.blockedBy !== undefined
           ? job.reason
@@ -153,14 +148,12 @@ export async function untilEnded(session: Session, client: Client, accepted: Job
     }
     printOrderNotes(job)
     const open = job.groups.filter(({ outcome }) => outcome === 'pending')
-    const groups = await Promise.all(
-      open.map(({ group }) => reads.get<GroupView>(`/api/v1/groups/${encodeURIComponent(group)}`)),
-    )
+    const groups = await Promise.all(open.map(({ group }) => reads.get<GroupView>(groupRoute(group))))
     // A group can still be rolling out an earlier job, or have finished since the job was read.
     const rolling = groups.filter(({ rollout }) => rollout?.job === job.id)
     await progress.show(rolling, statusLines(job, rolling))
     await sleep(POLL_MS)
-    job = await reads.get<JobView>(`/api/v1/jobs/${encodeURIComponent(job.id)}`)
+    job = await reads.get<JobView>(jobRoute(job.id))
     for (const { group, revision, outcome } of job.groups)
       if (outcome === 'committed') progress.commit(group, revision)
   }
@@ -181,6 +174,18 @@ export async function finishWrite(
     session.io.note(`job accepted; follow it with: konor wait job/${job.id} --for=succeeded`)
   printJobStatus(session.io, job)
   return job
+}
+
+/** Sends a request that starts a job, and reports the job as `finishWrite` does. */
+export async function submitJob(
+  session: Session,
+  route: string,
+  value: object | undefined,
+  options: { readonly wait?: boolean },
+  fine?: 'success' | 'any-end',
+): Promise<JobView> {
+  const client = session.client()
+  return finishWrite(session, client, await client.post<JobView>(route, value), options, fine)
 }
 
 /** Throws if the job succeeded before it could be stopped. */

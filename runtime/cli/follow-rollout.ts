@@ -10,11 +10,12 @@ import { oneOf } from './output/print.ts'
 import { createTimeoutCheck } from './follow-timeout.ts'
 import type { Session } from './session.ts'
 import { sleep } from './sleep.ts'
-import { type CliIo, type Style, printOnInterrupt } from './cli-io.ts'
+import { type CliIo, type Style, withInterruptHint } from './cli-io.ts'
 import { queuedJob } from './condition.ts'
 import { progressText, RolloutProgress } from './output/rollout-progress.ts'
 import { timeOfDay } from './output/waiting-text.ts'
 import type { WaitView } from '../core/contract/group-views.ts'
+import { groupRoute } from './client/routes.ts'
 
 const POLL_MS = 200
 
@@ -29,18 +30,12 @@ export async function followRollout(
   { follow, watch = false }: { readonly follow: boolean; readonly watch?: boolean },
 ): Promise<void> {
   const { io } = session
-  const route = `/api/v1/groups/${encodeURIComponent(name)}`
-  const removeInterruptHint = printOnInterrupt(
+  const route = groupRoute(name)
+  const { group, rolled } = await withInterruptHint(
     io,
     `the rollout continues; follow it with: konor rollout status ${name}`,
+    () => untilSettled(session, client, { name, route, follow: follow || watch, watch }),
   )
-  const { group, rolled } = await untilSettled(session, client, {
-    name,
-    route,
-    follow: follow || watch,
-    watch,
-  }).finally(removeInterruptHint)
-  io.progress(undefined)
   await session.print(oneOf(group, groupColumns, `group/${name}`))
   const { policy, unproved } = group.rollout ?? {}
   if (group.rollout !== undefined) io.note(progressText(group))
@@ -102,7 +97,6 @@ async function untilSettled(
   let printed = ''
   while (follow && (isInProgress(group) || queuedJob(group) !== undefined)) {
     if (isTimedOut(group)) {
-      io.progress(undefined)
       const waits = group.rollout?.needsPerson === true ? (group.rollout.waitsFor ?? '') : ''
       const hint = hintOf(group) || waits
       const still = isInProgress(group)

@@ -1,9 +1,9 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { UpgradeView } from '../core/contract/upgrade-views.ts'
 import type { Column } from '../core/kinds/column.ts'
-import { printOnInterrupt } from './cli-io.ts'
-import { jsonBody, retryingClient } from './client/client.ts'
-import { titledTable } from './output/print.ts'
+import { withInterruptHint } from './cli-io.ts'
+import { retryingClient } from './client/client.ts'
+import { titledTable, paragraphs } from './output/print.ts'
 import { createTimeoutCheck } from './follow-timeout.ts'
 import { ExitWith } from './run-program.ts'
 import type { Session } from './session.ts'
@@ -16,6 +16,7 @@ import {
   type UpgradeState,
   upgradeActionPath,
 } from '../core/contract/upgrade-states.ts'
+import { usageError } from './arguments.ts'
 
 /** An upgrade advances at most once per second. */
 const POLL_MS = 500
@@ -63,10 +64,10 @@ export async function controlUpgrade(
       to === undefined
         ? '--plan applies only to a deployment'
         : '--to does not apply to an offer: each deployment rolls back to its previous version'
-    throw new KonorError('KONOR_CLI_USAGE', why)
+    throw usageError(why)
   }
   const route = `${catalog.route(offer)}/${upgradeActionPath(action)}`
-  const view = await session.client().write<UpgradeView>('POST', route, { body: jsonBody({ policy, wave }) })
+  const view = await session.client().post<UpgradeView>(route, { policy, wave })
   if (wait === true && action !== 'pause')
     return followUpgrade(
       session,
@@ -88,13 +89,13 @@ export async function followUpgrade(
   wanted: UpgradeState = 'succeeded',
 ): Promise<void> {
   const first = await session.client().get<UpgradeView>(upgradeRoute(offer))
-  const removeInterruptHint = printOnInterrupt(
-    session.io,
-    `the upgrade continues; follow it with: konor rollout status offer/${offer}`,
-  )
-  const view = await (follow ? untilSettled(session, first) : Promise.resolve(first)).finally(
-    removeInterruptHint,
-  )
+  const view = follow
+    ? await withInterruptHint(
+        session.io,
+        `the upgrade continues; follow it with: konor rollout status offer/${offer}`,
+        () => untilSettled(session, first),
+      )
+    : first
   await session.print({ data: view, names: [`offer/${offer}`], text: isWide => upgradeText(view, isWide) })
   if (OPEN_UPGRADE_STATES.includes(view.state)) {
     if (follow) throw new ExitWith(1)
@@ -142,14 +143,12 @@ function upgradeText(view: UpgradeView, isWide: boolean): string {
   }))
   const behind = Object.values(counts).reduce((sum, count) => sum + count) - counts.current - counts.upgraded
   const more = behind - deployments.length
-  return [
+  return paragraphs([
     `${headline(view)}\n${countsText(view)}\n`,
     titledTable(`Waves (policy ${policy})`, waves, waveColumns, isWide),
     titledTable('Not upgraded', deployments, behindColumns, isWide),
     more > 0
       ? `${more} more not shown; list those that you can read with: konor get deployments --uses ${view.offer} --behind\n`
       : '',
-  ]
-    .filter(part => part !== '')
-    .join('\n')
+  ])
 }

@@ -15,6 +15,7 @@ import { repositoryGuard } from './manifest-folders.ts'
 import type { PruneFlags } from './prune-options.ts'
 import { readText, textOf } from './text-file.ts'
 import { isWithin } from '../platform/sources/disk/is-within.ts'
+import { usageError, repeated } from './arguments.ts'
 
 const MANIFEST = /\.(ya?ml|json)$/i
 /** Only manifests that match are parsed locally. Central parses the rest. */
@@ -67,7 +68,7 @@ export async function loadManifests(
   refuseTooManyBytes(sources)
   const blank = isPruning ? sources.find(({ text }) => text.trim() === '') : undefined
   if (blank === undefined) return sources
-  throw new KonorError('KONOR_CLI_USAGE', `cannot prune, because ${blank.file} is empty`, {
+  throw usageError(`cannot prune, because ${blank.file} is empty`, {
     help: 'Nothing was changed. Remove the file, or check the program that writes it.',
   })
 }
@@ -121,8 +122,7 @@ async function sourcesIn(name: string, search: Search): Promise<readonly Manifes
   try {
     if (name === '-') return [{ file: 'stdin', text: textOf(await buffer(process.stdin), 'standard input') }]
     const files = statSync(name).isDirectory() ? filesIn(name, search, []) : [name]
-    if (files.length === 0)
-      throw new KonorError('KONOR_CLI_USAGE', `${name} contains no .yaml, .yml or .json file`)
+    if (files.length === 0) throw usageError(`${name} contains no .yaml, .yml or .json file`)
     return files.map(file => ({ file, text: readText(file, 'the manifest') }))
   } catch (cause) {
     if (cause instanceof KonorError) throw cause
@@ -141,7 +141,7 @@ function filesIn(
   if (within.includes(real)) return []
   const names = readdirSync(directory)
   if (search.isPruning && !isForeignFolder && within.length > 0 && names.length === 0)
-    throw new KonorError('KONOR_CLI_USAGE', `cannot prune, because the directory ${directory} is empty`, {
+    throw usageError(`cannot prune, because the directory ${directory} is empty`, {
       help: 'Nothing was changed. Remove the directory. If it is a Git submodule, check it out.',
     })
   return names
@@ -169,6 +169,6 @@ function hasOurVersion(file: string): boolean {
 /** The repeatable `-f` option: a file, a directory or `-`. */
 export function fileOption(): Option {
   return new Option('-f, --file <path>', 'manifest file or directory, or - for standard input (repeatable)')
-    .argParser((path: string, before: string[] | undefined) => [...(before ?? []), path])
+    .argParser(repeated)
     .makeOptionMandatory()
 }

@@ -5,6 +5,7 @@ import { type Client, retryingClient } from './client/client.ts'
 import { hungProcessHelp } from './output/hung-process-help.ts'
 import type { Session } from './session.ts'
 import { sleep } from './sleep.ts'
+import { groupRoute } from './client/routes.ts'
 
 const POLL_MS = 200
 /** Maximum number of nodes listed with their reason. The rest are only counted. */
@@ -22,7 +23,7 @@ export async function watchRetry(
   client: ReadClient,
   name: string,
 ): Promise<(job: JobView) => Promise<void>> {
-  const route = `${routeOf(name)}/nodes`
+  const route = `${groupRoute(name)}/nodes`
   const before = await client.list<GroupNodeView>(route)
   const refusedAt = new Map(before.filter(isRejecting).map(({ node, since }) => [node, since]))
   const isAwaited = (one: GroupNodeView): boolean =>
@@ -53,13 +54,9 @@ export async function watchRetry(
  * reject.
  */
 export async function refuseDegraded(client: ReadClient, name: string): Promise<void> {
-  const group = await client.get<GroupView>(routeOf(name))
+  const group = await client.get<GroupView>(groupRoute(name))
   if (group.state === 'degraded')
-    throw refused(name, await client.list<GroupNodeView>(`${routeOf(name)}/nodes`), group.reason)
-}
-
-function routeOf(name: string): string {
-  return `/api/v1/groups/${encodeURIComponent(name)}`
+    throw refused(name, await client.list<GroupNodeView>(`${groupRoute(name)}/nodes`), group.reason)
 }
 
 function isLive({ liveness }: GroupNodeView): boolean {

@@ -1,4 +1,3 @@
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { OfferView } from '../core/contract/deployment-views.ts'
 import type { Column } from '../core/kinds/column.ts'
 import { applicableSchemas, fieldSchemas, listedFields } from '../core/manifest/form-fields.ts'
@@ -7,6 +6,7 @@ import { VALUE_DEPTH_MAX } from '../core/manifest/manifest-bounds.ts'
 import { OUTPUT_KEY, referencesIn } from '../core/manifest/output-references.ts'
 import { isSchema } from '../core/manifest/schema-parts.ts'
 import { lostNumber, typedEntries, typedValue } from './typed-entries.ts'
+import { usageError } from './arguments.ts'
 
 /** Maximum number of nested fields that `fieldsOf` lists. A recursive form is unbounded. */
 const NESTED_FIELDS_MAX = 1_000
@@ -96,7 +96,7 @@ export function parseFormValues(
   let chosen: Values = {}
   for (const { key, path, value } of settings) {
     const place = JSON.stringify(path.map(({ name }) => name))
-    if (places.has(place)) throw new KonorError('KONOR_CLI_USAGE', `${key} is specified twice`)
+    if (places.has(place)) throw usageError(`${key} is specified twice`)
     places.add(place)
     chosen = withValue(chosen, path, key, value)
   }
@@ -117,7 +117,7 @@ function referenceOf(key: string, text: string): unknown {
   const reference = { [OUTPUT_KEY]: text }
   const [problem] = referencesIn({ [key]: reference }).problems
   if (problem === undefined) return reference
-  throw new KonorError('KONOR_CLI_USAGE', `--from ${key}: ${problem.message}`)
+  throw usageError(`--from ${key}: ${problem.message}`)
 }
 
 /**
@@ -128,10 +128,7 @@ function pathOf(form: Form, key: string): readonly Segment[] {
   const path: Segment[] = []
   let rest = key.split(SEPARATOR).map(name => name.replaceAll('\\.', '.'))
   if (rest.length > VALUE_DEPTH_MAX)
-    throw new KonorError(
-      'KONOR_CLI_USAGE',
-      `${key.slice(0, 80)}: expected at most ${VALUE_DEPTH_MAX} dotted names`,
-    )
+    throw usageError(`${key.slice(0, 80)}: expected at most ${VALUE_DEPTH_MAX} dotted names`)
   while (rest.length > 0) {
     const parent = path.at(-1)?.schemas ?? applicableSchemas(form, [form])
     const listed = listedFields(parent)
@@ -142,7 +139,7 @@ function pathOf(form: Form, key: string): readonly Segment[] {
     const isMapKey = path.length > 0 && fits(prefixes[0] ?? '')
     const end = longest >= 0 ? longest : isMapKey ? 0 : rest.length - 1
     const name = prefixes[end] ?? ''
-    if (name === '') throw new KonorError('KONOR_CLI_USAGE', `${key}: expected a name on each side of a dot`)
+    if (name === '') throw usageError(`${key}: expected a name on each side of a dot`)
     path.push({ name, schemas: fieldSchemas(form, parent, name) })
     rest = rest.slice(end + 1)
   }
@@ -167,10 +164,7 @@ function withValue(
   const { default: preset } = fieldOf(name, schemas).shape
   const inner = Object.hasOwn(values, name) ? (values[name] ?? {}) : isObject(preset) ? preset : {}
   if (!isObject(inner))
-    throw new KonorError(
-      'KONOR_CLI_USAGE',
-      `cannot set ${key}: ${name} already has a value that is not an object`,
-    )
+    throw usageError(`cannot set ${key}: ${name} already has a value that is not an object`)
   return { ...values, [name]: withValue(inner, rest, key, value) }
 }
 

@@ -13,7 +13,7 @@ export interface SignInLink {
  * logs and proxies do not see it.
  */
 export async function signInLink(client: Client, page = '/'): Promise<SignInLink> {
-  const made = await client.write<{ code: string; expiresAt: string }>('POST', '/api/v1/session/codes')
+  const made = await client.post<{ code: string; expiresAt: string }>('/api/v1/session/codes')
   return { url: `${client.url}${page}#code=${made.code}`, expiresAt: made.expiresAt }
 }
 

@@ -1,7 +1,5 @@
-import type { Command } from 'commander'
 import type { Kind } from '../core/kinds/kind.ts'
 import { createRootCommand } from './root-command.ts'
-import type { ProgramParts, Simulator } from './command-help.ts'
 import { resourceTypesOf } from './resources/resource-types.ts'
 import { declareAgent } from './commands/agent.ts'
 import { declareApply } from './commands/apply.ts'
@@ -50,10 +48,9 @@ import { declareWhoAmI } from './commands/whoami.ts'
 import { declareState } from './commands/state.ts'
 import { KINDS } from '../kinds.ts'
 import { declareKindActions } from './commands/kind-actions.ts'
+import type { CliCommand, ProgramParts, Simulator } from './cli-command.ts'
 
-export type { Command }
-
-type DeclareCliCommand = (program: Command, parts: ProgramParts) => void
+type DeclareCliCommand = (program: CliCommand, parts: ProgramParts) => void
 
 /**
  * All commands, grouped by task, in help order. Declaring a command is cheap, because it loads its dependencies only
@@ -100,7 +97,7 @@ const COMMAND_GROUPS: Readonly<Record<string, readonly DeclareCliCommand[]>> = {
 }
 
 /** Builds the `konor` command tree. */
-export function createProgram(simulator: Simulator, kinds: readonly Kind[] = KINDS): Command {
+export function createProgram(simulator: Simulator, kinds: readonly Kind[] = KINDS): CliCommand {
   const parts = { resources: resourceTypesOf(kinds), simulator }
   return createRootCommand(program => {
     for (const [heading, commands] of Object.entries(COMMAND_GROUPS)) {

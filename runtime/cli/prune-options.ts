@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Query } from '../client/requester.ts'
+import { usageError } from './arguments.ts'
 
 export interface PruneFlags {
   readonly file?: readonly string[]
@@ -19,12 +19,8 @@ export function addPruneOptions(command: Command): void {
 }
 
 export function pruneQuery({ file, prune, forcePrune }: PruneFlags): Query {
-  if (prune === undefined && forcePrune === true)
-    throw new KonorError('KONOR_CLI_USAGE', '--force-prune requires --prune PREFIX')
+  if (prune === undefined && forcePrune === true) throw usageError('--force-prune requires --prune PREFIX')
   if (prune !== undefined && (file === undefined || !prune.startsWith('/')))
-    throw new KonorError(
-      'KONOR_CLI_USAGE',
-      '--prune requires -f and a path prefix, such as --prune /teams/shop',
-    )
+    throw usageError('--prune requires -f and a path prefix, such as --prune /teams/shop')
   return { prune, forcePrune }
 }

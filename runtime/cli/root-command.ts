@@ -3,6 +3,7 @@ import { programVersion } from './program-version.ts'
 import { declareSettings } from './settings/resolve-settings.ts'
 import { refuseHelpOfUnknownCommands, suggestCommands } from './unknown-commands.ts'
 import { descriptionOf } from './command-help.ts'
+import { CliCommand } from './cli-command.ts'
 
 const GLOBAL_OPTIONS = 'Run "konor --help" for the global options, such as --url, --timeout and -o.'
 
@@ -11,10 +12,10 @@ const GLOBAL_OPTIONS = 'Run "konor --help" for the global options, such as --url
  * exiting.
  */
 export function createRootCommand(
-  declareCommands: (program: Command) => void,
+  declareCommands: (program: CliCommand) => void,
   gettingStarted = 'To get started, run konor demo. To set up a cluster, run konor up.',
-): Command {
-  const program = new Command('konor')
+): CliCommand {
+  const program = new CliCommand('konor')
     .description(
       'Roll out configuration to the processes on your nodes, and roll it back when they reject it.',
     )

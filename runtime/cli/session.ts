@@ -2,7 +2,6 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import type { Command } from 'commander'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { isLoopback } from '../core/contract/rest-terms.ts'
 import { nodeRandom } from '../lib/ports/node/node-random.ts'
 import { type CliIo, createIo } from './cli-io.ts'
@@ -15,6 +14,7 @@ import { contextsFile, defaultDataDir } from './settings/default-paths.ts'
 import { givenFlags, readConfigFile, resolveSettings, type Settings } from './settings/resolve-settings.ts'
 import type { SettingSection } from './settings/setting.ts'
 import { readSingleValue } from './text-file.ts'
+import { usageError } from './arguments.ts'
 
 const REQUEST_TIMEOUT_MS = 30_000
 /** Central waits five minutes for an engine plan. */
@@ -116,10 +116,7 @@ function chosenUrl(settings: Settings, context: Context | undefined, isNamed: bo
   const isOverruled = origin === 'fallback' || (isNamed && origin !== 'flag')
   const url = context !== undefined && isOverruled ? context.url : own
   if (url.split(',').every(one => URL.canParse(one.trim()) && /^\s*https?:/.test(one))) return url
-  throw new KonorError(
-    'KONOR_CLI_USAGE',
-    `invalid central URL ${JSON.stringify(url)}: expected http://HOST:PORT`,
-  )
+  throw usageError(`invalid central URL ${JSON.stringify(url)}: expected http://HOST:PORT`)
 }
 
 function chosenCredential(settings: Settings, { url, context, isNamed }: Endpoint): Credential {

@@ -2,13 +2,14 @@ import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { hasEachKeyOnce, isTooDeep } from '../core/manifest/read-json.ts'
 import { SYNTAX_DEPTH_MAX } from '../core/manifest/manifest-bounds.ts'
 import { readText } from './text-file.ts'
+import { usageError, invalidValue } from './arguments.ts'
 
 /** Parses `KEY=VALUE` arguments. With `asText`, every value is a literal string. */
 export function typedEntries(entries: readonly string[], asText: boolean): Record<string, unknown> {
   const typed: Record<string, unknown> = Object.create(null)
   for (const entry of entries) {
     const [key, text] = keyAndText(entry)
-    if (Object.hasOwn(typed, key)) throw new KonorError('KONOR_CLI_USAGE', `${key} is specified twice`)
+    if (Object.hasOwn(typed, key)) throw usageError(`${key} is specified twice`)
     typed[key] = asText ? text : text.startsWith('@') ? textIn(key, text.slice(1)) : typedValue(text)
   }
   return typed
@@ -24,7 +25,7 @@ export function keysFromFiles(entries: readonly string[], asText: boolean): Read
 function keyAndText(entry: string): readonly [key: string, text: string] {
   const [, key, text] = /^([^]+?)(?<!\\)=([^]*)$/.exec(entry) ?? /^([^=]+)=([^]*)$/.exec(entry) ?? []
   if (key === undefined || text === undefined)
-    throw new KonorError('KONOR_CLI_USAGE', `${JSON.stringify(entry)}: expected KEY=VALUE`)
+    throw usageError(`${JSON.stringify(entry)}: expected KEY=VALUE`)
   return [key.replaceAll('\\=', '='), text]
 }
 
@@ -41,12 +42,11 @@ export function typedValue(text: string): unknown {
   }
   if (typeof value === 'number') return String(value) === text && isExact(value) ? value : text
   if (isTooDeep(text))
-    throw new KonorError(
-      'KONOR_CLI_USAGE',
+    throw usageError(
       `${text.slice(0, 80)}: expected at most ${SYNTAX_DEPTH_MAX} levels of nested lists and maps`,
     )
   if (hasEachKeyOnce(text, value)) return value
-  throw new KonorError('KONOR_CLI_USAGE', `${text.slice(0, 80)}: duplicate key in one object`)
+  throw usageError(`${text.slice(0, 80)}: duplicate key in one object`)
 }
 
 /** Returns the numeric value of a string that `typedValue` did not convert, in case the user meant a number. */
@@ -74,5 +74,5 @@ function textIn(key: string, file: string): string {
 /** Parses a flag's value as a version. */
 export function versionIn(flag: string, text: string): number {
   if (/^\d{1,15}$/.test(text)) return Number(text)
-  throw new KonorError('KONOR_CLI_USAGE', `${flag}: expected a version, got ${JSON.stringify(text)}`)
+  throw invalidValue(flag, 'a version', text)
 }

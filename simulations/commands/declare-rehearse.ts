@@ -1,17 +1,17 @@
-import type { Command } from '../../runtime/cli/program.ts'
 import type { RehearsalReport } from '../../runtime/core/rehearsals/rehearsal-report.ts'
 import type { Tally } from '../../runtime/core/rehearsals/tally.ts'
 import { ExitWith } from '../../runtime/cli/run-program.ts'
 import { fileOption } from '../../runtime/cli/manifest-files.ts'
 import { readRehearseFlags, type RehearseFlags, type RehearseOptions } from './rehearse/rehearse-flags.ts'
-import { openSession, type Session } from '../../runtime/cli/session.ts'
-import { addExamples } from '../../runtime/cli/command-help.ts'
+import type { Session } from '../../runtime/cli/session.ts'
+import type { CliCommand } from '../../runtime/cli/cli-command.ts'
+import { repeated } from '../../runtime/cli/arguments.ts'
 
 /** The shell's exit code for SIGINT. */
 const EXIT_INTERRUPTED = 130
 
-export function declareRehearse(program: Command): void {
-  const rehearse = program
+export function declareRehearse(program: CliCommand): void {
+  program
     .command('rehearse')
     .summary('simulate a change under crashes and partitions before you apply it')
     .description(
@@ -27,9 +27,9 @@ export function declareRehearse(program: Command): void {
     .option(
       '--inject <fault>',
       'inject a fault into every run, as KIND=NODE,at=DURATION,for=DURATION (repeatable). KIND is agent-restart, process-crash, node-lost, partition or central-crash. Omit =NODE for central-crash',
-      collect,
+      repeated,
     )
-    .option('--strike <fault>', 'deprecated: use --inject', collect)
+    .option('--strike <fault>', 'deprecated: use --inject', repeated)
     .option('--reject <share>', 'probability that a process rejects the change, such as 1%')
     .option('--slow <p99=duration>', 'acknowledgement latency of processes (default p99=500ms)')
     .option('--jobs <n>', 'offline: number of threads (default one per CPU)')
@@ -39,8 +39,17 @@ export function declareRehearse(program: Command): void {
     .option('--max-blast <share>', 'limit: blast radius of the worst run')
     .option('--max-rejected <share>', 'limit: share of a group that rejects the change, in the worst run')
     .option('--max-time <p99=duration>', 'limit: time to commit (infinite for a run that does not commit)')
-    .action(async (flags: RehearseFlags, command: Command) => {
-      const session = await openSession(command)
+    .example('konor rehearse -f change.yaml', '100 runs on a model of the current cluster')
+    .example('konor rehearse -f change.yaml --nodes 500', 'offline, on 500 nodes')
+    .example('konor rehearse -f change.yaml --nodes 500 --faults heavy --reject 1%', 'with many faults')
+    .example('konor rehearse -f change.yaml --inject node-lost=n7,at=1s,for=5m', 'lose node n7 in every run')
+    .example('konor rehearse -f change.yaml --nodes 50 --seed 17', 'print the trace of one run')
+    .example(
+      'konor rehearse -f change.yaml --nodes 500 --max-rollback 5% --max-rejected 0% -o json',
+      'in CI: exit with code 1 if a limit is exceeded',
+    )
+    .next('konor apply -f FILE.')
+    .run(async (session, flags: RehearseFlags) => {
       const options = readRehearseFlags(flags)
       const { awaitInterruption } = await import('./rehearse/interruption.ts')
       const { signal, release } = awaitInterruption()
@@ -50,24 +59,6 @@ export function declareRehearse(program: Command): void {
       if (report.runs < report.wanted) throw new ExitWith(EXIT_INTERRUPTED)
       if (report.exceeded) throw new ExitWith(1)
     })
-  addExamples(rehearse, {
-    examples: [
-      ['konor rehearse -f change.yaml', '100 runs on a model of the current cluster'],
-      ['konor rehearse -f change.yaml --nodes 500', 'offline, on 500 nodes'],
-      ['konor rehearse -f change.yaml --nodes 500 --faults heavy --reject 1%', 'with many faults'],
-      ['konor rehearse -f change.yaml --inject node-lost=n7,at=1s,for=5m', 'lose node n7 in every run'],
-      ['konor rehearse -f change.yaml --nodes 50 --seed 17', 'print the trace of one run'],
-      [
-        'konor rehearse -f change.yaml --nodes 500 --max-rollback 5% --max-rejected 0% -o json',
-        'in CI: exit with code 1 if a limit is exceeded',
-      ],
-    ],
-    next: 'konor apply -f FILE.',
-  })
-}
-
-function collect(value: string, before: readonly string[] | undefined): string[] {
-  return [...(before ?? []), value]
 }
 
 async function play(

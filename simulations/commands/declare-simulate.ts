@@ -1,11 +1,9 @@
-import type { Command } from '../../runtime/cli/program.ts'
 import { ExitWith } from '../../runtime/cli/run-program.ts'
-import { openSession } from '../../runtime/cli/session.ts'
 import type { SimulateFlags } from './simulate/parse-simulate.ts'
-import { addExamples } from '../../runtime/cli/command-help.ts'
+import type { CliCommand } from '../../runtime/cli/cli-command.ts'
 
-export function declareSimulate(program: Command): void {
-  const simulate = program
+export function declareSimulate(program: CliCommand): void {
+  program
     .command('simulate')
     .summary('run deterministic cluster simulations with injected faults')
     .description(
@@ -25,19 +23,15 @@ export function declareSimulate(program: Command): void {
     .addOption(
       program.createOption('--story', 'deprecated name of --trace').implies({ trace: true }).hideHelp(),
     )
-    .action(async (flags: SimulateFlags, command: Command) => {
+    .example('konor simulate --scenario list', 'list the predefined scenarios')
+    .example('konor simulate --scenario bad-value-rolls-back', 'run one scenario')
+    .example('konor simulate --seed 7 --trace', 'run one seed and print its trace')
+    .example('konor simulate --seeds 1..1000 --jobs 2', 'run 1,000 seeds in two processes')
+    .example('konor simulate --seed 7 --shrink', 'reduce a failing run to a minimal one')
+    .next('after a failure, run the printed command to reproduce it.')
+    .run(async (session, flags: SimulateFlags) => {
       const { runSimulate } = await import('./simulate/run-simulate.ts')
-      const passed = await runSimulate(await openSession(command), flags)
+      const passed = await runSimulate(session, flags)
       if (!passed) throw new ExitWith(1)
     })
-  addExamples(simulate, {
-    examples: [
-      ['konor simulate --scenario list', 'list the predefined scenarios'],
-      ['konor simulate --scenario bad-value-rolls-back', 'run one scenario'],
-      ['konor simulate --seed 7 --trace', 'run one seed and print its trace'],
-      ['konor simulate --seeds 1..1000 --jobs 2', 'run 1,000 seeds in two processes'],
-      ['konor simulate --seed 7 --shrink', 'reduce a failing run to a minimal one'],
-    ],
-    next: 'after a failure, run the printed command to reproduce it.',
-  })
 }

@@ -1,8 +1,8 @@
-import { type Command, createProgram } from '../../runtime/cli/program.ts'
-import type { Simulator } from '../../runtime/cli/command-help.ts'
+import { createProgram } from '../../runtime/cli/program.ts'
 import type { Kind } from '../../runtime/core/kinds/kind.ts'
 import { declareRehearse } from './declare-rehearse.ts'
 import { declareSimulate } from './declare-simulate.ts'
+import type { CliCommand, Simulator } from '../../runtime/cli/cli-command.ts'
 
 /** Loads the simulator lazily, because most commands do not use it. */
 const simulator: Simulator = {
@@ -19,6 +19,6 @@ const simulator: Simulator = {
 }
 
 /** Creates the complete `konor` program. Only this module depends on both the CLI and the simulator. */
-export function createKonor(kinds?: readonly Kind[]): Command {
+export function createKonor(kinds?: readonly Kind[]): CliCommand {
   return createProgram(simulator, kinds)
 }

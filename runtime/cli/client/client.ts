@@ -50,6 +50,8 @@ export interface Client {
     path: string,
     options?: WriteOptions,
   ): Promise<View>
+  /** Sends a POST request, with `value` as its JSON body if there is one. */
+  post<View>(path: string, value?: object): Promise<View>
   /** Opens a server-sent event stream. The signal closes it. */
   stream(path: string, query: Query, lastEventId: string | undefined, signal: AbortSignal): Promise<Response>
   /** Streams public events without gaps until the signal aborts. */
@@ -90,6 +92,8 @@ export function createClient(options: ClientOptions): Client {
     },
     write: <View>(method: string, path: string, { query = {}, body, headers = {} }: WriteOptions = {}) =>
       ask({ method, path, query, body, headers, message: options.message }, viewOf<View>),
+    post: <View>(path: string, value?: object) =>
+      ask({ method: 'POST', path, body: value && jsonBody(value), message: options.message }, viewOf<View>),
     stream: (path, query, lastEventId, signal) =>
       requester.open({
         path,

@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
-import { openSession, sectionSettings } from '../session.ts'
-import { addExamples } from '../command-help.ts'
+import { sectionSettings } from '../session.ts'
+import type { CliCommand } from '../cli-command.ts'
 
 interface Options {
   readonly dryRun?: true
@@ -9,8 +9,8 @@ interface Options {
 }
 
 /** Declares the subcommands of `konor agent`. They load lazily, so they do not slow the agent's startup. */
-export function declareAgentInstall(agent: Command): void {
-  const install = agent
+export function declareAgentInstall(agent: CliCommand): void {
+  agent
     .command('install')
     .summary('install the agent as a systemd service and join the cluster')
     .description(
@@ -18,25 +18,16 @@ export function declareAgentInstall(agent: Command): void {
     )
     .option('--services <file>', 'also run this file of konor run --services, as the unit konor-services')
     .option('--dry-run', 'print the steps and files without changing anything')
-    .action(async ({ dryRun, services }: Options, command: Command) => {
+    .example('konor agent install --token TOKEN', 'Join this machine to the cluster (as root)')
+    .example('konor agent install --token-file token --name n7 --dry-run', 'Preview the installation')
+    .example('konor agent install', 'Restart the service with this version after an upgrade')
+    .next('konor run --group GROUP -- COMMAND.')
+    .run(async (session, { dryRun, services }: Options, command: Command) => {
       const { installAgent } = await import('../install/install-agent.ts')
-      await installAgent(
-        await openSession(command),
-        await sectionSettings(command, 'agent'),
-        dryRun === true,
-        services,
-      )
+      await installAgent(session, await sectionSettings(command, 'agent'), dryRun === true, services)
     })
-  addExamples(install, {
-    examples: [
-      ['konor agent install --token TOKEN', 'Join this machine to the cluster (as root)'],
-      ['konor agent install --token-file token --name n7 --dry-run', 'Preview the installation'],
-      ['konor agent install', 'Restart the service with this version after an upgrade'],
-    ],
-    next: 'konor run --group GROUP -- COMMAND.',
-  })
 
-  const uninstall = agent
+  agent
     .command('uninstall')
     .summary('stop the service and remove its unit and token')
     .description(
@@ -44,27 +35,21 @@ export function declareAgentInstall(agent: Command): void {
     )
     .option('--purge', "also remove the data and the node's key, so the node needs a new token to rejoin")
     .option('--dry-run', 'print the steps without changing anything')
-    .action(async ({ purge, dryRun }: Options, command: Command) => {
+    .example('konor agent uninstall --purge', 'Remove the agent and its data (as root)')
+    .next('konor node remove NAME, on a machine that has an API key.')
+    .run(async (session, { purge, dryRun }: Options) => {
       const { uninstallAgent } = await import('../install/install-agent.ts')
-      await uninstallAgent(await openSession(command), purge === true, dryRun === true)
+      await uninstallAgent(session, purge === true, dryRun === true)
     })
-  addExamples(uninstall, {
-    examples: [['konor agent uninstall --purge', 'Remove the agent and its data (as root)']],
-    next: 'konor node remove NAME, on a machine that has an API key.',
-  })
 
-  const copy = agent
+  agent
     .command('copy')
     .summary('copy the single-file executable, for example into a shared volume')
     .argument('<path>', 'destination file or directory')
-    .action(async (path: string, _options: object, command: Command) => {
+    .example('konor agent copy /shared/konor', 'Copy the executable in an init container that has no shell')
+    .next('/shared/konor run --group GROUP -- COMMAND, in the application container.')
+    .run(async (session, path: string) => {
       const { copyProgram } = await import('../install/install-agent.ts')
-      copyProgram(await openSession(command), path)
+      copyProgram(session, path)
     })
-  addExamples(copy, {
-    examples: [
-      ['konor agent copy /shared/konor', 'Copy the executable in an init container that has no shell'],
-    ],
-    next: '/shared/konor run --group GROUP -- COMMAND, in the application container.',
-  })
 }

@@ -16,28 +16,26 @@ import { openSession, sectionSettings } from '../session.ts'
 import { writableDataDir } from '../settings/default-paths.ts'
 import { startReloads, SignalledReloads } from '../settings/reloads.ts'
 import { declareSettings, type Settings } from '../settings/resolve-settings.ts'
-import { addExamples } from '../command-help.ts'
 import { declareAgentInstall } from './agent-install.ts'
+import type { CliCommand } from '../cli-command.ts'
 
-const EXAMPLES = [
-  ['konor agent --token-file token', 'Join with a token. Later starts need no token'],
-  ['konor agent --token-file token --name n7 --label zone=eu-1', 'Set the node name and a label'],
-  ['konor agent --socket-group www-data', 'Let the Unix group www-data use the socket'],
-  [
-    'konor agent --group-socket bank=/run/konor/bank.sock --group-socket-owner bank=bank-apps',
-    'Serve the group bank only to the Unix group bank-apps',
-  ],
-  ['konor agent --apps /etc/konta/config.yaml', 'Also deploy Docker Compose applications from Git'],
-  ['konor agent --engine terraform', 'Also act as a runner for Terraform deployments'],
-] as const
-
-export function declareAgent(program: Command): void {
+export function declareAgent(program: CliCommand): void {
   const agentCommand = program
     .command('agent')
     .summary('run the agent on a node')
     .description(
       'Run the agent on a node. The agent receives configuration from central, stores it, and serves it to local processes. SIGHUP reloads the log level and the --apps file.',
     )
+    .example('konor agent --token-file token', 'Join with a token. Later starts need no token')
+    .example('konor agent --token-file token --name n7 --label zone=eu-1', 'Set the node name and a label')
+    .example('konor agent --socket-group www-data', 'Let the Unix group www-data use the socket')
+    .example(
+      'konor agent --group-socket bank=/run/konor/bank.sock --group-socket-owner bank=bank-apps',
+      'Serve the group bank only to the Unix group bank-apps',
+    )
+    .example('konor agent --apps /etc/konta/config.yaml', 'Also deploy Docker Compose applications from Git')
+    .example('konor agent --engine terraform', 'Also act as a runner for Terraform deployments')
+    .next('konor get nodes, then konor run --group GROUP -- COMMAND.')
     .action(async (_options: object, command: Command) => {
       const reloads = new SignalledReloads()
       const session = await openSession(command)
@@ -87,10 +85,6 @@ export function declareAgent(program: Command): void {
     })
   declareSettings(agentCommand, 'agent')
   declareAgentInstall(agentCommand)
-  addExamples(agentCommand, {
-    examples: EXAMPLES,
-    next: 'konor get nodes, then konor run --group GROUP -- COMMAND.',
-  })
 }
 
 function startedAs({ node, socketPath }: RunningAgent, metricsUrl: string | undefined): Printable {

@@ -1,27 +1,29 @@
-import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { AlertTestView } from '../../core/contract/analytics-views.ts'
-import { openSession } from '../session.ts'
-import { addExamples } from '../command-help.ts'
+import type { CliCommand } from '../cli-command.ts'
 
-export function declareAlert(program: Command): void {
-  const alert = program.command('alert').summary('test alert receivers')
-  alert.description(
-    'Test alert receivers. Configure receivers with konor up --alert-receivers and --alert-webhook.',
-  )
+export function declareAlert(program: CliCommand): void {
   const example = ['konor alert test', 'Check that every receiver accepts notifications'] as const
-  addExamples(alert, { examples: [example], next: 'konor get alerts.' })
-  const test = alert
+  const alert = program
+    .command('alert')
+    .summary('test alert receivers')
+    .description(
+      'Test alert receivers. Configure receivers with konor up --alert-receivers and --alert-webhook.',
+    )
+    .example(...example)
+    .next('konor get alerts.')
+  alert
     .command('test')
     .summary('send a test notification to each receiver')
     .description(
       'Send a test notification from the leader to each receiver and webhook, and print the responses. PagerDuty gets a trigger and a resolve event, which can page the on-call engineer. The command fails unless every receiver accepts the test.',
     )
-    .action(async (_options: object, command: Command) => {
-      const session = await openSession(command)
+    .example(...example)
+    .next('konor get alerts.')
+    .run(async session => {
       const data = await session
         .client('patient')
-        .write<{ readonly items: readonly AlertTestView[] }>('POST', '/api/v1/alerts/test')
+        .post<{ readonly items: readonly AlertTestView[] }>('/api/v1/alerts/test')
       const { items } = data
       await session.print({
         data,
@@ -38,7 +40,6 @@ export function declareAlert(program: Command): void {
           },
         )
     })
-  addExamples(test, { examples: [example], next: 'konor get alerts.' })
 }
 
 function lineOf({ receiver, type, taken, answer }: AlertTestView): string {

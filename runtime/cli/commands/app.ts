@@ -1,38 +1,33 @@
-import type { Command } from 'commander'
 import type { AppView } from '../../core/contract/fleet-views.ts'
 import type { AppAction } from '../../network/links/protocol.ts'
 import { jsonBody } from '../client/client.ts'
 import { appColumns } from '../output/columns.ts'
 import { oneOf } from '../output/print.ts'
-import { openSession } from '../session.ts'
-import { addExamples } from '../command-help.ts'
 import { appRoute } from '../resources/apps.ts'
+import type { CliCommand } from '../cli-command.ts'
 
 /** Declares the commands that control applications deployed from Git. */
-export function declareApp(program: Command): void {
-  const app = program.command('app').summary('roll back, unpin or retry a Docker Compose application')
-  app.description('Roll back, unpin or retry a Docker Compose application that an agent deploys from Git.')
-  addExamples(app, {
-    examples: [['konor app rollback vps0/web', 'Run the previous release until konor app unpin']],
-    next: 'konor get apps.',
-  })
-  const declareControl = (action: AppAction, summary: string, example: string): Command => {
+export function declareApp(program: CliCommand): void {
+  const app = program
+    .command('app')
+    .summary('roll back, unpin or retry a Docker Compose application')
+    .description('Roll back, unpin or retry a Docker Compose application that an agent deploys from Git.')
+    .example('konor app rollback vps0/web', 'Run the previous release until konor app unpin')
+    .next('konor get apps.')
+  const declareControl = (action: AppAction, summary: string, example: string): CliCommand => {
     const subcommand = app
       .command(action)
       .summary(summary)
       .argument('<node/app>', 'application, as listed by konor get apps')
-      .action(async (name: string, { to }: { readonly to?: string }, command: Command) => {
-        const session = await openSession(command)
+      .example(`konor app ${action} ${example}`, summary)
+      .next('konor get apps.')
+      .run(async (session, name: string, { to }: { readonly to?: string }) => {
         const route = `${appRoute(name)}/${action}`
         const options = action === 'rollback' && to !== undefined ? { body: jsonBody({ to }) } : {}
         const view = await session.client().write<AppView>('POST', route, options)
         await session.print(oneOf(view, appColumns, `app/${name}`))
         session.io.note(`request sent to the node; check the result with: konor describe app ${name}`)
       })
-    addExamples(subcommand, {
-      examples: [[`konor app ${action} ${example}`, summary]],
-      next: 'konor get apps.',
-    })
     return subcommand
   }
   declareControl('rollback', 'roll back to a healthy release and pin it', 'vps0/web').option(

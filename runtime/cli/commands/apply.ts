@@ -1,4 +1,3 @@
-import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { DiffView, PlanView } from '../../core/contract/views.ts'
 import type { JobView } from '../../core/contract/views.ts'
@@ -7,11 +6,11 @@ import type { Query } from '../../client/requester.ts'
 import { fileOption, manifestBody } from '../manifest-files.ts'
 import { finishWrite } from '../follow-job.ts'
 import { renderDiff } from '../output/render-diff.ts'
-import { openSession, type Session } from '../session.ts'
-import { addExamples } from '../command-help.ts'
+import type { Session } from '../session.ts'
 import { findHeld, refuseHeld, printHeld } from '../output/held-text.ts'
 import { printWarnings } from '../cli-io.ts'
 import { type PruneFlags, pruneQuery, addPruneOptions } from '../prune-options.ts'
+import type { CliCommand } from '../cli-command.ts'
 
 interface ApplyOptions extends PruneFlags {
   readonly file: readonly string[]
@@ -22,7 +21,7 @@ interface ApplyOptions extends PruneFlags {
   readonly supersede?: boolean
 }
 
-export function declareApply(program: Command): void {
+export function declareApply(program: CliCommand): void {
   const subcommand = program
     .command('apply')
     .summary('apply manifests as one job')
@@ -41,8 +40,12 @@ export function declareApply(program: Command): void {
       '--supersede',
       'roll back the running rollout and replace queued changes to the same keys, instead of waiting',
     )
-    .action(async (options: ApplyOptions, command: Command) => {
-      const session = await openSession(command)
+    .example('konor apply -f payments.yaml --wait', 'Apply a file and wait for the rollout')
+    .example('konor apply -f manifests/ --dry-run', 'Preview the changes in a directory')
+    .example('konor apply -f shop/ --prune /shop --wait', 'Also delete the ConfigSets whose files are gone')
+    .example('cat group.yaml | konor apply -f -', 'Apply from standard input')
+    .next('konor rollout status GROUP, or konor get jobs.')
+    .run(async (session, options: ApplyOptions) => {
       const client = session.client()
       const body = await manifestBody(options, session.io)
       const query = {
@@ -66,15 +69,6 @@ export function declareApply(program: Command): void {
       if (options.wait === true) await refuseHeld(session, client, held)
     })
   addPruneOptions(subcommand)
-  addExamples(subcommand, {
-    examples: [
-      ['konor apply -f payments.yaml --wait', 'Apply a file and wait for the rollout'],
-      ['konor apply -f manifests/ --dry-run', 'Preview the changes in a directory'],
-      ['konor apply -f shop/ --prune /shop --wait', 'Also delete the ConfigSets whose files are gone'],
-      ['cat group.yaml | konor apply -f -', 'Apply from standard input'],
-    ],
-    next: 'konor rollout status GROUP, or konor get jobs.',
-  })
 }
 
 /** Prints what an apply of `body` would change. Throws the error that the apply would get. */

@@ -3,7 +3,6 @@ import { mkdtemp, open } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import process from 'node:process'
-import type { Command } from 'commander'
 import { RING_FILE } from '../../server/central/keys/ring-file.ts'
 import { writeSecret } from '../../server/central/keys/secret-file.ts'
 import {
@@ -19,10 +18,11 @@ import { journalPaths } from '../../journal/journal-paths.ts'
 import type { JournalReport } from '../../journal/verify-journal.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../lib/ports/node/node-random.ts'
-import { openSession, type Session } from '../session.ts'
-import { addExamples } from '../command-help.ts'
+import type { Session } from '../session.ts'
 import { unreadableFile } from '../../../actors/vocabulary/errors/unreadable-file.ts'
 import { dataDirOf, printReport } from './journal.ts'
+import type { CliCommand } from '../cli-command.ts'
+import { usageError } from '../arguments.ts'
 
 const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
@@ -31,8 +31,8 @@ interface DataOptions {
 }
 
 /** Declares `konor backup` and `konor restore`. */
-export function declareBackup(program: Command): void {
-  const backup = program
+export function declareBackup(program: CliCommand): void {
+  program
     .command('backup')
     .summary("back up central's journal to a file")
     .description(
@@ -40,8 +40,10 @@ export function declareBackup(program: Command): void {
     )
     .argument('<file>', 'new backup file, or - for standard output')
     .option('--data <dir>', 'data directory')
-    .action(async (file: string, options: DataOptions, command: Command) => {
-      const session = await openSession(command)
+    .example('konor backup monday.backup --data DIR', 'Back up before an upgrade')
+    .example('konor backup - > monday.backup', 'Stream the journal and keys, for example from a container')
+    .next('konor journal verify FILE.')
+    .run(async (session, file: string, options: DataOptions) => {
       const dataDir = dataDirOf(options)
       const startedMs = nodeClock.wallMs()
       await (file === '-' ? backUpToOutput(session, dataDir) : backUpToFile(session, dataDir, file))
@@ -54,18 +56,11 @@ export function declareBackup(program: Command): void {
         )
       }
     })
-  addExamples(backup, {
-    examples: [
-      ['konor backup monday.backup --data DIR', 'Back up before an upgrade'],
-      ['konor backup - > monday.backup', 'Stream the journal and keys, for example from a container'],
-    ],
-    next: 'konor journal verify FILE.',
-  })
   declareRestore(program)
 }
 
-function declareRestore(program: Command): void {
-  const restore = program
+function declareRestore(program: CliCommand): void {
+  program
     .command('restore')
     .summary('restore a backup into a data directory')
     .description(
@@ -74,17 +69,18 @@ function declareRestore(program: Command): void {
     .argument('[file]', 'backup file, or - for standard input; omit it with --take-over to use existing data')
     .option('--data <dir>', 'data directory to create; it must be empty or not exist')
     .option('--take-over', 'end recovery mode, so that central accepts agents and writes at its next start')
-    .action(
-      async (
-        file: string | undefined,
-        options: DataOptions & { readonly takeOver?: boolean },
-        command: Command,
-      ) => {
-        const session = await openSession(command)
+    .example(
+      'konor restore monday.backup --data NEW-DIR',
+      'Inspect a backup. The active central can keep running',
+    )
+    .example('konor restore monday.backup --data NEW-DIR --take-over', 'Replace a lost central')
+    .example('konor restore - --data NEW-DIR < monday.backup', 'Restore a stream from konor backup -')
+    .next('konor up --data NEW-DIR.')
+    .run(
+      async (session, file: string | undefined, options: DataOptions & { readonly takeOver?: boolean }) => {
         const dataDir = dataDirOf(options)
         if (file !== undefined) await restoreInto(session, file, dataDir)
-        else if (options.takeOver !== true)
-          throw new KonorError('KONOR_CLI_USAGE', 'missing backup file: run konor restore FILE')
+        else if (options.takeOver !== true) throw usageError('missing backup file: run konor restore FILE')
         else if (!existsSync(journalPaths(dataDir).database))
           throw new KonorError(
             'KONOR_JOURNAL_MISSING',
@@ -101,14 +97,6 @@ function declareRestore(program: Command): void {
         )
       },
     )
-  addExamples(restore, {
-    examples: [
-      ['konor restore monday.backup --data NEW-DIR', 'Inspect a backup. The active central can keep running'],
-      ['konor restore monday.backup --data NEW-DIR --take-over', 'Replace a lost central'],
-      ['konor restore - --data NEW-DIR < monday.backup', 'Restore a stream from konor backup -'],
-    ],
-    next: 'konor up --data NEW-DIR.',
-  })
 }
 
 async function backUpToFile(session: Session, dataDir: string, file: string): Promise<void> {
@@ -123,7 +111,7 @@ async function backUpToFile(session: Session, dataDir: string, file: string): Pr
 
 async function backUpToOutput({ io }: Session, dataDir: string): Promise<void> {
   if (process.stdout.isTTY)
-    throw new KonorError('KONOR_CLI_USAGE', 'standard output is a terminal, and a backup is binary', {
+    throw usageError('standard output is a terminal, and a backup is binary', {
       help: 'Redirect it: `konor backup - > FILE`. With kubectl exec or docker exec, leave out -t.',
     })
   // The temporary file is unlinked before the first write, so an interrupted transfer leaves no copy.
@@ -194,7 +182,7 @@ async function withTemporaryFile<Result>(use: (file: string) => Promise<Result>)
 
 async function restoreInto(session: Session, source: string, dataDir: string): Promise<void> {
   if (source === '-' && process.stdin.isTTY)
-    throw new KonorError('KONOR_CLI_USAGE', 'standard input is a terminal: run konor restore - < FILE')
+    throw usageError('standard input is a terminal: run konor restore - < FILE')
   // If the file is unreadable, `restoreFile` reports why.
   if (source !== '-' && !(await isBackupStream(source).catch(() => false)))
     return restoreFile(session, source, readBackupKeys(source), dataDir)

@@ -1,23 +1,25 @@
-import type { Command } from 'commander'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { AnnouncedView } from '../../core/contract/fleet-views.ts'
 import type { CentralView, HandOverView } from '../../core/contract/fleet-views.ts'
-import { jsonBody } from '../client/client.ts'
 import { centralColumns } from '../output/columns.ts'
 import { renderTable } from '../output/print.ts'
 import { namesText } from '../output/render-diff.ts'
-import { openSession } from '../session.ts'
-import { addExamples } from '../command-help.ts'
+import type { CliCommand } from '../cli-command.ts'
+import { usageError } from '../arguments.ts'
 
-export function declareCentrals(program: Command): void {
+export function declareCentrals(program: CliCommand): void {
   const subcommand = program
     .command('centrals')
     .summary('list centrals with their role and replication lag')
     .description(
       'List the centrals that the contacted central has seen recently. LAG is the number of journal records that a central has not applied yet.',
     )
-    .action(async (_options: object, command: Command) => {
-      const session = await openSession(command)
+    .example('konor centrals', 'List the leader and the followers')
+    .example(
+      'konor centrals -o json | jq -r ".items[] | select(.role==\\"leading\\") | .url"',
+      'Print the URL of the leader',
+    )
+    .next('konor up --journal nats://HOST:PORT --cluster-key FILE adds a central.')
+    .run(async session => {
       const data = await session.client().get<{ readonly items: readonly CentralView[] }>('/api/v1/centrals')
       await session.print({
         data,
@@ -25,22 +27,12 @@ export function declareCentrals(program: Command): void {
         text: isWide => renderTable(data.items, centralColumns, isWide) + data.items.map(unableLine).join(''),
       })
     })
-  addExamples(subcommand, {
-    examples: [
-      ['konor centrals', 'List the leader and the followers'],
-      [
-        'konor centrals -o json | jq -r ".items[] | select(.role==\\"leading\\") | .url"',
-        'Print the URL of the leader',
-      ],
-    ],
-    next: 'konor up --journal nats://HOST:PORT --cluster-key FILE adds a central.',
-  })
   declareHandOver(subcommand)
   declareAnnounce(subcommand)
 }
 
-function declareAnnounce(centrals: Command): void {
-  const subcommand = centrals
+function declareAnnounce(centrals: CliCommand): void {
+  centrals
     .command('announce')
     .summary("announce central's new address to agents before a move")
     .description(
@@ -48,22 +40,18 @@ function declareAnnounce(centrals: Command): void {
     )
     .argument('[address...]', 'new link address, as HOST:PORT')
     .option('--clear', 'withdraw the announcement')
-    .action(async (addresses: readonly string[], { clear }: { readonly clear?: true }, command: Command) => {
+    .example('konor centrals announce konor-new.example:7601', 'Prepare agents for a move')
+    .next('konor get nodes, after central starts at the new address.')
+    .run(async (session, addresses: readonly string[], { clear }: { readonly clear?: true }) => {
       if ((addresses.length === 0) !== (clear === true))
-        throw new KonorError('KONOR_CLI_USAGE', 'specify either the new address as HOST:PORT, or --clear')
-      const session = await openSession(command)
-      const body = jsonBody({ addresses })
-      const data = await session.client().write<AnnouncedView>('POST', '/api/v1/centrals/announce', { body })
+        throw usageError('specify either the new address as HOST:PORT, or --clear')
+      const data = await session.client().post<AnnouncedView>('/api/v1/centrals/announce', { addresses })
       await session.print({
         data,
         names: data.unlinked.map(node => `node/${node}`),
         text: () => announcedText(data),
       })
     })
-  addExamples(subcommand, {
-    examples: [['konor centrals announce konor-new.example:7601', 'Prepare agents for a move']],
-    next: 'konor get nodes, after central starts at the new address.',
-  })
 }
 
 function announcedText({ addresses, linked, unlinked }: AnnouncedView): string {
@@ -73,18 +61,20 @@ function announcedText({ addresses, linked, unlinked }: AnnouncedView): string {
   return `${summary}not connected (these nodes receive it only if they connect before the move): ${namesText(unlinked)}\n`
 }
 
-function declareHandOver(centrals: Command): void {
-  const subcommand = centrals
+function declareHandOver(centrals: CliCommand): void {
+  centrals
     .command('hand-over')
     .summary('transfer leadership to another central')
     .description(
       'Transfer leadership to another central. The leader finishes its in-flight writes and becomes a follower. The command returns when the cluster has a new leader.',
     )
     .argument('[name]', 'new leader, as listed by `konor centrals` (default: any follower)')
-    .action(async (name: string | undefined, _options: object, command: Command) => {
-      const session = await openSession(command)
-      const body = jsonBody(name === undefined ? {} : { to: name.replace(/^central\//, '') })
-      const data = await session.client().write<HandOverView>('POST', '/api/v1/centrals/hand-over', { body })
+    .example('konor centrals hand-over', "Prepare for maintenance on the leader's machine")
+    .example('konor centrals hand-over konor-2:7600', 'Choose the new leader')
+    .next('konor centrals.')
+    .run(async (session, name: string | undefined) => {
+      const body = name === undefined ? {} : { to: name.replace(/^central\//, '') }
+      const data = await session.client().post<HandOverView>('/api/v1/centrals/hand-over', body)
       const { from, leader, epoch } = data
       await session.print({
         data,
@@ -95,13 +85,6 @@ function declareHandOver(centrals: Command): void {
             : `${leader} is now the leader, epoch ${epoch}; ${from} is a follower\n`,
       })
     })
-  addExamples(subcommand, {
-    examples: [
-      ['konor centrals hand-over', "Prepare for maintenance on the leader's machine"],
-      ['konor centrals hand-over konor-2:7600', 'Choose the new leader'],
-    ],
-    next: 'konor centrals.',
-  })
 }
 
 function unableLine({ name, unable }: CentralView): string {

@@ -1,30 +1,25 @@
 import { open } from 'node:fs/promises'
-import type { Command } from 'commander'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { nodeRandom } from '../../lib/ports/node/node-random.ts'
-import { openSession } from '../session.ts'
-import { addExamples } from '../command-help.ts'
+import type { CliCommand } from '../cli-command.ts'
+import { usageError } from '../arguments.ts'
 
-export function declareClusterKey(program: Command): void {
-  const subcommand = program
+export function declareClusterKey(program: CliCommand): void {
+  program
     .command('cluster-key')
     .summary('create the shared key for a high availability cluster')
     .description(
       'Create the shared key for a high availability cluster. Anyone who has this key can act as a central of the cluster. Copy it only to the machines that run central.',
     )
     .argument('[file]', 'output file, readable only by its owner (default: standard output)')
-    .action(async (file: string | undefined, _options: object, command: Command) => {
-      const session = await openSession(command)
+    .example('konor cluster-key cluster.key', 'Create the key, once per cluster')
+    .next('konor up --journal nats://HOST:PORT --cluster-key cluster.key.')
+    .run(async (session, file: string | undefined) => {
       const { newClusterKey } = await import('../../server/central/keys/cluster-keys.ts')
       const key = newClusterKey(nodeRandom)
       if (file === undefined) return void (await session.io.outWhenRead(key))
       await writeNew(file, key)
       session.io.note(`wrote ${file}: copy it to each machine that runs central`)
     })
-  addExamples(subcommand, {
-    examples: [['konor cluster-key cluster.key', 'Create the key, once per cluster']],
-    next: 'konor up --journal nats://HOST:PORT --cluster-key cluster.key.',
-  })
 }
 
 /** Never overwrites a file, because every agent must rejoin a cluster whose key is lost. */
@@ -42,6 +37,6 @@ async function writeNew(file: string, key: string): Promise<void> {
     const why = isThere
       ? `${file} already exists, and a cluster key is never overwritten`
       : `cannot write ${file}`
-    throw new KonorError('KONOR_CLI_USAGE', why, { cause })
+    throw usageError(why, { cause })
   }
 }

@@ -1,29 +1,22 @@
 import type { Command } from 'commander'
-import { completionWordsOf, addExamples } from '../command-help.ts'
-import { openSession } from '../session.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { CliCommand } from '../cli-command.ts'
+import { usageError } from '../arguments.ts'
 
-export function declareCompletion(program: Command): void {
-  const subcommand = program
+export function declareCompletion(program: CliCommand): void {
+  program
     .command('completion')
     .summary('print a shell completion script')
     .description('Print a script that completes commands and flags in your shell.')
     .argument('<shell>', SHELLS.join(' | '))
-    .action(async (shell: string, _options: object, command: Command) => {
-      const { io } = await openSession(command)
+    .example('source <(konor completion bash)', 'Enable completion in bash. Add this line to ~/.bashrc')
+    .example('konor completion zsh > "${fpath[1]}/_konor"', 'Install completion for zsh')
+    .example('konor completion fish > ~/.config/fish/completions/konor.fish', 'Install completion for fish')
+    .next('konor <TAB>.')
+    .run(({ io }, shell: string) => {
       const known = SHELLS.find(name => name === shell)
-      if (known === undefined)
-        throw new KonorError('KONOR_CLI_USAGE', `unsupported shell ${shell}; expected ${SHELLS.join(', ')}`)
-      io.out(renderCompletion(rootOf(command), known))
+      if (known === undefined) throw usageError(`unsupported shell ${shell}; expected ${SHELLS.join(', ')}`)
+      io.out(renderCompletion(program, known))
     })
-  addExamples(subcommand, {
-    examples: [
-      ['source <(konor completion bash)', 'Enable completion in bash. Add this line to ~/.bashrc'],
-      ['konor completion zsh > "${fpath[1]}/_konor"', 'Install completion for zsh'],
-      ['konor completion fish > ~/.config/fish/completions/konor.fish', 'Install completion for fish'],
-    ],
-    next: 'konor <TAB>.',
-  })
 }
 
 const SHELLS = ['bash', 'zsh', 'fish'] as const
@@ -39,12 +32,12 @@ interface CommandNode {
 }
 
 /** Renders a script that completes every command and flag. */
-function renderCompletion(program: Command, shell: Shell): string {
+function renderCompletion(program: CliCommand, shell: Shell): string {
   const nodes = commandNodesOf(program, [])
   return RENDERERS[shell](program.name(), nodes)
 }
 
-function commandNodesOf(command: Command, words: readonly string[]): CommandNode[] {
+function commandNodesOf(command: CliCommand, words: readonly string[]): CommandNode[] {
   const subcommands = command.commands.map(subcommand => ({
     name: subcommand.name(),
     summary: subcommand.summary(),
@@ -56,7 +49,7 @@ function commandNodesOf(command: Command, words: readonly string[]): CommandNode
     ),
   )
   return [
-    { words, subcommands, operands: completionWordsOf(command), flags },
+    { words, subcommands, operands: command.completions, flags },
     ...command.commands.flatMap(subcommand => commandNodesOf(subcommand, [...words, subcommand.name()])),
   ]
 }

@@ -1,12 +1,10 @@
-import type { Command } from 'commander'
-import { type Client, jsonBody, retryingClient } from '../client/client.ts'
-import { addExamples } from '../command-help.ts'
+import { type Client, retryingClient } from '../client/client.ts'
 import { printWarnings } from '../cli-io.ts'
 import { ExitWith } from '../run-program.ts'
-import { openSession, type Session } from '../session.ts'
+import type { Session } from '../session.ts'
 import { sleep } from '../sleep.ts'
 import type { ConfigSetRow } from '../../core/contract/config-views.ts'
-import { configRoute } from '../resources/config-sets.ts'
+import { configRoute, absolute } from '../resources/config-sets.ts'
 import { listOf } from '../output/print.ts'
 import { configSet } from '../../core/kinds/configset/configset.ts'
 import type { EntryDiff } from '../../core/contract/diff-views.ts'
@@ -22,6 +20,8 @@ import { printRequest } from './request.ts'
 import { followJob } from '../follow-job.ts'
 import { renderEvidence } from '../output/evidence-text.ts'
 import { createTimeoutCheck } from '../follow-timeout.ts'
+import type { CliCommand } from '../cli-command.ts'
+import { usageError } from '../arguments.ts'
 
 const POLL_MS = 1_000
 
@@ -34,19 +34,20 @@ interface PromoteOptions {
 }
 
 /** Declares `config ls`, `config diff` and `config promote`. */
-export function declareConfigEnvironments(config: Command): void {
+export function declareConfigEnvironments(config: CliCommand): void {
   declareList(config)
   declareComparison(config)
   declarePromote(config)
 }
 
-function declareList(config: Command): void {
-  const list = config
+function declareList(config: CliCommand): void {
+  config
     .command('ls')
     .summary('list the ConfigSets at and below a path')
     .argument('[prefix]', 'path prefix (default: /)')
-    .action(async (prefix: string | undefined, _options: object, command: Command) => {
-      const session = await openSession(command)
+    .example('konor config ls /shop', 'List the ConfigSets of one service')
+    .next('konor config get PATH.')
+    .run(async (session, prefix: string | undefined) => {
       const path = absolute(prefix ?? '/')
       const client = session.client()
       const sets = await (path === '/'
@@ -55,14 +56,10 @@ function declareList(config: Command): void {
       await session.print(listOf(sets, configSet.columns, set => `configset${set.path}`))
       if (sets.length === 0) session.io.note(`no ConfigSets found under ${path}`)
     })
-  addExamples(list, {
-    examples: [['konor config ls /shop', 'List the ConfigSets of one service']],
-    next: 'konor config get PATH.',
-  })
 }
 
-function declareComparison(config: Command): void {
-  const diff = config
+function declareComparison(config: CliCommand): void {
+  config
     .command('diff')
     .summary('compare two ConfigSets or two groups')
     .description(
@@ -70,8 +67,10 @@ function declareComparison(config: Command): void {
     )
     .argument('<a>', 'ConfigSet path, or group/NAME')
     .argument('<b>', 'ConfigSet path, or group/NAME')
-    .action(async (a: string, b: string, _options: object, command: Command) => {
-      const session = await openSession(command)
+    .example('konor config diff /shop/staging /shop/prod', 'Compare two ConfigSets')
+    .example('konor config diff group/shop-staging group/shop-prod', 'Compare what two groups run')
+    .next('konor config promote FROM TO KEY.')
+    .run(async (session, a: string, b: string) => {
       const sides = [sideNamed(a), sideNamed(b)] as const
       const query = { sides: sides.join(), differing: true }
       const found = await session.client().get<ComparisonView>('/api/v1/comparison', query)
@@ -84,13 +83,6 @@ function declareComparison(config: Command): void {
       printWarnings(session.io, found)
       if (found.differs) throw new ExitWith(1)
     })
-  addExamples(diff, {
-    examples: [
-      ['konor config diff /shop/staging /shop/prod', 'Compare two ConfigSets'],
-      ['konor config diff group/shop-staging group/shop-prod', 'Compare what two groups run'],
-    ],
-    next: 'konor config promote FROM TO KEY.',
-  })
 }
 
 function changeIn({ key, values: [before, after] }: ComparedKey): EntryDiff {
@@ -106,15 +98,11 @@ function changeIn({ key, values: [before, after] }: ComparedKey): EntryDiff {
 function sideNamed(name: string): string {
   const side = name.startsWith('group/') ? name : absolute(name)
   if (!side.includes(',')) return side
-  throw new KonorError('KONOR_CLI_USAGE', `expected a path or group/NAME, got ${JSON.stringify(name)}`)
+  throw usageError(`expected a path or group/NAME, got ${JSON.stringify(name)}`)
 }
 
-function absolute(path: string): string {
-  return `/${path.split('/').filter(Boolean).join('/')}`
-}
-
-function declarePromote(config: Command): void {
-  const promote = config
+function declarePromote(config: CliCommand): void {
+  config
     .command('promote')
     .summary('copy committed values to another ConfigSet')
     .description(
@@ -131,17 +119,15 @@ function declarePromote(config: Command): void {
     )
     .option('--dry-run', 'print the changes and where their values ran, without promoting')
     .option('--wait', 'wait for the job to finish, and first for a change request to be published')
-    .action(
-      async (from: string, to: string, keys: readonly string[], options: PromoteOptions, command: Command) =>
-        runPromotion(await openSession(command), promotionBody(from, to, keys, options), options),
+    .example('konor config promote /shop/staging /shop/prod rate-limit --wait', 'Promote one key')
+    .example(
+      'konor config promote /shop/staging /shop/prod --all --dry-run',
+      'Preview the promotion of every key',
     )
-  addExamples(promote, {
-    examples: [
-      ['konor config promote /shop/staging /shop/prod rate-limit --wait', 'Promote one key'],
-      ['konor config promote /shop/staging /shop/prod --all --dry-run', 'Preview the promotion of every key'],
-    ],
-    next: 'konor config history PATH shows the origin of each version.',
-  })
+    .next('konor config history PATH shows the origin of each version.')
+    .run((session, from: string, to: string, keys: readonly string[], options: PromoteOptions) =>
+      runPromotion(session, promotionBody(from, to, keys, options), options),
+    )
 }
 
 function promotionBody(
@@ -151,11 +137,10 @@ function promotionBody(
   { all, job, base }: PromoteOptions,
 ): object {
   if ([keys.length > 0, all === true, job !== undefined].filter(Boolean).length !== 1)
-    throw new KonorError('KONOR_CLI_USAGE', 'expected exactly one of KEY…, --all and --job ID')
+    throw usageError('expected exactly one of KEY…, --all and --job ID')
   const group = [from, to].find(name => name.startsWith('group/'))
   if (group !== undefined)
-    throw new KonorError(
-      'KONOR_CLI_USAGE',
+    throw usageError(
       `expected a ConfigSet path, got ${group}. To find the path of a key, run: konor get values ${group}`,
     )
   return {
@@ -171,15 +156,11 @@ function promotionBody(
 async function runPromotion(session: Session, body: object, options: PromoteOptions): Promise<void> {
   const { io } = session
   const client = session.client()
-  const preview = await client.write<PromotionView>('POST', '/api/v1/promotions/preview', {
-    body: jsonBody(body),
-  })
+  const preview = await client.post<PromotionView>('/api/v1/promotions/preview', body)
   const { to, changes, unchanged, digest } = preview
   if (options.dryRun === true) return printPreview(session, preview)
   // The digest ensures that the notes below describe what central promoted.
-  const made = await client.write<JobView | RequestView>('POST', '/api/v1/promotions', {
-    body: jsonBody({ ...body, digest }),
-  })
+  const made = await client.post<JobView | RequestView>('/api/v1/promotions', { ...body, digest })
   for (const line of linesOf(formatChanges(changes))) io.note(line)
   if (unchanged > 0) io.note(unchanged === 1 ? '1 key unchanged' : `${unchanged} keys unchanged`)
   printWarnings(io, made)

@@ -1,17 +1,16 @@
-import { type Command, Option } from 'commander'
+import { Option } from 'commander'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Entries } from '../../../agent/run/entries-as-environment.ts'
 import type { PathView } from '../../core/contract/views.ts'
 import { API_VERSION } from '../../core/manifest/schemas.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
-import { type Client } from '../client/client.ts'
+import type { Client } from '../client/client.ts'
 import { FILE_FORMATS, type FileFormat, formatOf, TEXT_FORMATS } from '../formats/read-values.ts'
 import { keysLostInRoundTrip, treesAsText, flattenToDottedKeys } from '../formats/round-trip.ts'
 import type { EntryRow } from '../output/columns.ts'
-import { openSession } from '../session.ts'
-import { addExamples } from '../command-help.ts'
 import { declareConfigImport, nestedOption } from './config-import.ts'
 import { configRoute } from '../resources/config-sets.ts'
+import type { CliCommand } from '../cli-command.ts'
 
 interface ExportOptions {
   readonly as: string
@@ -21,13 +20,13 @@ interface ExportOptions {
 }
 
 /** Declares `config import` and `config export`, which convert the configuration files of other programs. */
-export function declareConfigFiles(config: Command): void {
+export function declareConfigFiles(config: CliCommand): void {
   declareConfigImport(config)
   declareExport(config)
 }
 
-function declareExport(config: Command): void {
-  const subcommand = config
+function declareExport(config: CliCommand): void {
+  config
     .command('export')
     .summary('export a ConfigSet as a configuration file')
     .argument('<path>', 'ConfigSet path; with --as manifest, a trailing slash exports every path under it')
@@ -37,8 +36,10 @@ function declareExport(config: Command): void {
     .addOption(nestedOption('; the default depends on the format'))
     .option('--at <version>', 'export this version instead of the head')
     .option('--reveal', 'decrypt sealed values; requires the publisher role and is audited')
-    .action(async (path: string, options: ExportOptions, command: Command) => {
-      const session = await openSession(command)
+    .example('konor config export /teams/shop --as env > .env', 'Write a .env file')
+    .example('konor config export / --as manifest > all.yaml', 'Export every ConfigSet for konor apply -f')
+    .next('konor config import PATH FILE.')
+    .run(async (session, path: string, options: ExportOptions) => {
       const client = session.client()
       const { at: version, reveal } = options
       if (options.as === 'manifest')
@@ -63,13 +64,6 @@ function declareExport(config: Command): void {
         )
       return session.io.outWhenRead(text)
     })
-  addExamples(subcommand, {
-    examples: [
-      ['konor config export /teams/shop --as env > .env', 'Write a .env file'],
-      ['konor config export / --as manifest > all.yaml', 'Export every ConfigSet for konor apply -f'],
-    ],
-    next: 'konor config import PATH FILE.',
-  })
 }
 
 type ReadQuery = Readonly<{ version: string | undefined; reveal: boolean | undefined }>

@@ -1,4 +1,4 @@
-import { type Command, Option } from 'commander'
+import { Option } from 'commander'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { JobView } from '../../core/contract/views.ts'
@@ -6,19 +6,20 @@ import { checkEntries } from '../../core/manifest/check-entries.ts'
 import { isLikelySecret } from '../../core/manifest/detect-secrets.ts'
 import { jsonBody } from '../client/client.ts'
 import { finishEdit } from '../output/held-text.ts'
-import { type Values } from '../formats/read-values.ts'
+import type { Values } from '../formats/read-values.ts'
 import { IMPORT_FORMATS, readImport } from '../formats/read-import.ts'
 import { INI_COMMENTS, type IniComments } from '../formats/read-ini.ts'
 import { flattenToDottedKeys } from '../formats/round-trip.ts'
 import { namesText } from '../output/render-diff.ts'
 import { listOf } from '../output/print.ts'
-import { openSession, type Session } from '../session.ts'
-import { addExamples } from '../command-help.ts'
+import type { Session } from '../session.ts'
 import { watchEdit } from '../report-edit.ts'
 import { printWarnings } from '../cli-io.ts'
 import { configRoute } from '../resources/config-sets.ts'
 import { finishWrite } from '../follow-job.ts'
 import { isPath } from '../../../actors/vocabulary/names.ts'
+import type { CliCommand } from '../cli-command.ts'
+import { usageError } from '../arguments.ts'
 
 interface ImportOptions {
   readonly as?: string
@@ -37,8 +38,8 @@ export const nestedOption = (otherwise = ''): Option =>
     `represent nested values as JSON under one key, or as dotted keys such as a.b.c${otherwise}`,
   ).choices(['dots', 'json'])
 
-export function declareConfigImport(config: Command): void {
-  const subcommand = config
+export function declareConfigImport(config: CliCommand): void {
+  config
     .command('import')
     .summary('import keys from a configuration file, as one job')
     .argument(
@@ -66,23 +67,22 @@ export function declareConfigImport(config: Command): void {
     .option('--seal', 'seal entries whose key or value looks like a secret')
     .option('--dry-run', 'print each key with its type and value without importing')
     .option('--wait', 'wait for the job to finish')
-    .action(async (path: string, file: string, options: ImportOptions, command: Command) =>
-      importFile(await openSession(command), path, file, options),
+    .example('konor config import /teams/shop .env --dry-run', 'Preview the keys and their types')
+    .example('konor config import /teams/shop .env --seal --wait', 'Import and seal passwords and tokens')
+    .example(
+      'konor config import /teams/shop appsettings.json --wait',
+      'Import each top-level section as one key',
     )
-  addExamples(subcommand, {
-    examples: [
-      ['konor config import /teams/shop .env --dry-run', 'Preview the keys and their types'],
-      ['konor config import /teams/shop .env --seal --wait', 'Import and seal passwords and tokens'],
-      ['konor config import /teams/shop appsettings.json --wait', 'Import each top-level section as one key'],
-      ['konor config import /teams kv.json --as consul', 'Import the output of consul kv export'],
-      [
-        'konor config import /shop maps.yaml --as configmap',
-        'Import each Kubernetes ConfigMap as a ConfigSet',
-      ],
-      ['konor config import /shop flags.json --as flagd', 'Import the feature flags of a flagd file'],
-    ],
-    next: 'konor config get PATH.',
-  })
+    .example('konor config import /teams kv.json --as consul', 'Import the output of consul kv export')
+    .example(
+      'konor config import /shop maps.yaml --as configmap',
+      'Import each Kubernetes ConfigMap as a ConfigSet',
+    )
+    .example('konor config import /shop flags.json --as flagd', 'Import the feature flags of a flagd file')
+    .next('konor config get PATH.')
+    .run((session, path: string, file: string, options: ImportOptions) =>
+      importFile(session, path, file, options),
+    )
 }
 
 interface ImportChange {
@@ -144,7 +144,7 @@ function pathBelow(prefix: string, below: string): string {
   if (isPath(path)) return path
   const why =
     path === '' ? 'the file has keys outside any folder' : `${path.slice(0, 200)} is not a valid path`
-  throw new KonorError('KONOR_CLI_USAGE', `${why}: use a prefix such as /teams/shop`)
+  throw usageError(`${why}: use a prefix such as /teams/shop`)
 }
 
 /** Applies central's validation locally, so that a preview never shows keys that cannot be set. */

@@ -1,17 +1,15 @@
-import type { Command } from 'commander'
 import type { HistoryView, JobView, KeyView, PathView } from '../../core/contract/views.ts'
 import { type Client, jsonBody } from '../client/client.ts'
 import { RemoteError } from '../../client/remote-error.ts'
 import { finishEdit } from '../output/held-text.ts'
-import { configRoute } from '../resources/config-sets.ts'
+import { configRoute, historyRoute, absolute } from '../resources/config-sets.ts'
 import { isLikelySecret } from '../../core/manifest/detect-secrets.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import { withTrailingNewline } from '../../../agent/run/read-group.ts'
 import { redactedEntries, type EntryRow, entryColumns } from '../output/columns.ts'
 import { renderHistory } from '../output/history-text.ts'
 import { renderTable } from '../output/print.ts'
-import { openSession, type Session } from '../session.ts'
-import { addExamples } from '../command-help.ts'
+import type { Session } from '../session.ts'
 import { type Edit, watchEdit } from '../report-edit.ts'
 import { printWarnings } from '../cli-io.ts'
 import { keysFromFiles, lostNumber, typedEntries, versionIn } from '../typed-entries.ts'
@@ -21,6 +19,7 @@ import { declareConfigFiles } from './config-files.ts'
 import { declareConfigUndo } from './config-undo.ts'
 import { namesText } from '../output/render-diff.ts'
 import { declareConfigEnvironments } from './config-environments.ts'
+import type { CliCommand } from '../cli-command.ts'
 
 interface ReadOptions {
   readonly at?: string
@@ -36,66 +35,59 @@ interface WriteOptions {
   readonly supersede?: boolean
 }
 
-export function declareConfig(program: Command): void {
-  const config = program.command('config').summary('read and change keys in a ConfigSet')
-  config.description('Read and change keys in a ConfigSet without a manifest. Each change runs as a job.')
+export function declareConfig(program: CliCommand): void {
+  const config = program
+    .command('config')
+    .summary('read and change keys in a ConfigSet')
+    .description('Read and change keys in a ConfigSet without a manifest. Each change runs as a job.')
+    .example(
+      'konor config set /teams/payments rate-limit=1000 --wait',
+      'Change one key and wait for the rollout',
+    )
+    .next('konor rollout status GROUP.')
   declareRead(config)
   declareWrites(config)
   declareConfigUndo(config)
   declareConfigEnvironments(config)
   declareConfigFiles(config)
-  addExamples(config, {
-    examples: [
-      ['konor config set /teams/payments rate-limit=1000 --wait', 'Change one key and wait for the rollout'],
-    ],
-    next: 'konor rollout status GROUP.',
-  })
 }
 
-function declareRead(config: Command): void {
-  const get = config
+function declareRead(config: CliCommand): void {
+  config
     .command('get')
     .summary('print the entries of a ConfigSet, or one value')
     .argument('<path>', 'PATH lists all entries; PATH/KEY prints only the value')
     .option('--at <version>', 'read this version instead of the head')
     .option('--reveal', 'decrypt sealed values; requires the publisher role and is audited')
-    .action(async (path: string, { at, reveal }: ReadOptions, command: Command) => {
-      const session = await openSession(command)
-      return printConfig(session, session.client(), path, { version: at, reveal })
-    })
-  addExamples(get, {
-    examples: [
-      ['konor config get /teams/payments', 'List all entries'],
-      ['konor config get /teams/payments/rate-limit', 'Print one raw value'],
-      ['konor config get /teams/payments/password --reveal', 'Decrypt a sealed value'],
-    ],
-    next: 'konor config set PATH KEY=VALUE.',
-  })
+    .example('konor config get /teams/payments', 'List all entries')
+    .example('konor config get /teams/payments/rate-limit', 'Print one raw value')
+    .example('konor config get /teams/payments/password --reveal', 'Decrypt a sealed value')
+    .next('konor config set PATH KEY=VALUE.')
+    .run((session, path: string, { at, reveal }: ReadOptions) =>
+      printConfig(session, session.client(), path, { version: at, reveal }),
+    )
 
-  const history = config
+  config
     .command('history')
     .summary('show the change history of a ConfigSet')
     .argument('<path>', 'ConfigSet path')
-    .action(async (path: string, _options: object, command: Command) => {
-      const session = await openSession(command)
-      const route = `/api/v1/history${configRoute(path).slice('/api/v1/config'.length, -1)}`
-      const versions = await session.client().list<HistoryView>(route, { changes: true })
+    .example(
+      'konor config history /teams/payments',
+      'List each change with its author and outcome, newest first',
+    )
+    .next('konor config get PATH --at N.')
+    .run(async (session, path: string) => {
+      const versions = await session.client().list<HistoryView>(historyRoute(path), { changes: true })
       await session.print({
         data: versions,
         names: versions.map(({ version }) => `configset${path}@${version}`),
         text: isWide => renderHistory(versions, isWide, session.io),
       })
     })
-  addExamples(history, {
-    examples: [
-      ['konor config history /teams/payments', 'List each change with its author and outcome, newest first'],
-    ],
-    next: 'konor config get PATH --at N.',
-  })
 }
 
-function declareWrites(config: Command): void {
-  const set = config
+function declareWrites(config: CliCommand): void {
+  config
     .command('set')
     .summary('set keys in one job')
     .argument('<path>', 'ConfigSet path')
@@ -116,7 +108,15 @@ function declareWrites(config: Command): void {
       'roll back the running rollout and replace queued changes to the same keys, instead of waiting',
     )
     .option('--wait', 'wait for the job to finish')
-    .action(async (path: string, entries: readonly string[], options: WriteOptions, command: Command) => {
+    .example('konor config set /teams/payments rate-limit=1000 region=eu', 'Set a number and a string')
+    .example('konor config set /teams/payments --string port=8080', 'Set a string that looks like a number')
+    .example('konor config set /teams/web nginx.conf=@nginx.conf', 'Store a whole file as one value')
+    .example(
+      'konor config set /teams/shop db-password=@password.txt --seal',
+      'Store a secret as a sealed value',
+    )
+    .next('konor rollout status GROUP.')
+    .run((session, path: string, entries: readonly string[], options: WriteOptions) => {
       const asText = options.string === true
       const existingKeys = options.seal === true ? entries.filter(entry => !entry.includes('=')) : []
       const typed = entries.filter(entry => !existingKeys.includes(entry))
@@ -124,19 +124,10 @@ function declareWrites(config: Command): void {
       const named = [...existingKeys, ...Object.keys(set)]
       const sealing = options.seal === undefined ? {} : { [options.seal ? 'seal' : 'unseal']: named }
       const fromFile = keysFromFiles(typed, asText)
-      return change(command, { path, set, remove: [], ...sealing, fromFile }, options)
+      return change(session, { path, set, remove: [], ...sealing, fromFile }, options)
     })
-  addExamples(set, {
-    examples: [
-      ['konor config set /teams/payments rate-limit=1000 region=eu', 'Set a number and a string'],
-      ['konor config set /teams/payments --string port=8080', 'Set a string that looks like a number'],
-      ['konor config set /teams/web nginx.conf=@nginx.conf', 'Store a whole file as one value'],
-      ['konor config set /teams/shop db-password=@password.txt --seal', 'Store a secret as a sealed value'],
-    ],
-    next: 'konor rollout status GROUP.',
-  })
 
-  const rm = config
+  config
     .command('rm')
     .summary('remove keys in one job')
     .argument('<path>', 'ConfigSet path')
@@ -148,13 +139,11 @@ function declareWrites(config: Command): void {
       'roll back the running rollout and replace queued changes to the same keys, instead of waiting',
     )
     .option('--wait', 'wait for the job to finish')
-    .action(async (path: string, keys: readonly string[], options: WriteOptions, command: Command) =>
-      change(command, { path, set: {}, remove: keys, fromFile: new Set() }, options),
+    .example('konor config rm /teams/payments old-limit', 'Remove a key and roll out the removal')
+    .next('konor rollout status GROUP.')
+    .run((session, path: string, keys: readonly string[], options: WriteOptions) =>
+      change(session, { path, set: {}, remove: keys, fromFile: new Set() }, options),
     )
-  addExamples(rm, {
-    examples: [['konor config rm /teams/payments old-limit', 'Remove a key and roll out the removal']],
-    next: 'konor rollout status GROUP.',
-  })
 }
 
 /**
@@ -213,7 +202,7 @@ async function printConfig(
 async function noteChildPaths({ io }: Session, client: Client, path: string): Promise<void> {
   const query = { recursive: true }
   const sets = await client.list<{ readonly path: string }>(configRoute(path), query).catch(() => [])
-  const prefix = `/${path.split('/').filter(Boolean).join('/')}/`
+  const prefix = `${absolute(path)}/`
   const below = sets.map(set => set.path).filter(one => one.startsWith(prefix))
   if (below.length > 0) io.note(`ConfigSets under ${path}: ${namesText(below)}`)
 }
@@ -232,9 +221,8 @@ function listed(groups: readonly string[]): string {
   return `${groups.join(', ')} ${groups.length === 1 ? 'runs' : 'run'}`
 }
 
-async function change(command: Command, edit: Edit, options: WriteOptions): Promise<void> {
+async function change(session: Session, edit: Edit, options: WriteOptions): Promise<void> {
   const { path, set, remove, seal, unseal, fromFile } = edit
-  const session = await openSession(command)
   const client = session.client()
   const { ifVersion, from, supersede } = options
   for (const [flag, version] of Object.entries({ '--if-version': ifVersion, '--from': from }))

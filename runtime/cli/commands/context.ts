@@ -1,45 +1,48 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import process from 'node:process'
-import type { Command } from 'commander'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { listOf } from '../output/print.ts'
-import { openSession } from '../session.ts'
 import { contextNamed, readContexts, writeContexts } from '../settings/contexts.ts'
 import { contextsFile } from '../settings/default-paths.ts'
-import { addExamples } from '../command-help.ts'
+import type { CliCommand } from '../cli-command.ts'
+import { usageError } from '../arguments.ts'
 
 /** Variables that override the current context and are easily left set in a shell. */
 const OVERRIDING_VARIABLES = ['KONOR_URL', 'KONOR_API_KEY', 'KONOR_API_KEY_FILE']
 
-export function declareContext(program: Command): void {
-  const context = program.command('context').summary('manage saved central URLs and API key files')
-  context.description(
-    'Manage contexts. A context saves a central URL and an API key file under a name, for the current OS user.',
-  )
+export function declareContext(program: CliCommand): void {
+  const context = program
+    .command('context')
+    .summary('manage saved central URLs and API key files')
+    .description(
+      'Manage contexts. A context saves a central URL and an API key file under a name, for the current OS user.',
+    )
+    .example(
+      'konor context set prod --url https://konor.example:7600 --api-key-file ~/prod.key',
+      'Save a context',
+    )
+    .example('konor context use prod', 'Switch to that context')
+    .next('konor get groups, or --context NAME for one command.')
   declareSet(context)
   declareUse(context)
   declareList(context)
   declareRemove(context)
-  addExamples(context, {
-    examples: [
-      ['konor context set prod --url https://konor.example:7600 --api-key-file ~/prod.key', 'Save a context'],
-      ['konor context use prod', 'Switch to that context'],
-    ],
-    next: 'konor get groups, or --context NAME for one command.',
-  })
 }
 
-function declareSet(context: Command): void {
-  const set = context
+function declareSet(context: CliCommand): void {
+  context
     .command('set')
     .summary('save a context')
     .argument('<name>', 'context name')
-    .action(async (name: string, _options: object, command: Command) => {
-      const { settings, io } = await openSession(command)
+    .example(
+      'konor context set prod --url https://konor.example:7600 --api-key-file ~/prod.key',
+      'Save a URL and an API key file as prod',
+    )
+    .next('konor context use NAME.')
+    .run(({ settings, io }, name: string) => {
       const url = settings.text('url')
       if (url === undefined || settings.origin('url') === 'fallback')
-        throw new KonorError('KONOR_CLI_USAGE', 'missing --url: run konor context set NAME --url URL')
+        throw usageError('missing --url: run konor context set NAME --url URL')
       const keyFile = settings.text('api-key-file')
       if (keyFile !== undefined && !existsSync(keyFile)) io.note(`note: ${keyFile} does not exist yet`)
       const file = contextsFile(process.env)
@@ -48,24 +51,16 @@ function declareSet(context: Command): void {
       writeContexts(file, { current: name, ...before, contexts: { ...before.contexts, [name]: saved } })
       io.note(`context ${name} saved`)
     })
-  addExamples(set, {
-    examples: [
-      [
-        'konor context set prod --url https://konor.example:7600 --api-key-file ~/prod.key',
-        'Save a URL and an API key file as prod',
-      ],
-    ],
-    next: 'konor context use NAME.',
-  })
 }
 
-function declareUse(context: Command): void {
-  const use = context
+function declareUse(context: CliCommand): void {
+  context
     .command('use')
     .summary('switch to a context')
     .argument('<name>', 'context name')
-    .action(async (name: string, _options: object, command: Command) => {
-      const { io } = await openSession(command)
+    .example('konor context use prod', 'Use prod for later commands')
+    .next('konor get groups.')
+    .run(({ io }, name: string) => {
       const file = contextsFile(process.env)
       const contexts = readContexts(file)
       const { url } = contextNamed(contexts, name)
@@ -74,19 +69,16 @@ function declareUse(context: Command): void {
       const first = OVERRIDING_VARIABLES.filter(variable => (process.env[variable] ?? '') !== '')
       if (first.length > 0) io.note(`note: this shell overrides the context; unset ${first.join(' and ')}`)
     })
-  addExamples(use, {
-    examples: [['konor context use prod', 'Use prod for later commands']],
-    next: 'konor get groups.',
-  })
 }
 
-function declareList(context: Command): void {
-  const list = context
+function declareList(context: CliCommand): void {
+  context
     .command('ls')
     .alias('list')
     .summary('list contexts')
-    .action(async (_options: object, command: Command) => {
-      const session = await openSession(command)
+    .example('konor context ls', 'List contexts and show the current one')
+    .next('konor context use NAME.')
+    .run(async session => {
       const { current, contexts } = readContexts(contextsFile(process.env))
       const rows = Object.entries(contexts).map(([name, saved]) => ({
         name,
@@ -101,19 +93,16 @@ function declareList(context: Command): void {
       ]
       await session.print(listOf(rows, columns, ({ name }) => `context/${name}`))
     })
-  addExamples(list, {
-    examples: [['konor context ls', 'List contexts and show the current one']],
-    next: 'konor context use NAME.',
-  })
 }
 
-function declareRemove(context: Command): void {
-  const remove = context
+function declareRemove(context: CliCommand): void {
+  context
     .command('rm')
     .summary('remove a context')
     .argument('<name>', 'context name')
-    .action(async (name: string, _options: object, command: Command) => {
-      const { io } = await openSession(command)
+    .example('konor context rm old', 'Remove a context. Its key file remains')
+    .next('konor context ls.')
+    .run(({ io }, name: string) => {
       const file = contextsFile(process.env)
       const { current, contexts } = readContexts(file)
       contextNamed({ contexts }, name)
@@ -124,8 +113,4 @@ function declareRemove(context: Command): void {
       })
       io.note(`context ${name} removed`)
     })
-  addExamples(remove, {
-    examples: [['konor context rm old', 'Remove a context. Its key file remains']],
-    next: 'konor context ls.',
-  })
 }

@@ -1,11 +1,9 @@
-import type { Command } from 'commander'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { JobView } from '../../core/contract/views.ts'
-import { setCompletionWords, type ProgramParts, addExamples } from '../command-help.ts'
 import { printWarnings } from '../cli-io.ts'
 import { finishWrite } from '../follow-job.ts'
-import { openSession } from '../session.ts'
 import { supportedBy, resourceTypeNamed } from '../resources/resource-types.ts'
+import type { CliCommand, ProgramParts } from '../cli-command.ts'
+import { usageError } from '../arguments.ts'
 
 interface DeleteOptions {
   readonly wait?: boolean
@@ -15,10 +13,10 @@ interface DeleteOptions {
 
 const FORCED = new Set(['configset', 'group', 'namespace'])
 
-export function declareDelete(program: Command, parts: ProgramParts): void {
+export function declareDelete(program: CliCommand, parts: ProgramParts): void {
   const resources = supportedBy('delete', parts.resources)
   const names = resources.map(({ singular }) => singular)
-  const subcommand = program
+  program
     .command('delete')
     .summary('delete a resource')
     .description(
@@ -35,11 +33,18 @@ export function declareDelete(program: Command, parts: ProgramParts): void {
       'remove a deployment without running its engine. Its infrastructure may continue to exist',
     )
     .option('--wait', 'wait for the job to finish')
-    .action(async (kindName: string, name: string, options: DeleteOptions, command: Command) => {
-      const session = await openSession(command)
+    .completes(names)
+    .example('konor delete group payments-old --wait', 'Delete a group that has no nodes')
+    .example('konor delete configset /teams/payments/old', 'Delete a ConfigSet')
+    .example(
+      'konor delete deployment /shop/orders-db',
+      'Destroy a deployment after a publisher approves the plan',
+    )
+    .next('konor get KIND.')
+    .run(async (session, kindName: string, name: string, options: DeleteOptions) => {
       const resource = resourceTypeNamed(kindName, resources)
       if (options.forget === true && resource.singular !== 'deployment')
-        throw new KonorError('KONOR_CLI_USAGE', '--forget applies only to a deployment')
+        throw usageError('--forget applies only to a deployment')
       const client = session.client()
       const job = await client.write<JobView | undefined>('DELETE', resource.route(name), {
         // The routes for nodes and tokens neither need nor accept `force`.
@@ -58,13 +63,4 @@ export function declareDelete(program: Command, parts: ProgramParts): void {
       const named = `${resource.singular}/${name}`
       await session.print({ data, names: [named], text: () => `${named} deleted\n` })
     })
-  setCompletionWords(subcommand, names)
-  addExamples(subcommand, {
-    examples: [
-      ['konor delete group payments-old --wait', 'Delete a group that has no nodes'],
-      ['konor delete configset /teams/payments/old', 'Delete a ConfigSet'],
-      ['konor delete deployment /shop/orders-db', 'Destroy a deployment after a publisher approves the plan'],
-    ],
-    next: 'konor get KIND.',
-  })
 }

@@ -1,12 +1,10 @@
 import process from 'node:process'
-import type { Command } from 'commander'
-import { openSession } from '../session.ts'
-import { addExamples } from '../command-help.ts'
+import type { CliCommand } from '../cli-command.ts'
 
 const PARENT_POLL_MS = 1_000
 
-export function declareDemo(program: Command): void {
-  const subcommand = program
+export function declareDemo(program: CliCommand): void {
+  program
     .command('demo')
     .summary('run a demo cluster on this machine')
     .description(
@@ -14,18 +12,13 @@ export function declareDemo(program: Command): void {
         'and deploys a mock database. It then runs until you press Ctrl-C. All data is temporary.',
     )
     .option('--once', 'exit after the scripted steps, with code 0 if they succeeded')
-    .action(async (options: { readonly once?: boolean }, command: Command) => {
-      const { io } = await openSession(command)
+    .example('konor demo', 'Watch a rollout, then try commands from another terminal')
+    .example('konor demo --once', 'Run the demo as a smoke test')
+    .next('konor up starts a central with persistent data.')
+    .run(async ({ io }, options: { readonly once?: boolean }) => {
       const { runDemo } = await import('../demo/run-demo.ts')
       await runDemo({ io, once: options.once === true, interrupted: interruption() })
     })
-  addExamples(subcommand, {
-    examples: [
-      ['konor demo', 'Watch a rollout, then try commands from another terminal'],
-      ['konor demo --once', 'Run the demo as a smoke test'],
-    ],
-    next: 'konor up starts a central with persistent data.',
-  })
 }
 
 /** Resolves on the first Ctrl-C, SIGTERM or terminal hangup. A second signal exits at once. */

@@ -1,6 +1,3 @@
-import type { Command } from 'commander'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { isPath } from '../../../actors/vocabulary/names.ts'
 import type { DeploymentView, OfferView } from '../../core/contract/deployment-views.ts'
 import type { JobView } from '../../core/contract/views.ts'
 import { deploymentDocument } from '../../core/manifest/documents-in.ts'
@@ -9,12 +6,13 @@ import { jsonBody } from '../client/client.ts'
 import { unlessMissing } from '../../client/remote-error.ts'
 import { finishWrite } from '../follow-job.ts'
 import { parseFormValues, droppedEntries } from '../offer-form.ts'
-import { openSession } from '../session.ts'
 import { catalog, deployments } from '../resources/deployments.ts'
 import { typedEntries, versionIn } from '../typed-entries.ts'
-import { addExamples } from '../command-help.ts'
 import { dryRun } from './apply.ts'
 import { readState } from './state.ts'
+import type { CliCommand } from '../cli-command.ts'
+import { repeated, checkedPath, usageError } from '../arguments.ts'
+import type { Session } from '../session.ts'
 
 interface DeployOptions {
   readonly for?: readonly string[]
@@ -32,8 +30,8 @@ interface DeployOptions {
   readonly wait?: boolean
 }
 
-export function declareDeploy(program: Command): void {
-  const subcommand = program
+export function declareDeploy(program: CliCommand): void {
+  program
     .command('deploy')
     .summary('deploy an offer from the catalog')
     .description(
@@ -72,39 +70,30 @@ export function declareDeploy(program: Command): void {
       '--wait',
       'wait for the deployment and the rollout of its outputs; exit with code 8 if either does not succeed',
     )
-    .action(deploy)
-  addExamples(subcommand, {
-    examples: [
-      [
-        'konor deploy postgres /shop/orders-db size=small --for shop --wait',
-        'Deploy a database for the group shop',
-      ],
-      [
-        'konor deploy postgres /shop/orders-db --from network=/platform/network#id',
-        'Use an output of another deployment',
-      ],
-      ['konor deploy postgres /shop/orders-db size=large --dry-run', 'Preview an update'],
-      ['konor deploy postgres /shop/orders-db --state terraform.tfstate', 'Adopt an existing database'],
-      ['konor deploy postgres /shop/orders-db size=small -o yaml', 'Print the manifest to store in Git'],
-    ],
-    next: 'konor describe deployment PATH.',
-  })
+    .example(
+      'konor deploy postgres /shop/orders-db size=small --for shop --wait',
+      'Deploy a database for the group shop',
+    )
+    .example(
+      'konor deploy postgres /shop/orders-db --from network=/platform/network#id',
+      'Use an output of another deployment',
+    )
+    .example('konor deploy postgres /shop/orders-db size=large --dry-run', 'Preview an update')
+    .example('konor deploy postgres /shop/orders-db --state terraform.tfstate', 'Adopt an existing database')
+    .example('konor deploy postgres /shop/orders-db size=small -o yaml', 'Print the manifest to store in Git')
+    .next('konor describe deployment PATH.')
+    .run(deploy)
 }
 
 async function deploy(
+  session: Session,
   uses: string,
   path: string,
   entries: readonly string[],
   options: DeployOptions,
-  command: Command,
 ): Promise<void> {
-  const session = await openSession(command)
   const { io } = session
-  if (!isPath(path))
-    throw new KonorError(
-      'KONOR_CLI_USAGE',
-      `${JSON.stringify(path)}: expected a path such as /shop/orders-db`,
-    )
+  checkedPath(path)
   const client = session.client()
   const offer = await client.get<OfferView>(catalog.route(uses))
   const before = await unlessMissing(client.get<DeploymentView>(deployments.route(path)))
@@ -128,10 +117,7 @@ async function deploy(
     io.note(`warning: ${entry} was set before and is omitted now`)
   if (session.format === 'yaml') {
     if (once !== undefined)
-      throw new KonorError(
-        'KONOR_CLI_USAGE',
-        '-o yaml cannot be combined with --state, --adopt, --replace or --force-conflicts',
-      )
+      throw usageError('-o yaml cannot be combined with --state, --adopt, --replace or --force-conflicts')
     await session.print({ data: document, names: [], text: () => '' })
     return io.note('nothing was deployed; apply this manifest with: konor apply -f FILE')
   }
@@ -160,10 +146,6 @@ async function oneTimeOptions({ state, adopt, replace, forceConflicts }: DeployO
     state: state === undefined ? state : await readState(state),
   }
   return Object.values(given).some(value => value !== undefined) ? given : undefined
-}
-
-function repeated(one: string, before: readonly string[] = []): readonly string[] {
-  return [...before, one]
 }
 
 function namesIn(words: readonly string[] | undefined): readonly string[] | undefined {

@@ -1,22 +1,21 @@
-import type { Command } from 'commander'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { DiffView } from '../../core/contract/views.ts'
 import type { FleetDiffView } from '../../core/contract/fleet-views.ts'
 import type { DeploymentView } from '../../core/contract/deployment-views.ts'
 import { deploymentDocument } from '../../core/manifest/documents-in.ts'
-import { jsonBody } from '../client/client.ts'
 import { mayChange } from '../../core/contract/deployment-views.ts'
 import { previewText } from '../output/deployment-text.ts'
 import { deployments } from '../resources/deployments.ts'
 import { ExitWith } from '../run-program.ts'
 import { fileOption, manifestBody } from '../manifest-files.ts'
 import { renderDiff, renderFleetDiff } from '../output/render-diff.ts'
-import { openSession, type Session } from '../session.ts'
-import { setCompletionWords, addExamples } from '../command-help.ts'
+import type { Session } from '../session.ts'
 import { printWarnings } from '../cli-io.ts'
 import { type PruneFlags, pruneQuery, addPruneOptions } from '../prune-options.ts'
+import type { CliCommand } from '../cli-command.ts'
+import { usageError } from '../arguments.ts'
+import { jsonBody } from '../client/client.ts'
 
-export function declareDiff(program: Command): void {
+export function declareDiff(program: CliCommand): void {
   const subcommand = program
     .command('diff')
     .summary('show what manifests would change')
@@ -26,47 +25,37 @@ export function declareDiff(program: Command): void {
     .addOption(fileOption().makeOptionMandatory(false))
     .argument('[kind]', '"deployment", to check one deployment for drift')
     .argument('[path]', 'deployment path')
-    .action(
-      async (kind: string | undefined, path: string | undefined, options: PruneFlags, command: Command) => {
-        const session = await openSession(command)
-        const query = pruneQuery(options)
-        if (kind !== undefined) {
-          if (kind === 'deployment' && path !== undefined && options.file === undefined)
-            return diffDeployment(session, path)
-          throw new KonorError(
-            'KONOR_CLI_USAGE',
-            'expected konor diff -f FILE, or konor diff deployment PATH',
-          )
-        }
-        if (options.file === undefined) return diffFleet(session)
-        const body = await manifestBody(options, session.io)
-        const diff = await session.client(body).write<DiffView>('POST', '/api/v1/diff', { body, query })
-        const names = [
-          ...diff.sets.map(({ path }) => `configset${path}`),
-          ...(diff.documents ?? []).map(({ address }) => address),
-          ...new Set(diff.groups.map(({ group }) => `group/${group}`)),
-          ...(diff.deployments ?? []).filter(mayChange).map(({ path }) => `deployment${path}`),
-        ]
-        await session.print({
-          data: diff,
-          names: [...new Set(names)],
-          text: () => renderDiff(diff, session.io),
-        })
-        printWarnings(session.io, diff)
-        if (diff.changed) throw new ExitWith(1)
-      },
-    )
+    .completes(['deployment'])
+    .example('konor diff -f payments.yaml', 'Preview the changes in a file')
+    .example('konor diff deployment /shop/orders-db', 'Check a deployment for drift')
+    .example('konor diff', 'Preview a takeover after a restore')
+    .example('konor diff -f manifests/ && echo up to date', 'Check for changes in a script')
+    .next('konor apply -f FILE --wait.')
+    .run(async (session, kind: string | undefined, path: string | undefined, options: PruneFlags) => {
+      const query = pruneQuery(options)
+      if (kind !== undefined) {
+        if (kind === 'deployment' && path !== undefined && options.file === undefined)
+          return diffDeployment(session, path)
+        throw usageError('expected konor diff -f FILE, or konor diff deployment PATH')
+      }
+      if (options.file === undefined) return diffFleet(session)
+      const body = await manifestBody(options, session.io)
+      const diff = await session.client(body).write<DiffView>('POST', '/api/v1/diff', { body, query })
+      const names = [
+        ...diff.sets.map(({ path }) => `configset${path}`),
+        ...(diff.documents ?? []).map(({ address }) => address),
+        ...new Set(diff.groups.map(({ group }) => `group/${group}`)),
+        ...(diff.deployments ?? []).filter(mayChange).map(({ path }) => `deployment${path}`),
+      ]
+      await session.print({
+        data: diff,
+        names: [...new Set(names)],
+        text: () => renderDiff(diff, session.io),
+      })
+      printWarnings(session.io, diff)
+      if (diff.changed) throw new ExitWith(1)
+    })
   addPruneOptions(subcommand)
-  setCompletionWords(subcommand, ['deployment'])
-  addExamples(subcommand, {
-    examples: [
-      ['konor diff -f payments.yaml', 'Preview the changes in a file'],
-      ['konor diff deployment /shop/orders-db', 'Check a deployment for drift'],
-      ['konor diff', 'Preview a takeover after a restore'],
-      ['konor diff -f manifests/ && echo up to date', 'Check for changes in a script'],
-    ],
-    next: 'konor apply -f FILE --wait.',
-  })
 }
 
 async function diffDeployment(session: Session, path: string): Promise<void> {
@@ -90,8 +79,7 @@ async function diffFleet(session: Session): Promise<void> {
   const { changed, groups, look: recovery } = diff
   // A script that forgot `-f` must not get a "no changes" result.
   if (recovery === undefined && !changed)
-    throw new KonorError(
-      'KONOR_CLI_USAGE',
+    throw usageError(
       'specify manifests with -f: this central is the leader, and no node has reported a revision that it lacks',
     )
   const names = groups.map(({ group }) => `group/${group}`)

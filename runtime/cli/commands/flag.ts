@@ -1,23 +1,25 @@
 import type { Command } from 'commander'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { CompiledFlag } from '../../../agent/openfeature/flagd-flag.ts'
 import { flagProblem } from '../../core/manifest/flags/check-flag.ts'
 import { type Fields, FLAG_KEY, isFields, isFlagEntry } from '../../core/manifest/flags/flag.ts'
 import { flagd } from '../../core/manifest/flags/flagd-library.ts'
 import { visibleText } from '../../lib/ports/printable-text.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
-import { addExamples } from '../command-help.ts'
 import { openSession, type Session } from '../session.ts'
 import { keyAt } from './config.ts'
+import type { CliCommand } from '../cli-command.ts'
+import { usageError } from '../arguments.ts'
 
 interface EvalOptions {
   readonly at?: string
   readonly reveal?: boolean
 }
 
-export function declareFlag(program: Command): void {
-  const flag = program.command('flag').summary('evaluate feature flags')
-  flag.description('Evaluate feature flags. A flag is an entry, so konor config and konor apply change it.')
+export function declareFlag(program: CliCommand): void {
+  const flag = program
+    .command('flag')
+    .summary('evaluate feature flags')
+    .description('Evaluate feature flags. A flag is an entry, so konor config and konor apply change it.')
   // The program consumes every --context, because that is also a global option.
   const contexts: string[] = []
   program.on('option:context', (value: string) => contexts.push(value))
@@ -39,15 +41,12 @@ export function declareFlag(program: Command): void {
       return printEvaluation(await openSession(command), path, context, options)
     })
   for (const command of [flag, evaluate])
-    addExamples(command, {
-      examples: [
-        [
-          `konor flag eval /shop/new-checkout --context '{"targetingKey":"user-1"}'`,
-          'Evaluate a flag for one user',
-        ],
-      ],
-      next: 'konor config set PATH KEY=@FILE changes the flag.',
-    })
+    command
+      .example(
+        `konor flag eval /shop/new-checkout --context '{"targetingKey":"user-1"}'`,
+        'Evaluate a flag for one user',
+      )
+      .next('konor config set PATH KEY=@FILE changes the flag.')
 }
 
 function isJsonLike(text: string): boolean {
@@ -61,17 +60,18 @@ async function printEvaluation(
   options: EvalOptions,
 ): Promise<void> {
   const query = { version: options.at, reveal: options.reveal }
-  const noPath = usage(`expected PATH/KEY, such as /shop/new-checkout, found ${path}`)
+  const noPath = usageError(`expected PATH/KEY, such as /shop/new-checkout, found ${path}`)
   const { key, value: entry, running = [] } = await keyAt(session.client(), path, query, noPath)
-  if (isSealed(entry)) throw usage(`${path} is sealed: add --reveal to evaluate it`)
-  if (!isFlagEntry(entry)) throw usage(`${path} is not a flag: expected a value of the form { "$flag": … }`)
+  if (isSealed(entry)) throw usageError(`${path} is sealed: add --reveal to evaluate it`)
+  if (!isFlagEntry(entry))
+    throw usageError(`${path} is not a flag: expected a value of the form { "$flag": … }`)
   const problem = flagProblem(entry, [])
   if (problem !== undefined)
-    throw usage(`${path} is not a valid flag: ${problem.pointer}: ${problem.message}`)
+    throw usageError(`${path} is not a valid flag: ${problem.pointer}: ${problem.message}`)
   const { compileFlag } = await import('../../../agent/openfeature/flagd-flag.ts')
   const result = compileFlag(flagd(), key, entry[FLAG_KEY])(context as Parameters<CompiledFlag>[0])
   if (result.errorCode !== undefined)
-    throw usage(`cannot evaluate ${path} for this context: ${result.errorMessage}`)
+    throw usageError(`cannot evaluate ${path} for this context: ${result.errorMessage}`)
   const { value = null, variant = null, reason } = result
   const others = running.flatMap(({ groups }) => groups)
   if (others.length > 0)
@@ -93,11 +93,7 @@ function contextIn(text: string): Fields {
     // The error below explains the format.
   }
   if (isFields(context) && typeof (context['targetingKey'] ?? '') === 'string') return context
-  throw usage(
+  throw usageError(
     `--context expects a JSON object whose targetingKey is a string, such as '{"targetingKey":"user-1"}'`,
   )
-}
-
-function usage(message: string): KonorError {
-  return new KonorError('KONOR_CLI_USAGE', message)
 }

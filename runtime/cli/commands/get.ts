@@ -1,10 +1,8 @@
-import type { Command } from 'commander'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { setCompletionWords, type ProgramParts, addExamples } from '../command-help.ts'
-import { openSession } from '../session.ts'
 import type { ResourceType } from '../resources/resource-type.ts'
 import { supportedBy, resourceTypeNamed } from '../resources/resource-types.ts'
 import { groupValues } from '../resources/group-values.ts'
+import type { CliCommand, ProgramParts } from '../cli-command.ts'
+import { usageError } from '../arguments.ts'
 
 type Flags = Readonly<Record<string, string | true>>
 
@@ -15,10 +13,10 @@ const EMPTY_LIST_NOTES: Readonly<Record<string, string>> = {
   quota: 'no quotas found; a Namespace sets them in spec.quota',
 }
 
-export function declareGet(program: Command, parts: ProgramParts): void {
+export function declareGet(program: CliCommand, parts: ProgramParts): void {
   const resources = supportedBy('get', parts.resources)
   const names = [...resources.map(({ plural }) => plural), 'values']
-  const subcommand = program
+  program
     .command('get')
     .summary('list resources, or show one')
     .description(
@@ -41,47 +39,45 @@ export function declareGet(program: Command, parts: ProgramParts): void {
     .option('--action <action>', 'filter the audit log by action, such as config.change')
     .option('--from <time>', 'start time for the audit log, such as 2026-01-31T12:00:00Z')
     .option('--to <time>', 'end time for the audit log')
-    .action(
-      async (kindName: string, name: string | undefined, { node, ...flags }: Flags, command: Command) => {
-        const session = await openSession(command)
-        if (kindName === 'values') {
-          filterOf(flags, undefined, resources)
-          return session.print(await groupValues(session.client(), name, node?.toString()))
-        }
-        if (node !== undefined)
-          throw new KonorError('KONOR_CLI_USAGE', '--node applies only to konor get values GROUP')
-        const resource = resourceTypeNamed(kindName, resources)
-        const filter = filterOf(flags, name === undefined ? resource : undefined, resources)
-        const client = session.client()
-        const found =
-          name === undefined
-            ? await (session.format === 'yaml' && resource.whole !== undefined
-                ? resource.whole(client)
-                : resource.list(client, session.format === 'wide', filter))
-            : await resource.one(client, name)
-        await session.print(found)
-        if (found.names.length > 0) return
-        if (Object.keys(filter).length > 0) return session.io.note('no matches found')
-        session.io.note(EMPTY_LIST_NOTES[resource.singular] ?? `no ${resource.plural} found`)
-      },
+    .completes(names)
+    .example('konor get groups', 'List all groups with their state')
+    .example('konor get jobs', 'List changes and their authors')
+    .example('konor get nodes -o wide', 'List nodes with their labels, platform and health')
+    .example('konor get group payments-prod -o json', 'Print one group as JSON')
+    .example('konor get values payments-prod', "List a group's values, each with the path that it comes from")
+    .example('konor get catalog', 'List the offers that your teams may deploy')
+    .example(
+      'konor get deployments --below /shop --state failed,unknown',
+      'List deployments that need attention',
     )
-  setCompletionWords(subcommand, names)
-  addExamples(subcommand, {
-    examples: [
-      ['konor get groups', 'List all groups with their state'],
-      ['konor get jobs', 'List changes and their authors'],
-      ['konor get nodes -o wide', 'List nodes with their labels, platform and health'],
-      ['konor get group payments-prod -o json', 'Print one group as JSON'],
-      ['konor get values payments-prod', "List a group's values, each with the path that it comes from"],
-      ['konor get catalog', 'List the offers that your teams may deploy'],
-      ['konor get deployments --below /shop --state failed,unknown', 'List deployments that need attention'],
-      ['konor get dependencies /platform/network', "Show a deployment's dependencies and dependents"],
-      ['konor get dependencies -o svg > graph.svg', 'Draw the dependency graph'],
-      ['konor get jobs -o name', 'Print names for a script'],
-      ['konor get audit --actor key/ana --from 2026-01-31T00:00:00Z', 'Show the audit log for one API key'],
-    ],
-    next: 'konor describe KIND NAME.',
-  })
+    .example('konor get dependencies /platform/network', "Show a deployment's dependencies and dependents")
+    .example('konor get dependencies -o svg > graph.svg', 'Draw the dependency graph')
+    .example('konor get jobs -o name', 'Print names for a script')
+    .example(
+      'konor get audit --actor key/ana --from 2026-01-31T00:00:00Z',
+      'Show the audit log for one API key',
+    )
+    .next('konor describe KIND NAME.')
+    .run(async (session, kindName: string, name: string | undefined, { node, ...flags }: Flags) => {
+      if (kindName === 'values') {
+        filterOf(flags, undefined, resources)
+        return session.print(await groupValues(session.client(), name, node?.toString()))
+      }
+      if (node !== undefined) throw usageError('--node applies only to konor get values GROUP')
+      const resource = resourceTypeNamed(kindName, resources)
+      const filter = filterOf(flags, name === undefined ? resource : undefined, resources)
+      const client = session.client()
+      const found =
+        name === undefined
+          ? await (session.format === 'yaml' && resource.whole !== undefined
+              ? resource.whole(client)
+              : resource.list(client, session.format === 'wide', filter))
+          : await resource.one(client, name)
+      await session.print(found)
+      if (found.names.length > 0) return
+      if (Object.keys(filter).length > 0) return session.io.note('no matches found')
+      session.io.note(EMPTY_LIST_NOTES[resource.singular] ?? `no ${resource.plural} found`)
+    })
 }
 
 /** Converts the flags to a query. Each flag must be a filter of the listed resource type. */
@@ -94,5 +90,5 @@ function filterOf(
   if (stray === undefined)
     return Object.fromEntries(Object.entries(flags).map(([flag, value]) => [flag, String(value)]))
   const { plural } = resources.find(({ filters }) => filters?.includes(stray)) ?? {}
-  throw new KonorError('KONOR_CLI_USAGE', `--${stray} applies only to konor get ${plural} without a name`)
+  throw usageError(`--${stray} applies only to konor get ${plural} without a name`)
 }

@@ -1,46 +1,46 @@
-import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { GossipView } from '../../core/contract/fleet-views.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { retryingClient } from '../client/client.ts'
 import { gossipMemberColumns } from '../output/columns.ts'
 import { renderTable } from '../output/print.ts'
-import { openSession, type Session } from '../session.ts'
+import type { Session } from '../session.ts'
 import { sleep } from '../sleep.ts'
-import { addExamples } from '../command-help.ts'
+import type { CliCommand } from '../cli-command.ts'
 
 const STATUS_ROUTE = '/api/v1/gossip'
 const ROTATION_ROUTE = '/api/v1/gossip/rotation'
 const POLL_MS = 500
 
-export function declareGossip(program: Command): void {
-  const gossip = program.command('gossip').summary('show gossip members or rotate the gossip key')
-  gossip.description('Show gossip members, or rotate the key that encrypts gossip packets.')
-  const status = gossip
+export function declareGossip(program: CliCommand): void {
+  const gossip = program
+    .command('gossip')
+    .summary('show gossip members or rotate the gossip key')
+    .description('Show gossip members, or rotate the key that encrypts gossip packets.')
+    .example('konor gossip status', 'List members and their liveness')
+    .next('konor gossip status.')
+  gossip
     .command('status')
     .summary('show gossip members, health and key status')
-    .action(async (_options: object, command: Command) => {
-      const session = await openSession(command)
+    .example('konor gossip status', 'List members, unhealthy ones first')
+    .example('konor gossip status -o json', 'Include key IDs and round-trip times')
+    .next('konor describe node NAME.')
+    .run(async session => {
       await printGossip(session, await session.client().get<GossipView>(STATUS_ROUTE))
     })
-  addExamples(status, {
-    examples: [
-      ['konor gossip status', 'List members, unhealthy ones first'],
-      ['konor gossip status -o json', 'Include key IDs and round-trip times'],
-    ],
-    next: 'konor describe node NAME.',
-  })
 
-  const rotate = gossip
+  gossip
     .command('rotate')
     .summary('rotate the gossip key without downtime')
     .description(
       'Rotate the gossip key without downtime. Every member first installs the new key, then starts to use it, then removes the old key.',
     )
     .option('--wait', 'wait for the rotation to finish')
-    .action(async (options: { readonly wait?: boolean }, command: Command) => {
-      const session = await openSession(command)
-      const started = await session.client().write<GossipView>('POST', ROTATION_ROUTE)
+    .example('konor gossip rotate', 'Replace a key that may have leaked')
+    .example('konor gossip rotate --wait --timeout 5m', 'Rotate in a script')
+    .next('konor gossip status.')
+    .run(async (session, options: { readonly wait?: boolean }) => {
+      const started = await session.client().post<GossipView>(ROTATION_ROUTE)
       if (options.wait !== true) {
         session.io.note(
           `rolling out key ${started.keys.generation}; check progress with: konor gossip status`,
@@ -49,17 +49,6 @@ export function declareGossip(program: Command): void {
       }
       await printGossip(session, await untilSettled(session, started.keys.generation))
     })
-  addExamples(rotate, {
-    examples: [
-      ['konor gossip rotate', 'Replace a key that may have leaked'],
-      ['konor gossip rotate --wait --timeout 5m', 'Rotate in a script'],
-    ],
-    next: 'konor gossip status.',
-  })
-  addExamples(gossip, {
-    examples: [['konor gossip status', 'List members and their liveness']],
-    next: 'konor gossip status.',
-  })
 }
 
 async function printGossip(session: Session, view: GossipView): Promise<void> {

@@ -1,4 +1,3 @@
-import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { JobLogView } from '../../core/contract/deployment-views.ts'
 import type { JobView } from '../../core/contract/views.ts'
@@ -7,24 +6,26 @@ import { type Client, retryingClient } from '../client/client.ts'
 import { readEventStream } from '../../client/event-stream.ts'
 import { RemoteError } from '../../client/remote-error.ts'
 import { printJobStatus } from '../follow-job.ts'
-import { openSession, type Session } from '../session.ts'
+import type { Session } from '../session.ts'
 import { sleep } from '../sleep.ts'
-import { addExamples } from '../command-help.ts'
+import type { CliCommand } from '../cli-command.ts'
+import { jobRoute } from '../client/routes.ts'
 
 const RECONNECT_MS = 500
 
 type LogLine = Pick<JobLogView['parts'][number], 'path' | 'step' | 'on'> & { readonly line: string }
 
-export function declareJobLog(job: Command): void {
-  const log = job
+export function declareJobLog(job: CliCommand): void {
+  job
     .command('log')
     .summary("print the engine output of a job's deployments")
     .argument('<id>', 'job ID')
     .option('-f, --follow', 'stream the output until the job finishes')
-    .action(async (id: string, options: { readonly follow?: boolean }, command: Command) => {
-      const session = await openSession(command)
+    .example('konor job log 01J… --follow', 'Stream the output of the plan and the apply')
+    .next('konor describe deployment PATH.')
+    .run(async (session, id: string, options: { readonly follow?: boolean }) => {
       const client = session.client()
-      const route = `/api/v1/jobs/${encodeURIComponent(id)}`
+      const route = jobRoute(id)
       const view = await client.get<JobView>(route)
       if (view.deployments === undefined)
         session.io.note(
@@ -36,10 +37,6 @@ export function declareJobLog(job: Command): void {
       const lines = data.parts.flatMap(({ lines, ...part }) => lines.map(line => ({ ...part, line })))
       await session.print({ data, names: [`job/${id}`], text: () => lines.map(createLineText()).join('') })
     })
-  addExamples(log, {
-    examples: [['konor job log 01J… --follow', 'Stream the output of the plan and the apply']],
-    next: 'konor describe deployment PATH.',
-  })
 }
 
 /** Formats log lines, with a heading at the start of each step. */

@@ -1,39 +1,38 @@
-import type { Command } from 'commander'
 import { visibleText } from '../../lib/ports/printable-text.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { JobView } from '../../core/contract/views.ts'
-import { jsonBody } from '../client/client.ts'
 import { finishWrite, refuseIfSucceeded, printJobStatus } from '../follow-job.ts'
 import { watchRetry } from '../node-responses.ts'
 import { jobColumns } from '../output/columns.ts'
 import { oneOf } from '../output/print.ts'
-import { openSession } from '../session.ts'
-import { addExamples } from '../command-help.ts'
 import { declareJobLog } from './job-log.ts'
+import type { CliCommand } from '../cli-command.ts'
+import { jobRoute } from '../client/routes.ts'
 
-export function declareJob(program: Command): void {
-  const job = program.command('job').summary('show, cancel or retry a job, or read its log')
-  job.description(
-    'Show, cancel or retry a job, or read its log. Every change runs as a job. `konor get jobs` lists the job IDs.',
-  )
+export function declareJob(program: CliCommand): void {
+  const job = program
+    .command('job')
+    .summary('show, cancel or retry a job, or read its log')
+    .description(
+      'Show, cancel or retry a job, or read its log. Every change runs as a job. `konor get jobs` lists the job IDs.',
+    )
+    .example('konor job show 01J…', "Show a job's state and outcomes")
+    .next('konor describe job ID.')
   declareShow(job)
   declareJobLog(job)
   declareCancel(job)
   declareRetry(job)
-  addExamples(job, {
-    examples: [['konor job show 01J…', "Show a job's state and outcomes"]],
-    next: 'konor describe job ID.',
-  })
 }
 
-function declareShow(job: Command): void {
-  const show = job
+function declareShow(job: CliCommand): void {
+  job
     .command('show')
     .summary('show a job')
     .argument('<id>', 'job ID')
-    .action(async (id: string, _options: object, command: Command) => {
-      const session = await openSession(command)
-      const view = await session.client().get<JobView>(`/api/v1/jobs/${encodeURIComponent(id)}`)
+    .example('konor job show 01J… -o yaml', 'Print every field of a job')
+    .next('konor describe job ID.')
+    .run(async (session, id: string) => {
+      const view = await session.client().get<JobView>(jobRoute(id))
       await session.print(oneOf(view, jobColumns, `job/${id}`))
       if (view.message !== undefined) session.io.note(`message: ${visibleText(view.message)}`)
       if (view.state === 'failed' && view.reason !== undefined)
@@ -41,64 +40,44 @@ function declareShow(job: Command): void {
       if (view.supersededBy !== undefined) session.io.note(`superseded by job ${view.supersededBy}`)
       printJobStatus(session.io, view)
     })
-  addExamples(show, {
-    examples: [['konor job show 01J… -o yaml', 'Print every field of a job']],
-    next: 'konor describe job ID.',
-  })
 }
 
-function declareCancel(job: Command): void {
-  const cancel = job
+function declareCancel(job: CliCommand): void {
+  job
     .command('cancel')
     .summary('cancel a job')
     .argument('<id>', 'job ID')
     .option('--abort', 'also stop running rollouts, and roll back uncommitted revisions')
     .option('--wait', 'wait for the job to finish')
-    .action(
-      async (
-        id: string,
-        options: { readonly abort?: boolean; readonly wait?: boolean },
-        command: Command,
-      ) => {
-        const session = await openSession(command)
-        const client = session.client()
-        const mode = options.abort === true ? 'abort-and-observe' : 'stop-after-current'
-        const view = await client.write<JobView>('POST', `/api/v1/jobs/${encodeURIComponent(id)}/cancel`, {
-          body: jsonBody({ mode }),
-        })
-        const [warning] = view.warnings ?? []
-        if (warning !== undefined) throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', warning)
-        const ended = await finishWrite(session, client, view, options, 'any-end')
-        refuseIfSucceeded(ended)
-      },
-    )
-  addExamples(cancel, {
-    examples: [
-      ['konor job cancel 01J…', 'Cancel a queued job'],
-      ['konor job cancel 01J… --abort', 'Cancel a job that is rolling out'],
-    ],
-    next: 'konor job show ID.',
-  })
+    .example('konor job cancel 01J…', 'Cancel a queued job')
+    .example('konor job cancel 01J… --abort', 'Cancel a job that is rolling out')
+    .next('konor job show ID.')
+    .run(async (session, id: string, options: { readonly abort?: boolean; readonly wait?: boolean }) => {
+      const client = session.client()
+      const mode = options.abort === true ? 'abort-and-observe' : 'stop-after-current'
+      const view = await client.post<JobView>(`${jobRoute(id)}/cancel`, { mode })
+      const [warning] = view.warnings ?? []
+      if (warning !== undefined) throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', warning)
+      const ended = await finishWrite(session, client, view, options, 'any-end')
+      refuseIfSucceeded(ended)
+    })
 }
 
-function declareRetry(job: Command): void {
-  const retry = job
+function declareRetry(job: CliCommand): void {
+  job
     .command('retry')
     .summary('retry a paused or failed job')
     .argument('<id>', 'job ID')
     .option('--wait', 'wait for the job to finish')
-    .action(async (id: string, options: { readonly wait?: boolean }, command: Command) => {
-      const session = await openSession(command)
+    .example('konor job retry 01J… --wait', 'Retry a job and wait for it')
+    .next('konor job show ID.')
+    .run(async (session, id: string, options: { readonly wait?: boolean }) => {
       const client = session.client()
-      const route = `/api/v1/jobs/${encodeURIComponent(id)}`
+      const route = jobRoute(id)
       const [one] = options.wait === true ? (await client.get<JobView>(route)).groups : []
       const awaitNodes = one === undefined ? undefined : await watchRetry(session, client, one.group)
-      const view = await client.write<JobView>('POST', `${route}/retry`)
+      const view = await client.post<JobView>(`${route}/retry`)
       const ended = await finishWrite(session, client, view, options)
       await awaitNodes?.(ended)
     })
-  addExamples(retry, {
-    examples: [['konor job retry 01J… --wait', 'Retry a job and wait for it']],
-    next: 'konor job show ID.',
-  })
 }

@@ -1,15 +1,14 @@
-import type { Command } from 'commander'
 import process from 'node:process'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { CopySource } from '../../journal/copy-journal.ts'
 import type { JournalReport } from '../../journal/verify-journal.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../lib/ports/node/node-random.ts'
 import { ExitWith } from '../run-program.ts'
-import { openSession, type Session } from '../session.ts'
+import type { Session } from '../session.ts'
 import { defaultDataDir } from '../settings/default-paths.ts'
-import { addExamples } from '../command-help.ts'
+import type { CliCommand } from '../cli-command.ts'
+import { sequence } from '../arguments.ts'
 
 const UNFINISHED = 'UNFINISHED: the records are intact, but `konor journal copy` did not complete'
 
@@ -17,50 +16,49 @@ interface DataOptions {
   readonly data?: string
 }
 
-export function declareJournal(program: Command): void {
-  const journal = program.command('journal').summary('verify, export or copy a journal')
-  journal.description('Verify, export or copy a journal. These commands do not modify the source journal.')
+export function declareJournal(program: CliCommand): void {
+  const journal = program
+    .command('journal')
+    .summary('verify, export or copy a journal')
+    .description('Verify, export or copy a journal. These commands do not modify the source journal.')
+    .example('konor journal verify --data DIR', 'Verify every record, hash link and blob')
+    .next('konor backup FILE.')
   declareVerify(journal)
   declareExport(journal)
   declareCopy(journal)
-  addExamples(journal, {
-    examples: [['konor journal verify --data DIR', 'Verify every record, hash link and blob']],
-    next: 'konor backup FILE.',
-  })
 }
 
-function declareVerify(journal: Command): void {
-  const verify = journal
+function declareVerify(journal: CliCommand): void {
+  journal
     .command('verify')
     .summary('verify every record; exit with code 1 if the journal is damaged')
     .argument('[backup]', 'backup file to verify instead of a data directory')
     .option('--data <dir>', 'data directory')
-    .action(async (backup: string | undefined, options: DataOptions, command: Command) => {
-      const session = await openSession(command)
+    .example('konor journal verify --data DIR', 'Verify the journal of a running or stopped central')
+    .example('konor journal verify monday.backup', 'Verify a backup')
+    .next('konor restore FILE --data DIR, if the journal is damaged.')
+    .run(async (session, backup: string | undefined, options: DataOptions) => {
       const { verifyBackup, verifyDataDirectory } = await import('../../journal/verify-journal.ts')
       const report =
         backup === undefined ? await verifyDataDirectory(dataDirOf(options)) : await verifyBackup(backup)
       await printReport(session, report)
       if (report.problemCount > 0 || report.isUnfinishedCopy === true) throw new ExitWith(1)
     })
-  addExamples(verify, {
-    examples: [
-      ['konor journal verify --data DIR', 'Verify the journal of a running or stopped central'],
-      ['konor journal verify monday.backup', 'Verify a backup'],
-    ],
-    next: 'konor restore FILE --data DIR, if the journal is damaged.',
-  })
 }
 
-function declareExport(journal: Command): void {
-  const subcommand = journal
+function declareExport(journal: CliCommand): void {
+  journal
     .command('export')
     .summary('export records as JSON lines')
     .option('--data <dir>', 'data directory')
     .option('--from <seq>', 'first sequence number')
     .option('--to <seq>', 'last sequence number')
-    .action(async (options: DataOptions & { from?: string; to?: string }, command: Command) => {
-      const { io } = await openSession(command)
+    .example(
+      'konor journal export --data DIR --from 100 | jq .payload',
+      'Print the payloads from record 100 on',
+    )
+    .next('konor journal verify.')
+    .run(async ({ io }, options: DataOptions & { from?: string; to?: string }) => {
       const [from, to] = [sequence('--from', options.from), sequence('--to', options.to)]
       const { inspectJournal } = await import('../../journal/inspect-journal.ts')
       const { exportJournal } = await import('../../journal/export-journal.ts')
@@ -68,12 +66,6 @@ function declareExport(journal: Command): void {
         for await (const line of exportJournal(opened, from, to)) await io.outWhenRead(line)
       })
     })
-  addExamples(subcommand, {
-    examples: [
-      ['konor journal export --data DIR --from 100 | jq .payload', 'Print the payloads from record 100 on'],
-    ],
-    next: 'konor journal verify.',
-  })
 }
 
 interface CopyOptions {
@@ -82,8 +74,8 @@ interface CopyOptions {
   readonly natsTlsCa?: string
 }
 
-function declareCopy(journal: Command): void {
-  const subcommand = journal
+function declareCopy(journal: CliCommand): void {
+  journal
     .command('copy')
     .summary('copy a journal between SQLite and NATS')
     .description(
@@ -94,8 +86,15 @@ function declareCopy(journal: Command): void {
     .option('--journal-name <name>', 'journal name on NATS')
     .option('--nats-creds <file>', 'NATS credentials file')
     .option('--nats-tls-ca <file>', 'CA certificate of the NATS servers, in PEM format')
-    .action(async (from: string, to: string, options: CopyOptions, command: Command) => {
-      const session = await openSession(command)
+    .example(
+      'konor journal copy DIR nats://n1:4222,nats://n2:4222,nats://n3:4222',
+      'Move a single central to high availability',
+    )
+    .example('konor journal copy nats://n1:4222 DIR', 'Back up a NATS journal, or return to a single central')
+    .next(
+      'konor up --journal nats://n1:4222,… --cluster-key DIR/cluster.key --take-over. Agents identify central by that key. For sealed values, add --value-keys DIR/values.keys.',
+    )
+    .run(async (session, from: string, to: string, options: CopyOptions) => {
       const { copyJournal } = await import('../../journal/copy-journal.ts')
       const source = await openToCopy(from, options, false)
       try {
@@ -117,16 +116,6 @@ function declareCopy(journal: Command): void {
         await source.journal.close()
       }
     })
-  addExamples(subcommand, {
-    examples: [
-      [
-        'konor journal copy DIR nats://n1:4222,nats://n2:4222,nats://n3:4222',
-        'Move a single central to high availability',
-      ],
-      ['konor journal copy nats://n1:4222 DIR', 'Back up a NATS journal, or return to a single central'],
-    ],
-    next: 'konor up --journal nats://n1:4222,… --cluster-key DIR/cluster.key --take-over. Agents identify central by that key. For sealed values, add --value-keys DIR/values.keys.',
-  })
 }
 
 /** Loads the NATS client only on demand. */
@@ -161,11 +150,4 @@ export function printReport(session: Session, report: JournalReport): Promise<vo
     ...problems.map(({ seq, message }) => `  ${seq === undefined ? '' : `at ${seq}: `}${message}`),
   ]
   return session.print({ data: report, names: [`journal/${toSeq}`], text: () => `${lines.join('\n')}\n` })
-}
-
-/** Parses a flag as a sequence number or another positive integer. */
-export function sequence(flag: string, text: string | undefined): number | undefined {
-  if (text === undefined) return undefined
-  if (/^[1-9]\d{0,14}$/.test(text)) return Number(text)
-  throw new KonorError('KONOR_CLI_USAGE', `${flag}: expected a positive integer, got ${JSON.stringify(text)}`)
 }

@@ -1,12 +1,11 @@
-import type { Command } from 'commander'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { ApiKeyView, NewApiKey } from '../../core/contract/access-views.ts'
-import { jsonBody } from '../client/client.ts'
 import { apiKeyColumns } from '../output/columns.ts'
 import { listOf } from '../output/print.ts'
-import { openSession, type Session } from '../session.ts'
-import { addExamples } from '../command-help.ts'
+import type { Session } from '../session.ts'
 import type { WhoView } from '../../core/contract/request-views.ts'
+import type { CliCommand } from '../cli-command.ts'
+import { repeated } from '../arguments.ts'
 
 interface CreateOptions {
   readonly readOnly?: boolean
@@ -15,52 +14,50 @@ interface CreateOptions {
   readonly expires?: string
 }
 
-export function declareKey(program: Command): void {
-  const key = program.command('key').summary('manage API keys')
-  key.description(
-    'Manage API keys. The audit log, jobs and config history record which key made each change.',
-  )
+export function declareKey(program: CliCommand): void {
+  const key = program
+    .command('key')
+    .summary('manage API keys')
+    .description('Manage API keys. The audit log, jobs and config history record which key made each change.')
+    .example('konor key create ana', 'Create an API key for a user')
+    .next('konor get audit shows who changed what.')
   declareCreate(key)
-  const list = key
+  key
     .command('ls')
     .alias('list')
     .summary('list API keys, without their secrets')
-    .action(async (_options: object, command: Command) => {
-      const session = await openSession(command)
+    .example('konor key ls', 'List API keys and their expiry')
+    .next('konor key revoke ID.')
+    .run(async session => {
       const keys = await session.client().list<ApiKeyView>('/api/v1/keys')
       await session.print(listOf(keys, apiKeyColumns, ({ id }) => (isPerson(id) ? id : `key/${id}`)))
     })
-  addExamples(list, {
-    examples: [['konor key ls', 'List API keys and their expiry']],
-    next: 'konor key revoke ID.',
-  })
 
-  const rotate = key
+  key
     .command('rotate')
     .summary('rotate the root key')
     .description(
       'Rotate the root key. You must authenticate with the current root key. The command prints only the new key on standard output. Each central writes it to admin.key in its data directory.',
     )
-    .action(async (_options: object, command: Command) => {
-      const session = await openSession(command)
+    .example('konor key rotate > new-admin.key', 'Rotate the root key after an operator leaves')
+    .next('konor key ls, then revoke any other exposed keys.')
+    .run(async session => {
       const made = await rotateRootKey(session)
       await session.print({ data: made, names: [`key/${made.id}`], text: () => `${made.key}\n` })
       session.io.note(`key/${made.id} rotated; the previous key is no longer valid`)
     })
-  addExamples(rotate, {
-    examples: [['konor key rotate > new-admin.key', 'Rotate the root key after an operator leaves']],
-    next: 'konor key ls, then revoke any other exposed keys.',
-  })
 
-  const revoke = key
+  key
     .command('revoke')
     .summary('revoke an API key or lock out a user')
     .description(
       "Revoke an API key immediately, or lock out a user. A lockout ends the user's browser sessions, and central denies their tokens and API keys.",
     )
     .argument('<id>', 'key name from `konor key ls`, or person/NAME from the audit log')
-    .action(async (id: string, _options: object, command: Command) => {
-      const session = await openSession(command)
+    .example('konor key revoke build-bot', 'Revoke an API key')
+    .example('konor key revoke person/ana@example.com', 'Lock out a user')
+    .next('konor get audit --actor key/ID.')
+    .run(async (session, id: string) => {
       const isUnknownUser = isPerson(id) && !(await hasSignedIn(session, id))
       await session.client().write('DELETE', `/api/v1/keys/${encodeURIComponent(id)}`)
       const name = isPerson(id) ? id : `key/${id}`
@@ -70,37 +67,23 @@ export function declareKey(program: Command): void {
         session.io.note(`${id} has never signed in; check the name with: konor get audit -o wide`)
       if (isPerson(id)) session.io.note(`restore access with: konor key allow ${id}`)
     })
-  addExamples(revoke, {
-    examples: [
-      ['konor key revoke build-bot', 'Revoke an API key'],
-      ['konor key revoke person/ana@example.com', 'Lock out a user'],
-    ],
-    next: 'konor get audit --actor key/ID.',
-  })
   declareAllow(key)
-  addExamples(key, {
-    examples: [['konor key create ana', 'Create an API key for a user']],
-    next: 'konor get audit shows who changed what.',
-  })
 }
 
-function declareAllow(key: Command): void {
-  const allow = key
+function declareAllow(key: CliCommand): void {
+  key
     .command('allow')
     .summary('restore access for a locked-out user')
     .description(
       'Restore access for a locked-out user. Their tokens and API keys work again immediately. They must sign in again in the browser.',
     )
     .argument('<user>', 'person/NAME, as listed by `konor key ls`')
-    .action(async (id: string, _options: object, command: Command) => {
-      const session = await openSession(command)
-      await session.client().write('POST', `/api/v1/keys/${encodeURIComponent(id)}/allow`)
+    .example('konor key allow person/ana@example.com', 'End a lockout')
+    .next('konor key ls.')
+    .run(async (session, id: string) => {
+      await session.client().post(`/api/v1/keys/${encodeURIComponent(id)}/allow`)
       await session.print({ data: { id, revoked: false }, names: [id], text: () => `${id} unlocked\n` })
     })
-  addExamples(allow, {
-    examples: [['konor key allow person/ana@example.com', 'End a lockout']],
-    next: 'konor key ls.',
-  })
 }
 
 function isPerson(id: string): boolean {
@@ -119,7 +102,7 @@ async function hasSignedIn(session: Session, person: string): Promise<boolean> {
 
 async function rotateRootKey(session: Session): Promise<NewApiKey> {
   try {
-    return await session.client().write<NewApiKey>('POST', '/api/v1/keys/rotation')
+    return await session.client().post<NewApiKey>('/api/v1/keys/rotation')
   } catch (thrown) {
     if (!isKonorError(thrown, 'KONOR_API_UNAUTHENTICATED')) throw thrown
     // If the response was lost, the client retried the request with the key that it had just invalidated.
@@ -129,8 +112,8 @@ async function rotateRootKey(session: Session): Promise<NewApiKey> {
   }
 }
 
-function declareCreate(key: Command): void {
-  const create = key
+function declareCreate(key: CliCommand): void {
+  key
     .command('create')
     .summary('create an API key')
     .description(
@@ -138,13 +121,15 @@ function declareCreate(key: Command): void {
     )
     .argument('<name>', 'name of the user or service')
     .option('--read-only', 'allow reads and deny all changes')
-    .option('--team <team>', 'add the key to a team (repeatable)', collected)
+    .option('--team <team>', 'add the key to a team (repeatable)', repeated)
     .option('--person <name>', "user who owns the key; all of a user's keys and tokens count as one user")
     .option('--expires <duration>', 'lifetime, such as 12h or 90d (default: until revoked)')
-    .action(async (name: string, { readOnly, team, person, expires }: CreateOptions, command: Command) => {
-      const session = await openSession(command)
-      const body = jsonBody({ name, readOnly, teams: team, person, expires })
-      const created = await session.client().write<NewApiKey>('POST', '/api/v1/keys', { body })
+    .example('konor key create ana --expires 90d > ana.key', 'Create a key for a user')
+    .example('konor key create dashboard --read-only', 'Create a read-only key for a service')
+    .next('set KONOR_API_KEY, or run konor context set NAME --url URL --api-key-file FILE.')
+    .run(async (session, name: string, { readOnly, team, person, expires }: CreateOptions) => {
+      const body = { name, readOnly, teams: team, person, expires }
+      const created = await session.client().post<NewApiKey>('/api/v1/keys', body)
       await session.print({ data: created, names: [`key/${name}`], text: () => `${created.key}\n` })
       // The key already exists, so a failed read must not fail the command.
       const namespaces = await session
@@ -163,15 +148,4 @@ function declareCreate(key: Command): void {
       const end = created.expiresAt === undefined ? 'it is revoked' : created.expiresAt
       session.io.note(`key/${name} ${what} until ${end}; the key is not shown again`)
     })
-  addExamples(create, {
-    examples: [
-      ['konor key create ana --expires 90d > ana.key', 'Create a key for a user'],
-      ['konor key create dashboard --read-only', 'Create a read-only key for a service'],
-    ],
-    next: 'set KONOR_API_KEY, or run konor context set NAME --url URL --api-key-file FILE.',
-  })
-}
-
-function collected(team: string, before: readonly string[] | undefined): readonly string[] {
-  return [...(before ?? []), team]
 }

@@ -1,5 +1,5 @@
 import process from 'node:process'
-import { type Command, Option } from 'commander'
+import { Option } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { WhoView } from '../../core/contract/request-views.ts'
 import { isSecureUrl } from '../../core/contract/rest-terms.ts'
@@ -9,10 +9,11 @@ import { proxyWarnings } from '../../lib/ports/node/proxy-rules.ts'
 import { visibleText } from '../../lib/ports/printable-text.ts'
 import type { Client } from '../client/client.ts'
 import { centralOf, type Login, loginOf, SavedLogin } from '../login/saved-login.ts'
-import { endpoint, openSession, type Session } from '../session.ts'
+import { endpoint, type Session } from '../session.ts'
 import { readContexts, writeContexts } from '../settings/contexts.ts'
 import { contextsFile } from '../settings/default-paths.ts'
-import { addExamples } from '../command-help.ts'
+import type { CliCommand } from '../cli-command.ts'
+import { invalidValue, usageError } from '../arguments.ts'
 
 /** Time limit for a sign-in, unless `--timeout` is set. */
 const SIGN_IN_MS_MAX = 10 * 60_000
@@ -25,8 +26,8 @@ interface LoginFlags {
   readonly offlineAccess: boolean
 }
 
-export function declareLogin(program: Command): void {
-  const subcommand = program
+export function declareLogin(program: CliCommand): void {
+  program
     .command('login')
     .summary('sign in with SSO')
     .description(
@@ -46,26 +47,20 @@ export function declareLogin(program: Command): void {
       'prompt for consent in the browser, for a provider that requires it to issue a refresh token',
     )
     .option('--no-offline-access', 'do not request the scope offline_access')
-    .action(async (name: string | undefined, flags: LoginFlags, command: Command) =>
-      logIn(await openSession(command), name, flags),
-    )
-  addExamples(subcommand, {
-    examples: [
-      ['konor login prod --url https://konor.example:7600', 'Sign in and save the context prod'],
-      ['konor login --device', 'Sign in on a machine without a browser'],
-    ],
-    next: 'konor whoami.',
-  })
+    .example('konor login prod --url https://konor.example:7600', 'Sign in and save the context prod')
+    .example('konor login --device', 'Sign in on a machine without a browser')
+    .next('konor whoami.')
+    .run((session, name: string | undefined, flags: LoginFlags) => logIn(session, name, flags))
 }
 
 async function logIn(session: Session, name: string | undefined, flags: LoginFlags): Promise<void> {
   const { io, settings, timeoutMs = SIGN_IN_MS_MAX } = session
   const port = Number(flags.port ?? 0)
   if (!Number.isInteger(port) || port < 0 || port > 65_535)
-    throw new KonorError('KONOR_CLI_USAGE', `--port: expected 1 to 65535, got ${JSON.stringify(flags.port)}`)
+    throw invalidValue('--port', '1 to 65535', flags.port)
   const { contexts } = readContexts(contextsFile(process.env))
   if (name !== undefined && contexts[name]?.apiKeyFile !== undefined)
-    throw new KonorError('KONOR_CLI_USAGE', `context ${name} has a key file that scripts may rely on`, {
+    throw usageError(`context ${name} has a key file that scripts may rely on`, {
       help: `Sign in under another name, or remove that context first: konor context rm ${name}`,
     })
   const named = name !== undefined && settings.origin('url') !== 'flag' ? contexts[name]?.url : undefined
@@ -105,7 +100,7 @@ async function providerOf(client: Client): Promise<TerminalClient> {
   const { provider } = await client.get<{ readonly provider?: { readonly terminal?: TerminalClient } }>(
     '/api/v1/sign-in',
   )
-  const refuse = (why: string): KonorError => new KonorError('KONOR_CLI_USAGE', `${client.url} ${why}`)
+  const refuse = (why: string): KonorError => usageError(`${client.url} ${why}`)
   if (provider === undefined)
     throw refuse('has no identity provider: use an API key, or start central with --oidc-issuer')
   if (provider.terminal === undefined)
@@ -140,15 +135,16 @@ function endOf({ endsAtMs }: Login): string {
   return new Date(endsAtMs).toISOString().replace(/\.\d+/, '')
 }
 
-export function declareLogout(program: Command): void {
-  const subcommand = program
+export function declareLogout(program: CliCommand): void {
+  program
     .command('logout')
     .summary('sign out of a central')
     .description(
       'Sign out of a central. The command deletes the tokens from `konor login` and revokes the refresh token at the provider.',
     )
-    .action(async (_options: object, command: Command) => {
-      const { io, settings } = await openSession(command)
+    .example('konor logout', 'Sign out of the current context')
+    .next('konor login.')
+    .run(async ({ io, settings }) => {
       const { url } = endpoint(settings)
       const saved = new SavedLogin(url)
       if (!saved.exists) return io.note(`you are not signed in to ${url}`)
@@ -157,10 +153,6 @@ export function declareLogout(program: Command): void {
       const why = login && (await whyNotRevoked(login))
       if (why !== undefined) io.note(`warning: the refresh token was deleted locally but not revoked: ${why}`)
     })
-  addExamples(subcommand, {
-    examples: [['konor logout', 'Sign out of the current context']],
-    next: 'konor login.',
-  })
 }
 
 async function whyNotRevoked({ provider, refreshToken }: Login): Promise<string | undefined> {

@@ -1,105 +1,80 @@
-import { type Command, Option } from 'commander'
+import { Option } from 'commander'
 import type { NodeView } from '../../core/contract/views.ts'
 import type { HealthRange, NodeHealthView } from '../../core/contract/analytics-views.ts'
-import { jsonBody } from '../client/client.ts'
 import { nodeColumns } from '../output/columns.ts'
 import { renderNodeHealth } from '../output/health-text.ts'
 import { oneOf } from '../output/print.ts'
-import { openSession } from '../session.ts'
-import { addExamples } from '../command-help.ts'
+import type { CliCommand } from '../cli-command.ts'
+import { nodeRoute } from '../client/routes.ts'
 
-export function declareNode(program: Command): void {
+export function declareNode(program: CliCommand): void {
   const node = program
     .command('node')
     .summary('inspect, drain, undrain or remove a node, or forget a process on it')
-  node.description('Show the health of a node, take it out of service, or return it to service.')
+    .description('Show the health of a node, take it out of service, or return it to service.')
+    .example('konor node drain n7', 'Drain a node before maintenance')
+    .next('konor get nodes.')
   declareHealth(node)
   declareForget(node)
-  const drain = node
+  node
     .command('drain')
     .summary('exclude a node from rollouts')
     .argument('<name>', 'node name')
-    .action(async (name: string, _options: object, command: Command) => {
-      const session = await openSession(command)
-      const view = await session
-        .client()
-        .write<NodeView>('POST', `/api/v1/nodes/${encodeURIComponent(name)}/drain`)
+    .example('konor node drain n7', 'Drain a node before maintenance')
+    .next('konor node undrain NAME, or konor node remove NAME if the node will not return.')
+    .run(async (session, name: string) => {
+      const view = await session.client().post<NodeView>(`${nodeRoute(name)}/drain`)
       await session.print(oneOf(view, nodeColumns, `node/${name}`))
       session.io.note(
         `its processes keep their current configuration; return it to service with: konor node undrain ${name}`,
       )
     })
-  addExamples(drain, {
-    examples: [['konor node drain n7', 'Drain a node before maintenance']],
-    next: 'konor node undrain NAME, or konor node remove NAME if the node will not return.',
-  })
-  const undrain = node
+  node
     .command('undrain')
     .summary('include a drained node in rollouts again')
     .argument('<name>', 'node name')
-    .action(async (name: string, _options: object, command: Command) => {
-      const session = await openSession(command)
-      const view = await session
-        .client()
-        .write<NodeView>('POST', `/api/v1/nodes/${encodeURIComponent(name)}/undrain`)
+    .example('konor node undrain n7', 'Return a node to service after maintenance')
+    .next('konor wait node/NAME --for=operating.')
+    .run(async (session, name: string) => {
+      const view = await session.client().post<NodeView>(`${nodeRoute(name)}/undrain`)
       await session.print(oneOf(view, nodeColumns, `node/${name}`))
       session.io.note('the node now receives the committed revisions of its groups')
     })
-  addExamples(undrain, {
-    examples: [['konor node undrain n7', 'Return a node to service after maintenance']],
-    next: 'konor wait node/NAME --for=operating.',
-  })
 
-  const remove = node
+  node
     .command('remove')
     .summary('remove a node and its subscriptions')
     .argument('<name>', 'node name')
-    .action(async (name: string, _options: object, command: Command) => {
-      const session = await openSession(command)
-      await session.client().write('DELETE', `/api/v1/nodes/${encodeURIComponent(name)}`)
+    .example('konor node remove n7', 'Remove a node. It needs a new token to rejoin')
+    .next('konor get nodes.')
+    .run(async (session, name: string) => {
+      await session.client().write('DELETE', nodeRoute(name))
       const data = { node: name, removed: true }
       await session.print({ data, names: [`node/${name}`], text: () => `node/${name} removed\n` })
       session.io.note('central rotates the gossip key, so the node can no longer read gossip')
     })
-  addExamples(remove, {
-    examples: [['konor node remove n7', 'Remove a node. It needs a new token to rejoin']],
-    next: 'konor get nodes.',
-  })
-  addExamples(node, {
-    examples: [['konor node drain n7', 'Drain a node before maintenance']],
-    next: 'konor get nodes.',
-  })
 }
 
-function declareForget(node: Command): void {
-  const forget = node
+function declareForget(node: CliCommand): void {
+  node
     .command('forget')
     .summary('stop waiting for a process that will not return to a node')
     .argument('<name>', 'node name')
     .argument('<process>', 'process name, as listed by `konor describe node NAME`')
     .option('--group <name>', 'required when the process is absent from several groups')
-    .action(
-      async (name: string, process: string, { group }: { readonly group?: string }, command: Command) => {
-        const session = await openSession(command)
-        const path = `/api/v1/nodes/${encodeURIComponent(name)}/forget`
-        const data = await session
-          .client()
-          .write<NodeView>('POST', path, { body: jsonBody({ process, group }) })
-        const text = (): string =>
-          `rollouts${group === undefined ? '' : ` of ${group}`} no longer wait for ${process} on ${name}\n`
-        await session.print({ data, names: [`node/${name}`], text })
-        session.io.note(`if ${process} had not finished a bake, the bake on ${name} starts again without it`)
-      },
+    .example(
+      'konor node forget n7 billing --group payments',
+      'Stop waiting for billing after it moved to another node',
     )
-  addExamples(forget, {
-    examples: [
-      [
-        'konor node forget n7 billing --group payments',
-        'Stop waiting for billing after it moved to another node',
-      ],
-    ],
-    next: 'konor rollout resume GROUP, if the rollout has paused.',
-  })
+    .next('konor rollout resume GROUP, if the rollout has paused.')
+    .run(async (session, name: string, process: string, { group }: { readonly group?: string }) => {
+      const path = `${nodeRoute(name)}/forget`
+      const data = await session.client().post<NodeView>(path, { process, group })
+      const text = (): string =>
+        `rollouts${group === undefined ? '' : ` of ${group}`} no longer wait for ${process} on ${name}\n`
+      await session.print({ data, names: [`node/${name}`], text })
+      session.io.note(`if ${process} had not finished a bake, the bake on ${name} starts again without it`)
+    })
 }
 
 interface HealthOptions {
@@ -108,8 +83,8 @@ interface HealthOptions {
   readonly to?: string
 }
 
-function declareHealth(node: Command): void {
-  const health = node
+function declareHealth(node: CliCommand): void {
+  node
     .command('health')
     .summary('show the current and past health of a node')
     .argument('<name>', 'node name')
@@ -120,18 +95,13 @@ function declareHealth(node: Command): void {
     )
     .option('--from <time>', 'start of the history, in ISO 8601 format')
     .option('--to <time>', 'end of the history, in ISO 8601 format')
-    .action(async (name: string, { resolution, from, to }: HealthOptions, command: Command) => {
-      const session = await openSession(command)
-      const path = `/api/v1/nodes/${encodeURIComponent(name)}/health`
+    .example('konor node health n7', 'Show current health and the last ten minutes')
+    .example('konor node health n7 --resolution 1h', 'Show hourly history')
+    .next('konor get alerts.')
+    .run(async (session, name: string, { resolution, from, to }: HealthOptions) => {
+      const path = `${nodeRoute(name)}/health`
       const view = await session.client().get<NodeHealthView>(path, { resolution, from, to })
       const text = (): string => renderNodeHealth(view, session.io)
       await session.print({ data: view, names: [`node/${name}`], text })
     })
-  addExamples(health, {
-    examples: [
-      ['konor node health n7', 'Show current health and the last ten minutes'],
-      ['konor node health n7 --resolution 1h', 'Show hourly history'],
-    ],
-    next: 'konor get alerts.',
-  })
 }

@@ -1,13 +1,11 @@
-import type { Command } from 'commander'
 import type { DiffView, PlanView } from '../../core/contract/views.ts'
 import { fileOption, manifestBody } from '../manifest-files.ts'
 import { renderPlan, printPlanEffects } from '../output/plan-text.ts'
-import { openSession } from '../session.ts'
-import { addExamples } from '../command-help.ts'
 import { printWarnings } from '../cli-io.ts'
 import { type PruneFlags, pruneQuery, addPruneOptions } from '../prune-options.ts'
+import type { CliCommand } from '../cli-command.ts'
 
-export function declarePlan(program: Command): void {
+export function declarePlan(program: CliCommand): void {
   const subcommand = program
     .command('plan')
     .summary('print the plan for manifests, with its digest')
@@ -15,8 +13,11 @@ export function declarePlan(program: Command): void {
       'Print the plan that applying the manifests would run. The same input always produces the same digest.',
     )
     .addOption(fileOption())
-    .action(async (options: PruneFlags, command: Command) => {
-      const session = await openSession(command)
+    .example('konor plan -f payments.yaml', 'Show the new versions and the keys that change in each group')
+    .example('konor plan -f payments.yaml -o yaml', 'Print the full plan')
+    .example('konor plan -f payments.yaml -o name', 'Print only plan/DIGEST')
+    .next('konor apply -f FILE --plan DIGEST applies the plan only if it has not changed.')
+    .run(async (session, options: PruneFlags) => {
       const body = await manifestBody(options, session.io)
       const query = pruneQuery(options)
       const client = session.client(body)
@@ -38,12 +39,4 @@ export function declarePlan(program: Command): void {
       printWarnings(session.io, diff)
     })
   addPruneOptions(subcommand)
-  addExamples(subcommand, {
-    examples: [
-      ['konor plan -f payments.yaml', 'Show the new versions and the keys that change in each group'],
-      ['konor plan -f payments.yaml -o yaml', 'Print the full plan'],
-      ['konor plan -f payments.yaml -o name', 'Print only plan/DIGEST'],
-    ],
-    next: 'konor apply -f FILE --plan DIGEST applies the plan only if it has not changed.',
-  })
 }

@@ -1,33 +1,34 @@
-import type { Command } from 'commander'
 import type { StateConfig } from '../../../actors/vocabulary/statechart.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Options } from '../../core/drawing/statechart-arcs.ts'
 import type { PolicyDocument } from '../../core/manifest/manifest-document.ts'
 import type { PoliciesVerdict, PolicyVerdict } from '../../core/contract/verdict-views.ts'
 import { ExitWith } from '../run-program.ts'
 import { readManifests } from '../manifest-files.ts'
-import { openSession, type Session } from '../session.ts'
-import { addExamples } from '../command-help.ts'
+import type { Session } from '../session.ts'
 import { KINDS } from '../../kinds.ts'
+import type { CliCommand } from '../cli-command.ts'
+import { usageError, invalidValue } from '../arguments.ts'
 
 /** Declares `konor policy`, the offline tools for policy authors. They never contact central. */
-export function declarePolicy(program: Command): void {
-  const policy = program.command('policy').summary('check, draw and test rollout policies')
-  policy.description(
-    'Check, draw and test rollout policies in local files. These commands do not contact central.',
-  )
+export function declarePolicy(program: CliCommand): void {
+  const policy = program
+    .command('policy')
+    .summary('check, draw and test rollout policies')
+    .description(
+      'Check, draw and test rollout policies in local files. These commands do not contact central.',
+    )
+    .example('konor policy check careful.yaml', 'Search for a counterexample')
+    .next(
+      'konor rehearse -f FILE simulates the policy on a model of your cluster. konor apply -f FILE applies it.',
+    )
   declareCheck(policy)
   declareGraph(policy)
   declareTest(policy)
   declareSchema(policy)
-  addExamples(policy, {
-    examples: [['konor policy check careful.yaml', 'Search for a counterexample']],
-    next: 'konor rehearse -f FILE simulates the policy on a model of your cluster. konor apply -f FILE applies it.',
-  })
 }
 
-function declareCheck(policy: Command): void {
-  const subcommand = policy
+function declareCheck(policy: CliCommand): void {
+  policy
     .command('check')
     .summary("prove a policy's guarantees, or show the shortest counterexample")
     .description(
@@ -35,8 +36,10 @@ function declareCheck(policy: Command): void {
     )
     .argument('<file>', 'manifest with policies, or a statechart in JSON or YAML')
     .option('--nodes <count>', 'number of nodes in the model, 3 to 5 (default: 4)')
-    .action(async (file: string, options: { readonly nodes?: string }, command: Command) => {
-      const session = await openSession(command)
+    .example('konor policy check careful.yaml', 'Check every policy in a file')
+    .example('konor policy check machine.json -o json', 'Check a statechart and print the result as JSON')
+    .next("konor policy test FILE runs the policy's scenarios.")
+    .run(async (session, file: string, options: { readonly nodes?: string }) => {
       const { modelCheckDocuments } = await import('../../core/model-checker/check-documents.ts')
       const nodes = options.nodes === undefined ? {} : { nodes: nodesOf(options.nodes) }
       const found = await modelCheckDocuments(await policiesOf(file), () => Promise.resolve(), nodes)
@@ -48,22 +51,22 @@ function declareCheck(policy: Command): void {
       if (found.verdict === 'refuted') throw new ExitWith(1)
       if (found.verdict === 'bounded') throw new ExitWith(9)
     })
-  addExamples(subcommand, {
-    examples: [
-      ['konor policy check careful.yaml', 'Check every policy in a file'],
-      ['konor policy check machine.json -o json', 'Check a statechart and print the result as JSON'],
-    ],
-    next: "konor policy test FILE runs the policy's scenarios.",
-  })
 }
 
-function declareGraph(policy: Command): void {
-  const subcommand = policy
+function declareGraph(policy: CliCommand): void {
+  policy
     .command('graph')
     .summary("print a policy's statechart as Mermaid, SVG or XState code")
     .argument('<file>', 'manifest with policies, a statechart, or the name of a built-in policy')
-    .action(async (file: string, _options: object, command: Command) => {
-      const session = await openSession(command)
+    .example('konor policy graph gradual', 'Draw a built-in policy as Mermaid')
+    .example('konor policy graph careful.yaml > careful.mmd', 'Draw a policy from a file')
+    .example('konor policy graph gradual -o svg > gradual.svg', 'Draw a policy as SVG')
+    .example(
+      'konor policy graph gradual -o xstate > mine.js',
+      "Export for Stately's editor. konor accepts the edited file as input",
+    )
+    .next('konor policy check FILE.')
+    .run(async (session, file: string) => {
       const { statechartText } = await import('../../core/drawing/draw-statechart.ts')
       const machines = await machinesOf(file)
       await session.print({
@@ -78,37 +81,25 @@ function declareGraph(policy: Command): void {
         },
       })
     })
-  addExamples(subcommand, {
-    examples: [
-      ['konor policy graph gradual', 'Draw a built-in policy as Mermaid'],
-      ['konor policy graph careful.yaml > careful.mmd', 'Draw a policy from a file'],
-      ['konor policy graph gradual -o svg > gradual.svg', 'Draw a policy as SVG'],
-      [
-        'konor policy graph gradual -o xstate > mine.js',
-        "Export for Stately's editor. konor accepts the edited file as input",
-      ],
-    ],
-    next: 'konor policy check FILE.',
-  })
 }
 
-function declareTest(policy: Command): void {
-  const subcommand = policy
+function declareTest(policy: CliCommand): void {
+  policy
     .command('test')
     .summary("run a policy's test scenarios")
     .description(
       "Run a policy's test scenarios. Exit code 0 means that all passed, and 1 means that one failed.",
     )
     .argument('<file>', 'manifest with policies that have `scenarios`')
-    .action(async (file: string, _options: object, command: Command) => {
-      const session = await openSession(command)
+    .example('konor policy test careful.yaml', 'Run every scenario in a file')
+    .next('konor policy check FILE.')
+    .run(async (session, file: string) => {
       const { runScenarios } = await import('../../core/model-checker/check-documents.ts')
       const played = (await policiesOf(file)).map(async document =>
         (await runScenarios(document, async () => {})).map(result => ({ policy: document.name, ...result })),
       )
       const results = (await Promise.all(played)).flat()
-      if (results.length === 0)
-        throw new KonorError('KONOR_CLI_USAGE', `${file} has no scenarios: add them in \`spec.scenarios\``)
+      if (results.length === 0) throw usageError(`${file} has no scenarios: add them in \`spec.scenarios\``)
       const mark = (passed: boolean): string => session.io.paint(passed ? 'green' : 'red', passed ? '✔' : '✘')
       await session.print({
         data: results,
@@ -124,25 +115,18 @@ function declareTest(policy: Command): void {
       })
       if (results.some(({ passed }) => !passed)) throw new ExitWith(1)
     })
-  addExamples(subcommand, {
-    examples: [['konor policy test careful.yaml', 'Run every scenario in a file']],
-    next: 'konor policy check FILE.',
-  })
 }
 
-function declareSchema(policy: Command): void {
-  const subcommand = policy
+function declareSchema(policy: CliCommand): void {
+  policy
     .command('schema')
     .summary('print the manifest JSON Schema for editor completion')
-    .action(async (_options: object, command: Command) => {
-      const session = await openSession(command)
+    .example('konor policy schema > konor.schema.json', 'Save the schema for your editor')
+    .next('add this first line to a manifest: # yaml-language-server: $schema=konor.schema.json')
+    .run(async session => {
       const { manifestSchema } = await import('../../core/manifest/manifest-schema.ts')
       session.io.out(`${JSON.stringify(manifestSchema(KINDS), null, 2)}\n`)
     })
-  addExamples(subcommand, {
-    examples: [['konor policy schema > konor.schema.json', 'Save the schema for your editor']],
-    next: 'add this first line to a manifest: # yaml-language-server: $schema=konor.schema.json',
-  })
 }
 
 async function policiesOf(file: string): Promise<readonly PolicyDocument[]> {
@@ -150,7 +134,7 @@ async function policiesOf(file: string): Promise<readonly PolicyDocument[]> {
   const sources = await readManifests([file])
   const found = parseManifests(sources, KINDS).filter(document => document.kind === 'Policy')
   if (found.length > 0) return found
-  throw new KonorError('KONOR_CLI_USAGE', `${file} contains neither a Policy nor a statechart`)
+  throw usageError(`${file} contains neither a Policy nor a statechart`)
 }
 
 /** `own` is a name under which the statechart can be declared. The names of built-in policies are reserved. */
@@ -173,8 +157,7 @@ async function machinesOf(file: string) {
 function onlyOf<Machine>(machines: readonly Machine[], file: string, format: string): Machine {
   const [first, second] = machines
   if (first !== undefined && second === undefined) return first
-  throw new KonorError(
-    'KONOR_CLI_USAGE',
+  throw usageError(
     `${file} contains ${machines.length} policies, but -o ${format} supports only one: put each policy in its own file`,
   )
 }
@@ -224,5 +207,5 @@ function verdictDetails({
 function nodesOf(text: string): number {
   const nodes = Number(text)
   if (Number.isInteger(nodes) && nodes >= 3 && nodes <= 5) return nodes
-  throw new KonorError('KONOR_CLI_USAGE', `--nodes: expected 3, 4 or 5, got ${JSON.stringify(text)}`)
+  throw invalidValue('--nodes', '3, 4 or 5', text)
 }

@@ -1,16 +1,14 @@
 import process from 'node:process'
-import type { Command } from 'commander'
 import { noDrawing } from '../output/print.ts'
-import { openSession } from '../session.ts'
-import { addExamples } from '../command-help.ts'
+import type { CliCommand } from '../cli-command.ts'
 
 interface ReadOptions {
   readonly socket?: string
   readonly watch?: boolean
 }
 
-export function declareRead(program: Command): void {
-  const subcommand = program
+export function declareRead(program: CliCommand): void {
+  program
     .command('read')
     .summary("print a group's configuration from the local agent")
     .description(
@@ -20,8 +18,10 @@ export function declareRead(program: Command): void {
     .argument('[key]', 'print only the raw value of this key')
     .option('--socket <path>', 'agent socket (KONOR_SOCKET)')
     .option('--watch', 'print again after each change')
-    .action(async (group: string, key: string | undefined, options: ReadOptions, command: Command) => {
-      const { format, io } = await openSession(command)
+    .example('konor read payments-prod', 'Print all entries')
+    .example('limit=$(konor read payments-prod rate-limit)', 'Read one value in a script')
+    .next('konor run --group GROUP -- COMMAND passes all entries to a process.')
+    .run(async ({ format, io }, group: string, key: string | undefined, options: ReadOptions) => {
       if (format === 'svg' || format === 'xstate') throw noDrawing(format)
       const { readGroup } = await import('../../../agent/run/read-group.ts')
       const stopped = new AbortController()
@@ -36,11 +36,4 @@ export function declareRead(program: Command): void {
         ...(options.socket === undefined ? {} : { socket: options.socket }),
       })
     })
-  addExamples(subcommand, {
-    examples: [
-      ['konor read payments-prod', 'Print all entries'],
-      ['limit=$(konor read payments-prod rate-limit)', 'Read one value in a script'],
-    ],
-    next: 'konor run --group GROUP -- COMMAND passes all entries to a process.',
-  })
 }

@@ -1,6 +1,4 @@
-import type { Command } from 'commander'
-import { addExamples } from '../command-help.ts'
-import { openSession } from '../session.ts'
+import type { CliCommand } from '../cli-command.ts'
 
 interface RenderOptions {
   readonly group: string
@@ -8,8 +6,8 @@ interface RenderOptions {
   readonly socket?: string
 }
 
-export function declareRender(program: Command): void {
-  const subcommand = program
+export function declareRender(program: CliCommand): void {
+  program
     .command('render')
     .summary("print a template with a group's configuration")
     .description(
@@ -18,16 +16,11 @@ export function declareRender(program: Command): void {
     .requiredOption('--group <name>', 'group to read')
     .requiredOption('--template <source>', 'local file, or key:NAME for an entry')
     .option('--socket <path>', 'agent socket (KONOR_SOCKET)')
-    .action(async (options: RenderOptions, command: Command) => {
-      const { io } = await openSession(command)
+    .example('konor render --group web --template upstreams.conf.liquid', 'Try a template on this node')
+    .example('konor render --group web --template key:upstreams', 'Render a template that is an entry')
+    .next('konor run --group GROUP --template SOURCE=DEST keeps the file up to date.')
+    .run(async ({ io }, options: RenderOptions) => {
       const { renderServed } = await import('../../../agent/run/render-served.ts')
       io.out(await renderServed(options, message => io.note(`warning: ${message}`)))
     })
-  addExamples(subcommand, {
-    examples: [
-      ['konor render --group web --template upstreams.conf.liquid', 'Try a template on this node'],
-      ['konor render --group web --template key:upstreams', 'Render a template that is an entry'],
-    ],
-    next: 'konor run --group GROUP --template SOURCE=DEST keeps the file up to date.',
-  })
 }

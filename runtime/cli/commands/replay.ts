@@ -1,13 +1,13 @@
-import type { Command } from 'commander'
 import type { Address } from '../../../actors/vocabulary/address.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { SqliteJournal } from '../../journal/sqlite-journal.ts'
 import type { Replay } from '../../core/replay/replay.ts'
 import type { TraceRecord } from '../../core/replay/trace-records.ts'
 import { ExitWith } from '../run-program.ts'
-import { type ProgramParts, type Simulator, addExamples } from '../command-help.ts'
-import { openSession, type Session } from '../session.ts'
-import { dataDirOf, sequence } from './journal.ts'
+import type { Session } from '../session.ts'
+import { dataDirOf } from './journal.ts'
+import { sequence, usageError } from '../arguments.ts'
+import type { CliCommand, ProgramParts, Simulator } from '../cli-command.ts'
 
 /** Default `--limit`: the number of records listed, and of rows in each summary table. */
 const LIMIT_DEFAULT = 1_000
@@ -36,8 +36,8 @@ interface Wanted {
   readonly limit: number
 }
 
-export function declareReplay(program: Command, { simulator }: ProgramParts): void {
-  const subcommand = program
+export function declareReplay(program: CliCommand, { simulator }: ProgramParts): void {
+  program
     .command('replay')
     .summary('replay a journal to inspect past state')
     .description(
@@ -53,8 +53,23 @@ export function declareReplay(program: Command, { simulator }: ProgramParts): vo
     .option('--seeds <a..b>', 'with --simulate: range of seeds, one run each (default: 1..1)')
     .option('--faults <profile>', 'with --simulate: none, light, heavy or swarm (default: none)')
     .option('--from-start', 'start at the first record instead of a checkpoint, to verify every record')
-    .action(async (backup: string | undefined, flags: ReplayFlags, command: Command) => {
-      const session = await openSession(command)
+    .example('konor replay --data DIR --until 4200', 'Show the state after record 4200')
+    .example('konor replay monday.backup --from 4100 --until 4200', 'List records 4100 to 4200')
+    .example(
+      'konor replay --data DIR --until 4200 --actor group/payments-prod',
+      'Show the full state of one actor',
+    )
+    .example(
+      'konor replay --data DIR --from 1 --actor job/01J… -o jsonl',
+      "Print an actor's state before and after each record",
+    )
+    .example('konor replay --data DIR --until 4200 --simulate', 'Simulate the cluster from record 4200 on')
+    .example(
+      'konor replay --data DIR --until 4200 --simulate --seeds 1..20 --faults heavy',
+      'Repeat the simulation with faults',
+    )
+    .next('konor describe actor ADDRESS --at SEQ queries a running central.')
+    .run(async (session, backup: string | undefined, flags: ReplayFlags) => {
       const journal = await openJournal(session, backup, flags)
       try {
         if (flags.simulate === true) await continueInSimulation(simulator, session, journal, flags)
@@ -63,26 +78,6 @@ export function declareReplay(program: Command, { simulator }: ProgramParts): vo
         await journal.close()
       }
     })
-  addExamples(subcommand, {
-    examples: [
-      ['konor replay --data DIR --until 4200', 'Show the state after record 4200'],
-      ['konor replay monday.backup --from 4100 --until 4200', 'List records 4100 to 4200'],
-      [
-        'konor replay --data DIR --until 4200 --actor group/payments-prod',
-        'Show the full state of one actor',
-      ],
-      [
-        'konor replay --data DIR --from 1 --actor job/01J… -o jsonl',
-        "Print an actor's state before and after each record",
-      ],
-      ['konor replay --data DIR --until 4200 --simulate', 'Simulate the cluster from record 4200 on'],
-      [
-        'konor replay --data DIR --until 4200 --simulate --seeds 1..20 --faults heavy',
-        'Repeat the simulation with faults',
-      ],
-    ],
-    next: 'konor describe actor ADDRESS --at SEQ queries a running central.',
-  })
 }
 
 async function openJournal(
@@ -92,7 +87,7 @@ async function openJournal(
 ): Promise<SqliteJournal> {
   if (backup !== undefined && flags.data !== undefined) {
     const message = `specify either the backup ${backup} or --data ${flags.data}, not both`
-    throw new KonorError('KONOR_CLI_USAGE', message)
+    throw usageError(message)
   }
   const { SqliteJournal } = await import('../../journal/sqlite-journal.ts')
   const { backupPaths, journalPaths } = await import('../../journal/journal-paths.ts')
@@ -117,17 +112,14 @@ async function continueInSimulation(
     flag => flags[flag] !== undefined,
   )
   if (conflicting !== undefined)
-    throw new KonorError(
-      'KONOR_CLI_USAGE',
-      `--${conflicting.replace('Start', '-start')} cannot be combined with --simulate`,
-    )
+    throw usageError(`--${conflicting.replace('Start', '-start')} cannot be combined with --simulate`)
   const untilSeq = sequence('--until', flags.until) ?? (await journal.head()).seq
   if (!(await simulator.continueJournal(session, journal, untilSeq, flags))) throw new ExitWith(1)
 }
 
 async function run(session: Session, journal: SqliteJournal, flags: ReplayFlags): Promise<void> {
   for (const flag of ['seeds', 'faults'] as const)
-    if (flags[flag] !== undefined) throw new KonorError('KONOR_CLI_USAGE', `--${flag} requires --simulate`)
+    if (flags[flag] !== undefined) throw usageError(`--${flag} requires --simulate`)
   const head = await journal.head()
   const wanted: Wanted = {
     fromSeq: sequence('--from', flags.from),
@@ -137,7 +129,7 @@ async function run(session: Session, journal: SqliteJournal, flags: ReplayFlags)
   }
   const { fromSeq, untilSeq } = wanted
   if (fromSeq !== undefined && fromSeq > untilSeq)
-    throw new KonorError('KONOR_CLI_USAGE', `--from ${fromSeq} is after --until ${untilSeq}`)
+    throw usageError(`--from ${fromSeq} is after --until ${untilSeq}`)
   const { openReplay } = await import('../../core/replay/open-replay.ts')
   let folded = 0
   // Check that the last record exists before seeking to the first.

@@ -1,4 +1,3 @@
-import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { RequestView } from '../../core/contract/request-views.ts'
 import type { DiffView, JobView } from '../../core/contract/views.ts'
@@ -9,11 +8,12 @@ import { followJob } from '../follow-job.ts'
 import { readManifests } from '../manifest-files.ts'
 import { listOf, oneOf, renderTable } from '../output/print.ts'
 import { renderDiff } from '../output/render-diff.ts'
-import { openSession, type Session } from '../session.ts'
-import { addExamples } from '../command-help.ts'
+import type { Session } from '../session.ts'
 import { printWarnings } from '../cli-io.ts'
 import { typedEntries, versionIn } from '../typed-entries.ts'
 import { renderEvidence } from '../output/evidence-text.ts'
+import type { CliCommand } from '../cli-command.ts'
+import { repeated, usageError } from '../arguments.ts'
 
 interface CreateOptions {
   readonly file?: readonly string[]
@@ -35,23 +35,23 @@ const columns: readonly Column<RequestView>[] = [
   { title: 'CREATED', age: 'AGE', cell: ({ createdAt }) => createdAt },
 ]
 
-export function declareRequest(program: Command): void {
-  const request = program.command('request').summary('create, review and publish change requests')
-  request.description(
-    'Create, review and publish change requests. A request holds a change until enough users approve its plan. A publisher can then publish it.',
-  )
+export function declareRequest(program: CliCommand): void {
+  const request = program
+    .command('request')
+    .summary('create, review and publish change requests')
+    .description(
+      'Create, review and publish change requests. A request holds a change until enough users approve its plan. A publisher can then publish it.',
+    )
+    .example('konor request create /teams/payments rate-limit=1000 --submit', 'Request a change')
+    .next('konor request ls.')
   declareCreate(request)
   declareReads(request)
   declareSteps(request)
   declarePublish(request)
-  addExamples(request, {
-    examples: [['konor request create /teams/payments rate-limit=1000 --submit', 'Request a change']],
-    next: 'konor request ls.',
-  })
 }
 
-function declareCreate(request: Command): void {
-  const create = request
+function declareCreate(request: CliCommand): void {
+  request
     .command('create')
     .summary('create a change request from keys or manifests')
     .argument('[path]', 'ConfigSet path')
@@ -59,38 +59,29 @@ function declareCreate(request: Command): void {
     .option(
       '-f, --file <path>',
       'manifest file or directory to use instead of keys, or - for standard input (repeatable)',
-      collected,
+      repeated,
     )
-    .option('--remove <key>', 'key to remove (repeatable)', collected)
+    .option('--remove <key>', 'key to remove (repeatable)', repeated)
     .option('--string', 'treat every value as a literal string')
     .option('--seal', 'seal these values, including in the draft')
     .option('--from <version>', 'base the change on this version when groups run different versions')
     .option('--title <text>', 'title of the request')
     .option('--submit', 'submit the request for review immediately')
-    .action(
-      async (
-        path: string | undefined,
-        entries: readonly string[],
-        options: CreateOptions,
-        command: Command,
-      ) => {
-        const session = await openSession(command)
-        const { title, submit } = options
-        const body = jsonBody({ title, submit, ...(await contentOf(path, entries, options)) })
-        const made = await session.client().write<RequestView>('POST', '/api/v1/requests', { body })
-        await session.print(oneOf(made, columns, `request/${made.id}`))
-        printWarnings(session.io, made)
-        printNextStep(session, made)
-        if (made.problems.length > 0) throw notPublishable(made)
-      },
+    .example(
+      'konor request create /teams/payments rate-limit=1000 --title "Raise the limit"',
+      'Create a draft',
     )
-  addExamples(create, {
-    examples: [
-      ['konor request create /teams/payments rate-limit=1000 --title "Raise the limit"', 'Create a draft'],
-      ['konor request create -f payments.yaml --submit', 'Submit manifests for review'],
-    ],
-    next: 'konor request submit ID.',
-  })
+    .example('konor request create -f payments.yaml --submit', 'Submit manifests for review')
+    .next('konor request submit ID.')
+    .run(async (session, path: string | undefined, entries: readonly string[], options: CreateOptions) => {
+      const { title, submit } = options
+      const body = { title, submit, ...(await contentOf(path, entries, options)) }
+      const made = await session.client().post<RequestView>('/api/v1/requests', body)
+      await session.print(oneOf(made, columns, `request/${made.id}`))
+      printWarnings(session.io, made)
+      printNextStep(session, made)
+      if (made.problems.length > 0) throw notPublishable(made)
+    })
 }
 
 /** An invalid draft is still saved, but a script must not treat it as publishable. */
@@ -105,52 +96,40 @@ async function contentOf(
   { file, remove = [], string: asText = false, seal = false, from }: CreateOptions,
 ): Promise<object> {
   if ((path === undefined) === (file === undefined))
-    throw new KonorError('KONOR_CLI_USAGE', 'expected either PATH KEY=VALUE… or -f FILE')
+    throw usageError('expected either PATH KEY=VALUE… or -f FILE')
   if (path === undefined) {
     if (from !== undefined)
-      throw new KonorError(
-        'KONOR_CLI_USAGE',
-        '--from cannot be combined with -f, because a manifest lists all entries',
-      )
-    if (seal)
-      throw new KonorError('KONOR_CLI_USAGE', '--seal cannot be combined with -f: use PATH KEY=VALUE --seal')
+      throw usageError('--from cannot be combined with -f, because a manifest lists all entries')
+    if (seal) throw usageError('--seal cannot be combined with -f: use PATH KEY=VALUE --seal')
     const sources = await readManifests(file ?? [])
     return { documents: sources.map(({ text }) => text).join('\n---\n') }
   }
-  if (entries.length + remove.length === 0)
-    throw new KonorError('KONOR_CLI_USAGE', 'expected KEY=VALUE, or --remove KEY')
+  if (entries.length + remove.length === 0) throw usageError('expected KEY=VALUE, or --remove KEY')
   const set = typedEntries(entries, asText)
   const start = from === undefined ? undefined : versionIn('--from', from)
   return { changes: [{ path, set, remove, from: start, seal: seal ? Object.keys(set) : undefined }] }
 }
 
-function declareReads(request: Command): void {
-  const list = request
+function declareReads(request: CliCommand): void {
+  request
     .command('ls')
     .alias('list')
     .summary('list change requests, newest first')
     .option('--state <state>', 'filter by state, such as pending-review')
-    .action(async ({ state }: { readonly state?: string }, command: Command) => {
-      const session = await openSession(command)
+    .example('konor request ls --state pending-review', 'List requests that need a review')
+    .next('konor request show ID.')
+    .run(async (session, { state }: { readonly state?: string }) => {
       const found = await session.client().list<RequestView>('/api/v1/requests', { state })
       await session.print(listOf(found, columns, ({ id }) => `request/${id}`))
     })
-  addExamples(list, {
-    examples: [['konor request ls --state pending-review', 'List requests that need a review']],
-    next: 'konor request show ID.',
-  })
 
-  const show = request
+  request
     .command('show')
     .summary('show a change request with its approvals and diff')
     .argument('<id>', 'request ID')
-    .action(async (id: string, _options: object, command: Command) =>
-      showRequest(await openSession(command), id),
-    )
-  addExamples(show, {
-    examples: [['konor request show ID', 'Review a request before you approve it']],
-    next: 'konor request approve ID.',
-  })
+    .example('konor request show ID', 'Review a request before you approve it')
+    .next('konor request approve ID.')
+    .run((session, id: string) => showRequest(session, id))
 }
 
 export async function showRequest(session: Session, id: string): Promise<void> {
@@ -214,22 +193,22 @@ const STEPS = {
   withdraw: ['withdraw a request', 'konor request ls'],
 } as const
 
-function declareSteps(request: Command): void {
+function declareSteps(request: CliCommand): void {
   for (const [step, [summary, next]] of Object.entries(STEPS)) {
-    const subcommand = request
+    request
       .command(step)
       .summary(summary)
       .argument('<id>', 'request ID')
       .option('--reason <text>', 'comment for other users and the audit log')
-      .action(async (id: string, { reason }: { readonly reason?: string }, command: Command) => {
-        const session = await openSession(command)
+      .example(`konor request ${step} ID`, summary)
+      .next(`${next}.`)
+      .run(async (session, id: string, { reason }: { readonly reason?: string }) => {
         const client = session.client()
         const seen = step === 'approve' ? await digestOf(client, id) : {}
-        const body = jsonBody({ reason, ...seen })
-        const found = await client.write<RequestView>('POST', `${route(id)}/${step}`, { body })
+        const body = { reason, ...seen }
+        const found = await client.post<RequestView>(`${route(id)}/${step}`, body)
         await printRequest(session, found)
       })
-    addExamples(subcommand, { examples: [[`konor request ${step} ID`, summary]], next: `${next}.` })
   }
 }
 
@@ -247,13 +226,12 @@ interface PublishFlags {
 
 /** Rejects an empty reason, or a flag that was parsed as the reason. */
 function emergencyReason(text: string): string {
-  if (text.trim() === '' || text.startsWith('--'))
-    throw new KonorError('KONOR_CLI_USAGE', '--break-glass: expected a reason')
+  if (text.trim() === '' || text.startsWith('--')) throw usageError('--break-glass: expected a reason')
   return text
 }
 
-function declarePublish(request: Command): void {
-  const publish = request
+function declarePublish(request: CliCommand): void {
+  request
     .command('publish')
     .summary('roll out an approved request')
     .argument('<id>', 'request ID')
@@ -264,8 +242,10 @@ function declarePublish(request: Command): void {
       emergencyReason,
     )
     .option('--wait', 'wait for the job to finish')
-    .action(async (id: string, { reason, breakGlass, wait }: PublishFlags, command: Command) => {
-      const session = await openSession(command)
+    .example('konor request publish ID --wait', 'Publish a request and wait for the rollout')
+    .example('konor request publish ID --break-glass "payments are down"', 'Bypass approvals in an emergency')
+    .next('konor rollout status GROUP.')
+    .run(async (session, id: string, { reason, breakGlass, wait }: PublishFlags) => {
       const client = session.client()
       const body = jsonBody({ reason, breakGlass })
       const before = breakGlass === undefined ? undefined : await client.get<RequestView>(route(id))
@@ -278,13 +258,6 @@ function declarePublish(request: Command): void {
       }
       await followJob(session, client, await client.get<JobView>(`/api/v1/jobs/${found.job}`))
     })
-  addExamples(publish, {
-    examples: [
-      ['konor request publish ID --wait', 'Publish a request and wait for the rollout'],
-      ['konor request publish ID --break-glass "payments are down"', 'Bypass approvals in an emergency'],
-    ],
-    next: 'konor rollout status GROUP.',
-  })
 }
 
 function printNextStep(
@@ -311,8 +284,4 @@ function printNextStep(
 
 function route(id: string): string {
   return `/api/v1/requests/${encodeURIComponent(id.replace(/^request\//, ''))}`
-}
-
-function collected(one: string, before: readonly string[] | undefined): readonly string[] {
-  return [...(before ?? []), one]
 }

@@ -1,18 +1,17 @@
-import type { Command } from 'commander'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { RolloutAction } from '../../core/contract/writes.ts'
 import type { JobView } from '../../core/contract/views.ts'
-import { jsonBody } from '../client/client.ts'
 import { followDeployment } from '../follow-deployment.ts'
-import { finishWrite, refuseIfSucceeded } from '../follow-job.ts'
+import { finishWrite, refuseIfSucceeded, submitJob } from '../follow-job.ts'
 import { followRollout } from '../follow-rollout.ts'
 import { followUpgrade, offerNamed, controlUpgrade } from '../follow-upgrade.ts'
 import { refuseDegraded, watchRetry } from '../node-responses.ts'
-import { openSession, type Session } from '../session.ts'
+import type { Session } from '../session.ts'
 import { deployments } from '../resources/deployments.ts'
-import { addExamples } from '../command-help.ts'
 import { skippedBakeWarning } from '../output/skipped-bake.ts'
 import { watchUndo } from '../output/report-undo.ts'
+import type { CliCommand } from '../cli-command.ts'
+import { usageError, positiveInteger } from '../arguments.ts'
+import { groupRoute } from '../client/routes.ts'
 
 const ACTIONS: Readonly<Record<RolloutAction, string>> = {
   pause: 'pause a rollout, so that no more nodes get the candidate',
@@ -32,13 +31,15 @@ interface ControlOptions {
   readonly wave?: number
 }
 
-export function declareRollout(program: Command): void {
+export function declareRollout(program: CliCommand): void {
   const rollout = program
     .command('rollout')
     .summary('manage rollouts, deployment operations and offer upgrades')
-  rollout.description(
-    'Manage the rollout of a group (NAME), the operation of a deployment (/PATH), or the upgrade of an offer (offer/NAME). These commands are never queued behind the rollout that they control.',
-  )
+    .description(
+      'Manage the rollout of a group (NAME), the operation of a deployment (/PATH), or the upgrade of an offer (offer/NAME). These commands are never queued behind the rollout that they control.',
+    )
+    .example('konor rollout status payments-prod', 'Follow a rollout until it finishes')
+    .next('konor describe group GROUP shows each node.')
   declareStatus(rollout)
   declareStart(rollout)
   for (const [action, summary] of Object.entries(ACTIONS))
@@ -46,10 +47,6 @@ export function declareRollout(program: Command): void {
   declareUndo(rollout)
   declareKeep(rollout)
   declareSkipWait(rollout)
-  addExamples(rollout, {
-    examples: [['konor rollout status payments-prod', 'Follow a rollout until it finishes']],
-    next: 'konor describe group GROUP shows each node.',
-  })
 }
 
 interface StatusOptions {
@@ -57,8 +54,8 @@ interface StatusOptions {
   readonly watch?: boolean
 }
 
-function declareStatus(rollout: Command): void {
-  const status = rollout
+function declareStatus(rollout: CliCommand): void {
+  rollout
     .command('status')
     .summary('follow a rollout until it finishes')
     .description(
@@ -67,28 +64,23 @@ function declareStatus(rollout: Command): void {
     .argument('<group>', GROUP_OR_PATH)
     .option('--no-follow', 'print the current status and exit')
     .option('--watch', 'show progress as a tree of waves and nodes')
-    .action(async (group: string, options: StatusOptions, command: Command) => {
-      const session = await openSession(command)
+    .example('konor rollout status payments-prod', 'Follow the rollout of a group')
+    .example('konor rollout status payments-prod --watch', 'Show the status of each node')
+    .example('konor rollout status /shop/orders-db', 'Follow a deployment and review its destructive changes')
+    .example('konor rollout status offer/postgres', 'Follow the waves of an offer upgrade')
+    .example('konor rollout status payments-prod --no-follow -o json', 'Print the current status as JSON')
+    .next('konor rollout undo GROUP rolls back to the previous revision.')
+    .run(async (session, group: string, options: StatusOptions) => {
       const offer = offerNamed(group)
       if (offer !== undefined) return followUpgrade(session, offer, options.follow || options.watch === true)
       if (isDeployment(group))
         return followDeployment(session, session.client(), group, options.follow || options.watch === true)
       await followRollout(session, session.client(), group, options)
     })
-  addExamples(status, {
-    examples: [
-      ['konor rollout status payments-prod', 'Follow the rollout of a group'],
-      ['konor rollout status payments-prod --watch', 'Show the status of each node'],
-      ['konor rollout status /shop/orders-db', 'Follow a deployment and review its destructive changes'],
-      ['konor rollout status offer/postgres', 'Follow the waves of an offer upgrade'],
-      ['konor rollout status payments-prod --no-follow -o json', 'Print the current status as JSON'],
-    ],
-    next: 'konor rollout undo GROUP rolls back to the previous revision.',
-  })
 }
 
-function declareStart(rollout: Command): void {
-  const start = rollout
+function declareStart(rollout: CliCommand): void {
+  rollout
     .command('start')
     .summary("upgrade an offer's deployments to its latest version, in waves")
     .argument('<offer>', 'offer/NAME')
@@ -97,16 +89,14 @@ function declareStart(rollout: Command): void {
       "gradual policy to use (default: the offer's policy, or that of its last upgrade)",
     )
     .option('--wait', 'wait until the upgrade finishes or needs a manual action')
-    .action(async (name: string, options: ControlOptions, command: Command) =>
-      controlUpgrade(await openSession(command), offerNamed(name) ?? name, 'start', options),
+    .example('konor rollout start offer/postgres --policy careful', 'Upgrade all postgres deployments')
+    .next('konor rollout status offer/NAME.')
+    .run((session, name: string, options: ControlOptions) =>
+      controlUpgrade(session, offerNamed(name) ?? name, 'start', options),
     )
-  addExamples(start, {
-    examples: [['konor rollout start offer/postgres --policy careful', 'Upgrade all postgres deployments']],
-    next: 'konor rollout status offer/NAME.',
-  })
 }
 
-function declareAction(rollout: Command, action: RolloutAction, summary: string): void {
+function declareAction(rollout: CliCommand, action: RolloutAction, summary: string): void {
   const subcommand = rollout
     .command(action)
     .summary(summary)
@@ -115,25 +105,20 @@ function declareAction(rollout: Command, action: RolloutAction, summary: string)
       action === 'pause' || action === 'resume' ? 'group name or offer/NAME' : GROUP_OR_PATH,
     )
     .option('--wait', 'wait for the job to finish')
-    .action(async (group: string, options: ControlOptions, command: Command) => {
-      const session = await openSession(command)
+    .example(`konor rollout ${action} payments-prod`, summary)
+    .next('konor rollout status GROUP.')
+    .run(async (session, group: string, options: ControlOptions) => {
       const offer = offerNamed(group)
       if (offer !== undefined) return controlUpgrade(session, offer, action, options)
       if (isDeployment(group)) return controlDeployment(session, group, action, options)
       if (options.plan !== undefined)
-        throw new KonorError(
-          'KONOR_CLI_USAGE',
-          `--plan applies only to a deployment, and ${group} is not a deployment path`,
-        )
+        throw usageError(`--plan applies only to a deployment, and ${group} is not a deployment path`)
       const client = session.client()
       const isRetried = action === 'retry' && options.wait === true
       const awaitNodes = isRetried ? await watchRetry(session, client, group) : undefined
       const warning = action === 'promote' ? await skippedBakeWarning(client, group) : undefined
-      const job = await client.write<JobView>(
-        'POST',
-        `/api/v1/groups/${encodeURIComponent(group)}/rollout/${action}`,
-        options.wave === undefined ? {} : { body: jsonBody({ wave: options.wave }) },
-      )
+      const body = options.wave === undefined ? undefined : { wave: options.wave }
+      const job = await client.post<JobView>(`${groupRoute(group)}/rollout/${action}`, body)
       if (warning !== undefined) session.io.note(warning)
       // An abort is expected to make its job fail.
       const fine = action === 'abort' ? 'any-end' : 'success'
@@ -145,16 +130,12 @@ function declareAction(rollout: Command, action: RolloutAction, summary: string)
     subcommand
       .option('--plan <digest>', "approve a deployment's plan only if it has this digest")
       .option('--wave <number>', 'promote only if the rollout is at this wave', text =>
-        positiveInteger('--wave', 'a wave number', text),
+        positiveInteger('--wave', text, 'a wave number'),
       )
-  addExamples(subcommand, {
-    examples: [[`konor rollout ${action} payments-prod`, summary]],
-    next: 'konor rollout status GROUP.',
-  })
 }
 
-function declareUndo(rollout: Command): void {
-  const undo = rollout
+function declareUndo(rollout: CliCommand): void {
+  rollout
     .command('undo')
     .summary('roll back to an earlier revision')
     .description(
@@ -163,36 +144,25 @@ function declareUndo(rollout: Command): void {
     .argument('<group>', GROUP_OR_PATH)
     .option('--to <revision>', 'revision to restore (default: the previous revision)')
     .option('--wait', 'wait for the job to finish')
-    .action(async (group: string, options: ControlOptions, command: Command) => {
-      const session = await openSession(command)
+    .example('konor rollout undo payments-prod --wait', 'Roll back to the previous revision')
+    .example('konor rollout undo payments-prod --to 12', 'Restore revision 12')
+    .next('The ConfigSet keeps the newer values. To discard them, run konor rollout keep GROUP.')
+    .run(async (session, group: string, options: ControlOptions) => {
       const offer = offerNamed(group)
       if (offer !== undefined) return controlUpgrade(session, offer, 'undo', options)
       if (isDeployment(group)) return controlDeployment(session, group, 'undo', options)
       const client = session.client()
       const report = options.to === undefined ? await watchUndo(session, client, group) : undefined
-      const body = jsonBody(
-        options.to === undefined ? {} : { to: positiveInteger('--to', 'a revision', options.to) },
-      )
-      const job = await client.write<JobView>(
-        'POST',
-        `/api/v1/groups/${encodeURIComponent(group)}/rollback`,
-        { body },
-      )
+      const to = options.to === undefined ? undefined : positiveInteger('--to', options.to, 'a revision')
+      const job = await client.post<JobView>(`${groupRoute(group)}/rollback`, { to })
       await finishWrite(session, client, job, options)
       await report?.(job)
       if (options.wait === true) await refuseDegraded(client, group)
     })
-  addExamples(undo, {
-    examples: [
-      ['konor rollout undo payments-prod --wait', 'Roll back to the previous revision'],
-      ['konor rollout undo payments-prod --to 12', 'Restore revision 12'],
-    ],
-    next: 'The ConfigSet keeps the newer values. To discard them, run konor rollout keep GROUP.',
-  })
 }
 
-function declareKeep(rollout: Command): void {
-  const keep = rollout
+function declareKeep(rollout: CliCommand): void {
+  rollout
     .command('keep')
     .summary('discard a rolled-back change and keep the running version')
     .description(
@@ -200,25 +170,16 @@ function declareKeep(rollout: Command): void {
     )
     .argument('<group>', 'group name')
     .option('--wait', 'wait for the job to finish')
-    .action(async (group: string, options: ControlOptions, command: Command) => {
-      if (group.includes('/'))
-        throw new KonorError('KONOR_CLI_USAGE', `keep requires a group name, got ${group}`)
-      const session = await openSession(command)
-      const client = session.client()
-      const job = await client.write<JobView>(
-        'POST',
-        `/api/v1/groups/${encodeURIComponent(group)}/rollout/keep`,
-      )
-      await finishWrite(session, client, job, options)
+    .example('konor rollout keep payments-prod --wait', 'Discard the change that was rolled back')
+    .next('konor config history PATH shows the versions.')
+    .run(async (session, group: string, options: ControlOptions) => {
+      if (group.includes('/')) throw usageError(`keep requires a group name, got ${group}`)
+      await submitJob(session, `${groupRoute(group)}/rollout/keep`, undefined, options)
     })
-  addExamples(keep, {
-    examples: [['konor rollout keep payments-prod --wait', 'Discard the change that was rolled back']],
-    next: 'konor config history PATH shows the versions.',
-  })
 }
 
-function declareSkipWait(rollout: Command): void {
-  const skip = rollout
+function declareSkipWait(rollout: CliCommand): void {
+  rollout
     .command('skip-wait')
     .summary('start a change that is waiting for upstream groups')
     .description(
@@ -227,20 +188,15 @@ function declareSkipWait(rollout: Command): void {
     .argument('<group>', 'group name')
     .option('--retry', 'roll out a change that an upstream group stopped')
     .option('--wait', 'wait for the job to finish')
-    .action(async (group: string, options: ControlOptions & { readonly retry?: true }, command: Command) => {
-      const session = await openSession(command)
-      const client = session.client()
-      const route = `/api/v1/groups/${encodeURIComponent(group)}/rollout/skip-wait`
-      const job = await client.write<JobView>('POST', route, { body: jsonBody({ retry: options.retry }) })
-      await finishWrite(session, client, job, options)
+    .example('konor rollout skip-wait shop-prod --wait', 'Skip the rest of the soak in staging')
+    .example(
+      'konor rollout skip-wait shop-prod --retry',
+      'Deliver an urgent fix although staging is degraded',
+    )
+    .next('konor rollout status GROUP.')
+    .run(async (session, group: string, options: ControlOptions & { readonly retry?: true }) => {
+      await submitJob(session, `${groupRoute(group)}/rollout/skip-wait`, { retry: options.retry }, options)
     })
-  addExamples(skip, {
-    examples: [
-      ['konor rollout skip-wait shop-prod --wait', 'Skip the rest of the soak in staging'],
-      ['konor rollout skip-wait shop-prod --retry', 'Deliver an urgent fix although staging is degraded'],
-    ],
-    next: 'konor rollout status GROUP.',
-  })
 }
 
 /** Group names never contain a slash. */
@@ -255,26 +211,19 @@ async function controlDeployment(
   options: ControlOptions,
 ): Promise<void> {
   if (action === 'pause' || action === 'resume')
-    throw new KonorError(
-      'KONOR_CLI_USAGE',
-      `${action} does not apply to a deployment: use promote, abort, retry or undo`,
-    )
-  if (options.wave !== undefined)
-    throw new KonorError('KONOR_CLI_USAGE', '--wave: a deployment has no waves. Use --plan instead')
+    throw usageError(`${action} does not apply to a deployment: use promote, abort, retry or undo`)
+  if (options.wave !== undefined) throw usageError('--wave: a deployment has no waves. Use --plan instead')
   if (options.to !== undefined)
-    throw new KonorError(
-      'KONOR_CLI_USAGE',
+    throw usageError(
       '--to does not apply to a deployment, which can roll back only to its previous configuration',
     )
-  const client = session.client()
   const route = `${deployments.route(path)}/${action === 'undo' ? 'rollback' : `rollout/${action}`}`
-  const job = await client.write<JobView>('POST', route, { body: jsonBody({ plan: options.plan }) })
-  const ended = await finishWrite(session, client, job, options, action === 'abort' ? 'any-end' : 'success')
+  const ended = await submitJob(
+    session,
+    route,
+    { plan: options.plan },
+    options,
+    action === 'abort' ? 'any-end' : 'success',
+  )
   if (action === 'abort') refuseIfSucceeded(ended)
-}
-
-function positiveInteger(flag: string, what: string, text: string): number {
-  const number = Number(text)
-  if (Number.isSafeInteger(number) && number > 0) return number
-  throw new KonorError('KONOR_CLI_USAGE', `${flag}: expected ${what}, got ${JSON.stringify(text)}`)
 }

@@ -1,11 +1,9 @@
-import type { Command } from 'commander'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Checks, DocumentKind, RuleSpec } from '../../core/manifest/document-kind.ts'
 import { readManifests } from '../manifest-files.ts'
 import { ExitWith } from '../run-program.ts'
-import { openSession } from '../session.ts'
-import { addExamples } from '../command-help.ts'
 import { KINDS } from '../../kinds.ts'
+import type { CliCommand } from '../cli-command.ts'
+import { usageError } from '../arguments.ts'
 
 interface ExampleResult {
   readonly rule: string
@@ -15,16 +13,17 @@ interface ExampleResult {
 }
 
 /** Declares `konor rule`, the offline tools for rule authors. */
-export function declareRule(program: Command): void {
-  const rule = program.command('rule').summary('test deployment rules')
-  rule.description('Test deployment rules in local files. This command does not contact central.')
+export function declareRule(program: CliCommand): void {
+  const rule = program
+    .command('rule')
+    .summary('test deployment rules')
+    .description('Test deployment rules in local files. This command does not contact central.')
   const subcommand = rule
     .command('test')
     .summary("run a rule's examples")
     .description("Run a rule's examples. Exit code 0 means that all passed, and 1 means that one failed.")
     .argument('<file>', 'manifest file or directory with rules that have `examples`')
-    .action(async (file: string, _options: object, command: Command) => {
-      const session = await openSession(command)
+    .run(async (session, file: string) => {
       const results = await runExamples(file)
       const lineOf = ({ rule: path, name, passed, problem }: ExampleResult): string =>
         passed
@@ -38,10 +37,9 @@ export function declareRule(program: Command): void {
       if (results.some(({ passed }) => !passed)) throw new ExitWith(1)
     })
   for (const one of [rule, subcommand])
-    addExamples(one, {
-      examples: [['konor rule test rules.yaml', 'Run every example in a file']],
-      next: 'konor apply -f FILE, then list the rule in the `rules` of a Namespace to enforce it.',
-    })
+    one
+      .example('konor rule test rules.yaml', 'Run every example in a file')
+      .next('konor apply -f FILE, then list the rule in the `rules` of a Namespace to enforce it.')
 }
 
 async function runExamples(file: string): Promise<readonly ExampleResult[]> {
@@ -60,7 +58,7 @@ async function runExamples(file: string): Promise<readonly ExampleResult[]> {
     })
   })
   if (results.length > 0) return results
-  throw new KonorError('KONOR_CLI_USAGE', `${file} has no rule with examples: add them in \`spec.examples\``)
+  throw usageError(`${file} has no rule with examples: add them in \`spec.examples\``)
 }
 
 /** An apply stops at the first failing example. Skip that check, so that every example gets its own result. */

@@ -3,9 +3,10 @@ import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { parseDuration } from '../../../actors/vocabulary/duration.ts'
 import { openSession } from '../session.ts'
-import { addExamples } from '../command-help.ts'
 import { parseOnChange } from '../../../agent/run/run-command-options.ts'
 import type { ServiceHost } from '../services/supervise-services.ts'
+import type { CliCommand } from '../cli-command.ts'
+import { repeated, usageError } from '../arguments.ts'
 
 interface RunOptions {
   readonly group: string
@@ -32,18 +33,7 @@ interface RunOptions {
   readonly dryRun?: true
 }
 
-const EXAMPLES = [
-  ['konor run --group payments-prod -- node server.js', 'Run a server and restart it after each change'],
-  [
-    "konor run --group web --file nginx.conf=/etc/nginx/nginx.conf --check 'nginx -t' --reload 'systemctl reload nginx'",
-    'Validate a file and reload a service that systemd runs',
-  ],
-  ['konor run --group nightly --once -- ./backup.sh', 'Run a script once and return its exit code'],
-  ['konor run --group web --file /config/site.json', 'Keep a file up to date for another container'],
-  ['konor run --services /etc/konor/services.yaml', 'Run several services in one process'],
-] as const
-
-export function declareRun(program: Command): void {
+export function declareRun(program: CliCommand): void {
   const subcommand = program
     .command('run')
     .summary("run a command with a group's configuration")
@@ -61,7 +51,7 @@ export function declareRun(program: Command): void {
     .option(
       '--resolve <resolver>',
       'vault | SCHEME=COMMAND: replace $secret references by their values on this node (repeatable)',
-      (resolver: string, before: readonly string[] | undefined) => [...(before ?? []), resolver],
+      repeated,
     )
     .option(
       '--spread <time>',
@@ -102,24 +92,36 @@ export function declareRun(program: Command): void {
     .option('--services <file>', 'run the services of this YAML file, whose fields are the flags above')
     .option('--dry-run', 'with --services: validate the file and start nothing')
     .action(run)
-  addExamples(subcommand, {
-    examples: EXAMPLES,
-    next: 'konor describe group GROUP shows whether the node applied the revision.',
-  })
+  declareExamples(subcommand)
 }
 
-function declareFileOptions(subcommand: Command): Command {
-  const collect = (one: string, before: readonly string[] | undefined): string[] => [...(before ?? []), one]
+function declareExamples(subcommand: CliCommand): void {
+  subcommand
+    .example(
+      'konor run --group payments-prod -- node server.js',
+      'Run a server and restart it after each change',
+    )
+    .example(
+      "konor run --group web --file nginx.conf=/etc/nginx/nginx.conf --check 'nginx -t' --reload 'systemctl reload nginx'",
+      'Validate a file and reload a service that systemd runs',
+    )
+    .example('konor run --group nightly --once -- ./backup.sh', 'Run a script once and return its exit code')
+    .example('konor run --group web --file /config/site.json', 'Keep a file up to date for another container')
+    .example('konor run --services /etc/konor/services.yaml', 'Run several services in one process')
+    .next('konor describe group GROUP shows whether the node applied the revision.')
+}
+
+function declareFileOptions(subcommand: CliCommand): CliCommand {
   return subcommand
     .option(
       '--file <path>',
       'also write the entries to this .json, .yaml, .env, .toml, .properties or .ini file; KEY=PATH writes one raw value, and base64:KEY=PATH its decoded bytes (repeatable)',
-      collect,
+      repeated,
     )
     .option(
       '--template <source=dest>',
       'render a Liquid template to a file; SOURCE is a local file, or key:NAME for an entry (repeatable)',
-      collect,
+      repeated,
     )
     .option('--file-mode <mode>', 'octal mode of every file and rendered template, such as 0640')
     .option('--file-owner <user:group>', 'owner of every file and rendered template, by name or number')
@@ -214,5 +216,5 @@ function refuseUnusable(line: readonly string[], options: RunOptions, command: C
 function timeOf(flag: string, text: string): number {
   const timeMs = text === '0' ? 0 : parseDuration(text)
   if (timeMs !== undefined) return timeMs
-  throw new KonorError('KONOR_CLI_USAGE', `${flag} ${text}: expected a duration such as 30s, 1m30s or 0s`)
+  throw usageError(`${flag} ${text}: expected a duration such as 30s, 1m30s or 0s`)
 }

@@ -1,20 +1,21 @@
-import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { SyncView } from '../../core/contract/source-views.ts'
 import { shortCommit } from '../../core/kinds/plain-kind.ts'
 import { troubleOf } from '../../platform/sources/kind.ts'
-import { openSession } from '../session.ts'
-import { addExamples } from '../command-help.ts'
+import type { CliCommand } from '../cli-command.ts'
 
 /** Declares the commands for the repositories and folders that central syncs from. */
-export function declareSource(program: Command): void {
-  const source = program.command('source').summary('sync manifests from a Git repository or folder')
-  source.description(
-    'Sync the Git repositories and folders that central polls. Create a Source with konor apply.',
-  )
+export function declareSource(program: CliCommand): void {
   const now = ['konor source sync platform', 'Sync now and list the changes'] as const
-  addExamples(source, { examples: [now], next: 'konor get sources.' })
-  const sync = source
+  const source = program
+    .command('source')
+    .summary('sync manifests from a Git repository or folder')
+    .description(
+      'Sync the Git repositories and folders that central polls. Create a Source with konor apply.',
+    )
+    .example(...now)
+    .next('konor get sources.')
+  source
     .command('sync')
     .summary('sync a source now and wait for the result')
     .description(
@@ -22,8 +23,10 @@ export function declareSource(program: Command): void {
     )
     .argument('<name>', 'source name, as listed by konor get sources')
     .option('--prune', 'remove resources even if most of the source disappeared at once')
-    .action(async (name: string, { prune }: { readonly prune?: true }, command: Command) => {
-      const session = await openSession(command)
+    .example(...now)
+    .example('konor source sync platform --prune', 'Confirm a mass removal')
+    .next('konor describe source NAME.')
+    .run(async (session, name: string, { prune }: { readonly prune?: true }) => {
       const route = `/api/v1/sources/${encodeURIComponent(name)}/sync`
       const view = await session.client('patient').write<SyncView>('POST', route, { query: { prune } })
       await session.print({
@@ -39,10 +42,6 @@ export function declareSource(program: Command): void {
         `source ${name}: ${troubleOf(view.source) ?? 'the source changed during the sync'}`,
       )
     })
-  addExamples(sync, {
-    examples: [now, ['konor source sync platform --prune', 'Confirm a mass removal']],
-    next: 'konor describe source NAME.',
-  })
 }
 
 function textOf({ changes, source: { name, status } }: SyncView): string {

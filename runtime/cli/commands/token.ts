@@ -1,15 +1,14 @@
 import { labelsText, type NodeLabels } from '../../../actors/vocabulary/node-labels.ts'
-import type { Command } from 'commander'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { isLoopback } from '../../core/contract/rest-terms.ts'
 import type { NewToken, TokenView } from '../../core/contract/views.ts'
 import type { CliIo } from '../cli-io.ts'
 import { jsonBody } from '../client/client.ts'
 import { tokenColumns } from '../output/columns.ts'
 import { listOf } from '../output/print.ts'
-import { openSession } from '../session.ts'
 import { parseLabel } from '../settings/agent-settings.ts'
-import { addExamples } from '../command-help.ts'
+import type { CliCommand } from '../cli-command.ts'
+import { repeated, positiveInteger, usageError } from '../arguments.ts'
+import { groupRoute } from '../client/routes.ts'
 
 interface CreateOptions {
   readonly label?: readonly string[]
@@ -19,32 +18,34 @@ interface CreateOptions {
   readonly expires?: string
 }
 
-export function declareToken(program: Command): void {
-  const token = program.command('token').summary('manage join tokens')
-  token.description(
-    'Manage join tokens. An agent uses a token to join a group, to get labels, or both. Group selectors match only labels from a join token.',
-  )
+export function declareToken(program: CliCommand): void {
+  const token = program
+    .command('token')
+    .summary('manage join tokens')
+    .description(
+      'Manage join tokens. An agent uses a token to join a group, to get labels, or both. Group selectors match only labels from a join token.',
+    )
+    .example('konor token create payments-prod', 'Create a token for one node')
+    .next('konor agent --token TOKEN on the node.')
   declareCreate(token)
-  const list = token
+  token
     .command('ls')
     .alias('list')
     .summary('list join tokens, without their secrets')
-    .action(async (_options: object, command: Command) => {
-      const session = await openSession(command)
+    .example('konor token ls', 'List tokens with their state and expiry')
+    .next('konor token revoke ID.')
+    .run(async session => {
       const tokens = await session.client().list<TokenView>('/api/v1/tokens')
       await session.print(listOf(tokens, tokenColumns, ({ id }) => `token/${id}`))
     })
-  addExamples(list, {
-    examples: [['konor token ls', 'List tokens with their state and expiry']],
-    next: 'konor token revoke ID.',
-  })
 
-  const revoke = token
+  token
     .command('revoke')
     .summary('revoke a join token; nodes that already joined remain')
     .argument('<id>', 'token ID, as listed by `konor token ls`')
-    .action(async (id: string, _options: object, command: Command) => {
-      const session = await openSession(command)
+    .example('konor token revoke t-4f', 'Revoke a leaked token')
+    .next('konor token ls.')
+    .run(async (session, id: string) => {
       await session.client().write('DELETE', `/api/v1/tokens/${encodeURIComponent(id)}`)
       await session.print({
         data: { id, revoked: true },
@@ -52,18 +53,10 @@ export function declareToken(program: Command): void {
         text: () => `token/${id} revoked\n`,
       })
     })
-  addExamples(revoke, {
-    examples: [['konor token revoke t-4f', 'Revoke a leaked token']],
-    next: 'konor token ls.',
-  })
-  addExamples(token, {
-    examples: [['konor token create payments-prod', 'Create a token for one node']],
-    next: 'konor agent --token TOKEN on the node.',
-  })
 }
 
-function declareCreate(token: Command): void {
-  const create = token
+function declareCreate(token: CliCommand): void {
+  token
     .command('create')
     .summary('create a join token')
     .description(
@@ -73,7 +66,7 @@ function declareCreate(token: Command): void {
     .option(
       '--label <key=value>',
       'label to assign to the node; group selectors match only these labels (repeatable)',
-      (one: string, all: readonly string[] | undefined) => [...(all ?? []), one],
+      repeated,
     )
     .option('--namespace <path>', 'Namespace that owns the labeled nodes (default: the cluster)')
     .option('--uses <count>', 'number of nodes that may join with the token')
@@ -82,17 +75,26 @@ function declareCreate(token: Command): void {
       '--ephemeral',
       'for short-lived nodes such as pods. Central removes each node after it stops and frees its use of the token (default: 1000 nodes at a time, for 365d)',
     )
-    .action(async (group: string | undefined, options: CreateOptions, command: Command) => {
+    .example('konor token create payments-prod > token', 'Create a token for one node')
+    .example(
+      'konor token create payments-prod --uses 50 --expires 1h',
+      'Create a token for an autoscaling group',
+    )
+    .example('konor token create payments-prod --ephemeral', 'Create a token for the pods of a workload')
+    .example(
+      'konor token create --label role=web --uses 50',
+      'Label nodes for groups that select with spec.nodes',
+    )
+    .next('konor agent --token-file FILE on the node, then konor get nodes.')
+    .run(async (session, group: string | undefined, options: CreateOptions) => {
       const binds = bindsOf(group, options)
-      const session = await openSession(command)
       const body = jsonBody({
         ...binds,
-        ...usesOf(options.uses),
-        ...(options.ephemeral && { ephemeral: true }),
-        ...(options.expires === undefined ? {} : { expires: options.expires }),
+        uses: options.uses === undefined ? undefined : positiveInteger('--uses', options.uses),
+        ephemeral: options.ephemeral,
+        expires: options.expires,
       })
-      const route =
-        group === undefined ? '/api/v1/tokens' : `/api/v1/groups/${encodeURIComponent(group)}/tokens`
+      const route = group === undefined ? '/api/v1/tokens' : `${groupRoute(group)}/tokens`
       const created = await session.client().write<NewToken>('POST', route, { body })
       await session.print({
         data: created,
@@ -112,15 +114,6 @@ function declareCreate(token: Command): void {
         session.io.redacts && session.io.watched ? `--token ${created.token}` : '--token-file FILE'
       session.io.note(`the token is not shown again. On the node, run:\n  sudo konor agent install ${given}`)
     })
-  addExamples(create, {
-    examples: [
-      ['konor token create payments-prod > token', 'Create a token for one node'],
-      ['konor token create payments-prod --uses 50 --expires 1h', 'Create a token for an autoscaling group'],
-      ['konor token create payments-prod --ephemeral', 'Create a token for the pods of a workload'],
-      ['konor token create --label role=web --uses 50', 'Label nodes for groups that select with spec.nodes'],
-    ],
-    next: 'konor agent --token-file FILE on the node, then konor get nodes.',
-  })
 }
 
 function warnOfLoopback(io: CliIo, { address }: NewToken): void {
@@ -135,20 +128,12 @@ function bindsOf(
   group: string | undefined,
   { label = [], namespace }: CreateOptions,
 ): NodeLabels | undefined {
-  const usage = (message: string): KonorError => new KonorError('KONOR_CLI_USAGE', message)
   if (label.length === 0) {
-    if (namespace !== undefined) throw usage('--namespace requires --label')
-    if (group === undefined) throw usage('a token needs a GROUP, a --label KEY=VALUE, or both')
+    if (namespace !== undefined) throw usageError('--namespace requires --label')
+    if (group === undefined) throw usageError('a token needs a GROUP, a --label KEY=VALUE, or both')
     return undefined
   }
   const labels = Object.fromEntries(label.map(parseLabel))
-  if (Object.keys(labels).length < label.length) throw usage('--label: specify each key only once')
+  if (Object.keys(labels).length < label.length) throw usageError('--label: specify each key only once')
   return { labels, ...(namespace !== undefined && { namespace }) }
-}
-
-function usesOf(text: string | undefined): { readonly uses?: number } {
-  if (text === undefined) return {}
-  const uses = Number(text)
-  if (Number.isSafeInteger(uses) && uses > 0) return { uses }
-  throw new KonorError('KONOR_CLI_USAGE', `--uses: expected a positive integer, got ${JSON.stringify(text)}`)
 }

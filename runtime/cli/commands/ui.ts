@@ -1,10 +1,8 @@
-import type { Command } from 'commander'
 import { openBrowser, signInLink } from '../open-inspector.ts'
-import { openSession } from '../session.ts'
-import { addExamples } from '../command-help.ts'
+import type { CliCommand } from '../cli-command.ts'
 
-export function declareUi(program: Command): void {
-  const subcommand = program
+export function declareUi(program: CliCommand): void {
+  program
     .command('ui')
     .summary('open the inspector (web UI) in a browser')
     .description(
@@ -12,18 +10,13 @@ export function declareUi(program: Command): void {
         'On a terminal with a desktop, the command also opens the link.',
     )
     .option('--no-open', 'only print the link')
-    .action(async ({ open }: { readonly open: boolean }, command: Command) => {
-      const session = await openSession(command)
+    .example('konor ui', 'Open the inspector')
+    .example('konor ui --no-open --context prod', 'Print a link for a browser on another machine')
+    .next('run konor ui again to sign in another browser.')
+    .run(async (session, { open }: { readonly open: boolean }) => {
       const link = await signInLink(session.client())
       await session.print({ data: link, names: [link.url], text: () => `${link.url}\n` })
       const isOpen = open && session.io.watched && session.format === 'table' && (await openBrowser(link.url))
       session.io.note(isOpen ? 'opened in your browser' : 'the link works once and expires in ten minutes')
     })
-  addExamples(subcommand, {
-    examples: [
-      ['konor ui', 'Open the inspector'],
-      ['konor ui --no-open --context prod', 'Print a link for a browser on another machine'],
-    ],
-    next: 'run konor ui again to sign in another browser.',
-  })
 }

@@ -1,7 +1,6 @@
 import { hostname } from 'node:os'
 import process from 'node:process'
 import type { Command } from 'commander'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Environment } from '../../server/api/api-context.ts'
 import type { CentralOptions, RunningCentral } from '../../server/central/start-central.ts'
 import type { SharedCentralOptions } from '../../server/central/start-shared-central.ts'
@@ -13,7 +12,6 @@ import type { Clock } from '../../lib/ports/clock.ts'
 import { proxyWarnings } from '../../lib/ports/node/proxy-rules.ts'
 import type { Reloads } from '../../lib/ports/reloads.ts'
 import { REHEARSALS_RUNNING_MAX } from '../../core/rehearsals/rehearsals.ts'
-import { type ProgramParts, addExamples } from '../command-help.ts'
 import { programPorts, runUntilSignalled, swarmSettings } from '../daemon.ts'
 import { programVersion } from '../program-version.ts'
 import { openSession, sectionSettings } from '../session.ts'
@@ -21,6 +19,8 @@ import { writableDataDir } from '../settings/default-paths.ts'
 import { startReloads, reloadedSecret, SignalledReloads } from '../settings/reloads.ts'
 import { declareSettings, type Settings } from '../settings/resolve-settings.ts'
 import { traceSettings } from '../settings/trace-settings.ts'
+import type { CliCommand, ProgramParts } from '../cli-command.ts'
+import { usageError, invalidValue } from '../arguments.ts'
 
 const NEXT = 'next: konor apply -f FILE, then konor token create GROUP'
 const NEXT_IN_RECOVERY_MODE =
@@ -32,7 +32,7 @@ function nextSteps(role: string | undefined, keyFile: string | undefined): strin
   return keyFile ? `to use the CLI, run: export KONOR_API_KEY_FILE=${keyFile}\n${next}` : next
 }
 
-export function declareUp(program: Command, { simulator }: ProgramParts): void {
+export function declareUp(program: CliCommand, { simulator }: ProgramParts): void {
   const subcommand = program
     .command('up')
     .summary('run a central')
@@ -45,6 +45,16 @@ export function declareUp(program: Command, { simulator }: ProgramParts): void {
       '--take-over',
       'take over the nodes after a restore or copy, or from another central. Pass this flag for one start only',
     )
+    .example('konor up', 'Listen on loopback only')
+    .example(
+      'konor up --http 0.0.0.0:7600 --tls-cert c.pem --tls-key k.pem --link 0.0.0.0:7601 --gossip 0.0.0.0:7602 --advertise konor:7601',
+      'Accept agents and API calls from other machines',
+    )
+    .example(
+      'konor up --journal nats://n1:4222,nats://n2:4222,nats://n3:4222 --cluster-key cluster.key',
+      'Run one central of a high availability cluster',
+    )
+    .next('konor apply -f FILE, then konor token create GROUP for the first agent.')
     .action(async ({ takeOver = false }: { readonly takeOver?: boolean }, command: Command) => {
       const reloads = new SignalledReloads()
       const session = await openSession(command)
@@ -89,20 +99,6 @@ export function declareUp(program: Command, { simulator }: ProgramParts): void {
       await runUntilSignalled({ logger: ports.logger, close, ended })
     })
   declareSettings(subcommand, 'up')
-  addExamples(subcommand, {
-    examples: [
-      ['konor up', 'Listen on loopback only'],
-      [
-        'konor up --http 0.0.0.0:7600 --tls-cert c.pem --tls-key k.pem --link 0.0.0.0:7601 --gossip 0.0.0.0:7602 --advertise konor:7601',
-        'Accept agents and API calls from other machines',
-      ],
-      [
-        'konor up --journal nats://n1:4222,nats://n2:4222,nats://n3:4222 --cluster-key cluster.key',
-        'Run one central of a high availability cluster',
-      ],
-    ],
-    next: 'konor apply -f FILE, then konor token create GROUP for the first agent.',
-  })
 }
 
 /** Loads the NATS client only on demand. */
@@ -151,7 +147,7 @@ async function openAuditLog(settings: Settings, { clock, logger }: Pick<CentralO
   if (file === undefined) return undefined
   const { AuditFile } = await import('../../lib/ports/node/audit-file.ts')
   return AuditFile.open(file, clock, logger).catch((cause: NodeJS.ErrnoException) => {
-    throw new KonorError('KONOR_CLI_USAGE', `--audit-log: cannot write ${file} (${cause.code})`, { cause })
+    throw usageError(`--audit-log: cannot write ${file} (${cause.code})`, { cause })
   })
 }
 
@@ -180,12 +176,10 @@ type SharedJournal = Pick<
 function sharedJournal(settings: Settings): SharedJournal | undefined {
   const url = settings.text('journal') ?? ''
   if (url === 'sqlite:' || url === 'sqlite') return undefined
-  if (!isNatsUrl(url))
-    throw new KonorError('KONOR_CLI_USAGE', `--journal ${url}: expected sqlite: or nats://HOST:PORT[,…]`)
+  if (!isNatsUrl(url)) throw usageError(`--journal ${url}: expected sqlite: or nats://HOST:PORT[,…]`)
   const clusterKeyFile = settings.text('cluster-key')
   if (clusterKeyFile === undefined)
-    throw new KonorError(
-      'KONOR_CLI_USAGE',
+    throw usageError(
       'a journal on NATS requires --cluster-key FILE: create one with `konor cluster-key FILE`',
     )
   const advertiseHttp = settings.text('advertise-http')
@@ -205,8 +199,7 @@ function sharedJournal(settings: Settings): SharedJournal | undefined {
 
 function originOf(url: string): string {
   if (/^https?:\/\/[^/]+\/?$/.test(url) && URL.canParse(url)) return new URL(url).origin
-  const got = JSON.stringify(url)
-  throw new KonorError('KONOR_CLI_USAGE', `--advertise-http: expected http[s]://HOST:PORT, got ${got}`)
+  throw invalidValue('--advertise-http', 'http[s]://HOST:PORT', url)
 }
 
 /** Loads the parsers on demand, because they import the alert receivers and the health checks. */
@@ -248,12 +241,11 @@ async function centralOptions(settings: Settings, reloads: Reloads) {
 function addressOf(settings: Settings, name: string): string {
   const address = settings.text(name) ?? ''
   if (/^(\[[0-9a-fA-F:.]+\]|[^:\s]+):\d{1,5}$/.test(address)) return address
-  throw new KonorError('KONOR_CLI_USAGE', `--${name}: expected HOST:PORT, got ${JSON.stringify(address)}`)
+  throw invalidValue(`--${name}`, 'HOST:PORT', address)
 }
 
 function environmentOf(given: string): Environment {
   const [, label, colour] = /^([^=]{1,40})(?:=(#[0-9a-f]{3,8}|[a-z]{3,30}))?$/i.exec(given) ?? []
   if (label !== undefined) return colour === undefined ? { label } : { label, colour }
-  const expected = '--label: expected NAME or NAME=COLOR, such as production=crimson or staging=#2a6f97'
-  throw new KonorError('KONOR_CLI_USAGE', `${expected}, got ${JSON.stringify(given)}`)
+  throw invalidValue('--label', 'NAME or NAME=COLOR, such as production=crimson or staging=#2a6f97', given)
 }

@@ -1,15 +1,13 @@
-import type { Command } from 'commander'
-import { addExamples } from '../command-help.ts'
 import { fileOption } from '../manifest-files.ts'
-import { openSession } from '../session.ts'
+import type { CliCommand } from '../cli-command.ts'
 
 interface ValidateOptions {
   readonly file: readonly string[]
   readonly strict?: boolean
 }
 
-export function declareValidate(program: Command): void {
-  const subcommand = program
+export function declareValidate(program: CliCommand): void {
+  program
     .command('validate')
     .summary('check manifests without a central')
     .description(
@@ -20,8 +18,13 @@ export function declareValidate(program: Command): void {
       '--strict',
       'also fail on warnings, such as a reference to a resource that the files do not declare',
     )
-    .action(async ({ file, strict = false }: ValidateOptions, command: Command) => {
-      const session = await openSession(command)
+    .example('konor validate -f config/', 'Check a directory before a commit')
+    .example(
+      'konor validate -f config/ --strict',
+      'Also require that the files declare everything that they use',
+    )
+    .next('konor diff -f FILE.')
+    .run(async (session, { file, strict = false }: ValidateOptions) => {
       const { validateManifests } = await import('../validate/validate-manifests.ts')
       const { resources, warnings } = await validateManifests(file, strict)
       for (const warning of warnings) session.io.note(`warning: ${warning}`)
@@ -32,11 +35,4 @@ export function declareValidate(program: Command): void {
           `${resources.length === 1 ? '1 resource is' : `${resources.length} resources are`} valid\n`,
       })
     })
-  addExamples(subcommand, {
-    examples: [
-      ['konor validate -f config/', 'Check a directory before a commit'],
-      ['konor validate -f config/ --strict', 'Also require that the files declare everything that they use'],
-    ],
-    next: 'konor diff -f FILE.',
-  })
 }

@@ -1,15 +1,14 @@
-import type { Command } from 'commander'
-import { openSession } from '../session.ts'
-import { addExamples } from '../command-help.ts'
 import { programVersion } from '../program-version.ts'
+import type { CliCommand } from '../cli-command.ts'
 
-export function declareVersion(program: Command): void {
-  const subcommand = program
+export function declareVersion(program: CliCommand): void {
+  program
     .command('version')
     .summary('print the version')
     .description('Print the version of konor. This command does not contact central.')
-    .action(async (_options: object, command: Command) => {
-      const session = await openSession(command)
+    .example('konor version -o json', 'Print the version as JSON')
+    .next('konor get nodes shows the version of each agent.')
+    .run(async session => {
       const version = programVersion()
       await session.print({
         data: { version },
@@ -17,8 +16,4 @@ export function declareVersion(program: Command): void {
         text: () => `konor ${version}\n`,
       })
     })
-  addExamples(subcommand, {
-    examples: [['konor version -o json', 'Print the version as JSON']],
-    next: 'konor get nodes shows the version of each agent.',
-  })
 }

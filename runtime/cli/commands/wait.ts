@@ -1,4 +1,3 @@
-import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { retryingClient } from '../client/client.ts'
 import { unlessMissing } from '../../client/remote-error.ts'
@@ -9,18 +8,19 @@ import type { UpgradeView } from '../../core/contract/upgrade-views.ts'
 import type { GroupView } from '../../core/contract/views.ts'
 import { rolledBackText } from '../output/held-text.ts'
 import { createTimeoutCheck } from '../follow-timeout.ts'
-import { type ProgramParts, addExamples } from '../command-help.ts'
-import { openSession, type Session } from '../session.ts'
+import type { Session } from '../session.ts'
 import { sleep } from '../sleep.ts'
-import { printOnInterrupt } from '../cli-io.ts'
+import { withInterruptHint } from '../cli-io.ts'
 import { supportedBy, resourceTypeNamed } from '../resources/resource-types.ts'
 import { upgradeRoute } from '../follow-upgrade.ts'
 import { displayName } from '../../core/contract/display-name.ts'
+import type { CliCommand, ProgramParts } from '../cli-command.ts'
+import { usageError } from '../arguments.ts'
 
 const POLL_MS = 200
 
-export function declareWait(program: Command, { resources }: ProgramParts): void {
-  const subcommand = program
+export function declareWait(program: CliCommand, { resources }: ProgramParts): void {
+  program
     .command('wait')
     .summary('wait for a resource to meet a condition')
     .description(
@@ -31,10 +31,18 @@ export function declareWait(program: Command, { resources }: ProgramParts): void
       '--for <condition>',
       'a state (succeeded, steady, ready, operating, alive …), applied, revision=N, exists or deleted',
     )
-    .action(async (target: string, options: { readonly for: string }, command: Command) => {
-      const session = await openSession(command)
+    .example('konor wait job/01J… --for=succeeded --timeout 5m', 'Wait for a job in a pipeline')
+    .example(
+      'konor wait group/payments-prod --for=revision=12',
+      'Wait until a group commits revision 12 or later',
+    )
+    .example('konor wait deployment/shop/orders-db --for=ready', 'Wait until a deployment is ready')
+    .example('konor wait offer/postgres --for=succeeded', 'Wait for an offer upgrade')
+    .example('konor wait node/n7 --for=operating', 'Wait until a node has joined and synced')
+    .next('konor describe KIND NAME shows why a condition is not met.')
+    .run(async (session, target: string, options: { readonly for: string }) => {
       const slash = target.indexOf('/')
-      if (slash <= 0) throw new KonorError('KONOR_CLI_USAGE', `${JSON.stringify(target)}: expected KIND/NAME`)
+      if (slash <= 0) throw usageError(`${JSON.stringify(target)}: expected KIND/NAME`)
       const kind = resourceTypeNamed(target.slice(0, slash), supportedBy('wait', resources))
       const condition = conditionOf(kind.singular, options.for)
       const name = target.slice(slash + 1)
@@ -43,16 +51,17 @@ export function declareWait(program: Command, { resources }: ProgramParts): void
       const route = isOfUpgrade ? upgradeRoute(name) : kind.route(name)
       const client = retryingClient(session.client(), session.io, session.timeoutMs)
       const printReason = createReasonPrinter(session, target)
-      const removeInterruptHint = printOnInterrupt(
+      const verdict = await withInterruptHint(
         session.io,
         `stopped waiting for ${target}; any running change continues`,
+        () =>
+          poll(session, target, options.for, async () => {
+            const view = await unlessMissing(client.get<unknown>(route))
+            const verdict = condition(view)
+            printReason(view, verdict)
+            return { verdict, view }
+          }),
       )
-      const verdict = await poll(session, target, options.for, async () => {
-        const view = await unlessMissing(client.get<unknown>(route))
-        const verdict = condition(view)
-        printReason(view, verdict)
-        return { verdict, view }
-      }).finally(removeInterruptHint)
       const names = [target]
       const data = { thing: target, condition: options.for, holds: verdict === 'holds' }
       await session.print({
@@ -63,16 +72,6 @@ export function declareWait(program: Command, { resources }: ProgramParts): void
       })
       if (verdict === 'never') throw new ExitWith(1)
     })
-  addExamples(subcommand, {
-    examples: [
-      ['konor wait job/01J… --for=succeeded --timeout 5m', 'Wait for a job in a pipeline'],
-      ['konor wait group/payments-prod --for=revision=12', 'Wait until a group commits revision 12 or later'],
-      ['konor wait deployment/shop/orders-db --for=ready', 'Wait until a deployment is ready'],
-      ['konor wait offer/postgres --for=succeeded', 'Wait for an offer upgrade'],
-      ['konor wait node/n7 --for=operating', 'Wait until a node has joined and synced'],
-    ],
-    next: 'konor describe KIND NAME shows why a condition is not met.',
-  })
 }
 
 type WaitReasons = Partial<Record<'state' | 'reason' | 'frozen' | 'waitsFor', string>> &

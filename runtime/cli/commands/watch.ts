@@ -1,13 +1,13 @@
 import process from 'node:process'
-import type { Command } from 'commander'
 import type { EventView } from '../../core/contract/views.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import type { StreamedEvent } from '../../client/event-stream.ts'
-import { openSession, type Session } from '../session.ts'
-import { addExamples } from '../command-help.ts'
+import type { Session } from '../session.ts'
+import type { CliCommand } from '../cli-command.ts'
+import { groupRoute } from '../client/routes.ts'
 
-export function declareWatch(program: Command): void {
-  const subcommand = program
+export function declareWatch(program: CliCommand): void {
+  program
     .command('watch')
     .summary('stream cluster events')
     .description(
@@ -15,11 +15,14 @@ export function declareWatch(program: Command): void {
     )
     .argument('[group]', 'show only the events of this group')
     .option('--since <event>', 'start after this event ID (TIMELINE-SEQ.K), or this long ago, such as 10m')
-    .action(async (group: string | undefined, options: { readonly since?: string }, command: Command) => {
-      const session = await openSession(command)
+    .example('konor watch payments-prod', 'Stream the events of one group')
+    .example('konor watch --since 1h30m', 'Print recent events, then stream new ones')
+    .example('konor watch -o jsonl | jq .type', 'Stream events as JSON lines')
+    .next('konor describe KIND NAME shows the resource in an event.')
+    .run(async (session, group: string | undefined, options: { readonly since?: string }) => {
       const stopped = new AbortController()
       // Fail fast on an unknown group, which would never have events.
-      if (group !== undefined) await session.client().get(`/api/v1/groups/${encodeURIComponent(group)}`)
+      if (group !== undefined) await session.client().get(groupRoute(group))
       if (session.settings.durationMs('timeout') !== undefined)
         nodeClock.startTimer(session.followTimeoutMs, () => stopped.abort())
       for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => stopped.abort())
@@ -38,14 +41,6 @@ export function declareWatch(program: Command): void {
       })
       for await (const event of events) session.io.out(`${lineOf(session, event)}\n`)
     })
-  addExamples(subcommand, {
-    examples: [
-      ['konor watch payments-prod', 'Stream the events of one group'],
-      ['konor watch --since 1h30m', 'Print recent events, then stream new ones'],
-      ['konor watch -o jsonl | jq .type', 'Stream events as JSON lines'],
-    ],
-    next: 'konor describe KIND NAME shows the resource in an event.',
-  })
 }
 
 function lineOf({ format, io }: Session, { event, data }: StreamedEvent): string {

@@ -1,18 +1,18 @@
-import type { Command } from 'commander'
 import type { WhoView } from '../../core/contract/request-views.ts'
 import { renderTable } from '../output/print.ts'
-import { openSession } from '../session.ts'
-import { addExamples } from '../command-help.ts'
+import type { CliCommand } from '../cli-command.ts'
 
-export function declareWhoAmI(program: Command): void {
-  const subcommand = program
+export function declareWhoAmI(program: CliCommand): void {
+  program
     .command('whoami')
     .summary('show your identity, teams and roles')
     .description(
       'Show the API key or user that you are authenticated as, with your teams and your role at each path.',
     )
-    .action(async (_options: object, command: Command) => {
-      const session = await openSession(command)
+    .example('konor whoami', 'Check the current API key or sign-in')
+    .example('KONOR_API_KEY=$TOKEN konor whoami', 'Check a token from the identity provider')
+    .next('konor get namespaces lists owners and required approvals.')
+    .run(async session => {
       const data = await session.client().get<WhoView>('/api/v1/whoami')
       const { kind, name, teams, roles, warning } = data
       const who = `${kind}/${name}${teams.length === 0 ? '' : ` (teams: ${teams.join(', ')})`}\n`
@@ -23,13 +23,6 @@ export function declareWhoAmI(program: Command): void {
       })
       if (warning !== undefined) session.io.note(warning)
     })
-  addExamples(subcommand, {
-    examples: [
-      ['konor whoami', 'Check the current API key or sign-in'],
-      ['KONOR_API_KEY=$TOKEN konor whoami', 'Check a token from the identity provider'],
-    ],
-    next: 'konor get namespaces lists owners and required approvals.',
-  })
 }
 
 /** Without this line, the role list would suggest that all other paths are denied. */

@@ -10,7 +10,7 @@ import process from 'node:process'
 import type { Writable } from 'node:stream'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { nodeRandom } from '../../lib/ports/node/node-random.ts'
-import { type Client, createClient, jsonBody } from '../client/client.ts'
+import { type Client, createClient } from '../client/client.ts'
 import { sleep } from '../sleep.ts'
 import { demoOffer } from './demo-offer.ts'
 import { type DemoProcess, startDemoProcess } from './demo-process.ts'
@@ -139,8 +139,8 @@ class DemoHost implements DemoCluster {
 
   async startAgents(): Promise<void> {
     const route = `/api/v1/groups/${DEMO_GROUP}/tokens`
-    const body = jsonBody({ uses: AGENTS.length })
-    const { token } = await this.client.write<{ token: string }>('POST', route, { body })
+    const body = { uses: AGENTS.length }
+    const { token } = await this.client.post<{ token: string }>(route, body)
     for (const node of AGENTS) {
       const data = join(this.#directory.path, node)
       const args = ['agent', '--data', data, '--socket', this.#socketOf(node), '--name', node]

@@ -9,6 +9,7 @@ import { readConfigMaps } from './read-configmaps.ts'
 import { readFlagd } from './read-flagd.ts'
 import { readConsul } from './read-consul.ts'
 import { FILE_FORMATS, formatOf, type ReadingOptions, readValues } from './read-values.ts'
+import { usageError } from '../arguments.ts'
 
 /** Readers for the exports of other stores, by their name in `--as`. To add a format, add its reader here. */
 const STORE_READERS: ReadonlyMap<string, StoreReader> = new Map([
@@ -31,10 +32,7 @@ export async function readImport(file: string, options: ImportReading): Promise<
   if (as === undefined && /\.(t?gz|bz2|xz|zst|lz4|zip|7z|tar)$/i.test(file))
     readText(file, 'the configuration')
   if (isExpanded && (as ?? formatOf(file, as)) !== 'env')
-    throw new KonorError(
-      'KONOR_CLI_USAGE',
-      `--expand applies only to .env files, and ${file} is ${as ?? formatOf(file, as)}`,
-    )
+    throw usageError(`--expand applies only to .env files, and ${file} is ${as ?? formatOf(file, as)}`)
   const reader = STORE_READERS.get(as ?? '')
   if (as !== undefined && reader !== undefined) return readStore(file, as, reader, options)
   const format = formatOf(file, as)

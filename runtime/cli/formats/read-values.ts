@@ -8,6 +8,7 @@ import { FileFindings } from './file-findings.ts'
 import { readEnv } from './read-env.ts'
 import { type IniComments, readIni } from './read-ini.ts'
 import { readJson, readProperties, readToml, readYaml } from './library-readers.ts'
+import { usageError } from '../arguments.ts'
 
 /** The keys and values of another program's configuration file. */
 export type Values = Readonly<Record<string, unknown>>
@@ -174,7 +175,7 @@ export function formatOf(file: string, named: string | undefined): FileFormat {
   if (found !== undefined) return found
   const what =
     named === undefined ? `cannot detect the format of ${file} from its name` : `unknown format ${named}`
-  throw new KonorError('KONOR_CLI_USAGE', `${what}; use --as ${FILE_FORMATS.join(' | ')}`)
+  throw usageError(`${what}; use --as ${FILE_FORMATS.join(' | ')}`)
 }
 
 /** Matches `${NAME}` and `${NAME:-default}`. */

@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from 'node:util'
 import { variableName } from '../../../agent/run/entries-as-environment.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import { type FileFormat, readValues, type Values } from './read-values.ts'
 import { isMap } from '../../../actors/vocabulary/is-map.ts'
+import { usageError } from '../arguments.ts'
 
 /**
  * Returns the keys whose values would change if `config import` read the exported text. A text-only format has no
@@ -27,11 +27,7 @@ export async function keysLostInRoundTrip(
 export function flattenToDottedKeys<Value>(values: Readonly<Record<string, Value>>): Record<string, Value> {
   const flat = new Map<string, Value>()
   for (const [key, value] of leavesOf(values, '')) {
-    if (flat.has(key))
-      throw new KonorError(
-        'KONOR_CLI_USAGE',
-        `--nested dots produces the key ${key} twice; use --nested json`,
-      )
+    if (flat.has(key)) throw usageError(`--nested dots produces the key ${key} twice; use --nested json`)
     flat.set(key, value)
   }
   return Object.fromEntries(flat)

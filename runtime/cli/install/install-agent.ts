@@ -25,6 +25,7 @@ import {
 import { installServicesSteps, SERVICES, uninstallServicesSteps } from './services-unit.ts'
 import { isSingleFile, shippedUnit } from './single-file.ts'
 import { waitForJoin } from './join-status.ts'
+import { usageError } from '../arguments.ts'
 
 const JOIN_TIMEOUT_MS = 30_000
 const PACKAGED_PROGRAM = '/usr/bin/konor'
@@ -129,7 +130,7 @@ export async function uninstallAgent(session: Session, purge: boolean, isDryRun:
 /** Copies the single-file executable to `target`, or into it if it is a folder. */
 export function copyProgram(session: Session, target: string): void {
   if (!isSingleFile())
-    throw new KonorError('KONOR_CLI_USAGE', 'cannot copy this konor: it is not the single-file executable', {
+    throw usageError('cannot copy this konor: it is not the single-file executable', {
       help: 'The single-file executable is in the konorkestra-agent image and packages.',
     })
   const isFolder = statSync(target, { throwIfNoEntry: false })?.isDirectory() === true
@@ -213,7 +214,7 @@ function mustReachService(settings: Settings, file: string): void {
     const origin = settings.origin(name)
     if (origin !== 'variable' && (origin !== 'file' || file === SERVICE_SETTINGS)) continue
     const place = origin === 'file' ? `${name} in ${file}` : variableOf(setting)
-    throw new KonorError('KONOR_CLI_USAGE', `the service would not receive ${place}; nothing was changed`, {
+    throw usageError(`the service would not receive ${place}; nothing was changed`, {
       help: `Pass it as --${name}, or move it under agent: in ${SERVICE_SETTINGS}.`,
     })
   }
@@ -228,7 +229,7 @@ function flagsOf(settings: Settings): readonly string[] {
     .flatMap(setting => {
       const { name, type } = setting
       const why = NOT_FOR_SERVICE[name]
-      if (why !== undefined) throw new KonorError('KONOR_CLI_USAGE', `--${name}: ${why}`)
+      if (why !== undefined) throw usageError(`--${name}: ${why}`)
       if (type === 'switch') return [`--${name}`]
       const values = type === 'list' ? settings.list(name) : [settings.text(name) ?? '']
       return values.map(value => `--${name}=${isPath(setting) ? resolve(value) : value}`)
@@ -240,7 +241,7 @@ function mustBeServiceSockets(settings: Settings): void {
   groupSocketsOf(settings, PATHS.socket)
   const outside = settings.list('group-socket').find(text => !SERVICE_GROUP_SOCKET.test(text))
   if (outside !== undefined)
-    throw new KonorError('KONOR_CLI_USAGE', `--group-socket ${outside}: the service cannot use this path`, {
+    throw usageError(`--group-socket ${outside}: the service cannot use this path`, {
       help: 'Use /run/konor/NAME.sock or /run/konor/FOLDER/NAME.sock.',
     })
 }
@@ -259,10 +260,7 @@ async function tokenOf(settings: Settings): Promise<string | undefined> {
   )
   const [token, another] = tokens
   if (another !== undefined)
-    throw new KonorError(
-      'KONOR_CLI_USAGE',
-      'install accepts one token: run it again for each additional token',
-    )
+    throw usageError('install accepts one token: run it again for each additional token')
   if (token === undefined) return undefined
   decodeToken(token)
   return `${token.trim()}\n`

@@ -22,6 +22,7 @@ import { readSettings, reloadedSettings } from './read-settings.ts'
 import { refuseShellOnlySecrets, unitOf } from './service-unit.ts'
 import { FollowedGroups } from './followed-groups.ts'
 import { descriptionOf } from '../command-help.ts'
+import { usageError } from '../arguments.ts'
 
 /** A control command waits for the current sync, which may itself wait for another application to become healthy. */
 const SYNC_WAIT_MS = 10 * 60_000
@@ -270,7 +271,7 @@ function summaryText({ commit, steps, failed }: PassReport, isDry: boolean): str
 
 function addressOf(text: string): { readonly host: string; readonly port: number } {
   const [, host, port] = /^(?:(.+):)?(\d{1,5})$/.exec(text) ?? []
-  if (port === undefined) throw new KonorError('KONOR_CLI_USAGE', '--listen: expected HOST:PORT')
+  if (port === undefined) throw usageError('--listen: expected HOST:PORT')
   return { host: host?.replaceAll(/^\[|\]$/g, '') ?? '127.0.0.1', port: Number(port) }
 }
 

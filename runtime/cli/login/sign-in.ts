@@ -11,6 +11,7 @@ import {
 } from '../../core/identity/terminal-sign-in.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { hasBrowser, openBrowser } from '../open-inspector.ts'
+import { usageError } from '../arguments.ts'
 
 /** The errors with which providers deny `offline_access` to a user or client. Keycloak uses the first. */
 const OFFLINE_REFUSALS: readonly unknown[] = ['not_allowed', 'invalid_scope']
@@ -47,7 +48,7 @@ async function signInOnce(
   const { flow = provider.hasDeviceFlow && !hasBrowser() ? 'device' : 'browser', print } = options
   const { host } = new URL(terminal.issuer)
   if (flow === 'device' && !provider.hasDeviceFlow)
-    throw new KonorError('KONOR_CLI_USAGE', `${host} does not support the device flow: use --browser`)
+    throw usageError(`${host} does not support the device flow: use --browser`)
   const signal = AbortSignal.timeout(options.timeoutMs)
   try {
     if (flow === 'browser') return await byBrowser(provider, options, signal)
@@ -67,7 +68,7 @@ async function byBrowser(
 ): Promise<Tokens> {
   const server = createServer()
   await once(server.listen(port, '127.0.0.1'), 'listening').catch((cause: unknown) => {
-    throw new KonorError('KONOR_CLI_USAGE', `cannot listen on port ${port}: choose another --port`, { cause })
+    throw usageError(`cannot listen on port ${port}: choose another --port`, { cause })
   })
   try {
     const returnTo = `http://127.0.0.1:${(server.address() as AddressInfo).port}/callback`

@@ -1,6 +1,5 @@
 import { readdirSync, realpathSync } from 'node:fs'
 import { basename, isAbsolute, posix, relative, resolve, sep } from 'node:path'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { unreadableFile } from '../../../actors/vocabulary/errors/unreadable-file.ts'
 import { isName, NAME_LENGTH_MAX } from '../../../actors/vocabulary/names.ts'
 import { OFFER_FILES_MAX } from '../../platform/offers/kind.ts'
@@ -10,6 +9,7 @@ import { oneLine } from '../../monitoring/notifications/chat-body.ts'
 import { type DerivedForm, invalidFile } from './derived-form.ts'
 import { shrunk } from './form-size.ts'
 import { KINDS } from '../../kinds.ts'
+import { usageError } from '../arguments.ts'
 
 /** Terraform ignores hidden files. */
 const TERRAFORM_FILE = /^[^.].*\.(tf|tofu)(\.json)?$/
@@ -24,8 +24,7 @@ export interface NewOffer {
 /** Creates an Offer for the module or chart in `folder`. The offer's path is relative to the current directory. */
 export async function initOffer(folder: string, givenName: string | undefined): Promise<NewOffer> {
   if (givenName !== undefined && !isName(givenName))
-    throw new KonorError(
-      'KONOR_CLI_USAGE',
+    throw usageError(
       `--name: expected up to ${NAME_LENGTH_MAX} lower-case letters, digits, "-", "." and "_", such as postgres`,
     )
   const [engine, { form: whole, about, notes }] = await derive(folder)
@@ -69,8 +68,7 @@ async function derive(folder: string): Promise<readonly [engine: string, Derived
   const files = names.filter(name => TERRAFORM_FILE.test(name))
   if (files.length > 0)
     return ['terraform', await (await import('./terraform-form.ts')).terraformForm(folder, files)]
-  throw new KonorError(
-    'KONOR_CLI_USAGE',
+  throw usageError(
     `${folder} is neither a Terraform module nor a Helm chart: it has no .tf or .tf.json file and no Chart.yaml`,
   )
 }

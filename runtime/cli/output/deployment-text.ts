@@ -14,6 +14,7 @@ import {
   overriddenText,
 } from '../../core/contract/deployment-views.ts'
 import { visibleText } from '../../lib/ports/printable-text.ts'
+import { paragraphs } from './print.ts'
 
 /** Formats an engine's preview with the engine's own text. A deployment without a plan is never shown as unchanged. */
 export function previewText(preview: EnginePreview): string {
@@ -35,7 +36,7 @@ export function isAtGate({ state, actions }: DeploymentView): boolean {
 /** Explains why a deployment is not ready, with the details that a user needs to decide how to proceed. */
 export function troubleText(view: DeploymentView, plan: EnginePlanView | undefined): string {
   const { waitsFor, held, diagnostics = [], unknown = [] } = view
-  return [
+  return paragraphs([
     block('Delivery', view.delivery === undefined ? [] : deliveryLines(view.delivery)),
     plan === undefined ? notesText(view) : newestPlanText(view, plan),
     block('Engine errors', diagnostics.flatMap(diagnosticLines)),
@@ -44,9 +45,7 @@ export function troubleText(view: DeploymentView, plan: EnginePlanView | undefin
     block('Held', held === undefined ? [] : [held]),
     block('Drift check error', view.unlooked === undefined ? [] : [view.unlooked]),
     block('Overridden', (view.overridden ?? []).map(overriddenText)),
-  ]
-    .filter(part => part !== '')
-    .join('\n')
+  ])
 }
 
 function deliveryLines({ source, url, branch, folder, commit, argocd, unwatched }: DeliveryView): string[] {

@@ -3,6 +3,7 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Body, Client } from '../client/client.ts'
 import { finishWrite, untilEnded } from '../follow-job.ts'
 import type { Session } from '../session.ts'
+import { jobRoute } from '../client/routes.ts'
 
 /** Describes a held path in one line: the head version, why it is not running, and the version that nodes run. */
 export function heldText({ path, pinned, head, job }: HeldView, isStopped = false): string {
@@ -89,7 +90,7 @@ export async function refuseHeld(
   const queued = found.filter(({ job }) => job !== undefined)
   printHeld(session, queued)
   for (const id of new Set(queued.flatMap(({ job = [] }) => job)))
-    await untilEnded(session, client, await client.get<JobView>(`/api/v1/jobs/${encodeURIComponent(id)}`))
+    await untilEnded(session, client, await client.get<JobView>(jobRoute(id)))
   session.io.progress(undefined)
   const now = queued.length === 0 ? [] : await client.list<GroupView>('/api/v1/groups')
   const held = found.filter(

@@ -8,6 +8,7 @@ import type { Session } from '../session.ts'
 import { linesOf, formatChanges } from './change-text.ts'
 import { previewText } from './deployment-text.ts'
 import { durationText } from '../../../actors/vocabulary/duration.ts'
+import { groupRoute } from '../client/routes.ts'
 
 /**
  * Renders a plan: the versions that it declares, and each group's new revision and policy. Changes to policies and
@@ -107,7 +108,7 @@ export async function printPlanEffects(
 }
 
 async function nodesOf(client: Pick<Client, 'get'>, group: string): Promise<string> {
-  const route = `/api/v1/groups/${encodeURIComponent(group)}/nodes`
+  const route = `${groupRoute(group)}/nodes`
   try {
     const { items, next } = await client.get<Page<GroupNodeView>>(route, { limit: NODES_NAMED_MAX })
     const names = items.map(({ node, liveness }) => (liveness === 'alive' ? node : `${node} (${liveness})`))

@@ -4,6 +4,7 @@ import type { Column } from '../../core/kinds/column.ts'
 import { visibleText } from '../../lib/ports/printable-text.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { ageText } from './age.ts'
+import { usageError } from '../arguments.ts'
 
 export type OutputFormat = 'table' | 'wide' | 'json' | 'jsonl' | 'yaml' | 'name' | 'svg' | 'xstate'
 
@@ -66,7 +67,7 @@ export async function print(io: CliIo, format: OutputFormat, printable: Printabl
 }
 
 export function noDrawing(format: OutputFormat): KonorError {
-  return new KonorError('KONOR_CLI_USAGE', `this command does not support -o ${format}`)
+  return usageError(`this command does not support -o ${format}`)
 }
 
 function enveloped(data: unknown): unknown {
@@ -130,4 +131,9 @@ export function titledTable<Row>(
   if (rows.length === 0) return ''
   const table = renderTable(rows, columns, isWide)
   return title === '' ? table : `${title}\n${table.replace(/^/gm, '  ').trimEnd()}\n`
+}
+
+/** Joins the parts that are not empty. Each part ends with a line break, so a blank line separates them. */
+export function paragraphs(parts: readonly string[]): string {
+  return parts.filter(part => part !== '').join('\n')
 }

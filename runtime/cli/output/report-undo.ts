@@ -3,6 +3,7 @@ import type { GroupView, JobView, RevisionView } from '../../core/contract/views
 import type { Client } from '../client/client.ts'
 import { linesOf, formatChanges } from './change-text.ts'
 import type { Session } from '../session.ts'
+import { groupRoute } from '../client/routes.ts'
 
 /**
  * As with kubectl, a second undo reverts the first. This warns before the undo, and returns a function that afterwards
@@ -15,7 +16,7 @@ export async function watchUndo(
   name: string,
 ): Promise<(job: JobView) => Promise<void>> {
   if (settings.isOn('quiet')) return () => Promise.resolve()
-  const route = `/api/v1/groups/${encodeURIComponent(name)}`
+  const route = groupRoute(name)
   const fetchState = async () => ({
     group: await client.get<GroupView>(route),
     revisions: await client.list<RevisionView>(`${route}/revisions`),

@@ -1,6 +1,7 @@
 import type { GroupNodeView, GroupView, JobView, NodeView } from '../../core/contract/views.ts'
 import { troubleOf } from '../../core/kinds/group/spread.ts'
 import type { Client } from '../client/client.ts'
+import { groupRoute, nodeRoute } from '../client/routes.ts'
 
 const NODES_NAMED_MAX = 3
 /** Maximum number of paused groups that get a command hint. The job's reason names all of them. */
@@ -43,7 +44,7 @@ export interface AwaitedNodes {
 /** Returns the nodes that a group's rollout waits for. */
 export async function awaitedNodes(client: ReadClient, { name, rollout }: GroupView): Promise<AwaitedNodes> {
   if (rollout === undefined) return { names: '', isRoutine: false }
-  const route = `/api/v1/groups/${encodeURIComponent(name)}/nodes`
+  const route = `${groupRoute(name)}/nodes`
   const nodes = await client.list<GroupNodeView>(route)
   const open = nodes.filter(
     node =>
@@ -80,7 +81,7 @@ async function nodeText(
   const output = named?.said === undefined ? undefined : `${named.process}: ${named.said}`
   const how = named === undefined ? troubleOf(processes) : output
   if (liveness === 'alive') return how === undefined ? node : `${node} (${how})`
-  const { since } = await client.get<NodeView>(`/api/v1/nodes/${encodeURIComponent(node)}`)
+  const { since } = await client.get<NodeView>(nodeRoute(node))
   return `${node} (${liveness} since ${timeOfDay(since)})`
 }
 

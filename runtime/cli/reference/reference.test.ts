@@ -1,7 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import test from 'ava'
 import { createKonor } from '../../../simulations/commands/konor.ts'
-import { helpExamplesOf } from '../command-help.ts'
 import { REFERENCE_FOLDER, renderReference } from './render-reference.ts'
 
 const HOW = 'run: npm run generate'
@@ -22,13 +21,12 @@ test("every command's help has its own example and a next step", t => {
   const check = (command: ReturnType<typeof createKonor>, words: string): void => {
     for (const subcommand of command.commands) {
       const line = `${words} ${subcommand.name()}`
-      const help = helpExamplesOf(subcommand)
-      t.true((help?.examples.length ?? 0) > 0, line)
+      t.true(subcommand.examples.length > 0, line)
       t.true(
-        help?.examples.some(([example]) => example.includes(line)),
+        subcommand.examples.some(([example]) => example.includes(line)),
         line,
       )
-      t.regex(help?.next ?? '', /\S/, line)
+      t.regex(subcommand.nextStep ?? '', /\S/, line)
       t.not(subcommand.summary(), '', line)
       check(subcommand, line)
     }

@@ -4,7 +4,7 @@ import { generateOpenApi } from '../../server/api/generate-openapi.ts'
 import { manifestSchema } from '../../core/manifest/manifest-schema.ts'
 import { releaseVersion } from '../program-version.ts'
 import { renderClient } from './render-client.ts'
-import { capitalized, descriptionOf, helpExamplesOf } from '../command-help.ts'
+import { capitalized, descriptionOf } from '../command-help.ts'
 import { type Setting, type SettingSection, variableOf } from '../settings/setting.ts'
 import { SETTINGS } from '../settings/settings.ts'
 import { errors } from '../../../actors/vocabulary/errors/index.ts'
@@ -12,12 +12,13 @@ import type { ErrorSpec } from '../../../actors/vocabulary/errors/error-spec.ts'
 import { AGENT_GAUGES } from '../../../agent/metrics/agent-metrics.ts'
 import { COUNTERS, GAUGES, HISTOGRAMS } from '../../server/api/metrics/metric-table.ts'
 import { KINDS } from '../../kinds.ts'
+import type { CliCommand } from '../cli-command.ts'
 
 /**
  * Returns every generated file, keyed by its path relative to `docs/reference`. `program` is the full `konor` command
  * tree.
  */
-export async function renderReference(program: Command): Promise<ReadonlyMap<string, string>> {
+export async function renderReference(program: CliCommand): Promise<ReadonlyMap<string, string>> {
   const pages = ERROR_CODES.map(code => [`errors/${errorPageName(code)}.md`, errorPage(code)] as const)
   const openApi = await generateOpenApi(releaseVersion(), KINDS)
   return new Map([
@@ -35,7 +36,7 @@ export async function renderReference(program: Command): Promise<ReadonlyMap<str
 /** `docs/reference/` in the checkout that built this file. */
 export const REFERENCE_FOLDER = new URL('../../../../docs/reference/', import.meta.url)
 
-function renderCliReference(program: Command): string {
+function renderCliReference(program: CliCommand): string {
   const exits = Object.entries(EXIT_MEANINGS).map(([code, meaning]) => `| ${code} | ${meaning} |`)
   return [
     '# CLI reference',
@@ -56,9 +57,8 @@ function renderCliReference(program: Command): string {
     .concat('\n')
 }
 
-function sections(command: Command, depth: number): string[] {
-  const help = helpExamplesOf(command)
-  const examples = help?.examples.map(([line, does]) => `# ${capitalized(does)}\n${line}`) ?? []
+function sections(command: CliCommand, depth: number): string[] {
+  const examples = command.examples.map(([line, does]) => `# ${capitalized(does)}\n${line}`)
   const hasOptions = command.options.length > 0
   return [
     `${'#'.repeat(depth)} \`${usageOf(command)}\``,
@@ -66,7 +66,7 @@ function sections(command: Command, depth: number): string[] {
     ...(command.registeredArguments.length > 0 ? [argumentsTable(command)] : []),
     ...(hasOptions ? [optionsTable(command)] : []),
     ...(examples.length > 0 ? [`\`\`\`sh\n${examples.join('\n')}\n\`\`\``] : []),
-    ...(help === undefined ? [] : [`Next: ${help.next}`]),
+    ...(command.nextStep === undefined ? [] : [`Next: ${command.nextStep}`]),
     ...command.commands.flatMap(subcommand => sections(subcommand, depth + 1)),
   ]
 }

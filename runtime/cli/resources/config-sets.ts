@@ -28,7 +28,8 @@ export const configSets: ResourceType = {
   list: async client => listOf(await client.list<unknown>('/api/v1/config/'), columns, nameOf),
   async one(client, path) {
     const set = await setAt(client, path)
-    return { ...listOf([set], columns, nameOf), data: viewOf(set) }
+    const { keys: _keys, ...data } = set
+    return { ...listOf([set], columns, nameOf), data }
   },
   async whole(client) {
     const rows = await client.list<ConfigSetRow>('/api/v1/config/')
@@ -39,8 +40,10 @@ export const configSets: ResourceType = {
   async describe(client, path) {
     const head = await client.get<Head>(configRoute(path), { limit: 1 })
     const items = await client.list<EntryRow>(configRoute(path), { version: head.version })
-    const route = `/api/v1/history${configRoute(path).slice('/api/v1/config'.length, -1)}`
-    const { items: history } = await client.get<{ items: HistoryView[] }>(route, { limit: NEWEST })
+
+    const { items: history } = await client.get<{ items: HistoryView[] }>(historyRoute(path), {
+      limit: NEWEST,
+    })
     return description(`configset${head.path}`, { ...head, items, history }, [
       { title: '', content: [{ ...head, keys: items.length }], columns: headColumns },
       { title: 'Entries', content: items, redacted: redactedEntries(items), columns: entryColumns },
@@ -55,8 +58,13 @@ async function setAt(client: Client, path: string) {
   return { ...head, keys: items.length, items, next: null }
 }
 
-function viewOf({ keys: _keys, ...view }: Awaited<ReturnType<typeof setAt>>) {
-  return view
+const headColumns: readonly Column<Head & ConfigSetRow>[] = [...columns, { title: 'BY', cell: set => set.by }]
+
+export function historyRoute(path: string): string {
+  return `/api/v1/history${configRoute(path).slice('/api/v1/config'.length, -1)}`
 }
 
-const headColumns: readonly Column<Head & ConfigSetRow>[] = [...columns, { title: 'BY', cell: set => set.by }]
+/** Returns a path with one leading slash and no empty segments. */
+export function absolute(path: string): string {
+  return `/${path.split('/').filter(Boolean).join('/')}`
+}

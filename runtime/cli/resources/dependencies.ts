@@ -1,5 +1,3 @@
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { isPath } from '../../../actors/vocabulary/names.ts'
 import type {
   DependenciesView,
   DependencyNode,
@@ -9,8 +7,9 @@ import type {
 import type { Column } from '../../core/kinds/column.ts'
 import type { Client } from '../client/client.ts'
 import { block } from '../output/deployment-text.ts'
-import { type Printable, renderTable } from '../output/print.ts'
+import { type Printable, renderTable, paragraphs } from '../output/print.ts'
 import { type ResourceType, defineResourceType } from './resource-type.ts'
+import { checkedPath } from '../arguments.ts'
 
 /** The dependency graph of deployments. With a path, it also shows the impact of a change to that deployment. */
 export const dependencies: ResourceType = {
@@ -25,7 +24,7 @@ async function dependenciesOf(client: Client, path?: string): Promise<Printable>
   const view = await client.get<DependenciesView>('/api/v1/dependencies', { path })
   const { nodes, touches, unconnected } = view
   const text = (isWide: boolean): string =>
-    [
+    paragraphs([
       renderTable(nodes, columnsOf(view), isWide),
       touches === undefined
         ? ''
@@ -33,9 +32,7 @@ async function dependenciesOf(client: Client, path?: string): Promise<Printable>
       path !== undefined || unconnected === 0
         ? ''
         : `Not listed: ${unconnected} with no dependencies or dependents\n`,
-    ]
-      .filter(part => part !== '')
-      .join('\n')
+    ])
   const svg = async (): Promise<string> => {
     const [{ pictureOf }, { layOutGraph }, { svgFile }] = await Promise.all([
       import('../../core/drawing/dependency-picture.ts'),
@@ -91,11 +88,7 @@ export const quotas: ResourceType = {
   ...defineResourceType({ singular: 'quota', plural: 'quotas', columns: [], nameOf: String }, ['get']),
   list: async client => quotasOf(await client.list<QuotaView>('/api/v1/quotas')),
   async one(client, path) {
-    if (!isPath(path))
-      throw new KonorError(
-        'KONOR_CLI_USAGE',
-        `${JSON.stringify(path)}: expected a path such as /shop/staging`,
-      )
+    checkedPath(path, '/shop/staging')
     const all = await client.list<QuotaView>('/api/v1/quotas')
     return quotasOf(all.filter(quota => `${path}/`.startsWith(`${quota.path}/`)))
   },

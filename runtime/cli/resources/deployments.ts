@@ -6,7 +6,7 @@ import { unlessMissing } from '../../client/remote-error.ts'
 import { fieldColumns, fieldsOf } from '../offer-form.ts'
 import { redactedEntries, entryColumns } from '../output/columns.ts'
 import { block, troubleText } from '../output/deployment-text.ts'
-import { listOf, renderTable, titledTable } from '../output/print.ts'
+import { listOf, renderTable, titledTable, paragraphs } from '../output/print.ts'
 import { type ResourceType, defineResourceType } from './resource-type.ts'
 
 /** `describe` prints the wait reason below the row instead of in a column. */
@@ -34,15 +34,13 @@ export const deployments: ResourceType = {
     const rowsOf = (entries: object) => Object.entries(entries).map(([key, value]) => ({ key, value }))
     const outputs = rowsOf(view.outputs)
     const text = (isWide: boolean, isRedacted: boolean): string =>
-      [
+      paragraphs([
         renderTable([view], deploymentRowColumns, isWide),
         titledTable('Inputs', rowsOf(view.with), entryColumns, isWide),
         titledTable('Outputs', isRedacted ? redactedEntries(outputs) : outputs, entryColumns, isWide),
         block('Details', detailLines(view)),
         troubleText(view, enginePlan),
-      ]
-        .filter(part => part !== '')
-        .join('\n')
+      ])
     return { data: { ...view, enginePlan }, names: [`deployment${view.path}`], text }
   },
 }
@@ -108,14 +106,12 @@ export const catalog: ResourceType = {
     const needed = fields.filter(({ isRequired, shape }) => isRequired && shape.default === undefined)
     const words = ['konor deploy', name, 'PATH', ...needed.map(field => `${field.name}=…`), '--for GROUP']
     const text = (isWide: boolean): string =>
-      [
+      paragraphs([
         renderTable([offer], offerColumns, isWide),
         block('Description', offer.about === '' ? [] : [offer.about.trimEnd()]),
         titledTable('Form', fields, fieldColumns, isWide) || block('Form', ['no fields']),
         block('Deploy it with', [words.join(' ')]),
-      ]
-        .filter(part => part !== '')
-        .join('\n')
+      ])
     return { data: offer, names: [`catalog/${name}`], text }
   },
 }

@@ -2,8 +2,8 @@ import type { Client } from '../client/client.ts'
 import type { Column } from '../../core/kinds/column.ts'
 import { type EntryRow, entryColumns, redactedEntries } from '../output/columns.ts'
 import { type Printable, renderTable } from '../output/print.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { EffectiveView } from '../../core/contract/diff-views.ts'
+import { usageError } from '../arguments.ts'
 
 interface ValueRow extends EntryRow {
   readonly from: string | undefined
@@ -17,7 +17,7 @@ export async function groupValues(
   group: string | undefined,
   node: string | undefined,
 ): Promise<Printable> {
-  if (group === undefined) throw new KonorError('KONOR_CLI_USAGE', 'expected a group: konor get values GROUP')
+  if (group === undefined) throw usageError('expected a group: konor get values GROUP')
   const route = `/api/v1/groups/${encodeURIComponent(group.replace(/^group\//, ''))}/effective`
   const { entries, from } = await client.get<EffectiveView>(route, { node })
   const rows = Object.keys(entries)

@@ -40,6 +40,8 @@ export interface ResourceShape<View> {
   readonly columns: readonly Column<View>[]
   readonly parts?: readonly Part[]
   nameOf(view: View): string
+  /** Replaces the default route of one resource, `/api/v1/PLURAL/NAME`. */
+  readonly route?: (name: string) => string
 }
 
 export function defineResourceType<View>(
@@ -49,7 +51,7 @@ export function defineResourceType<View>(
   const { singular, plural, columns, parts = [] } = shape
   const printable = (rows: readonly View[]): Printable =>
     listOf(rows, columns, row => addressNamed(singular, shape.nameOf(row)))
-  const route = (name: string): string => `/api/v1/${plural}/${encodeURIComponent(name)}`
+  const { route = (name: string) => `/api/v1/${plural}/${encodeURIComponent(name)}` } = shape
   return {
     singular,
     plural,

@@ -24,13 +24,7 @@ import { dependencies, quotas } from './dependencies.ts'
 import { catalog, deployments } from './deployments.ts'
 import { description, NEWEST } from './describe-view.ts'
 import { type ResourceType, defineResourceType, type ResourceCommand } from './resource-type.ts'
-
-const nodeShape = {
-  singular: 'node',
-  plural: 'nodes',
-  columns: nodeColumns,
-  nameOf: (node: NodeView) => node.name,
-}
+import { usageError } from '../arguments.ts'
 
 const nodeGroupColumns: readonly Column<NodeView['groups'][number]>[] = [
   { title: 'GROUP', cell: group => group.group },
@@ -65,7 +59,10 @@ const nodeProcessColumns: readonly Column<NodeView['processes'][number]>[] = [
 const nodes: ResourceType = {
   ...defineResourceType(
     {
-      ...nodeShape,
+      singular: 'node',
+      plural: 'nodes',
+      columns: nodeColumns,
+      nameOf: (node: NodeView) => node.name,
       parts: [
         tableOf('Labels', labelsOf, labelColumns),
         tableOf('Groups', (node: NodeView) => node.groups, nodeGroupColumns),
@@ -158,10 +155,7 @@ export function resourceTypeNamed(name: string, resources: readonly ResourceType
   const found = resources.find(({ singular, plural }) => singular === name || plural === name)
   if (found !== undefined) return found
   const expected = resources.map(({ singular }) => singular).join(', ')
-  throw new KonorError(
-    'KONOR_CLI_USAGE',
-    `this command does not support the kind ${JSON.stringify(name)}; expected ${expected}`,
-  )
+  throw usageError(`this command does not support the kind ${JSON.stringify(name)}; expected ${expected}`)
 }
 
 const actorShape = {

@@ -1,13 +1,14 @@
 import { symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
-import { Command, Option } from 'commander'
+import { Option } from 'commander'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import { declareRun } from '../commands/run.ts'
 import { runKonor } from '../run-konor.test.kit.ts'
 import { readServices } from './read-services.ts'
+import { CliCommand } from '../cli-command.ts'
 
-const program = new Command()
+const program = new CliCommand()
 declareRun(program)
 const OPTIONS = [...(program.commands[0]?.options ?? []), new Option('--later <text>')]
 const service = (fields: string): string => `services:\n  a:\n    group: g\n    ${fields}\n`

@@ -4,6 +4,7 @@ import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/kono
 import { decodeToken, containsToken } from '../../../actors/vocabulary/token.ts'
 import { readText } from '../text-file.ts'
 import type { Settings } from './resolve-settings.ts'
+import { usageError, invalidValue } from '../arguments.ts'
 
 /**
  * Calls `start` with the tokens in the files that exist. A token is needed only once and users then delete its file,
@@ -17,8 +18,7 @@ export async function withTokensOf<Started>(
   const gone = files.filter(file => !existsSync(file))
   // The name of a missing file is printed, which here would leak the token.
   if (gone.some(containsToken))
-    throw new KonorError(
-      'KONOR_CLI_USAGE',
+    throw usageError(
       '--token-file expects a file name but got a token: write the token to a file, or use --token',
     )
   const tokens = files.filter(file => !gone.includes(file)).map(tokenIn)
@@ -57,7 +57,7 @@ export function socketAccess(settings: Pick<Settings, 'text'>): { mode?: number;
 
 function parseMode(text: string): number {
   if (/^(?:0o?)?[0-7]{3}$/.test(text)) return Number.parseInt(text.slice(-3), 8)
-  throw new KonorError('KONOR_CLI_USAGE', `--socket-mode ${text}: expected three octal digits, such as 0660`)
+  throw usageError(`--socket-mode ${text}: expected three octal digits, such as 0660`)
 }
 
 /** Returns the ID of the Unix group that a flag names. Throws `KONOR_CLI_USAGE`. */
@@ -66,7 +66,7 @@ export function gidOf(flag: string, group: string): number {
   const line = groupLines(group).find(one => one.startsWith(`${group}:`))
   const gid = Number(line?.split(':')[2] ?? Number.NaN)
   if (Number.isInteger(gid)) return gid
-  throw new KonorError('KONOR_CLI_USAGE', `--${flag} ${group}: Unix group not found on this machine`)
+  throw usageError(`--${flag} ${group}: Unix group not found on this machine`)
 }
 
 /** `getent` also finds groups in a directory service. Minimal containers have only the file. */
@@ -82,5 +82,5 @@ function groupLines(group: string): string[] {
 export function parseLabel(text: string): [string, string] {
   const at = text.indexOf('=')
   if (at > 0) return [text.slice(0, at), text.slice(at + 1)]
-  throw new KonorError('KONOR_CLI_USAGE', `--label: expected KEY=VALUE, got ${JSON.stringify(text)}`)
+  throw invalidValue('--label', 'KEY=VALUE', text)
 }

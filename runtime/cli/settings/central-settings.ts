@@ -5,7 +5,6 @@ import { dirname, resolve } from 'node:path'
 import type { AccessMode } from '../../../actors/cluster/statechart.ts'
 import { isName } from '../../../actors/vocabulary/names.ts'
 import { EVERYONE } from '../../core/governance/person.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { isPrefix } from '../../server/api/path-prefix.ts'
 import { INSPECTOR_SECTIONS } from '../../core/contract/inspector-sections.ts'
 import { unreadableFile } from '../../../actors/vocabulary/errors/unreadable-file.ts'
@@ -24,13 +23,14 @@ import { prometheusAddressOf } from '../../monitoring/checks/prometheus/promethe
 import { webAddressOf } from '../../monitoring/checks/web-address.ts'
 import type { Settings } from './resolve-settings.ts'
 import { reloadedSecret } from './reloads.ts'
+import { usageError, invalidValue } from '../arguments.ts'
 
 /** Returns the API's validated certificate and key, or undefined if TLS is off. */
 export function tlsSettings(settings: Settings, reloads: Reloads): TlsFiles | undefined {
   const [cert, key] = [settings.text('tls-cert'), settings.text('tls-key')]
   if (cert === undefined && key === undefined) return undefined
   if (cert === undefined || key === undefined)
-    throw new KonorError('KONOR_CLI_USAGE', '--tls-cert and --tls-key must be used together')
+    throw usageError('--tls-cert and --tls-key must be used together')
   const reread = (): TlsPair => readPair(cert, key)
   return { ...reread(), reread, reloads }
 }
@@ -46,7 +46,7 @@ function readPair(certFile: string, keyFile: string): TlsPair {
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause)
     const message = `--tls-cert ${certFile}, --tls-key ${keyFile}: not a valid PEM certificate and key: ${why}`
-    throw new KonorError('KONOR_CLI_USAGE', message, { cause })
+    throw usageError(message, { cause })
   }
 }
 
@@ -66,10 +66,7 @@ export function accessSettings(settings: Settings): AccessMode | undefined {
   const strict = settings.isOn('strict-access')
   const operators = settings.text('operators') ?? null
   if (operators === EVERYONE || (operators !== null && !isName(operators)))
-    throw new KonorError(
-      'KONOR_CLI_USAGE',
-      `--operators: expected the name of a Team other than ${EVERYONE}, got ${JSON.stringify(operators)}`,
-    )
+    throw invalidValue('--operators', `the name of a Team other than ${EVERYONE}`, operators)
   return strict || operators !== null ? { strict, operators } : undefined
 }
 
@@ -84,11 +81,10 @@ export function identitySettings(settings: Settings, reloads: Reloads): OidcSett
   const cliSecretFile = settings.text('oidc-cli-client-secret-file')
   if ((issuer ?? clientId ?? cliClientId ?? cliSecretFile) === undefined) return undefined
   if (issuer === undefined || clientId === undefined)
-    throw new KonorError('KONOR_CLI_USAGE', '--oidc-issuer and --oidc-client-id must be used together')
+    throw usageError('--oidc-issuer and --oidc-client-id must be used together')
   const clientSecret = secretOf(settings, reloads)
   if (cliSecretFile !== undefined && (cliClientId ?? clientId) === clientId)
-    throw new KonorError(
-      'KONOR_CLI_USAGE',
+    throw usageError(
       '--oidc-cli-client-secret-file needs --oidc-cli-client-id with a separate client, because central publishes this secret',
     )
   return {
@@ -123,8 +119,7 @@ function cliSecretOf(file: string, confidential: (() => string) | undefined, rel
   return reloadedSecret(reloads, 'the OIDC CLI client secret', () => {
     const secret = readSingleValue(file, 'the OIDC CLI client secret')
     if (secret.length <= CLI_SECRET_LENGTH_MAX && secret !== confidential?.()) return secret
-    throw new KonorError(
-      'KONOR_CLI_USAGE',
+    throw usageError(
       `--oidc-cli-client-secret-file: expected up to ${CLI_SECRET_LENGTH_MAX} characters that differ from the secret of --oidc-client-id, because central publishes them`,
     )
   })
@@ -134,8 +129,7 @@ function issuerOf(text: string): URL {
   const url = URL.canParse(text) ? new URL(text) : undefined
   if (url !== undefined && isSecureUrl(url) && url.username === '' && url.search === '' && url.hash === '')
     return url
-  const expected = 'expected https://HOST[/PATH], or http on loopback'
-  throw new KonorError('KONOR_CLI_USAGE', `--oidc-issuer: ${expected}, got ${JSON.stringify(text)}`)
+  throw invalidValue('--oidc-issuer', 'https://HOST[/PATH], or http on loopback', text)
 }
 
 /** Returns the validated analytics and alert settings of `konor up`. An invalid webhook fails at startup. */
@@ -150,8 +144,7 @@ export function analyticsSettings(settings: Settings, reloads: Reloads): Analyti
   const file = settings.text('alert-webhook-secret-file')
   if (targets.length === 0 && file === undefined) return { retention, ...notifications }
   if (file === undefined)
-    throw new KonorError(
-      'KONOR_CLI_USAGE',
+    throw usageError(
       '--alert-webhook requires --alert-webhook-secret-file, so that receivers can verify the sender',
     )
   const secrets = reloadedSecret(reloads, 'the webhook secrets', () =>
@@ -178,10 +171,7 @@ export function publicAddress(settings: Settings): { readonly url?: string; read
   if (given === undefined) return {}
   const [, origin, path = ''] = /^(https?:\/\/[^/?#@]+)(.*?)\/?$/.exec(given) ?? []
   if (origin === undefined || (path !== '' && !isPrefix(path)))
-    throw new KonorError(
-      'KONOR_CLI_USAGE',
-      `--public-url: expected https://HOST or https://HOST/PATH, got ${JSON.stringify(given)}`,
-    )
+    throw invalidValue('--public-url', 'https://HOST or https://HOST/PATH', given)
   const own = [
     '/api',
     '/api/v1',
@@ -191,10 +181,7 @@ export function publicAddress(settings: Settings): { readonly url?: string; read
     ...INSPECTOR_SECTIONS.map(section => section.path),
   ]
   if (own.includes(path))
-    throw new KonorError(
-      'KONOR_CLI_USAGE',
-      `--public-url: the path ${path} is reserved by central: choose another path`,
-    )
+    throw usageError(`--public-url: the path ${path} is reserved by central: choose another path`)
   return { url: `${origin}${path}`, ...(path !== '' && { path }) }
 }
 
@@ -210,7 +197,7 @@ function noticeSettings(settings: Settings): NonNullable<AnalyticsSettings['noti
 function webhooksIn(urls: readonly string[]): readonly Webhook[] {
   const byId = new Map(urls.map(webhookOf).map(webhook => [webhook.id, webhook]))
   if (byId.size <= WEBHOOKS_MAX) return [...byId.values()]
-  throw new KonorError('KONOR_CLI_USAGE', `--alert-webhook: expected at most ${WEBHOOKS_MAX} webhooks`)
+  throw usageError(`--alert-webhook: expected at most ${WEBHOOKS_MAX} webhooks`)
 }
 
 /** Returns the targets that `konor up` allows policy health checks to use. An invalid target fails at startup. */
@@ -238,7 +225,7 @@ function byName<Value>(
   read: (text: string) => Value | undefined,
 ): ReadonlyMap<string, Value> {
   const refuse = (why: string): never => {
-    throw new KonorError('KONOR_CLI_USAGE', `--${setting}${why}`)
+    throw usageError(`--${setting}${why}`)
   }
   const named = new Map<string, Value>()
   for (const item of settings.list(setting)) {

@@ -2,7 +2,7 @@ import { accessSync, constants, existsSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import process from 'node:process'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { usageError } from '../arguments.ts'
 
 type Environment = Readonly<Record<string, string | undefined>>
 
@@ -32,7 +32,7 @@ export function writableDataDir(configured: string | undefined, environment: Env
     return folder
   } catch (cause) {
     const message = `cannot write to ${folder}: specify a writable data directory with --data or KONOR_DATA`
-    throw new KonorError('KONOR_CLI_USAGE', message, { cause })
+    throw usageError(message, { cause })
   }
 }
 

@@ -1,8 +1,8 @@
 import { resolve } from 'node:path'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { isName } from '../../../actors/vocabulary/names.ts'
 import { gidOf } from './agent-settings.ts'
 import type { Settings } from './resolve-settings.ts'
+import { usageError, invalidValue } from '../arguments.ts'
 
 export interface GroupSocketSetting {
   /** An absolute path. */
@@ -21,17 +21,17 @@ export function groupSocketsOf(
   const owners = byGroup(settings, 'group-socket-owner', 'UNIX-GROUP')
   const stray = [...owners.keys()].find(group => !paths.has(group))
   if (stray !== undefined)
-    throw usage(`--group-socket-owner: group ${stray} has no socket. Add --group-socket ${stray}=PATH`)
+    throw usageError(`--group-socket-owner: group ${stray} has no socket. Add --group-socket ${stray}=PATH`)
   const sockets = new Map<string, GroupSocketSetting>()
   for (const [group, given] of paths) {
     const path = resolve(given)
     if (path === resolve(mainPath))
-      throw usage(`--group-socket ${group}: ${path} is the agent's main socket. Choose another path`)
+      throw usageError(`--group-socket ${group}: ${path} is the agent's main socket. Choose another path`)
     const owner = owners.get(group)
     const gid = owner === undefined ? undefined : gidOf('group-socket-owner', owner)
     const shared = sockets.get(path)
     if (shared !== undefined && shared.gid !== gid)
-      throw usage(`--group-socket-owner: the groups that share ${path} need the same owner`)
+      throw usageError(`--group-socket-owner: the groups that share ${path} need the same owner`)
     sockets.set(path, { path, groups: [...(shared?.groups ?? []), group], ...(gid !== undefined && { gid }) })
   }
   return [...sockets.values()]
@@ -41,14 +41,9 @@ function byGroup(settings: Pick<Settings, 'list'>, flag: string, what: string): 
   const values = new Map<string, string>()
   for (const text of settings.list(flag)) {
     const [, group = '', value] = /^([^=]+)=(.+)$/.exec(text) ?? []
-    if (value === undefined || !isName(group))
-      throw usage(`--${flag}: expected GROUP=${what}, got ${JSON.stringify(text)}`)
-    if (values.has(group)) throw usage(`--${flag}: group ${group} is specified twice`)
+    if (value === undefined || !isName(group)) throw invalidValue(`--${flag}`, `GROUP=${what}`, text)
+    if (values.has(group)) throw usageError(`--${flag}: group ${group} is specified twice`)
     values.set(group, value)
   }
   return values
-}
-
-function usage(message: string): KonorError {
-  return new KonorError('KONOR_CLI_USAGE', message)
 }

@@ -6,6 +6,7 @@ import { parseDuration } from '../../../actors/vocabulary/duration.ts'
 import { readText } from '../text-file.ts'
 import { flagsOf, isPath, type Setting, type SettingSection, variableOf } from './setting.ts'
 import { SETTINGS } from './settings.ts'
+import { repeated } from '../arguments.ts'
 
 export interface SettingSources {
   /** Values passed as flags, by setting name. */
@@ -159,8 +160,7 @@ export function declareSettings(command: Command, section: SettingSection): void
     const choices = setting.choices === undefined ? '' : ` (${setting.choices.join(', ')})`
     const fallback = setting.fallback === undefined ? '' : ` (default: ${setting.fallback})`
     const option = new Option(flagsOf(setting), `${setting.help}${choices}${fallback}`)
-    if (setting.type === 'list')
-      option.argParser((item: string, before: string[] | undefined) => [...(before ?? []), item])
+    if (setting.type === 'list') option.argParser(repeated)
     command.addOption(option)
   }
 }

@@ -28,6 +28,9 @@ export interface Setting {
   readonly inFile?: boolean
 }
 
+/** A setting without its section. The type defaults to `text`. */
+export type SettingDeclaration = Omit<Setting, 'section' | 'type'> & { readonly type?: SettingType }
+
 /** Whether a leading `~` must be expanded. Shells expand it only on the command line, not in files. */
 export function isPath({ value = '' }: Setting): boolean {
   return value === 'file' || value === 'dir' || value === 'path'

@@ -6,57 +6,57 @@ import {
   RUNNER_SETTINGS,
   TRACE_SETTINGS,
 } from './service-declarations.ts'
-import type { Setting } from './setting.ts'
+import type { Setting, SettingDeclaration, SettingSection } from './setting.ts'
 
 const OUTPUT_FORMATS = ['table', 'wide', 'json', 'jsonl', 'yaml', 'name', 'svg', 'xstate'] as const
 export const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const
 
-const logging = (section: 'up' | 'agent'): readonly Setting[] => [
-  {
-    name: 'log-level',
-    section,
-    type: 'choice',
-    choices: LOG_LEVELS,
-    fallback: 'info',
-    help: 'Minimum level of the log on standard error.',
-  },
-]
+const DATA: SettingDeclaration = {
+  name: 'data',
+  value: 'dir',
+  help: 'Data directory. Default: /var/lib/konor for root, otherwise ~/.local/share/konor.',
+}
 
-/** The single source of all settings: flags, variables, `konor.yaml` and docs/reference/config.md. */
-export const SETTINGS: readonly Setting[] = [
+const SWARM_BOOTSTRAP: SettingDeclaration = {
+  name: 'swarm-bootstrap',
+  type: 'list',
+  value: 'host:port',
+  help: 'Bootstrap node of a private DHT to use instead of the public hyperswarm DHT. Requires --swarm. Repeatable.',
+}
+
+const LOG_LEVEL: SettingDeclaration = {
+  name: 'log-level',
+  type: 'choice',
+  choices: LOG_LEVELS,
+  fallback: 'info',
+  help: 'Minimum level of the log on standard error.',
+}
+
+const CLIENT_SETTINGS: readonly SettingDeclaration[] = [
   {
     name: 'url',
-    section: 'client',
-    type: 'text',
     value: 'url',
     fallback: 'http://127.0.0.1:7600',
     help: 'URL of any central. Separate several URLs with commas to try them in order.',
   },
   {
     name: 'api-key-file',
-    section: 'client',
-    type: 'text',
     value: 'file',
     help: 'File that contains the API key. For a loopback URL, the default is admin.key in KONOR_DATA or in the default data directory.',
   },
   {
     name: 'api-key',
-    section: 'client',
-    type: 'text',
     hasFlag: false,
     inFile: false,
     help: 'API key. It has no flag, because flags are visible in the process list.',
   },
   {
     name: 'context',
-    section: 'client',
-    type: 'text',
     value: 'name',
     help: 'Saved context to use. See `konor context`.',
   },
   {
     name: 'output',
-    section: 'client',
     type: 'choice',
     short: 'o',
     value: 'format',
@@ -66,81 +66,63 @@ export const SETTINGS: readonly Setting[] = [
   },
   {
     name: 'timeout',
-    section: 'client',
     type: 'duration',
     value: 'duration',
     help: 'How long to wait, such as 90s or 10m. Default: 30s for a request, 5m for an engine plan, 15m for a rollout that needs a manual action, and no limit for other rollouts.',
   },
   {
     name: 'message',
-    section: 'client',
-    type: 'text',
     value: 'text',
     inFile: false,
     help: 'Reason for a change. The job, the audit log and the log of central record it. Tables show its first line.',
   },
   {
     name: 'no-color',
-    section: 'client',
     type: 'switch',
     help: 'Disable colors. NO_COLOR has the same effect.',
   },
   {
     name: 'quiet',
-    section: 'client',
     type: 'switch',
     short: 'q',
     help: 'Print only errors on standard error, without notes or progress.',
   },
   {
     name: 'verbose',
-    section: 'client',
     type: 'switch',
     short: 'v',
     help: 'Also print API requests and the causes of errors.',
   },
   {
     name: 'config',
-    section: 'client',
-    type: 'text',
     value: 'file',
     inFile: false,
     help: 'Configuration file. Default: `konor.yaml` in the working directory, if it exists.',
   },
-  {
-    name: 'data',
-    section: 'up',
-    type: 'text',
-    value: 'dir',
-    help: 'Data directory. Default: /var/lib/konor for root, otherwise ~/.local/share/konor.',
-  },
+]
+
+const CENTRAL_SETTINGS: readonly SettingDeclaration[] = [
+  DATA,
   {
     name: 'http',
-    section: 'up',
-    type: 'text',
     value: 'host:port',
     fallback: '127.0.0.1:7600',
     help: 'Listen address for the API and the inspector.',
   },
   {
     name: 'link',
-    section: 'up',
-    type: 'text',
     value: 'host:port',
     fallback: '127.0.0.1:7601',
     help: 'Listen address for agent connections.',
   },
   {
     name: 'gossip',
-    section: 'up',
-    type: 'text',
     value: 'host:port',
     fallback: '127.0.0.1:7602',
     help: 'Listen address for gossip, UDP and TCP on one port. Port 0 selects a free port. A wildcard address requires --advertise.',
   },
   {
     name: 'gossip-preset',
-    section: 'up',
     type: 'choice',
     choices: ['lan', 'safe', 'fast', 'wan'],
     fallback: 'lan',
@@ -148,62 +130,44 @@ export const SETTINGS: readonly Setting[] = [
   },
   {
     name: 'advertise',
-    section: 'up',
-    type: 'text',
     value: 'host:port',
     help: 'Link address to put in join tokens. Agents also use its host for gossip. Required if --link or --gossip is a wildcard address.',
   },
   ...JOURNAL_SETTINGS,
   {
     name: 'swarm',
-    section: 'up',
     type: 'switch',
     help: 'Let agents without a route to central connect through hyperswarm. Start those agents with --swarm too.',
   },
-  {
-    name: 'swarm-bootstrap',
-    section: 'up',
-    type: 'list',
-    value: 'host:port',
-    help: 'Bootstrap node of a private DHT to use instead of the public hyperswarm DHT. Requires --swarm. Repeatable.',
-  },
+  SWARM_BOOTSTRAP,
   {
     name: 'keep-history',
-    section: 'up',
     type: 'duration',
     value: 'duration',
     help: "Retention period for journal records and their audit entries, such as 400d. Older records remain only in backups. Set the same value on every central, because the leader's value applies. Default: keep all records.",
   },
   {
     name: 'tls-cert',
-    section: 'up',
-    type: 'text',
     value: 'file',
     help: 'TLS certificate chain for the API, in PEM format.',
   },
   {
     name: 'tls-key',
-    section: 'up',
-    type: 'text',
     value: 'file',
     help: 'TLS private key for the API, in PEM format.',
   },
   {
     name: 'insecure-http',
-    section: 'up',
     type: 'switch',
     help: 'Allow the API to listen on a non-loopback address without TLS.',
   },
   {
     name: 'label',
-    section: 'up',
-    type: 'text',
     value: 'name[=color]',
     help: 'Environment name and color that the inspector displays, such as production=crimson or staging=#2a6f97.',
   },
   {
     name: 'rate-limit',
-    section: 'up',
     type: 'count',
     value: 'count',
     fallback: '5000',
@@ -211,7 +175,6 @@ export const SETTINGS: readonly Setting[] = [
   },
   {
     name: 'analytics-keep-fine',
-    section: 'up',
     type: 'duration',
     value: 'duration',
     fallback: '1h',
@@ -219,7 +182,6 @@ export const SETTINGS: readonly Setting[] = [
   },
   {
     name: 'analytics-keep-minutes',
-    section: 'up',
     type: 'duration',
     value: 'duration',
     fallback: '24h',
@@ -227,7 +189,6 @@ export const SETTINGS: readonly Setting[] = [
   },
   {
     name: 'analytics-keep-hours',
-    section: 'up',
     type: 'duration',
     value: 'duration',
     fallback: '30d',
@@ -235,160 +196,131 @@ export const SETTINGS: readonly Setting[] = [
   },
   {
     name: 'strict-access',
-    section: 'up',
     type: 'switch',
     help: 'Allow only operators to access anything outside a Namespace. Set the same value on every central.',
   },
   {
     name: 'operators',
-    section: 'up',
-    type: 'text',
     value: 'team',
     help: 'Team whose members have every permission of the root key, except to rotate it. Set the same value on every central.',
   },
   ...ALERT_SETTINGS,
   {
     name: 'notify-host',
-    section: 'up',
     type: 'list',
     value: 'host',
     help: 'HOST or HOST:PORT that Namespaces may send change request notifications to. Repeatable. Default: any host.',
   },
   {
     name: 'public-url',
-    section: 'up',
-    type: 'text',
     value: 'url',
     help: 'External URL of the inspector, such as https://konor.example or https://tools.example/konor. Notifications link to it, and central also serves requests under its path.',
   },
   ...IDENTITY_SETTINGS,
   ...CHECK_SETTINGS,
   ...TRACE_SETTINGS,
-  ...logging('up'),
+  LOG_LEVEL,
+]
+
+const AGENT_SETTINGS: readonly SettingDeclaration[] = [
   {
     name: 'token',
-    section: 'agent',
     type: 'list',
     value: 'token',
     help: 'Join token. Repeat the flag for several groups. The agent needs each token only once. Prefer --token-file, because flags are visible in the process list.',
   },
   {
     name: 'token-file',
-    section: 'agent',
     type: 'list',
     value: 'file',
     help: 'File that contains a join token. You can delete the file after the agent joins. Repeatable.',
   },
-  {
-    name: 'data',
-    section: 'agent',
-    type: 'text',
-    value: 'dir',
-    help: 'Data directory. Default: /var/lib/konor for root, otherwise ~/.local/share/konor.',
-  },
+  DATA,
   {
     name: 'socket',
-    section: 'agent',
-    type: 'text',
     value: 'path',
     help: 'Socket for local processes. Default: /run/konor/konor.sock for root, otherwise $XDG_RUNTIME_DIR/konor.sock.',
   },
   {
     name: 'socket-group',
-    section: 'agent',
-    type: 'text',
     value: 'group',
     help: "Name or ID of the Unix group that may use the socket. Default: the agent's group.",
   },
   {
     name: 'socket-mode',
-    section: 'agent',
-    type: 'text',
     value: 'mode',
     help: 'File mode of the socket. 0666 allows every user. Default: 0660 (owner and group).',
   },
   {
     name: 'group-socket',
-    section: 'agent',
     type: 'list',
     value: 'group=path',
     help: 'Serve a group only on its own socket, with mode 0660. Several groups may share a path.',
   },
   {
     name: 'group-socket-owner',
-    section: 'agent',
     type: 'list',
     value: 'group=unix-group',
     help: "Name or ID of the Unix group that owns a --group-socket. Default: the agent's group.",
   },
   {
     name: 'seal-key-file',
-    section: 'agent',
-    type: 'text',
     value: 'file',
     help: "File with the key that encrypts the agent's data on disk. Default: a key file in the data directory.",
   },
   {
     name: 'name',
-    section: 'agent',
-    type: 'text',
     value: 'name',
     help: 'Node name. Default: the host name.',
   },
   {
     name: 'label',
-    section: 'agent',
     type: 'list',
     value: 'key=value',
     help: 'Node label. Repeatable. Labels persist across restarts, and an empty value removes them all. Group selectors ignore these labels and match only labels from the join token.',
   },
   {
     name: 'gossip',
-    section: 'agent',
-    type: 'text',
     value: 'ip:port',
     help: 'Listen address for gossip, UDP and TCP. Default: the local address that routes to central, on port 7602 or a free port.',
   },
   {
     name: 'metrics',
-    section: 'agent',
-    type: 'text',
     value: 'host:port',
     help: 'Listen address for /metrics, /health and /health/ready. These endpoints require no API key. They expose group and process names, but no values. Default: disabled.',
   },
   ...RUNNER_SETTINGS,
   {
     name: 'apps',
-    section: 'agent',
-    type: 'text',
     value: 'file',
     help: "konta configuration file. The agent deploys this server's Docker Compose applications from Git, and central can show and control them.",
   },
   {
     name: 'apps-data',
-    section: 'agent',
-    type: 'text',
     value: 'dir',
     help: 'Directory for the releases and state of --apps. Default: /var/lib/konta.',
   },
   {
     name: 'swarm',
-    section: 'agent',
     type: 'switch',
     help: 'Connect to central through hyperswarm instead of the addresses in the token. Start central with --swarm too.',
   },
-  {
-    name: 'swarm-bootstrap',
-    section: 'agent',
-    type: 'list',
-    value: 'host:port',
-    help: 'Bootstrap node of a private DHT to use instead of the public hyperswarm DHT. Requires --swarm. Repeatable.',
-  },
+  SWARM_BOOTSTRAP,
   {
     name: 'cloud-metadata',
-    section: 'agent',
     type: 'switch',
     help: "Read the region, zone and instance type from the cloud's metadata service once at startup. The agent detects the cloud provider from the firmware.",
   },
-  ...logging('agent'),
+  LOG_LEVEL,
 ]
+
+/** The single source of all settings: flags, variables, `konor.yaml` and docs/reference/config.md. */
+export const SETTINGS: readonly Setting[] = [
+  ...inSection('client', CLIENT_SETTINGS),
+  ...inSection('up', CENTRAL_SETTINGS),
+  ...inSection('agent', AGENT_SETTINGS),
+]
+
+function inSection(section: SettingSection, declared: readonly SettingDeclaration[]): readonly Setting[] {
+  return declared.map(setting => ({ type: 'text', ...setting, section }))
+}

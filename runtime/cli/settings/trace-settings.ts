@@ -1,10 +1,10 @@
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { type WebAddress, webAddressOf } from '../../monitoring/checks/web-address.ts'
 import type { Reloads } from '../../lib/ports/reloads.ts'
 import type { OtlpSettings } from '../../lib/tracing/otlp-exporter.ts'
 import { readText } from '../text-file.ts'
 import { reloadedSecret } from './reloads.ts'
 import type { Settings } from './resolve-settings.ts'
+import { usageError } from '../arguments.ts'
 
 type Variables = Readonly<Record<string, string | undefined>>
 type Pairs = Readonly<Record<string, string>>
@@ -25,7 +25,7 @@ export function traceSettings(
     variables['OTEL_TRACES_EXPORTER']?.split(',').some(one => one.trim() === 'otlp') === true &&
     variables['OTEL_SDK_DISABLED']?.toLowerCase() !== 'true'
   if (own === undefined && !isWanted) {
-    if (file !== undefined) throw usage('--otlp-headers-file needs --otlp-endpoint')
+    if (file !== undefined) throw usageError('--otlp-headers-file needs --otlp-endpoint')
     return undefined
   }
   const { endpoint, authorization, given } =
@@ -56,12 +56,12 @@ function standardAddress(variables: Variables): WebAddress & { readonly given: P
       ? `OTEL_EXPORTER_OTLP_TRACES_${end}`
       : `OTEL_EXPORTER_OTLP_${end}`
   if (variables[nameOf('PROTOCOL')] === 'grpc')
-    throw usage(
+    throw usageError(
       `${nameOf('PROTOCOL')} is grpc, but central supports only OTLP over HTTP: use --otlp-endpoint http://HOST:4318`,
     )
   const [name, headers] = [nameOf('ENDPOINT'), nameOf('HEADERS')]
   const text = variables[name]
-  if (!text) throw usage(`OTEL_TRACES_EXPORTER=otlp needs ${name} or --otlp-endpoint`)
+  if (!text) throw usageError(`OTEL_TRACES_EXPORTER=otlp needs ${name} or --otlp-endpoint`)
   const address = addressOf(name, text, name.includes('_TRACES_'))
   return { ...address, given: headersIn(headers, variablePairs(headers, variables[headers])) }
 }
@@ -70,7 +70,7 @@ function standardAddress(variables: Variables): WebAddress & { readonly given: P
 function addressOf(source: string, text: string, isWhole = false): WebAddress {
   const address = webAddressOf(text)
   if (address === undefined)
-    throw usage(`${source}: expected http[s]://HOST:PORT, such as http://collector:4318`)
+    throw usageError(`${source}: expected http[s]://HOST:PORT, such as http://collector:4318`)
   const { endpoint } = address
   if (!isWhole) endpoint.pathname = endpoint.pathname.replace(/(\/v1\/traces)?\/?$/, '/v1/traces')
   return address
@@ -91,9 +91,9 @@ function decoded(text: string): string {
 function headersIn(source: string, given: Pairs): Pairs {
   const pairs = Object.entries(given)
   if (pairs.some(([name]) => !/^[\w!#$%&'*+.^`|~-]+$/.test(name)))
-    throw usage(`${source}: expected NAME=VALUE, where NAME is the name of an HTTP header`)
+    throw usageError(`${source}: expected NAME=VALUE, where NAME is the name of an HTTP header`)
   if (pairs.some(([, value]) => !/^[\x20-\x7e]*$/.test(value)))
-    throw usage(`${source}: a header value may contain only visible ASCII characters and spaces`)
+    throw usageError(`${source}: a header value may contain only visible ASCII characters and spaces`)
   return Object.fromEntries(pairs.map(([name, value]) => [name.toLowerCase(), value]))
 }
 
@@ -101,12 +101,8 @@ function pairsIn(source: string, entries: readonly string[]): Pairs {
   const pairs = entries.flatMap((entry, index) => {
     if (entry.trim() === '') return []
     const [, name, value = ''] = /^([^=]+)=(.*)$/s.exec(entry.trim()) ?? []
-    if (name === undefined) throw usage(`${source}: expected NAME=VALUE in entry ${index + 1}`)
+    if (name === undefined) throw usageError(`${source}: expected NAME=VALUE in entry ${index + 1}`)
     return [[name.trim(), value.trim()] as const]
   })
   return Object.fromEntries(pairs)
-}
-
-function usage(message: string): KonorError {
-  return new KonorError('KONOR_CLI_USAGE', message)
 }
