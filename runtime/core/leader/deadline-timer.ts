@@ -1,3 +1,4 @@
+import { MinHeap } from '../../lib/ports/min-heap.ts'
 import type { ActorRecord } from '../kernel/actor-record.ts'
 import type { CancelTimer, Clock } from '../../lib/ports/clock.ts'
 import type { Address } from '../../../actors/vocabulary/address.ts'
@@ -72,7 +73,7 @@ export interface DueDeadline {
  * entries whose deadline was canceled or moved.
  */
 class DeadlineQueue {
-  #heap: DueDeadline[] = []
+  readonly #heap = new MinHeap(isBefore)
   /** The due time of each queued deadline, so that a frequently changing actor adds no duplicates. */
   readonly #noted = new Map<string, number>()
 
@@ -93,21 +94,21 @@ class DeadlineQueue {
     const key = keyOf(due)
     if (this.#noted.get(key) === due.dueMs) return
     this.#noted.set(key, due.dueMs)
-    this.#push(due)
+    this.#heap.push(due)
   }
 
   /** Journal time of the earliest deadline. */
   get nextMs(): number | undefined {
-    return this.#heap[0]?.dueMs
+    return this.#heap.first?.dueMs
   }
 
   /** Removes and returns at most `limit` deadlines that are due at `nowMs`. */
   take(nowMs: number, limit: number): DueDeadline[] {
     const due: DueDeadline[] = []
     while (due.length < limit) {
-      const first = this.#heap[0]
+      const first = this.#heap.first
       if (first === undefined || first.dueMs > nowMs) break
-      this.#pop()
+      this.#heap.pop()
       const key = keyOf(first)
       // Skip a stale entry. The deadline was rescheduled and has a newer entry.
       if (this.#noted.get(key) !== first.dueMs) continue
@@ -116,49 +117,13 @@ class DeadlineQueue {
     }
     return due
   }
-
-  #push(due: DueDeadline): void {
-    const heap = this.#heap
-    let at = heap.push(due) - 1
-    while (at > 0) {
-      const parent = (at - 1) >> 1
-      if (!isBefore(heap[at], heap[parent])) break
-      this.#swap(at, parent)
-      at = parent
-    }
-  }
-
-  #pop(): void {
-    const heap = this.#heap
-    const last = heap.pop()
-    if (last === undefined || heap.length === 0) return
-    heap[0] = last
-    for (let at = 0; ;) {
-      const left = 2 * at + 1
-      let least = at
-      if (isBefore(heap[left], heap[least])) least = left
-      if (isBefore(heap[left + 1], heap[least])) least = left + 1
-      if (least === at) return
-      this.#swap(at, least)
-      at = least
-    }
-  }
-
-  #swap(a: number, b: number): void {
-    const left = this.#heap[a]
-    const right = this.#heap[b]
-    if (left === undefined || right === undefined) return
-    this.#heap[a] = right
-    this.#heap[b] = left
-  }
 }
 
 function keyOf({ address, timer }: DueDeadline): string {
   return `${address}#${timer}`
 }
 
-function isBefore(a: DueDeadline | undefined, b: DueDeadline | undefined): boolean {
-  if (a === undefined || b === undefined) return false
+function isBefore(a: DueDeadline, b: DueDeadline): boolean {
   if (a.dueMs !== b.dueMs) return a.dueMs < b.dueMs
   if (a.address !== b.address) return a.address < b.address
   return a.timer < b.timer

@@ -1,4 +1,5 @@
 import type { CancelTimer, Clock } from './clock.ts'
+import { MinHeap } from './min-heap.ts'
 
 interface Timer {
   readonly deadlineMs: number
@@ -18,7 +19,7 @@ export class VirtualClock implements Clock {
   #wallOffsetMs: number
   #order = 0
   #cancelled = 0
-  #heap: Timer[] = []
+  readonly #heap = new MinHeap(before)
 
   constructor(options: { readonly wallStartMs?: number } = {}) {
     this.#wallOffsetMs = options.wallStartMs ?? WALL_START_MS
@@ -39,31 +40,30 @@ export class VirtualClock implements Clock {
 
   /** The number of timers that have neither fired nor been canceled. */
   get pending(): number {
-    return this.#heap.length - this.#cancelled
+    return this.#heap.size - this.#cancelled
   }
 
   /** The next deadline in monotonic milliseconds, or `undefined` if no timer is pending. */
   get nextDeadlineMs(): number | undefined {
     this.#dropCancelled()
-    return this.#heap[0]?.deadlineMs
+    return this.#heap.first?.deadlineMs
   }
 
   startTimer(delayMs: number, fire: () => void): CancelTimer {
     const timer: Timer = { deadlineMs: this.#nowMs + Math.max(0, delayMs), order: this.#order++, fire }
     this.#heap.push(timer)
-    this.#siftUp(this.#heap.length - 1)
     return () => {
       if (timer.fire === undefined) return
       timer.fire = undefined
       this.#cancelled++
-      if (this.#cancelled > 64 && this.#cancelled * 2 > this.#heap.length) this.#rebuild()
+      if (this.#cancelled > 64 && this.#cancelled * 2 > this.#heap.size) this.#rebuild()
     }
   }
 
   /** Advances to the next timer and fires it. Returns false if no timer is pending. */
   step(): boolean {
     this.#dropCancelled()
-    const timer = this.#pop()
+    const timer = this.#heap.pop()
     if (timer?.fire === undefined) return false
     const fire = timer.fire
     timer.fire = undefined
@@ -97,56 +97,15 @@ export class VirtualClock implements Clock {
   }
 
   #dropCancelled(): void {
-    while (this.#heap.length > 0 && this.#heap[0]?.fire === undefined) {
-      this.#pop()
+    while (this.#heap.size > 0 && this.#heap.first?.fire === undefined) {
+      this.#heap.pop()
       this.#cancelled--
     }
   }
 
   #rebuild(): void {
-    const left = this.#heap.filter(timer => timer.fire !== undefined)
-    // A sorted array is a heap.
-    this.#heap = left.sort((a, b) => (before(a, b) ? -1 : 1))
+    this.#heap.retain(timer => timer.fire !== undefined)
     this.#cancelled = 0
-  }
-
-  #pop(): Timer | undefined {
-    const top = this.#heap[0]
-    const last = this.#heap.pop()
-    if (top !== undefined && last !== undefined && top !== last) {
-      this.#heap[0] = last
-      this.#siftDown()
-    }
-    return top
-  }
-
-  #siftUp(start: number): void {
-    for (let index = start; index > 0;) {
-      const parent = (index - 1) >> 1
-      if (!this.#swapIfBefore(index, parent)) return
-      index = parent
-    }
-  }
-
-  #siftDown(): void {
-    for (let index = 0; ;) {
-      const left = index * 2 + 1
-      const leftTimer = this.#heap[left]
-      if (leftTimer === undefined) return
-      const rightTimer = this.#heap[left + 1]
-      const child = rightTimer !== undefined && before(rightTimer, leftTimer) ? left + 1 : left
-      if (!this.#swapIfBefore(child, index)) return
-      index = child
-    }
-  }
-
-  #swapIfBefore(lower: number, upper: number): boolean {
-    const a = this.#heap[lower]
-    const b = this.#heap[upper]
-    if (a === undefined || b === undefined || !before(a, b)) return false
-    this.#heap[lower] = b
-    this.#heap[upper] = a
-    return true
   }
 }
 
