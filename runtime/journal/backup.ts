@@ -1,7 +1,9 @@
 import { open, rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { closeAfter } from '../lib/ports/close-after.ts'
 import { inspectJournal } from './inspect-journal.ts'
+import { corruptJournal } from './journal-errors.ts'
 import { decodeSegment, readSegmentFile } from './segment-file.ts'
 import { SqliteJournal } from './sqlite-journal.ts'
 import { hasCopyMark } from './sqlite/copy-mark.ts'
@@ -38,13 +40,9 @@ async function makeBackup(journal: SqliteJournal, targetFile: string): Promise<J
     const report = await verifyBackup(partial)
     if (report.problemCount > 0) {
       const what = report.problems[0]?.message ?? ''
-      throw new KonorError(
-        'KONOR_JOURNAL_CORRUPT',
-        `no backup was created because the journal is damaged: ${what}`,
-        {
-          details: { problems: report.problems },
-        },
-      )
+      throw corruptJournal(`no backup was created because the journal is damaged: ${what}`, {
+        problems: report.problems,
+      })
     }
     await syncFile(partial)
     await rename(partial, targetFile)
@@ -86,14 +84,11 @@ async function copyDatabase({ connection, turns }: SqliteStore, file: string): P
 }
 
 async function addSegments(store: SqliteStore, file: string): Promise<void> {
-  const connection = await openDatabase(file, { create: false })
-  try {
+  await closeAfter(await openDatabase(file, { create: false }), async connection => {
     for (const segment of await readSegments(connection)) {
       const bytes = await readSegmentFile(store.paths.segments, segment)
       await decodeSegment(segment, bytes)
       await connection.run('INSERT INTO archive (from_seq, bytes) VALUES (?, ?)', [segment.fromSeq, bytes])
     }
-  } finally {
-    await connection.close()
-  }
+  })
 }

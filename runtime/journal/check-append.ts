@@ -42,7 +42,7 @@ export function checkAppend(head: JournalHead, request: AppendRequest): void {
 /** Creates the error for an append that does not follow the head. The details contain the current head. */
 export function conflict(what: string, head: JournalHead, cause?: unknown): KonorError {
   return new KonorError('KONOR_JOURNAL_CONFLICT', `${what}; catch up to the head and retry`, {
-    ...(cause === undefined ? {} : { cause }),
+    cause,
     details: { seq: head.seq, timeline: head.timeline, epoch: head.epoch },
   })
 }

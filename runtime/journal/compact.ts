@@ -1,5 +1,6 @@
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { unlessMissing } from '../lib/ports/system-error.ts'
 import type { JournalRecord } from './journal.ts'
 import { LIVE_RECORDS_MIN } from './retention.ts'
 import {
@@ -12,7 +13,7 @@ import {
 import type { SqliteJournal } from './sqlite-journal.ts'
 import { withCodedErrors } from './sqlite/journal-error.ts'
 import { writeMeta } from './sqlite/meta.ts'
-import { readChain } from './sqlite/read-chain.ts'
+import { readChain, firstRowSeq } from './sqlite/read-chain.ts'
 import { insertSegment } from './sqlite/segments.ts'
 import type { SqliteStore } from './sqlite/store.ts'
 import { syncDirectory } from './sync-directory.ts'
@@ -155,23 +156,10 @@ async function removeStrayFiles(store: SqliteStore): Promise<void> {
   const inUse = new Set(store.segments.map(segmentFileName))
   const { segments: directory } = store.paths
   let removed = false
-  for (const name of await namesIn(directory)) {
+  for (const name of (await unlessMissing(readdir(directory))) ?? []) {
     if (inUse.has(name)) continue
     await rm(join(directory, name))
     removed = true
   }
   if (removed) await syncDirectory(directory)
-}
-
-async function namesIn(directory: string): Promise<string[]> {
-  try {
-    return await readdir(directory)
-  } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return []
-    throw error
-  }
-}
-
-function firstRowSeq(store: SqliteStore): number {
-  return Math.max(store.meta.anchor.seq, store.segments.at(-1)?.toSeq ?? 0) + 1
 }

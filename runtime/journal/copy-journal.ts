@@ -1,5 +1,6 @@
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { corruptJournal } from './journal-errors.ts'
 import type { Blob, Checkpoint, Journal, JournalHead, JournalRecord, RecordDraft } from './journal.ts'
 import { anchorMissing, compacted } from './retention.ts'
 
@@ -63,7 +64,7 @@ export async function copyJournal(from: CopySource, to: CopyableJournal): Promis
   const head = await to.head()
   if (head.hash !== wanted.hash || head.timeline !== wanted.timeline) {
     const what = `the copy ends at ${head.timeline}-${head.seq} with hash ${head.hash}, which differs from the source journal`
-    throw new KonorError('KONOR_JOURNAL_CORRUPT', what, { details: { seq: head.seq } })
+    throw corruptJournal(what, { seq: head.seq })
   }
   // The copy is complete, so a central may now start on it.
   await to.endCopy()
@@ -181,7 +182,7 @@ async function copyBlobs(
 async function missingBlobError(journal: CopyableJournal, digest: Digest): Promise<KonorError> {
   const anchorSeq = await journal.anchorSeq()
   if (anchorSeq > 0) return compacted(anchorSeq)
-  return new KonorError('KONOR_JOURNAL_CORRUPT', `blob ${digest} is missing`, { details: { digest } })
+  return corruptJournal(`blob ${digest} is missing`, { digest })
 }
 
 async function* missingOf(

@@ -1,4 +1,5 @@
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { closeAfter } from '../lib/ports/close-after.ts'
 import { journalPaths } from './journal-paths.ts'
 import { SqliteJournal } from './sqlite-journal.ts'
 import { requestSnapshot } from './sqlite/snapshot-socket.ts'
@@ -15,30 +16,16 @@ export async function inspectJournal<Result>(
   open: () => Promise<SqliteJournal> = () => SqliteJournal.inspect(journalPaths(dataDir)),
 ): Promise<Result> {
   try {
-    return await readAndClose(await open(), read)
+    return await closeAfter(await open(), read)
   } catch (locked) {
     if (!isKonorError(locked, 'KONOR_JOURNAL_LOCKED')) throw locked
     const finish = await requestSnapshot(journalPaths(dataDir).snapshotSocket)
     if (finish === undefined) throw locked
     try {
-      return await readAndClose(
-        await SqliteJournal.inspect(journalPaths(dataDir), { isSnapshot: true }),
-        read,
-      )
+      return await closeAfter(await SqliteJournal.inspect(journalPaths(dataDir), { isSnapshot: true }), read)
     } finally {
       // An error here overrides any result, including damage. A result is valid only if the file did not change.
       await finish()
     }
-  }
-}
-
-async function readAndClose<Result>(
-  journal: SqliteJournal,
-  read: (journal: SqliteJournal) => Promise<Result>,
-): Promise<Result> {
-  try {
-    return await read(journal)
-  } finally {
-    await journal.close()
   }
 }

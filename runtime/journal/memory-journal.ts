@@ -1,7 +1,7 @@
 import { type Digest, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { type Faults, noFaults } from '../lib/ports/fault-points.ts'
 import { checkAppend, checkCheckpoint, conflict } from './check-append.ts'
+import { corruptJournal, damagedBlob, closedJournal } from './journal-errors.ts'
 import {
   type AppendRequest,
   type Checkpoint,
@@ -23,6 +23,12 @@ export class MemoryDisk {
   /** Sorted by ascending `seq`. */
   checkpoints: Checkpoint[] = []
   timeline = GENESIS.timeline
+  /** The end of the chain before the first record. It differs from `GENESIS` only in a fork of another journal. */
+  readonly fork: JournalHead
+
+  constructor(fork = GENESIS) {
+    this.fork = fork
+  }
 
   /** Starts a new timeline with the next record, as a restore does. */
   beginTimeline(timeline = this.head().timeline + 1): void {
@@ -30,7 +36,7 @@ export class MemoryDisk {
   }
 
   head(): JournalHead {
-    const last = this.records.at(-1) ?? GENESIS
+    const last = this.records.at(-1) ?? this.fork
     const { seq, hash, timeline, epoch, timeMs } = last
     return { seq, hash, timeline: Math.max(timeline, this.timeline), epoch, timeMs }
   }
@@ -59,6 +65,11 @@ export class MemoryJournal implements Journal {
 
   async append(request: AppendRequest): Promise<JournalHead> {
     this.#assertOpen()
+    return this.commit(request)
+  }
+
+  /** Checks and stores an append. It is synchronous, so it is atomic with respect to other appends. */
+  protected commit(request: AppendRequest): JournalHead {
     const { disk } = this
     const head = disk.head()
     checkAppend(head, request)
@@ -66,11 +77,7 @@ export class MemoryJournal implements Journal {
       if (disk.seqById.has(id)) throw conflict(`record id ${id} already exists in the journal`, head)
     }
     // Copy the bytes, because the writer may reuse its buffers. `Buffer.slice` would not copy.
-    const records = chainRecords(head, request.records).map(record => ({
-      ...record,
-      payload: Uint8Array.from(record.payload),
-      outputs: Uint8Array.from(record.outputs),
-    }))
+    const records = chainRecords(head, request.records).map(copied)
     this.#faults.hit('journal.before-commit')
     for (const { digest, bytes } of request.blobs) disk.blobs.set(digest, Uint8Array.from(bytes))
     for (const record of records) {
@@ -83,19 +90,19 @@ export class MemoryJournal implements Journal {
 
   async *read(fromSeq: number, toSeq?: number): AsyncGenerator<JournalRecord> {
     this.#assertOpen()
-    const { records } = this.disk
+    const { records, fork } = this.disk
+    const firstSeq = Math.max(fromSeq, fork.seq + 1)
     // Use the last record's sequence number instead of the record count, so that a lost record is detected.
     const headSeq = records.at(-1)?.seq ?? 0
     const lastSeq = Math.min(toSeq ?? headSeq, headSeq)
     // Use the requested position instead of the previous record's `seq`, because a lost record shifts all later ones.
-    let end: ChainEnd = { ...(records[fromSeq - 2] ?? GENESIS), seq: Math.max(fromSeq, 1) - 1 }
-    for (let seq = Math.max(fromSeq, 1); seq <= lastSeq; seq++) {
+    let end: ChainEnd = { ...(records[firstSeq - fork.seq - 2] ?? fork), seq: firstSeq - 1 }
+    for (let seq = firstSeq; seq <= lastSeq; seq++) {
       this.#assertOpen()
-      const record = records[seq - 1]
-      if (record === undefined)
-        throw new KonorError('KONOR_JOURNAL_CORRUPT', `record ${seq} is missing`, { details: { seq } })
+      const record = records[seq - fork.seq - 1]
+      if (record === undefined) throw corruptJournal(`record ${seq} is missing`, { seq })
       assertLink(end, record)
-      yield { ...record, payload: Uint8Array.from(record.payload), outputs: Uint8Array.from(record.outputs) }
+      yield copied(record)
       end = record
     }
   }
@@ -109,9 +116,7 @@ export class MemoryJournal implements Journal {
     this.#assertOpen()
     const bytes = this.disk.blobs.get(digest)
     if (bytes === undefined) return undefined
-    if (digestOfBytes(bytes) !== digest) {
-      throw new KonorError('KONOR_JOURNAL_CORRUPT', `blob ${digest} is damaged`, { details: { digest } })
-    }
+    if (digestOfBytes(bytes) !== digest) throw damagedBlob(digest)
     return Uint8Array.from(bytes)
   }
 
@@ -137,6 +142,11 @@ export class MemoryJournal implements Journal {
   }
 
   #assertOpen(): void {
-    if (this.#closed) throw new KonorError('KONOR_JOURNAL_CLOSED', 'the journal is closed: reopen it')
+    if (this.#closed) throw closedJournal()
   }
+}
+
+/** Copies the buffers, so that the journal shares none with writers or readers. */
+function copied(record: JournalRecord): JournalRecord {
+  return { ...record, payload: Uint8Array.from(record.payload), outputs: Uint8Array.from(record.outputs) }
 }

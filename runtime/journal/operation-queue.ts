@@ -1,4 +1,5 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { closedJournal } from './journal-errors.ts'
 
 /** Maximum number of queued operations. Further ones fail with `KONOR_JOURNAL_BUSY`. */
 export const OPERATIONS_WAITING_MAX = 4_096
@@ -14,7 +15,7 @@ export class OperationQueue {
 
   /** Queues `work`. Its failure affects only the caller. */
   run<T>(work: () => Promise<T>): Promise<T> {
-    if (this.#closed) return Promise.reject(closed())
+    if (this.#closed) return Promise.reject(closedJournal())
     if (this.#waiting >= OPERATIONS_WAITING_MAX) {
       return Promise.reject(
         new KonorError(
@@ -44,8 +45,4 @@ export class OperationQueue {
     this.#last = turn.catch(() => undefined)
     return turn
   }
-}
-
-function closed(): KonorError {
-  return new KonorError('KONOR_JOURNAL_CLOSED', 'the journal is closed: reopen it')
 }

@@ -1,18 +1,13 @@
 import { type Digest, digestOf, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { JournalRecord, RecordDraft } from './journal.ts'
+import { damagedJournal } from './journal-errors.ts'
+import type { JournalRecord, RecordDraft, JournalHead } from './journal.ts'
 
 /** The `prevHash` of the first record. */
 export const GENESIS_HASH = '0'.repeat(64) as Digest
 
 /** The current end of a chain, with everything needed to verify or create the next link. */
-export interface ChainEnd {
-  readonly seq: number
-  readonly hash: Digest
-  readonly timeline: number
-  readonly epoch: number
-  readonly timeMs: number
-}
+export type ChainEnd = JournalHead
 
 /** The end of an empty chain. Timelines start at 1, so 0 is never a valid one. */
 export const GENESIS: ChainEnd = { seq: 0, hash: GENESIS_HASH, timeline: 1, epoch: 0, timeMs: 0 }
@@ -63,9 +58,7 @@ export function linkProblem(end: ChainEnd, record: JournalRecord): string | unde
 
 /** Creates the `KONOR_JOURNAL_CORRUPT` error for a broken link, with the sequence number that should follow `end`. */
 export function damagedLink(end: ChainEnd, problem: string): KonorError {
-  return new KonorError('KONOR_JOURNAL_CORRUPT', `the journal is damaged: ${problem}`, {
-    details: { seq: end.seq + 1 },
-  })
+  return damagedJournal(problem, { seq: end.seq + 1 })
 }
 
 /** Throws `damagedLink` unless `record` is the successor of `end`. */

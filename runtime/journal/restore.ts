@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Clock } from '../lib/ports/clock.ts'
 import type { Random } from '../lib/ports/random.ts'
+import { corruptJournal } from './journal-errors.ts'
 import type { JournalHead } from './journal.ts'
 import { backupPaths, type DataPaths, journalPaths } from './journal-paths.ts'
 import { newTimeline } from './new-timeline.ts'
@@ -102,10 +103,9 @@ async function beginTimeline(
 async function assertIntact(journal: SqliteJournal): Promise<void> {
   const { problemCount, problems } = await verifyJournal(journal)
   if (problemCount === 0) return
-  throw new KonorError(
-    'KONOR_JOURNAL_CORRUPT',
+  throw corruptJournal(
     `nothing was restored because the backup is damaged: ${problems[0]?.message ?? ''}. Use an older backup`,
-    { details: { problemCount, problems } },
+    { problemCount, problems },
   )
 }
 

@@ -2,6 +2,7 @@ import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { decodeVerified } from '../lib/decode-verified.ts'
 import { type Digest, isDigest } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { damagedJournal } from './journal-errors.ts'
 import { APPEND_RECORDS_MAX, CHECKPOINTS_KEPT_MAX, type Journal } from './journal.ts'
 
 /** Number of newest records that are never archived or dropped, so that an ambiguous append can be looked up. */
@@ -108,6 +109,7 @@ export function compacted(anchorSeq: number, details: Readonly<Record<string, nu
 
 /** After history was dropped, a reader cannot fall back to replaying from the first record. */
 export function anchorMissing(anchorSeq: number): KonorError {
-  const message = `the journal is damaged: the checkpoint at its anchor ${anchorSeq} is missing. Restore a backup`
-  return new KonorError('KONOR_JOURNAL_CORRUPT', message, { details: { anchorSeq } })
+  return damagedJournal(`the checkpoint at its anchor ${anchorSeq} is missing. Restore a backup`, {
+    anchorSeq,
+  })
 }

@@ -7,7 +7,10 @@ import { decodeCanonical } from '../../actors/vocabulary/canonical/decode-cbor.t
 import { type Digest, digestOfBytes, isDigest } from '../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { closeAfter } from '../lib/ports/close-after.ts'
+import { damagedJournal } from './journal-errors.ts'
 import type { JournalRecord } from './journal.ts'
+import { arrayOf, recordInRow, rowsOf } from './record-rows.ts'
 import { syncDirectory } from './sync-directory.ts'
 
 /** A segment is full when it reaches either limit, in records or in bytes. */
@@ -66,13 +69,10 @@ export async function writeSegmentBytes(
 ): Promise<void> {
   const file = join(directory, segmentFileName(segment))
   const temporary = `${file}.partial`
-  const handle = await open(temporary, 'w', 0o600)
-  try {
+  await closeAfter(await open(temporary, 'w', 0o600), async handle => {
     await handle.writeFile(bytes)
     await handle.sync()
-  } finally {
-    await handle.close()
-  }
+  })
   await rename(temporary, file)
   await syncDirectory(directory)
 }
@@ -106,38 +106,26 @@ export async function decodeSegment(segment: Segment, bytes: Uint8Array): Promis
 }
 
 async function encodeSegment(records: readonly JournalRecord[]): Promise<Uint8Array> {
-  const rows = records.map(({ id, timeline, epoch, timeMs, wallMs, payload, outputs, hash }) => {
-    return [id, timeline, epoch, timeMs, wallMs, payload, outputs, hash]
-  })
-  return pack(encodeCanonical([SEGMENT_FORMAT, records[0]?.prevHash ?? '', rows]))
+  return pack(encodeCanonical([SEGMENT_FORMAT, records[0]?.prevHash ?? '', rowsOf(records)]))
 }
 
 function recordsIn(value: CborValue, fromSeq: number): JournalRecord[] | undefined {
-  if (!Array.isArray(value)) return undefined
-  const [format, firstPrevHash, rows] = value as readonly CborValue[]
+  const [format, firstPrevHash, rows] = arrayOf(value)
   if (format !== SEGMENT_FORMAT || typeof firstPrevHash !== 'string' || !isDigest(firstPrevHash))
     return undefined
-  if (!Array.isArray(rows)) return undefined
-  let prevHash = firstPrevHash
   const records: JournalRecord[] = []
-  for (const row of rows as readonly CborValue[]) {
-    if (!Array.isArray(row)) return undefined
-    const [id, timeline, epoch, timeMs, wallMs, payload, outputs, hash] = row as readonly CborValue[]
-    if (typeof id !== 'string' || typeof hash !== 'string' || !isDigest(hash)) return undefined
-    if (typeof timeline !== 'number' || typeof epoch !== 'number') return undefined
-    if (typeof timeMs !== 'number' || typeof wallMs !== 'number') return undefined
-    if (!(payload instanceof Uint8Array) || !(outputs instanceof Uint8Array)) return undefined
-    const seq = fromSeq + records.length
-    records.push({ seq, id, timeline, epoch, timeMs, wallMs, payload, outputs, prevHash, hash })
-    prevHash = hash
+  for (const row of arrayOf(rows)) {
+    const record = recordInRow(row, records.at(-1) ?? { seq: fromSeq - 1, hash: firstPrevHash })
+    if (record === undefined) return undefined
+    records.push(record)
   }
   return records
 }
 
 function damaged({ fromSeq, toSeq }: Segment, what: string, cause?: unknown): KonorError {
-  return new KonorError(
-    'KONOR_JOURNAL_CORRUPT',
-    `the journal is damaged: archived records ${fromSeq} to ${toSeq}: ${what}. Restore a backup`,
-    { ...(cause === undefined ? {} : { cause }), details: { seq: fromSeq, toSeq } },
+  return damagedJournal(
+    `archived records ${fromSeq} to ${toSeq}: ${what}. Restore a backup`,
+    { seq: fromSeq, toSeq },
+    cause,
   )
 }

@@ -1,6 +1,6 @@
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import { compactJournal } from './compact.ts'
-import type { History } from './retention.ts'
+import type { History, SweepResult } from './retention.ts'
 import type { SqliteJournal } from './sqlite-journal.ts'
 import { digestIn, numberIn } from './sqlite/connection.ts'
 
@@ -30,13 +30,6 @@ const PAGE_ROWS = 256
 const PAGE_SQL = `SELECT key, named_seq, digest, base, length(bytes) AS size_bytes
   FROM blob WHERE key < ? ORDER BY key DESC LIMIT ${PAGE_ROWS}`
 
-export interface CollectBlobsReport {
-  readonly kept: number
-  readonly removed: number
-  /** Stored size. */
-  readonly removedBytes: number
-}
-
 /**
  * The sweep phase of mark-and-sweep. Removes each blob that is not in `liveDigests`, was last referenced at or below
  * `markedAtSeq`, and is not the delta base of a retained blob. `liveDigests` holds the references of the state at
@@ -48,7 +41,7 @@ export async function collectBlobs(
   liveDigests: ReadonlySet<Digest>,
   markedAtSeq: number,
   between: () => Promise<void> = async () => undefined,
-): Promise<CollectBlobsReport> {
+): Promise<SweepResult & { readonly kept: number }> {
   const { connection, turns } = journal.store
   const report = { kept: 0, removed: 0, removedBytes: 0 }
   const bases = new Set<unknown>()

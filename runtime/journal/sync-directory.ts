@@ -1,4 +1,5 @@
 import { open } from 'node:fs/promises'
+import { closeAfter } from '../lib/ports/close-after.ts'
 
 /** Makes directory entries durable. A synced file is still lost if its entry is. */
 export function syncDirectory(directory: string): Promise<void> {
@@ -6,10 +7,5 @@ export function syncDirectory(directory: string): Promise<void> {
 }
 
 export async function syncFile(file: string): Promise<void> {
-  const handle = await open(file, 'r')
-  try {
-    await handle.sync()
-  } finally {
-    await handle.close()
-  }
+  await closeAfter(await open(file, 'r'), handle => handle.sync())
 }

@@ -1,5 +1,6 @@
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { corruptJournal } from '../../journal/journal-errors.ts'
 
 /** Size of the in-memory cache of heads and bundles that the next change is likely to need. */
 export const BLOB_CACHE_BYTES_MAX = 64 * 1024 * 1024
@@ -88,7 +89,7 @@ export class NeededBlobs {
 
 function missingBlobError(digest: Digest): KonorError {
   const message = `blob ${digest} is missing from the journal`
-  return new KonorError('KONOR_JOURNAL_CORRUPT', message, { details: { digest } })
+  return corruptJournal(message, { digest })
 }
 
 function readLimitError(): KonorError {

@@ -1,5 +1,6 @@
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { corruptJournal } from '../../journal/journal-errors.ts'
 import type { JournalRecord } from '../../journal/journal.ts'
 import type { SharedJournal } from '../../journal/shared-journal.ts'
 import type { Kernel } from '../kernel/kernel.ts'
@@ -206,7 +207,7 @@ function claimantOf({ payload }: JournalRecord): string | undefined {
 
 function gap(seq: number, after: number): KonorError {
   const message = `the journal returned record ${seq} after record ${after}`
-  return new KonorError('KONOR_JOURNAL_CORRUPT', message, { details: { seq } })
+  return corruptJournal(message, { seq })
 }
 
 function stopping(): KonorError {

@@ -1,5 +1,5 @@
 import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { corruptJournal } from '../../journal/journal-errors.ts'
 import type { Checkpoint, Journal } from '../../journal/journal.ts'
 import { type Kernel, Trail } from '../kernel/kernel.ts'
 import { decodeOutputs } from '../kernel/record-codec.ts'
@@ -61,7 +61,7 @@ async function foldFrom(
   const { seq } = kernel.position
   if (seq !== headSeq) {
     const message = `the journal's last record is ${headSeq}, but it returned no record after ${seq}`
-    throw new KonorError('KONOR_JOURNAL_CORRUPT', message, { details: { seq: seq + 1 } })
+    throw corruptJournal(message, { seq: seq + 1 })
   }
   return vouched ? { kernel, fromSeq, replayed: headSeq - fromSeq } : undefined
 }

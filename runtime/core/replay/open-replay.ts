@@ -1,5 +1,6 @@
 import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { damagedJournal } from '../../journal/journal-errors.ts'
 import type { Checkpoint } from '../../journal/journal.ts'
 import type { Kernel } from '../kernel/kernel.ts'
 import { READ_AHEAD_RECORDS, recordedHashes } from './records-ahead.ts'
@@ -80,6 +81,5 @@ function restore(kernel: Kernel, { seq, state }: Checkpoint): void {
   kernel.restore(state)
   const of = kernel.position.seq
   if (of === seq) return
-  const message = `the journal is damaged: its checkpoint at record ${seq} contains the state at ${of}`
-  throw new KonorError('KONOR_JOURNAL_CORRUPT', message, { details: { seq, of } })
+  throw damagedJournal(`its checkpoint at record ${seq} contains the state at ${of}`, { seq, of })
 }

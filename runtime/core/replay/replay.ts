@@ -1,6 +1,7 @@
 import type { Address } from '../../../actors/vocabulary/address.ts'
 import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { damagedJournal } from '../../journal/journal-errors.ts'
 import type { Journal, JournalRecord } from '../../journal/journal.ts'
 import type { ActorRecord } from '../kernel/actor-record.ts'
 import type { Output } from '../kernel/input.ts'
@@ -117,8 +118,7 @@ export class Replay {
       const details = { ...thrown.details, seq }
       if (thrown.code === 'KONOR_KERNEL_FOLD_VERSION')
         throw new KonorError(thrown.code, `record ${seq}: ${thrown.message}`, { cause: thrown, details })
-      const message = `the journal is damaged: cannot read the inputs of record ${seq}`
-      throw new KonorError('KONOR_JOURNAL_CORRUPT', message, { cause: thrown, details })
+      throw damagedJournal(`cannot read the inputs of record ${seq}`, details, thrown)
     }
   }
 

@@ -293,12 +293,7 @@ async function readBatch(
 }
 
 /** The outcome of an unacknowledged publish. */
-export type PublishFailure =
-  | { readonly kind: 'wrong-last'; readonly lastSeq: number }
-  | { readonly kind: 'in-flight' }
-  | { readonly kind: 'nobody' }
-  | { readonly kind: 'full' }
-  | { readonly kind: 'unknown' }
+export type PublishFailure = Exclude<PublishOutcome, { readonly kind: 'stored' }>
 
 const WRONG_LAST = 10_071
 /** Another publish with the same expected sequence or ID is in flight, or the server does not know the outcome yet. */

@@ -80,6 +80,6 @@ export function permissionsMissing(permissions: readonly Permission[], cause?: u
   return new KonorError('KONOR_JOURNAL_DENIED', describeMissing(permissions), {
     help: 'Add it to the `permissions` of that user. The high availability guide lists all subjects that central needs.',
     details: { missing: permissions.map(({ operation, subject }) => ({ operation, subject })) },
-    ...(cause === undefined ? {} : { cause }),
+    cause,
   })
 }

@@ -1,5 +1,6 @@
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { conflict } from '../check-append.ts'
+import { damagedJournal } from '../journal-errors.ts'
 import type { Blob, JournalHead, JournalRecord } from '../journal.ts'
 import { AppendView, type BlobRow, isBaseMismatch } from './append-view.ts'
 import { BlobRows, pagesOf } from './blob-rows.ts'
@@ -71,13 +72,7 @@ function appendError(error: unknown, head: JournalHead): unknown {
     // beyond the head means corruption.
     const cause = error.cause instanceof Error ? error.cause.message : ''
     if (cause.includes('record.id')) return conflict('a record id already exists in the journal', head, error)
-    return new KonorError(
-      'KONOR_JOURNAL_CORRUPT',
-      'the journal is damaged: it contains a record beyond its head',
-      {
-        cause: error,
-      },
-    )
+    return damagedJournal('it contains a record beyond its head', {}, error)
   }
   if (isKonorError(error, 'KONOR_JOURNAL_IO')) {
     // A failed write or sync may have left a complete commit in the log. A full disk cannot, because the page that

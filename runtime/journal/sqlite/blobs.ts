@@ -1,5 +1,6 @@
 import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
-import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { damagedJournal } from '../journal-errors.ts'
 import { type DeltaChain, readDeltaChain } from './delta-chain.ts'
 import { type Connection, digestBytes, digestIn, type SqlRow } from './connection.ts'
 
@@ -11,8 +12,7 @@ export async function readBlob(connection: Connection, digest: Digest): Promise<
   if (row === undefined) return undefined
   const blob = (await verifiedChain(connection, row))?.at(-1)
   if (blob !== undefined) return blob.bytes
-  const what = `the journal is damaged: blob ${digest} does not match its digest`
-  throw new KonorError('KONOR_JOURNAL_CORRUPT', what, { details: { digest } })
+  throw damagedJournal(`blob ${digest} does not match its digest`, { digest })
 }
 
 /** Returns a row's chain, with its blob last, or undefined if the blob does not match its digest. */

@@ -3,6 +3,7 @@ import * as declared from 'sqlite3'
 import type { Database, Statement } from 'sqlite3'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
+import { damagedJournal } from '../journal-errors.ts'
 import { journalError } from './journal-error.ts'
 
 // The package has a default export at runtime, but its types declare named exports.
@@ -42,11 +43,8 @@ export class Connection {
     const access = reading === undefined ? sqlite3.OPEN_READWRITE : sqlite3.OPEN_READONLY | sqlite3.OPEN_URI
     const mode = access | sqlite3.OPEN_FULLMUTEX | (create ? sqlite3.OPEN_CREATE : 0)
     const name = reading === undefined ? file : `${pathToFileURL(file).href}${READ_MODES[reading]}`
-    return new Promise((resolve, reject) => {
-      const database = new sqlite3.Database(name, mode, error => {
-        if (error === null) resolve(new Connection(database))
-        else reject(journalError(error, `open ${file}`))
-      })
+    return call(`open ${file}`, done => {
+      const database = new sqlite3.Database(name, mode, error => done(error, new Connection(database)))
     })
   }
 
@@ -56,17 +54,11 @@ export class Connection {
   }
 
   run(sql: string, values: readonly SqlValue[] = []): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.#database.run(sql, values.map(bindable), error => settle(error, sql, resolve, reject))
-    })
+    return call(sql, done => this.#database.run(sql, values.map(bindable), done))
   }
 
   all(sql: string, values: readonly SqlValue[] = []): Promise<SqlRow[]> {
-    return new Promise((resolve, reject) => {
-      this.#database.all<SqlRow>(sql, values.map(bindable), (error, rows) => {
-        settle(error, sql, () => resolve(rows), reject)
-      })
-    })
+    return call(sql, done => this.#database.all<SqlRow>(sql, values.map(bindable), done))
   }
 
   async get(sql: string, values: readonly SqlValue[] = []): Promise<SqlRow | undefined> {
@@ -76,16 +68,14 @@ export class Connection {
 
   /** Runs several statements without parameters in order, as one job. */
   exec(sql: string): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.#database.exec(sql, error => settle(error, sql, resolve, reject))
-    })
+    return call(sql, done => this.#database.exec(sql, done))
   }
 
   prepare(sql: string): Promise<PreparedStatement> {
-    return new Promise((resolve, reject) => {
-      const statement = this.#database.prepare(sql, error => {
-        settle(error, sql, () => resolve(new PreparedStatement(statement, sql)), reject)
-      })
+    return call(sql, done => {
+      const statement = this.#database.prepare(sql, error =>
+        done(error, new PreparedStatement(statement, sql)),
+      )
     })
   }
 
@@ -116,19 +106,15 @@ export class Connection {
   startCopy(file: string): Promise<DatabaseCopy> {
     // The client has this method, but its types omit it.
     const source = this.#database as Database & CopySource
-    return new Promise((resolve, reject) => {
-      const copy = source.backup(file, error => {
-        settle(error, `copy to ${file}`, () => resolve(new DatabaseCopy(copy)), reject)
-      })
+    return call(`copy to ${file}`, done => {
+      const copy = source.backup(file, error => done(error, new DatabaseCopy(copy)))
     })
   }
 
   async close(): Promise<void> {
     for (const statement of this.#kept.values()) await statement.finalize()
     this.#kept.clear()
-    return new Promise((resolve, reject) => {
-      this.#database.close(error => settle(error, 'close', resolve, reject))
-    })
+    return call('close', done => this.#database.close(done))
   }
 
   async #rollBack(cause: unknown): Promise<void> {
@@ -164,9 +150,7 @@ class DatabaseCopy {
 
   /** Copies up to `pages` more pages. Resolves to true when none remain. */
   step(pages: number): Promise<boolean> {
-    return new Promise((resolve, reject) => {
-      this.#copy.step(pages, (error, done) => settle(error, 'copy', () => resolve(done), reject))
-    })
+    return call('copy', done => this.#copy.step(pages, done))
   }
 
   finish(): Promise<void> {
@@ -186,17 +170,11 @@ export class PreparedStatement {
   }
 
   run(values: readonly SqlValue[]): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.#statement.run(values, (error: Error | null) => settle(error, this.#sql, resolve, reject))
-    })
+    return call(this.#sql, done => this.#statement.run(values, done))
   }
 
   all(values: readonly SqlValue[]): Promise<SqlRow[]> {
-    return new Promise((resolve, reject) => {
-      this.#statement.all<SqlRow>(values, (error: Error | null, rows: SqlRow[]) => {
-        settle(error, this.#sql, () => resolve(rows), reject)
-      })
-    })
+    return call(this.#sql, done => this.#statement.all<SqlRow>(values, done))
   }
 
   finalize(): Promise<void> {
@@ -213,9 +191,14 @@ export function bindable(value: SqlValue): SqlValue {
   return Buffer.from(value.buffer, value.byteOffset, value.byteLength)
 }
 
-function settle(error: Error | null, sql: string, resolve: () => void, reject: (error: Error) => void): void {
-  if (error === null) resolve()
-  else reject(journalError(error, sql))
+/** Turns a call of the callback-based client into a promise. `doing` describes the call in the journal error. */
+function call<Result = void>(
+  doing: string,
+  start: (done: (error: Error | null, result: Result) => void) => void,
+): Promise<Result> {
+  return new Promise((resolve, reject) => {
+    start((error, result) => (error === null ? resolve(result) : reject(journalError(error, doing))))
+  })
 }
 
 const DIGEST_BYTES = 32
@@ -253,11 +236,5 @@ export function digestBytes(digest: Digest): Buffer {
 }
 
 function damaged(column: string, expected: string): KonorError {
-  return new KonorError(
-    'KONOR_JOURNAL_CORRUPT',
-    `the journal is damaged: column ${column} does not contain ${expected}`,
-    {
-      details: { column },
-    },
-  )
+  return damagedJournal(`column ${column} does not contain ${expected}`, { column })
 }

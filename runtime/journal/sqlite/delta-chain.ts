@@ -4,6 +4,7 @@ import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.
 import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { damagedJournal } from '../journal-errors.ts'
 import { BLOB_BYTES_MAX } from '../journal.ts'
 import { bytesIn, type Connection, numberIn, type SqlRow } from './connection.ts'
 import { deltaOf } from './delta.ts'
@@ -128,14 +129,7 @@ function fromDelta(line: DeltaChain, key: number, encoded: Uint8Array): Pick<Cha
 }
 
 function damaged(key: number, cause?: unknown): KonorError {
-  return new KonorError(
-    'KONOR_JOURNAL_CORRUPT',
-    `the journal is damaged: cannot reconstruct blob row ${key}`,
-    {
-      ...(cause === undefined ? {} : { cause }),
-      details: { key },
-    },
-  )
+  return damagedJournal(`cannot reconstruct blob row ${key}`, { key }, cause)
 }
 
 const deflate = promisify(deflateRaw)

@@ -1,5 +1,6 @@
 import { open, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { closeAfter } from '../../lib/ports/close-after.ts'
 import { isOutOfSpace } from './journal-error.ts'
 
 /**
@@ -9,14 +10,11 @@ import { isOutOfSpace } from './journal-error.ts'
 export async function hasFreeSpace(directory: string, sizeBytes: number): Promise<boolean> {
   const file = join(directory, 'room')
   try {
-    const handle = await open(file, 'w', 0o600)
-    try {
+    await closeAfter(await open(file, 'w', 0o600), async handle => {
       await handle.writeFile(Buffer.alloc(sizeBytes))
       // Some file systems report a lack of space only on sync.
       await handle.datasync()
-    } finally {
-      await handle.close()
-    }
+    })
     return true
   } catch (error) {
     if (isOutOfSpace(error)) return false

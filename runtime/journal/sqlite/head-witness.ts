@@ -1,6 +1,8 @@
 import { closeSync, constants, fsyncSync, openSync, readSync, writeSync } from 'node:fs'
 import { type Digest, digestOfBytes, isDigest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { hasErrorCode } from '../../lib/ports/system-error.ts'
+import { corruptJournal } from '../journal-errors.ts'
 
 /** The head of the journal after an acknowledged append. */
 export interface Witnessed {
@@ -44,10 +46,7 @@ export class HeadWitness {
     const newest = slots.filter(slot => slot !== undefined).sort((a, b) => b.seq - a.seq)[0]
     // A power failure may tear one slot. The other is then intact and at most one append older.
     if (newest !== undefined) return newest
-    throw new KonorError(
-      'KONOR_JOURNAL_CORRUPT',
-      `the journal's head file is damaged: ${file}. Restore a backup`,
-    )
+    throw corruptJournal(`the journal's head file is damaged: ${file}. Restore a backup`)
   }
 
   /** Starts a witness by durably writing `head` to both slots. */
@@ -95,7 +94,7 @@ function openIfExists(file: string): number | undefined {
   try {
     return openSync(file, constants.O_RDONLY)
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined
+    if (hasErrorCode(error, 'ENOENT')) return undefined
     throw new KonorError('KONOR_JOURNAL_IO', `cannot read the journal's head file ${file}`, {
       cause: error,
     })

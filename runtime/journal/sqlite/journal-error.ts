@@ -1,5 +1,6 @@
 import type { ErrorCode } from '../../../actors/vocabulary/errors/index.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { hasErrorCode } from '../../lib/ports/system-error.ts'
 
 const STATEMENT_CHARS_SHOWN = 80
 
@@ -28,13 +29,9 @@ export function journalError(cause: Error, doing: string): KonorError {
   return new KonorError(code, `${advice} (${cause.message})`, { cause, details: { sqliteCode, statement } })
 }
 
-const fullCodes = new Set(['ENOSPC', 'EDQUOT', 'EFBIG'])
-
 /** Whether a file operation failed because of a full disk, a quota or a file size limit. */
 export function isOutOfSpace(error: unknown): boolean {
-  return (
-    error instanceof Error && 'code' in error && typeof error.code === 'string' && fullCodes.has(error.code)
-  )
+  return hasErrorCode(error, 'ENOSPC', 'EDQUOT', 'EFBIG')
 }
 
 /** Runs `work` and converts file system errors to coded journal errors. */

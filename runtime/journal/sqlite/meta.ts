@@ -1,5 +1,6 @@
 import { type Digest, digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { damagedJournal } from '../journal-errors.ts'
 import { GENESIS, GENESIS_HASH } from '../record-hash.ts'
 import { type Connection, digestBytes, digestIn, numberIn } from './connection.ts'
 
@@ -46,8 +47,5 @@ function sealOf({ timeline, anchor }: JournalMeta): Digest {
 }
 
 function damagedMeta(): KonorError {
-  return new KonorError(
-    'KONOR_JOURNAL_CORRUPT',
-    'the journal is damaged: its meta row does not match its checksum',
-  )
+  return damagedJournal('its meta row does not match its checksum')
 }

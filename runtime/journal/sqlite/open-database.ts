@@ -1,5 +1,7 @@
 import { stat } from 'node:fs/promises'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { unlessMissing } from '../../lib/ports/system-error.ts'
+import { corruptJournal, damagedJournal } from '../journal-errors.ts'
 import { Connection, numberIn, type ReadMode, textIn } from './connection.ts'
 import { NEW_META, writeMeta } from './meta.ts'
 
@@ -32,10 +34,7 @@ export async function openDatabase(file: string, options: DatabaseOptions): Prom
     await connection.exec('PRAGMA locking_mode = EXCLUSIVE')
     const isNew = await identify(connection, file)
     if (isNew && !options.create) {
-      throw new KonorError(
-        'KONOR_JOURNAL_CORRUPT',
-        `${file} is empty but used to contain a journal: restore a backup`,
-      )
+      throw corruptJournal(`${file} is empty but used to contain a journal: restore a backup`)
     }
     if (options.reading === undefined) await setPragmas(connection, options)
     if (isNew) await createTables(connection)
@@ -112,7 +111,7 @@ async function assertSchema(connection: Connection): Promise<void> {
   const vacuum = await pragma(connection, 'auto_vacuum')
   const pageBytes = await pragma(connection, 'page_size')
   if (same && vacuum === 0 && pageBytes === PAGE_BYTES) return
-  throw new KonorError('KONOR_JOURNAL_CORRUPT', 'the journal is damaged: its schema was modified')
+  throw damagedJournal('its schema was modified')
 }
 
 async function pragma(connection: Connection, name: string): Promise<number> {
@@ -125,13 +124,7 @@ function foreign(file: string, why: string): KonorError {
 }
 
 export async function pathExists(file: string): Promise<boolean> {
-  try {
-    await stat(file)
-    return true
-  } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return false
-    throw error
-  }
+  return (await unlessMissing(stat(file))) !== undefined
 }
 
 /** 'KNRJ' in the database header distinguishes a journal from other SQLite files. */

@@ -1,5 +1,6 @@
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { damagedJournal } from '../journal-errors.ts'
 import type { JournalRecord } from '../journal.ts'
 import { type ChainEnd, damagedLink, GENESIS, linkProblem } from '../record-hash.ts'
 import { compacted } from '../retention.ts'
@@ -122,9 +123,7 @@ function assertRetained({ meta: { anchor } }: SqliteStore, seq: number): void {
 }
 
 function missing(seq: number): KonorError {
-  return new KonorError('KONOR_JOURNAL_CORRUPT', `the journal is damaged: record ${seq} is missing`, {
-    details: { seq },
-  })
+  return damagedJournal(`record ${seq} is missing`, { seq })
 }
 
 /** Number of trailing records verified on every open. `verifyJournal` verifies all records. */
@@ -132,8 +131,8 @@ const TAIL_RECORDS = 64
 
 /** Verifies the tail of the chain, and the link at the newest checkpoint, where the reader will start. */
 export async function verifyTail(store: SqliteStore): Promise<void> {
-  const { connection, head, meta, turns } = store
-  const first = Math.max(meta.anchor.seq + 1, lastArchivedSeq(store) + 1)
+  const { connection, head, turns } = store
+  const first = firstRowSeq(store)
   await drain(readChain(store, Math.max(first, head.seq - TAIL_RECORDS + 1), head.seq))
   const row = await turns.run(() =>
     connection.get('SELECT max(seq) AS seq FROM checkpoint WHERE seq >= ?', [first]),
@@ -143,11 +142,12 @@ export async function verifyTail(store: SqliteStore): Promise<void> {
   await drain(readChain(store, Math.min(checkpointSeq, head.seq), Math.min(checkpointSeq + 1, head.seq)))
 }
 
-function lastArchivedSeq(store: SqliteStore): number {
-  return store.segments.at(-1)?.toSeq ?? 0
-}
-
 async function drain(records: AsyncIterable<unknown>): Promise<void> {
   // Reading verifies the chain.
   for await (const record of records) void record
+}
+
+/** Returns the first record that is neither dropped nor archived. */
+export function firstRowSeq(store: SqliteStore): number {
+  return Math.max(store.meta.anchor.seq, store.segments.at(-1)?.toSeq ?? 0) + 1
 }

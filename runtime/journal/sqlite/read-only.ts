@@ -1,11 +1,12 @@
 import { access, constants, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { hasErrorCode } from '../../lib/ports/system-error.ts'
 import type { JournalPaths } from '../journal-paths.ts'
 import { Connection } from './connection.ts'
 import { pathExists, openDatabase } from './open-database.ts'
 
-const NOT_WRITABLE = new Set(['EROFS', 'EACCES', 'EPERM'])
+const NOT_WRITABLE = ['EROFS', 'EACCES', 'EPERM']
 
 export interface ReadOnlyDatabase {
   readonly connection: Connection
@@ -20,7 +21,7 @@ export async function isReadOnly({ database }: JournalPaths): Promise<boolean> {
     for (const path of [database, dirname(database)]) await access(path, constants.W_OK)
     return false
   } catch (error) {
-    if (error instanceof Error && 'code' in error && NOT_WRITABLE.has(String(error.code))) return true
+    if (hasErrorCode(error, ...NOT_WRITABLE)) return true
     throw error
   }
 }

@@ -1,7 +1,10 @@
 import { mkdir, open, rm, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { closeAfter } from '../../lib/ports/close-after.ts'
 import { type Logger, silentLogger } from '../../lib/ports/logger.ts'
+import { hasErrorCode } from '../../lib/ports/system-error.ts'
+import { damagedJournal } from '../journal-errors.ts'
 import { type DataPaths, type JournalPaths, journalPaths } from '../journal-paths.ts'
 import type { JournalHead } from '../journal.ts'
 import { GENESIS } from '../record-hash.ts'
@@ -39,9 +42,9 @@ export interface SqliteStore {
   readonly turns: OperationQueue
   readonly logger: Logger
   /** Undefined if the journal was opened for inspection, which forbids writes. */
-  readonly witness: HeadWitness | undefined
+  readonly witness?: HeadWitness
   /** The problem found while opening for inspection. A normal open throws it instead. */
-  readonly openProblem: KonorError | undefined
+  readonly openProblem?: KonorError | undefined
   /** Set on a read-only disk, where no lock excludes a central. */
   readonly assertUnchanged?: () => Promise<void>
   meta: JournalMeta
@@ -51,7 +54,7 @@ export interface SqliteStore {
   /**
    * Set while another process reads the database file. The file must not change, and no archive in use may be removed.
    */
-  snapshot: { isValid: boolean } | undefined
+  snapshot?: { isValid: boolean } | undefined
 }
 
 /** Opens the files of a journal and checks that its tail has every acknowledged record. */
@@ -93,25 +96,12 @@ async function recoverStore(
   const connection = await openDatabase(paths.database, options)
   try {
     await makeDurable(connection, paths)
-    const meta = await readMeta(connection)
-    const segments = await readSegments(connection)
-    const head = await readHead(connection, meta)
-    await assertWitnessed(connection, head, witnessed)
+    const store = await readStore(connection, paths)
+    await assertWitnessed(connection, store.head, witnessed)
     await preallocateWriteAheadLog(paths.writeAheadLog)
-    const witness = HeadWitness.start(paths.witness, head)
+    const witness = HeadWitness.start(paths.witness, store.head)
     await syncDirectory(paths.directory)
-    return {
-      paths,
-      connection,
-      turns: new OperationQueue(),
-      logger,
-      witness,
-      openProblem: undefined,
-      meta,
-      head,
-      segments,
-      snapshot: undefined,
-    }
+    return { ...store, logger, witness }
   } catch (error) {
     await connection.close()
     throw error
@@ -149,27 +139,21 @@ export async function inspectStore(
     (await openDatabase(paths.database, { create: false, ...(isSnapshot ? { reading: 'still' } : {}) }))
   try {
     if (!isSnapshot && readOnly === undefined) await makeDurable(connection, paths)
-    const meta = await readMeta(connection)
-    const segments = await readSegments(connection)
-    const head = await readHead(connection, meta)
-    const openProblem = isSnapshot ? undefined : await witnessProblem(connection, head, paths)
-    return {
-      paths,
-      connection,
-      turns: new OperationQueue(),
-      logger: silentLogger,
-      ...readOnly,
-      witness: undefined,
-      openProblem,
-      meta,
-      head,
-      segments,
-      snapshot: undefined,
-    }
+    const store = await readStore(connection, paths)
+    const openProblem = isSnapshot ? undefined : await witnessProblem(connection, store.head, paths)
+    return { ...store, ...readOnly, openProblem }
   } catch (error) {
     await connection.close()
     throw error
   }
+}
+
+/** Reads the state of an open database into a store that has no witness and logs nothing. */
+async function readStore(connection: Connection, paths: JournalPaths): Promise<SqliteStore> {
+  const meta = await readMeta(connection)
+  const segments = await readSegments(connection)
+  const head = await readHead(connection, meta)
+  return { paths, connection, turns: new OperationQueue(), logger: silentLogger, meta, head, segments }
 }
 
 async function witnessProblem(
@@ -230,9 +214,7 @@ async function makeDirectories(dataDir: string, paths: DataPaths): Promise<void>
 }
 
 function lost(what: string, seq: number): KonorError {
-  return new KonorError('KONOR_JOURNAL_CORRUPT', `the journal is damaged: ${what}. Restore a backup`, {
-    details: { seq },
-  })
+  return damagedJournal(`${what}. Restore a backup`, { seq })
 }
 
 /**
@@ -244,18 +226,12 @@ async function saveLogCopy({ writeAheadLog }: JournalPaths): Promise<string | un
   const copy = `${writeAheadLog}.spare`
   try {
     // Avoid `copyFile`. The log may belong to a running central, and `copyFile` spins forever on a shrinking file.
-    const log = await open(writeAheadLog)
-    try {
-      await writeFile(copy, log.createReadStream({ autoClose: false, highWaterMark: 1 << 20 }), {
-        mode: 0o600,
-      })
-    } finally {
-      await log.close()
-    }
+    await closeAfter(await open(writeAheadLog), log =>
+      writeFile(copy, log.createReadStream({ autoClose: false, highWaterMark: 1 << 20 }), { mode: 0o600 }),
+    )
     return copy
   } catch (error) {
-    const isAbsent = error instanceof Error && 'code' in error && error.code === 'ENOENT'
-    if (isAbsent) return undefined
+    if (hasErrorCode(error, 'ENOENT')) return undefined
     if (!isOutOfSpace(error)) throw error
     await rm(copy, { force: true })
     return undefined

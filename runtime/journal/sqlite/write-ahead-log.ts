@@ -1,4 +1,5 @@
 import { type FileHandle, open } from 'node:fs/promises'
+import { closeAfter } from '../../lib/ports/close-after.ts'
 import type { Connection } from './connection.ts'
 import { isOutOfSpace } from './journal-error.ts'
 import { PAGE_BYTES, WAL_PAGES } from './open-database.ts'
@@ -20,12 +21,7 @@ export async function drainWriteAheadLog(connection: Connection): Promise<void> 
 
 /** Syncs the log itself, for when there is no space to drain it. */
 export async function syncWriteAheadLog(file: string): Promise<void> {
-  const handle = await open(file, 'r+')
-  try {
-    await handle.datasync()
-  } finally {
-    await handle.close()
-  }
+  await closeAfter(await open(file, 'r+'), handle => handle.datasync())
 }
 
 /** Restarts the log and resets its file to the usual size. */
@@ -39,13 +35,10 @@ export async function shortenWriteAheadLog(connection: Connection, file: string)
  * metadata and takes about half the time. SQLite reads zeros as the end of the log.
  */
 export async function preallocateWriteAheadLog(file: string): Promise<void> {
-  const handle = await open(file, 'a')
-  try {
+  await closeAfter(await open(file, 'a'), async handle => {
     const { size } = await handle.stat()
     if (size < WAL_PREALLOCATED_BYTES) await fillOrLeave(handle, size)
-  } finally {
-    await handle.close()
-  }
+  })
 }
 
 async function fillOrLeave(handle: FileHandle, size: number): Promise<void> {

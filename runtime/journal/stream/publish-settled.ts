@@ -1,4 +1,5 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { corruptJournal } from '../journal-errors.ts'
 import type { LogDraft, LogService } from './log-service.ts'
 import { damagedMessage } from './stream-message.ts'
 import type { Waits } from './retry-budget.ts'
@@ -80,10 +81,9 @@ function retriesExhausted(
   if (unanswered > 0)
     return new KonorError('KONOR_JOURNAL_AMBIGUOUS', 'NATS did not confirm whether the append succeeded')
   if (behind > 0)
-    return new KonorError(
-      'KONOR_JOURNAL_CORRUPT',
+    return corruptJournal(
       `the journal stream lost messages: it ends at message ${lastSeq}, but NATS acknowledged ${expectedSeq}`,
-      { details: { message: expectedSeq } },
+      { message: expectedSeq },
     )
   return unreachable('NATS is not accepting writes, and nothing was written')
 }

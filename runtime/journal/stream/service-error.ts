@@ -3,7 +3,7 @@ import type { RetryBudget } from './retry-budget.ts'
 
 /** Creates the error for an unreachable service. It implies nothing about the stored data. */
 export function unreachable(what: string, cause?: unknown): KonorError {
-  return new KonorError('KONOR_JOURNAL_UNREACHABLE', what, cause === undefined ? {} : { cause })
+  return new KonorError('KONOR_JOURNAL_UNREACHABLE', what, { cause })
 }
 
 /** Advice for full log storage. A reload is enough only to raise a configured limit. */

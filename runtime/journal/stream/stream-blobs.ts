@@ -2,7 +2,7 @@ import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.
 import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
 import { type Digest, digestOfBytes, isDigest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { damagedBlob } from '../journal-errors.ts'
 import type { Blob } from '../journal.ts'
 import type { LogService } from './log-service.ts'
 import type { StreamValues, TreeRef } from './stream-values.ts'
@@ -41,9 +41,9 @@ export async function loadBlob(values: StreamValues, digest: Digest): Promise<Ui
   const named = await values.load(keyOf(digest))
   if (named === undefined) return undefined
   const content = contentOf(named)
-  if (content === undefined) throw damaged(digest)
+  if (content === undefined) throw damagedBlob(digest)
   const bytes = content instanceof Uint8Array ? content : await values.loadTree(PART_PREFIX, content)
-  if (digestOfBytes(bytes) !== digest) throw damaged(digest)
+  if (digestOfBytes(bytes) !== digest) throw damagedBlob(digest)
   return bytes
 }
 
@@ -64,8 +64,4 @@ function contentOf(named: Uint8Array): Uint8Array | TreeRef | undefined {
 
 function keyOf(digest: Digest): string {
   return `${BLOB_PREFIX}.${digest}`
-}
-
-function damaged(digest: Digest): KonorError {
-  return new KonorError('KONOR_JOURNAL_CORRUPT', `blob ${digest} is damaged`, { details: { digest } })
 }

@@ -7,12 +7,14 @@ import { type Logger, silentLogger } from '../../lib/ports/logger.ts'
 import type { Random } from '../../lib/ports/random.ts'
 import { checkAppend, checkCheckpoint, conflict } from '../check-append.ts'
 import { type CopyableJournal, unfinishedCopy } from '../copy-journal.ts'
+import { closedJournal } from '../journal-errors.ts'
 import type { AppendRequest, Checkpoint, JournalHead, JournalRecord } from '../journal.ts'
 import { type ChainEnd, chainRecords, GENESIS } from '../record-hash.ts'
+import { rowsOf } from '../record-rows.ts'
 import { compacted, type History } from '../retention.ts'
 import type { JournalFollower, SharedJournal } from '../shared-journal.ts'
 import { OperationQueue } from '../operation-queue.ts'
-import { encodeBeat, encodeMessage, type MessageMarks, rowsOf } from './stream-message.ts'
+import { encodeBeat, encodeMessage, type MessageMarks } from './stream-message.ts'
 import { findMessage, READ_MESSAGES_MAX, readKnownFrom } from './read-messages.ts'
 import { followStream } from './follow-stream.ts'
 import { ENVELOPE_BYTES_MAX, type LogService } from './log-service.ts'
@@ -296,6 +298,6 @@ export class StreamJournal implements SharedJournal, CopyableJournal {
   }
 
   #assertOpen(): void {
-    if (this.#isClosed) throw new KonorError('KONOR_JOURNAL_CLOSED', 'the journal is closed: reopen it')
+    if (this.#isClosed) throw closedJournal()
   }
 }

@@ -3,8 +3,10 @@ import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbo
 import { isDigest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { corruptJournal } from '../journal-errors.ts'
 import type { JournalRecord } from '../journal.ts'
 import { type ChainEnd, linkProblem } from '../record-hash.ts'
+import { arrayOf, recordInRow } from '../record-rows.ts'
 import type { LogMessage } from './log-service.ts'
 import type { TreeRef } from './stream-values.ts'
 
@@ -43,13 +45,6 @@ export type MessageBody =
 /** Returns the sequence number of the last record up to and including this message. */
 export function lastSeqOf({ base, count }: StreamMessage): number {
   return base.seq + count
-}
-
-/** Converts records to rows, omitting the fields that the chain implies. */
-export function rowsOf(records: readonly JournalRecord[]): CborValue {
-  return records.map(({ id, timeline, epoch, timeMs, wallMs, payload, outputs, hash }) => {
-    return [id, timeline, epoch, timeMs, wallMs, payload, outputs, hash]
-  })
 }
 
 export function encodeMessage(
@@ -102,7 +97,7 @@ export function recordsOf({ seq: messageSeq, base, count }: StreamMessage, rows:
   const records: JournalRecord[] = []
   let end = base
   for (const row of arrayOf(rows)) {
-    const record = recordOf(arrayOf(row), end)
+    const record = recordInRow(row, end)
     const problem = record === undefined ? 'it is malformed' : linkProblem(end, record)
     if (record === undefined || problem !== undefined)
       throw damagedMessage(messageSeq, `record ${end.seq + 1}: ${problem ?? 'it is malformed'}`)
@@ -115,23 +110,11 @@ export function recordsOf({ seq: messageSeq, base, count }: StreamMessage, rows:
 }
 
 export function damagedMessage(seq: number, problem: string, cause?: unknown): KonorError {
-  return new KonorError(
-    'KONOR_JOURNAL_CORRUPT',
+  return corruptJournal(
     `message ${seq} of the journal stream is damaged: ${problem}`,
-    {
-      ...(cause === undefined ? {} : { cause }),
-      details: { message: seq },
-    },
+    { message: seq },
+    cause,
   )
-}
-
-function recordOf(row: readonly CborValue[], end: ChainEnd): JournalRecord | undefined {
-  const [id, timeline, epoch, timeMs, wallMs, payload, outputs, hash] = row
-  if (typeof id !== 'string' || typeof hash !== 'string' || !isDigest(hash)) return undefined
-  if (typeof timeline !== 'number' || typeof epoch !== 'number') return undefined
-  if (typeof timeMs !== 'number' || typeof wallMs !== 'number') return undefined
-  if (!(payload instanceof Uint8Array) || !(outputs instanceof Uint8Array)) return undefined
-  return { seq: end.seq + 1, id, timeline, epoch, timeMs, wallMs, payload, outputs, prevHash: end.hash, hash }
 }
 
 function baseOf([seq, hash, timeline, epoch, timeMs]: readonly CborValue[]): ChainEnd | undefined {
@@ -152,10 +135,6 @@ function isCount(value: CborValue | undefined): value is number {
   return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0
 }
 
-function arrayOf(value: CborValue | undefined): readonly CborValue[] {
-  return Array.isArray(value) ? (value as readonly CborValue[]) : []
-}
-
 const BEAT_FORMAT = 1
 
 export interface Beat {
@@ -173,7 +152,7 @@ export function encodeBeat({ epoch, lastSeq }: Beat): Uint8Array {
 export function decodeBeat(bytes: Uint8Array): Beat | undefined {
   try {
     const value = decodeCanonical(bytes)
-    const [format, epoch, lastSeq] = Array.isArray(value) ? (value as readonly unknown[]) : []
+    const [format, epoch, lastSeq] = arrayOf(value)
     if (format !== BEAT_FORMAT || typeof epoch !== 'number') return undefined
     return typeof lastSeq === 'number' ? { epoch, lastSeq } : { epoch }
   } catch (thrown) {

@@ -1,5 +1,5 @@
 import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { corruptJournal } from '../journal-errors.ts'
 import { ENVELOPE_BYTES_MAX, type LogService } from './log-service.ts'
 import type { RetryBudget, Waits } from './retry-budget.ts'
 import { full, unlessUnreachable, unreachable } from './service-error.ts'
@@ -133,8 +133,7 @@ export class StreamValues {
     const key = `${prefix}.${digest}`
     const bytes = await this.#find(key, retryBudget)
     if (bytes === undefined) throw unreachable(`no NATS replica returned the value ${key}`)
-    if (digestOfBytes(bytes) !== digest)
-      throw new KonorError('KONOR_JOURNAL_CORRUPT', `the value ${key} is damaged`, { details: { digest } })
+    if (digestOfBytes(bytes) !== digest) throw corruptJournal(`the value ${key} is damaged`, { digest })
     if (depth === 0) return onPart(bytes)
     for (const child of digestsIn(bytes))
       await this.#walk(prefix, { digest: child, depth: depth - 1 }, retryBudget, onPart)

@@ -4,6 +4,7 @@ import { rm, stat } from 'node:fs/promises'
 import { type Server, connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { hasErrorCode } from '../system-error.ts'
 
 /** Releases the lock. Idempotent. */
 export type ReleaseDirectory = () => Promise<void>
@@ -34,7 +35,7 @@ async function bind(name: string): Promise<Server | undefined> {
     await once(server, 'listening')
     return server
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'EADDRINUSE') return undefined
+    if (hasErrorCode(error, 'EADDRINUSE')) return undefined
     throw error
   }
 }

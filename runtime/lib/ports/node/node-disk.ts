@@ -1,13 +1,15 @@
 import { type FileHandle, chmod, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
 import { closeSync, constants, openSync, statfsSync, write } from 'node:fs'
 import { promisify } from 'node:util'
+import { closeAfter } from '../close-after.ts'
 import { createDisk, type FileSystem, type OpenFile } from '../disk-on-files.ts'
+import { unlessMissing } from '../system-error.ts'
 
 const nodeFileSystem: FileSystem = {
   makeDir: (path, mode) => mkdir(path, { recursive: true, mode }),
   changeMode: (path, mode) => chmod(path, mode),
   async open(path, how) {
-    const handle = await orUndefined(open(path, how === 'read' ? 'r' : 'r+'))
+    const handle = await unlessMissing(open(path, how === 'read' ? 'r' : 'r+'))
     return handle && openFile(handle)
   },
   create: async (path, mode) => openFile(await open(path, 'w', mode)),
@@ -15,19 +17,12 @@ const nodeFileSystem: FileSystem = {
   ...(process.platform === 'linux' && { writeThrough }),
   rename,
   remove: path => rm(path, { force: true }),
-  list: path => orUndefined(readdir(path)),
+  list: path => unlessMissing(readdir(path)),
   async mode(path) {
-    const found = await orUndefined(stat(path))
+    const found = await unlessMissing(stat(path))
     return found === undefined ? undefined : found.mode & 0o777
   },
-  async syncDir(path) {
-    const directory = await open(path, 'r')
-    try {
-      await directory.sync()
-    } finally {
-      await directory.close()
-    }
-  },
+  syncDir: async path => closeAfter(await open(path, 'r'), directory => directory.sync()),
 }
 
 const writeAt = promisify(write)
@@ -37,7 +32,9 @@ const writeAt = promisify(write)
  * fast disk. Opening and closing a file that is in use do not block on the disk.
  */
 async function writeThrough(path: string, bytes: Uint8Array): Promise<boolean> {
-  const descriptor = await orUndefined((async () => openSync(path, constants.O_WRONLY | constants.O_DSYNC))())
+  const descriptor = await unlessMissing(
+    (async () => openSync(path, constants.O_WRONLY | constants.O_DSYNC))(),
+  )
   if (descriptor === undefined) return false
   try {
     for (let at = 0; at < bytes.length;)
@@ -59,15 +56,6 @@ function openFile(handle: FileHandle): OpenFile {
     // Syncs the data and only the metadata needed to read it, such as a larger size.
     sync: () => handle.datasync(),
     close: () => handle.close(),
-  }
-}
-
-async function orUndefined<T>(pending: Promise<T>): Promise<T | undefined> {
-  try {
-    return await pending
-  } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined
-    throw error
   }
 }
 
