@@ -30,6 +30,8 @@ export interface JobAudit {
   readonly action: string
   readonly resource: string
   readonly policies: readonly string[]
+  /** The groups whose `after` changed. */
+  readonly reordered: readonly string[]
   readonly deleted: readonly string[]
   /** Deployment path → its operation. */
   readonly operations: ReadonlyMap<string, string>
@@ -150,12 +152,13 @@ function resourceChange(verb: string, address: Address): JobChange {
   return { address, text: () => `${verb} ${kind} ${KINDS_AT_PATHS.has(kind) ? '/' : ''}${restOf(address)}` }
 }
 
-/** A job stores neither the policies that it declares nor the documents that it deletes. */
+/** A job does not store the policies that it declares, the documents that it deletes, or a change of `after`. */
 function auditedChanges(job: JobContext, audit: JobAudit | undefined): readonly JobChange[] {
   const deleted = audit?.action === 'policy.delete' ? [audit.resource] : (audit?.deleted ?? [])
   return [
     ...deleted.map(address => resourceChange('deleted', address as Address)),
     ...(audit?.policies ?? []).map(name => resourceChange('applied', policyAddress(name))),
+    ...groupChanges(audit?.reordered ?? [], group => `changed the rollout order of group ${group}`),
     ...groupChanges(job.groups, group => `applied group ${group}`),
   ]
 }

@@ -122,3 +122,25 @@ test('a summary neither names nor counts changes that the caller may not see', a
   t.is(past.body.items[0].summary, '/shop/app: set a')
   t.notRegex(JSON.stringify(past.body), /zebra|okapi|lion|tiger/)
 })
+
+test('the summary and the audit log name a change of only the order', async t => {
+  const prod = (after = '') => `Group prod { sets: [/a], policy: eventual${after} }`
+  const { root, first } = await twoTeams(t, [
+    'ConfigSet /a { entries: { a: 1 } }',
+    'Group staging { sets: [/a], policy: eventual }',
+    prod(),
+  ])
+  const ordered = prod(', after: { groups: [staging], soak: 1h }')
+  const changed = 'changed the rollout order of group prod'
+  for (const [line, summary, after] of [
+    [ordered, changed, { prod: { groups: ['staging'], soak: '1h' } }],
+    [ordered, 'no changes', undefined],
+    [prod(), changed, { prod: null }],
+  ] as const) {
+    const job = await root.apply(line)
+    const { items } = (await first('GET', 'audit')).body
+    const entry = items.find(({ detail }: { detail: { job?: string } }) => detail.job === job.body.id)
+    t.deepEqual(entry.detail.after, after)
+    t.is(await summaryOf(t, first, job), summary)
+  }
+})

@@ -21,6 +21,7 @@ export const SUMMARY_CHARACTERS_MAX = 200
 interface AuditDetail {
   readonly job?: string
   readonly policies?: readonly string[]
+  readonly after?: Readonly<Record<string, unknown>>
   readonly documents?: readonly { readonly address: string; readonly digest: string | null }[]
   readonly orders?: readonly { readonly path: string; readonly to: string }[]
 }
@@ -83,11 +84,12 @@ async function readJobAudit(
 }
 
 function jobAuditOf({ data }: Output): JobAudit {
-  const { policies = [], documents = [], orders = [] } = data['detail'] as AuditDetail
+  const { policies = [], after = {}, documents = [], orders = [] } = data['detail'] as AuditDetail
   return {
     action: String(data['action']),
     resource: String(data['resource']),
     policies,
+    reordered: Object.keys(after),
     deleted: documents.filter(({ digest }) => digest === null).map(({ address }) => address),
     operations: new Map(orders.map(({ path, to }) => [path, to])),
   }
