@@ -221,3 +221,29 @@ test('overrides that repeat a path of spec.sets or make too many variants are re
     message: /more than 65 variants/,
   })
 })
+
+test('an apply warns of an override that matches none of the nodes', async t => {
+  const { apply, node } = await shop(t)
+  t.is((await apply(groupWith(DEEP))).body.warnings, undefined, 'the group has no nodes yet')
+  await node('us-1', 'us')
+  t.deepEqual((await apply(groupWith(DEEP))).body.warnings, [
+    'the override /shop/eu of group shop applies where region=eu, which matches none of its nodes',
+  ])
+})
+
+test('an old revision is hidden if a hidden ConfigSet was merged into its values', async t => {
+  const { apply, person } = await shop(t, 'merge: deep')
+  await apply(
+    'ConfigSet /bank/app { entries: { db: { pin: 1 } } }',
+    'Group shop { sets: [/bank/app, /shop/base], policy: eventual, merge: deep }',
+  )
+  await apply(
+    groupWith('merge: deep'),
+    'Namespace /bank { roles: { admin: [bank] } }',
+    'Namespace /shop { roles: { viewer: [shop] } }',
+  )
+  const ann = await person('ann', 'shop')
+  const read = async (revision: number) => await ann('GET', `groups/shop/effective?revision=${revision}`)
+  t.like(await read(1), { status: 200 })
+  t.like(await read(2), { status: 403 })
+})
