@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, relative } from 'node:path'
 import process from 'node:process'
 import { buffer } from 'node:stream/consumers'
 import { Option } from 'commander'
@@ -11,7 +11,7 @@ import type { ManifestSource } from '../core/manifest/manifest-document.ts'
 import type { Body } from './client/client.ts'
 import type { CliIo } from './cli-io.ts'
 import type { ExpandedSource } from './entries-from.ts'
-import { repositoryGuard } from './manifest-folders.ts'
+import { reachesOutOfRepository, repositoryGuard } from './manifest-folders.ts'
 import type { PruneFlags } from './prune-options.ts'
 import { readText, textOf } from './text-file.ts'
 import { isWithin } from '../platform/sources/disk/is-within.ts'
@@ -93,6 +93,7 @@ export async function manifestBody(
   const sources = await withOffers(
     await readManifests(named, { isPruning: prune !== undefined, note }),
     named,
+    note,
   )
   return { type: SOURCES_MEDIA_TYPE, text: JSON.stringify({ sources }) }
 }
@@ -101,11 +102,18 @@ export async function manifestBody(
 export async function withOffers(
   read: readonly ManifestSource[],
   named: readonly string[],
+  note: (text: string) => void,
 ): Promise<readonly ManifestSource[]> {
   if (!read.some(({ text }) => OFFER.test(text))) return read
   const { withModules } = await import('../platform/sources/disk/offer-modules.ts')
   const packed = read.map(source => (OFFER.test(source.text) ? withModules(source) : { source, folders: [] }))
   const folders = packed.flatMap(one => one.folders)
+  // Release 0.3.0 accepted such paths, so they are not an error.
+  for (const { source, folders: own } of packed)
+    for (const path of own.filter(one => reachesOutOfRepository(source.file, one)))
+      note(
+        `an offer in ${source.file} uploads ${relative('.', path)}, which is outside the Git repository or in .git`,
+      )
   // `-f catalog/` also finds the YAML and JSON files of the modules in that folder.
   const isOfModule = ({ file, text, offers }: ManifestSource): boolean =>
     offers === undefined &&

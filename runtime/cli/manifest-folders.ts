@@ -23,8 +23,7 @@ export class ManifestFolders {
   locate(file: string): string | undefined {
     if (!this.#written.some(folder => isWithin(folder, file))) return undefined
     const real = realpathSync(file)
-    const isIn = (folder: string): boolean =>
-      isWithin(folder, real) && !relative(folder, real).toLowerCase().split(sep).includes('.git')
+    const isIn = (folder: string): boolean => isWithin(folder, real) && !isGitData(folder, real)
     return this.#real.some(isIn) ? real : undefined
   }
 }
@@ -38,6 +37,18 @@ export function repositoryGuard(): (path: string) => void {
       help: 'Nothing was changed. Remove the link, or name its target with another -f.',
     })
   }
+}
+
+/** Whether a manifest in the current Git repository names an existing path outside it, or in Git's own data. */
+export function reachesOutOfRepository(manifest: string, path: string): boolean {
+  const root = repositoryRoot()
+  if (root === undefined || !isWithin(root, manifest)) return false
+  const real = realpathSync(path)
+  return !isWithin(root, real) || isGitData(root, real)
+}
+
+function isGitData(folder: string, path: string): boolean {
+  return relative(folder, path).toLowerCase().split(sep).includes('.git')
 }
 
 function repositoryRoot(folder = process.cwd()): string | undefined {

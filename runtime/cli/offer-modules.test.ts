@@ -5,6 +5,7 @@ import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { OFFER_BYTES_MAX } from '../platform/offers/kind.ts'
 import type { ManifestSource } from '../core/manifest/manifest-document.ts'
 import { manifestBody } from './manifest-files.ts'
+import { runKonor } from './run-konor.test.kit.ts'
 
 const offerText = (spec = ''): string => `apiVersion: konorkestra/v1
 kind: Offer
@@ -117,4 +118,24 @@ resource "local_sensitive_file" "key" {
     ].map(name => `modules/${name}`),
   ])
   t.is(source?.modes?.['db']?.['modules/rds/bootstrap'], '755')
+})
+
+test('a path outside the Git repository, or in its own data, is a warning', async t => {
+  const root = folderWith(t, {
+    private: 'x',
+    'repo/.git/config': 'x',
+    'repo/shared': 'x',
+    'repo/config/modules/rds/main.tf': '',
+    'repo/config/db.yaml': offerText().replace(
+      'rds/ }',
+      'rds/, include: [../shared, ../../private, link, ../.git/config] }',
+    ),
+  })
+  symlinkSync('../../private', join(root, 'repo/config/link'))
+  const validate = (...flags: string[]) =>
+    runKonor(root, ['validate', '-f', 'config', ...flags], { cwd: join(root, 'repo') })
+  const { code, err } = await validate()
+  t.is(code, 0, err)
+  t.deepEqual(err.match(/(?<=db.yaml uploads )[^,]+/g), ['../private', 'config/link', '.git/config'])
+  t.is((await validate('--strict')).code, 2)
 })

@@ -18,8 +18,9 @@ export interface Validation {
 /** Runs every check that needs no central on the manifests that `-f` names. Throws `KONOR_MANIFEST_INVALID`. */
 export async function validateManifests(named: readonly string[], isStrict: boolean): Promise<Validation> {
   const notes: string[] = []
-  const loaded = await loadManifests(named, { note: text => notes.push(text) })
-  const documents = parseManifests(await withOffers(loaded, named), KINDS)
+  const note = (text: string): void => void notes.push(text)
+  const loaded = await loadManifests(named, { note })
+  const documents = parseManifests(await withOffers(loaded, named, note), KINDS)
   const lineOf = writtenLines(loaded, documents)
   const problems = new Problems()
   const warnings: string[] = []

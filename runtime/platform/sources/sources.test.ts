@@ -58,6 +58,9 @@ test('an invalid file is reported and retains its documents, while other files s
   for (const module of ['linked', `../../../../../../../..${outside}`]) {
     t.true((await change({ 'db.yaml': offer(module) })).includes('bad db.yaml:1'), module)
     t.regex(JSON.stringify(await ask('GET', 'sources/main')), /outside the path of its source/)
+    const including = manifest('Offer', 'db', { engines: [{ terraform: 'modules/db', include: [module] }] })
+    t.true((await change({ 'db.yaml': including })).includes('bad db.yaml:1'), module)
+    t.regex(JSON.stringify(await ask('GET', 'sources/main')), /outside the path of its source/)
   }
 })
 
