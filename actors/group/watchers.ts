@@ -3,6 +3,7 @@
 import { waitAddress } from '../vocabulary/addresses.ts'
 import type { GroupStatus } from '../vocabulary/group-order.ts'
 import { type ActorEvent, type Instruction, send } from '../vocabulary/instruction.ts'
+import { layersDigest } from '../vocabulary/layering.ts'
 import type { On } from '../vocabulary/statechart.ts'
 import type { GroupContext, GroupEvent } from './context.ts'
 
@@ -37,6 +38,7 @@ function notify(
     revision: committed?.revision ?? null,
     restores: committed?.restores ?? null,
     pins: committed?.pins ?? {},
+    layers: committed && layersDigest(committed),
   }
   const event = { type: 'GROUP_STATUS', ...status } as unknown as ActorEvent
   return watchers.map(watcher => send(waitAddress(watcher), event))

@@ -20,6 +20,8 @@ export type Upstream = {
   readonly group: string
   /** The group must run these versions, or later ones. */
   readonly needs: readonly { readonly path: string; readonly version: number; readonly digest: Digest }[]
+  /** The group must run the layers with this `layersDigest`. */
+  readonly layers?: Digest
 }
 
 /** What a group reports to the waits that watch it. */
@@ -31,4 +33,6 @@ export interface GroupStatus {
   /** The revision whose content the committed one restores. */
   readonly restores: Revision | null
   readonly pins: Pins
+  /** The `layersDigest` of the committed revision. */
+  readonly layers: Digest | null
 }

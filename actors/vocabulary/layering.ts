@@ -74,6 +74,11 @@ export function isSameLayering(one: Layered, other: Layered): boolean {
   )
 }
 
+/** Equal for two lists if and only if `isSameLayering` holds. */
+export function layersDigest({ sets, layering }: Layered): Digest {
+  return digestOf([sets, layering ?? null])
+}
+
 /** Returns the paths that apply to a node with these labels, in order. Without labels, that is `spec.sets`. */
 export function pathsFor({ sets, layering }: Layered, labels: Labels = {}): readonly string[] {
   if (layering?.overrides === undefined) return sets

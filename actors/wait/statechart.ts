@@ -181,7 +181,9 @@ function problemOf(
   if (status.state === 'degraded') return `${subject} is degraded`
   // The rollout in progress may be the one that delivers the missing version.
   if (status.state === 'rolling') return undefined
-  const missing = upstream.find(one => one.group === status.group)?.needs.find(need => !isMet(need, status))
+  const { needs = [], layers = status.layers } = upstream.find(one => one.group === status.group) ?? {}
+  if (layers !== status.layers) return `${subject} does not run its change of sets, merge or overrides`
+  const missing = needs.find(need => !isMet(need, status))
   return missing && `${subject} does not run version ${missing.version} of ${missing.path}`
 }
 

@@ -10,7 +10,7 @@ import { entriesAt, baselineOf } from './baseline.ts'
 import type { Preparation, JobRequest } from './preparation.ts'
 import { withEdit } from '../manifest/edit-entries.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
-import { isRollback } from './group-order.ts'
+import { isRollback } from './stopped-changes.ts'
 
 /** A path that a caller changes by keys or by version instead of with a document. */
 export interface PathRequest {

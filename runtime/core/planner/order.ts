@@ -1,3 +1,4 @@
+import type { Layered } from '../../../actors/vocabulary/layering.ts'
 import { durationMs } from '../../../actors/vocabulary/duration.ts'
 import type { After, GroupOrder, Upstream } from '../../../actors/vocabulary/group-order.ts'
 import type { GroupPlan } from '../../../actors/vocabulary/group-plan.ts'
@@ -6,9 +7,8 @@ import { upstreamOf } from '../kinds/group/order.ts'
 import { type Plan, sealPlan } from './plan.ts'
 
 /** A group as it will be declared after the job, with what it runs now. */
-export interface OrderedGroup {
+export interface OrderedGroup extends Layered {
   readonly after: After | undefined
-  readonly sets: readonly string[]
   /** Undefined before the first commit. */
   readonly pins: Pins | undefined
 }
@@ -18,7 +18,7 @@ export interface OrderedGroup {
  * receives a version of a path that the other group also uses. The second rule covers a retry and a new layer, which
  * could otherwise carry a stopped version downstream.
  *
- * `stoppedNeeds` adds the conditions of earlier jobs whose stopped values a plan would deliver.
+ * `stoppedNeeds` adds the conditions of earlier jobs whose stopped values or layers a plan would deliver.
  *
  * A group's first revision has no soak, because the group has nothing to run meanwhile.
  */
@@ -41,10 +41,12 @@ export function orderOf(
     const upstream = upstreamOf(group, name => groupNamed(name)?.after?.groups ?? []).flatMap(
       (name): Upstream[] => {
         const { sets = [] } = groupNamed(name) ?? {}
-        const needs = [
-          ...received,
-          ...inherited.flatMap(one => (one.group === name ? one.needs : [])),
-        ].filter(({ path }) => sets.includes(path))
+        const own = inherited.filter(one => one.group === name)
+        const needs = [...received, ...own.flatMap(one => one.needs)].filter(({ path }) =>
+          sets.includes(path),
+        )
+        const layers = own.find(one => one.layers !== undefined)?.layers
+        if (layers !== undefined) return [{ group: name, needs, layers }]
         return planned.has(name) || needs.length > 0 ? [{ group: name, needs }] : []
       },
     )

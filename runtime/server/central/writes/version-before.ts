@@ -6,7 +6,7 @@ import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { groupsThatLayered } from '../../../core/leader/state-queries.ts'
 import { contextOf, isIn } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
-import { stoppedJob } from '../../../core/leader/group-order.ts'
+import { stoppedJob } from '../../../core/leader/stopped-changes.ts'
 
 type View = Pick<StateView, 'get' | 'listUnder'>
 
