@@ -3,7 +3,7 @@ import { advisesFlag, type DeploymentView, overriddenText } from '../core/contra
 import { hasEnded, isCausedBy } from '../core/contract/job-end.ts'
 import type { GroupOutcome, GroupView, JobView } from '../core/contract/views.ts'
 import { visibleText } from '../lib/ports/printable-text.ts'
-import { withInterruptHint } from './cli-io.ts'
+import { printWarnings, withInterruptHint } from './cli-io.ts'
 import { type Client, retryingClient } from './client/client.ts'
 import { RemoteError } from '../client/remote-error.ts'
 import { jobColumns } from './output/columns.ts'
@@ -185,7 +185,9 @@ export async function submitJob(
   fine?: 'success' | 'any-end',
 ): Promise<JobView> {
   const client = session.client()
-  return finishWrite(session, client, await client.post<JobView>(route, value), options, fine)
+  const job = await client.post<JobView>(route, value)
+  printWarnings(session.io, job)
+  return finishWrite(session, client, job, options, fine)
 }
 
 /** Throws if the job succeeded before it could be stopped. */

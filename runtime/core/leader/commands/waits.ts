@@ -51,8 +51,9 @@ export function stopWaits(
 }
 
 /**
- * Stops the ordered changes that would delay a superseding job or a rollback by a soak. A rollback stops a change of
- * the same path, also one that is still queued. It stops an unrelated change only if its author could also abort it.
+ * Stops the ordered changes that would delay a superseding job or a rollback by a soak. A rollback stops a waiting
+ * change of the same path, and cancels a queued change of only its paths. It ends any other change only if its author
+ * could also abort that change.
  */
 export function overtakeWaits(
   view: StateView,
@@ -69,7 +70,9 @@ export function overtakeWaits(
       ? []
       : (other.plan?.order ?? []).map(({ group }) => group).filter(group => groups.has(group))
     if (ordered.length === 0) return []
-    const isRelated = other.touched.some(path => job.touched.includes(path))
+    const shared = other.touched.filter(path => job.touched.includes(path)).length
+    const hasMore = shared < other.touched.length || other.relayered.length > 0 || other.stacks !== undefined
+    const isRelated = shared > 0 && (isIn(record, 'rolling') || !hasMore)
     if (!isRelated && other.groups.some(group => checkGroup(view, personOf(view, by), group) !== undefined))
       return []
     return isIn(record, 'rolling')
