@@ -1,11 +1,10 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { type Problem, problemOf } from '../data/api.ts'
 import { useMoment } from '../data/moment.ts'
 import { session } from '../data/session.ts'
 import { createStore, type Store, useStore } from '../data/store.ts'
-import { ProblemNotice } from './panel.tsx'
 import { capital } from './format-text.ts'
+import { useAttempt } from './panel.tsx'
 
 export interface ActionProps {
   /** The action's name, as in the CLI. */
@@ -101,17 +100,12 @@ function Confirmation({
   isGrave,
   close,
 }: ActionProps & { readonly close: () => void }) {
-  const [problem, setProblem] = useState<Problem>()
+  const [notice, attempt] = useAttempt()
   const [isUnderWay, setUnderWay] = useState(false)
   const isRead = useStore(isShown)
   const confirm = async (): Promise<void> => {
     setUnderWay(true)
-    try {
-      await act()
-      close()
-    } catch (thrown) {
-      setProblem(problemOf(thrown))
-    }
+    await attempt(() => act().then(close))
     setUnderWay(false)
   }
   return (
@@ -121,7 +115,7 @@ function Confirmation({
       </h2>
       <div>{effect}</div>
       {command !== undefined && <Copyable text={command} />}
-      {problem !== undefined && <ProblemNotice problem={problem} />}
+      {notice}
       <footer>
         <button type="button" autofocus onClick={close}>
           {verb === 'cancel' ? 'Close' : 'Cancel'}

@@ -10,8 +10,8 @@ import { createStore } from '../data/store.ts'
 import { Action } from './action.tsx'
 import { Value } from './redacted.tsx'
 import { ProblemNotice } from './panel.tsx'
-import { deploymentHref, plural } from './format-text.ts'
-import { countsText, Losses, Notes, Resources } from '../pages/deployments/engine-plan.tsx'
+import { deploymentHref, plural, groupHref } from './format-text.ts'
+import { UnknownChanges, ApprovalEffect } from '../pages/deployments/engine-plan.tsx'
 
 export type ControlAction = 'promote' | 'resume' | 'retry' | 'abort' | 'keep'
 
@@ -33,7 +33,7 @@ interface Seen {
  */
 export function ControlButton({ verb, of }: ControlButtonProps) {
   const seen = useRef<Seen | undefined>(undefined)
-  const path = of.startsWith('/') ? deploymentHref(of) : `/groups/${encodeURIComponent(of)}`
+  const path = of.startsWith('/') ? deploymentHref(of) : groupHref(of)
   const [isShown] = useState(() => createStore(false))
   const onLoaded = (found: Seen | undefined): void => {
     seen.current = found
@@ -148,31 +148,14 @@ async function readDeployment(verb: ControlAction, path: string, signal: AbortSi
   const write = verb === 'promote' ? { body: { plan: planDigest } } : {}
   if (verb === 'abort')
     return { write, effect: <p>The operation is cancelled. Resources that it already created remain.</p> }
-  if (unknown !== undefined) {
-    const effect = (
-      <div class="note bad">
-        <p>
-          Before you continue, check whether these changes happened and remove any partly created resources:
-        </p>
-        <Resources changes={unknown} />
-      </div>
-    )
-    return { write, effect }
-  }
+  if (unknown !== undefined) return { write, effect: <UnknownChanges changes={unknown} /> }
   if (verb !== 'promote') {
     const replanText =
       'The runner creates a new plan and applies it. A plan that destroys or replaces resources waits for approval.'
     return { write, effect: <p>{replanText}</p> }
   }
   const plan = await getJson<EnginePlanView>(path.replace('/deployments/', '/engine-plans/'), signal)
-  const effect = (
-    <>
-      <Losses plan={plan} />
-      <Notes plan={plan} />
-      <p>{countsText(plan)} The runner applies exactly this plan once it has all required approvals.</p>
-    </>
-  )
-  return { effect, write: { body: { plan: plan.digest ?? planDigest } } }
+  return { effect: <ApprovalEffect plan={plan} />, write: { body: { plan: plan.digest ?? planDigest } } }
 }
 
 interface ChangedProps {
@@ -186,7 +169,7 @@ const VALUE_LENGTH_MAX = 40
 
 /** Lists a revision's changes, one line per key. Renders nothing if the user may not read the values. */
 export function Changed({ group, from, to, keysMax }: ChangedProps) {
-  const path = `/groups/${encodeURIComponent(group)}/diff?from=${from}&to=${to}`
+  const path = `${groupHref(group)}/diff?from=${from}&to=${to}`
   const changes = useResource<DiffView>(path, { isAtItsOwnTime: true }).data?.groups[0]?.changes ?? []
   if (changes.length === 0) return null
   return (

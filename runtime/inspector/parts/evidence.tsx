@@ -2,6 +2,7 @@ import type { EvidenceView, RunView } from '../../core/contract/promotion-views.
 import { namesText, pathHref, span } from './format-text.ts'
 import { Table } from './table.tsx'
 import { Time } from './time.tsx'
+import { Warnings } from './panel.tsx'
 
 /** More rows would freeze the page. */
 const ROWS_MAX = 500
@@ -27,11 +28,7 @@ export function Evidence({ evidence: { from, at, items }, warnings = [] }: Evide
         Promoted from <a href={pathHref(from.path)}>{from.path}</a> version {from.version}. Central collected
         this evidence at <Time at={at} />.
       </p>
-      {warnings.map(warning => (
-        <p key={warning} class="note warn">
-          {warning}
-        </p>
-      ))}
+      <Warnings of={warnings} />
       <Table
         caption="Where the values ran"
         empty="The promotion sets no values."

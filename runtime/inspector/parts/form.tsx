@@ -1,10 +1,10 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useId, useState } from 'preact/hooks'
-import { type Problem, problemOf } from '../data/api.ts'
 import { useBlocker } from './action.tsx'
 import { ShowButton } from './redacted.tsx'
-import { ProblemNotice } from './panel.tsx'
 import '../styles/forms.css'
+import { type Choice, Options } from './inputs.tsx'
+import { useAttempt } from './panel.tsx'
 
 interface FieldProps {
   readonly label: string
@@ -13,7 +13,7 @@ interface FieldProps {
   readonly set: (value: string) => void
   readonly example?: string | undefined
   /** The value and label of each option. If omitted, the field is a text input. */
-  readonly choices?: readonly (readonly [string, string])[] | undefined
+  readonly choices?: readonly Choice[] | undefined
 }
 
 /** A text input or select, with a label above and a hint below. */
@@ -34,11 +34,7 @@ export function Field({ label, hint, value, set, example, choices }: FieldProps)
         />
       ) : (
         <select {...common} onChange={event => set(event.currentTarget.value)}>
-          {choices.map(([choice, text]) => (
-            <option key={choice} value={choice}>
-              {text}
-            </option>
-          ))}
+          <Options of={choices} />
         </select>
       )}
       {hint !== undefined && <small id={`${id}-hint`}>{hint}</small>}
@@ -62,7 +58,7 @@ interface FormProps {
 /** A form with one submit button. Errors from central appear above the button. */
 export function Form({ label, denied, lacks, isDone = false, act, children }: FormProps) {
   const why = useBlocker(denied)
-  const [problem, setProblem] = useState<Problem>()
+  const [notice, attempt] = useAttempt()
   const [isTried, setTried] = useState(false)
   const [isUnderWay, setUnderWay] = useState(false)
   const submit = async (event: SubmitEvent): Promise<void> => {
@@ -70,15 +66,14 @@ export function Form({ label, denied, lacks, isDone = false, act, children }: Fo
     setTried(lacks !== undefined)
     if (why !== undefined || lacks !== undefined || isUnderWay) return
     setUnderWay(true)
-    setProblem(undefined)
-    await act().catch((thrown: unknown) => setProblem(problemOf(thrown)))
+    await attempt(act)
     setUnderWay(false)
   }
   const blocker = why ?? (isTried ? lacks : undefined)
   return (
     <form class="form" onSubmit={submit}>
       {children}
-      {problem !== undefined && <ProblemNotice problem={problem} />}
+      {notice}
       <div class="actions">
         <button
           type="submit"

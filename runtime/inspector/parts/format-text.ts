@@ -107,3 +107,11 @@ export function localText(iso: string, unit: 'minutes' | 'seconds' = 'minutes'):
     .toISOString()
     .slice(0, unit === 'minutes' ? 16 : 19)
 }
+
+export function groupHref(name: string): string {
+  return `/groups/${encodeURIComponent(name)}`
+}
+
+export function nodeHref(name: string): string {
+  return `/nodes/${encodeURIComponent(name)}`
+}

@@ -1,7 +1,8 @@
 import type { ComponentChildren } from 'preact'
-import { useEffect } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
 import type { Resource } from '../data/resource.ts'
 import { span } from './format-text.ts'
+import { Problem, problemOf } from '../data/api.ts'
 
 interface PanelProps {
   readonly title: string
@@ -88,4 +89,37 @@ export function Heading({ title, kind, aside, children }: HeadingProps) {
       {aside !== undefined && <span class="aside">{aside}</span>}
     </header>
   )
+}
+
+export function Warnings({ of = [] }: { readonly of: readonly string[] | undefined }) {
+  return of.map(warning => (
+    <p key={warning} class="note warn">
+      {warning}
+    </p>
+  ))
+}
+
+/** Takes the keyboard focus when it appears. On a narrow screen, a result is below its form and out of view. */
+export function FocusedHeading({ children }: { readonly children: ComponentChildren }) {
+  const heading = useRef<HTMLHeadingElement>(null)
+  useEffect(() => heading.current?.focus(), [])
+  return (
+    <h2 ref={heading} tabIndex={-1}>
+      {children}
+    </h2>
+  )
+}
+
+/** Returns a notice about the latest failed attempt, and a function that makes an attempt. */
+export function useAttempt(): readonly [ComponentChildren, (act: () => Promise<unknown>) => Promise<void>] {
+  const [problem, setProblem] = useState<Problem>()
+  const attempt = async (act: () => Promise<unknown>): Promise<void> => {
+    setProblem(undefined)
+    try {
+      await act()
+    } catch (thrown) {
+      setProblem(problemOf(thrown))
+    }
+  }
+  return [problem !== undefined && <ProblemNotice problem={problem} />, attempt]
 }

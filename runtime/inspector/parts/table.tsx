@@ -4,6 +4,10 @@ import { currentRoute, navigate, useRoute, withQuery } from '../app/route.ts'
 import { displayName } from '../../core/contract/display-name.ts'
 import { StateFilter } from './state-filter.tsx'
 import { plural } from './format-text.ts'
+import type { Resource } from '../data/resource.ts'
+import type { Page } from '../../core/contract/views.ts'
+import { Loaded } from './panel.tsx'
+import { KeywordFilter } from './inputs.tsx'
 
 export interface Column<Row> {
   readonly title: string
@@ -97,6 +101,18 @@ export function LongTable<Row>(props: LongTableProps<Row>) {
   )
 }
 
+/** A `LongTable` of a list from central. */
+export function ListTable<Row>({
+  of,
+  ...table
+}: Omit<LongTableProps<Row>, 'rows' | 'isAll'> & { readonly of: Resource<Page<Row>> }) {
+  return (
+    <Loaded of={of}>
+      {({ items, next }) => <LongTable {...table} rows={items} isAll={next === null} />}
+    </Loaded>
+  )
+}
+
 function PagedTable<Row>(props: LongTableProps<Row>) {
   const { rows, wordsOf, statesOf, isAll, prefix = '', pageRows = PAGE_ROWS, whole, empty, caption } = props
   const route = useRoute()
@@ -131,16 +147,7 @@ function PagedTable<Row>(props: LongTableProps<Row>) {
     <>
       {(rows.length > FEW_ROWS || text !== '') && (
         <p class="fields">
-          <label>
-            Filter{' '}
-            <input
-              type="search"
-              aria-label={`Filter: ${caption}`}
-              value={text}
-              placeholder="keywords"
-              onInput={event => setText(event.currentTarget.value)}
-            />
-          </label>
+          <KeywordFilter of={caption} text={text} setText={setText} />
           <span class="quiet" role="status">
             {text !== '' && `${plural(found.length, 'match', 'matches')} in ${total}`}
             {text === '' && `${pages === 1 ? '' : `${shown} of `}${total}`}

@@ -3,13 +3,14 @@ import type { ActorAtView } from '../../../core/contract/actor-views.ts'
 import type { MomentView, RecordsView } from '../../../core/contract/record-views.ts'
 import type { EntryDiff, EventView } from '../../../core/contract/views.ts'
 import { navigate, useRoute, withQuery } from '../../app/route.ts'
-import { getJson, type Problem, problemOf } from '../../data/api.ts'
+import { getJson, problemOf } from '../../data/api.ts'
 import { momentOf, useMoment } from '../../data/moment.ts'
 import { useResource } from '../../data/resource.ts'
 import { EntryChanges } from '../../parts/diff.tsx'
-import { Loaded, Panel, ProblemNotice } from '../../parts/panel.tsx'
+import { Loaded, Panel, useAttempt } from '../../parts/panel.tsx'
 import { Time } from '../../parts/time.tsx'
 import { clockTime, seqOf } from '../../parts/format-text.ts'
+import { type Choice, QuerySelect } from '../../parts/inputs.tsx'
 
 interface ActorComparisonProps {
   readonly path: string
@@ -31,17 +32,12 @@ export function ActorComparison({ path, actor, events }: ActorComparisonProps) {
   })
   const [thenAt, pageAt] = [useTimeOf(since), useTimeOf(seq ?? 0)]
   const [short, setShort] = useState<number>()
-  const [problem, setProblem] = useState<Problem>()
-  const choose = (record: string): void => navigate(withQuery(route, { since: record }), { replace: true })
+  const [notice, attempt] = useAttempt()
+
   const sinceYesterday = async (): Promise<void> => {
-    setProblem(undefined)
-    try {
-      const found = await recordAt((pageAt === undefined ? Date.now() : Date.parse(pageAt)) - DAY_MS)
-      setShort(found.isOldest ? found.seq : undefined)
-      choose(String(found.seq))
-    } catch (thrown) {
-      setProblem(problemOf(thrown))
-    }
+    const found = await recordAt((pageAt === undefined ? Date.now() : Date.parse(pageAt)) - DAY_MS)
+    setShort(found.isOldest ? found.seq : undefined)
+    navigate(withQuery(route, { since: String(found.seq) }), { replace: true })
   }
   const wasAbsent = since === 0 || before.problem?.status === 404
   const compared = (was: ActorAtView | undefined) => (
@@ -60,12 +56,12 @@ export function ActorComparison({ path, actor, events }: ActorComparisonProps) {
   return (
     <Panel title="Changes">
       <p class="fields">
-        <button type="button" onClick={sinceYesterday}>
+        <button type="button" onClick={() => attempt(sinceYesterday)}>
           {seq === undefined ? 'Since yesterday' : 'Since the previous day'}
         </button>
-        <Choice chosen={chosen} events={events} onChoose={choose} />
+        <SinceChoice chosen={chosen} events={events} />
       </p>
-      {problem !== undefined && <ProblemNotice problem={problem} />}
+      {notice}
       {chosen !== undefined && short === chosen && (
         <p class="note" role="status">
           The journal covers less than one day, so this comparison starts at its oldest record.
@@ -95,27 +91,20 @@ async function recordAt(wallMs: number): Promise<{ readonly seq: number; readonl
   }
 }
 
-interface ChoiceProps {
+interface SinceChoiceProps {
   readonly chosen: number | undefined
   readonly events: readonly EventView[]
-  readonly onChoose: (record: string) => void
 }
 
-function Choice({ chosen, events, onChoose }: ChoiceProps) {
+function SinceChoice({ chosen, events }: SinceChoiceProps) {
   const records = new Map(events.map(({ id, at, type }) => [seqOf(id), `${clockTime(at)} ${type}`]))
+  const choices: Choice[] = [
+    ['', 'just before the last change'],
+    ...(chosen === undefined || records.has(chosen) ? [] : [[chosen, `record ${chosen}`] as const]),
+    ...[...records].map(([seq, text]) => [seq, `${text} (record ${seq})`] as const),
+  ]
   return (
-    <label class="record-choice">
-      or since{' '}
-      <select value={chosen ?? ''} onChange={event => onChoose(event.currentTarget.value)}>
-        <option value="">just before the last change</option>
-        {chosen !== undefined && !records.has(chosen) && <option value={chosen}>record {chosen}</option>}
-        {[...records].map(([seq, text]) => (
-          <option key={seq} value={seq}>
-            {text} (record {seq})
-          </option>
-        ))}
-      </select>
-    </label>
+    <QuerySelect class="record-choice" label="or since" name="since" value={chosen ?? ''} choices={choices} />
   )
 }
 

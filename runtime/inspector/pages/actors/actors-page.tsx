@@ -2,13 +2,14 @@ import { explainKind } from '../../../../actors/vocabulary/address.ts'
 import type { ActorView } from '../../../core/contract/actor-views.ts'
 import type { RecordsView, RecordView } from '../../../core/contract/record-views.ts'
 import { useAll } from '../../app/list.ts'
-import { navigate, useRoute, withQuery } from '../../app/route.ts'
+import { useRoute } from '../../app/route.ts'
 import { momentOf, useMoment } from '../../data/moment.ts'
 import { useResource } from '../../data/resource.ts'
-import { Heading, Loaded } from '../../parts/panel.tsx'
-import { LongTable } from '../../parts/table.tsx'
+import { Heading } from '../../parts/panel.tsx'
 import { addressHref, clockTime } from '../../parts/format-text.ts'
 import { Messages } from './messages.tsx'
+import { QuerySelect } from '../../parts/inputs.tsx'
+import { ListTable } from '../../parts/table.tsx'
 
 const KINDS = [
   'group',
@@ -42,40 +43,26 @@ export function ActorsPage() {
       <RecentRecords />
       <h2>By kind</h2>
       <p class="fields">
-        <label>
-          Kind{' '}
-          <select
-            value={kind}
-            onChange={event =>
-              navigate(withQuery(route, { kind: event.currentTarget.value }), { replace: true })
-            }
-          >
-            {[...new Set([...KINDS, kind])].map(one => (
-              <option key={one} value={one}>
-                {explainKind(one)}
-              </option>
-            ))}
-          </select>
-        </label>
+        <QuerySelect
+          label="Kind"
+          name="kind"
+          value={kind}
+          choices={[...new Set([...KINDS, kind])].map(one => [one, explainKind(one)])}
+        />
       </p>
-      <Loaded of={actors}>
-        {({ items, next }) => (
-          <LongTable
-            caption={`Actors of kind ${explainKind(kind)}`}
-            empty="No actors of this kind."
-            keyOf={({ address }) => address}
-            wordsOf={({ address, state }) => `${address} ${state}`}
-            isAll={next === null}
-            rows={items}
-            columns={[
-              { title: 'Address', cell: ({ address }) => <a href={addressHref(address)}>{address}</a> },
-              { title: 'State', cell: ({ state, ended }) => (ended ? `${state} (ended)` : state) },
-              { title: 'Timers', cell: ({ timers }) => timers, isNumber: true },
-              { title: 'Last changed', cell: ({ changedSeq }) => `record ${changedSeq}` },
-            ]}
-          />
-        )}
-      </Loaded>
+      <ListTable
+        of={actors}
+        caption={`Actors of kind ${explainKind(kind)}`}
+        empty="No actors of this kind."
+        keyOf={({ address }) => address}
+        wordsOf={({ address, state }) => `${address} ${state}`}
+        columns={[
+          { title: 'Address', cell: ({ address }) => <a href={addressHref(address)}>{address}</a> },
+          { title: 'State', cell: ({ state, ended }) => (ended ? `${state} (ended)` : state) },
+          { title: 'Timers', cell: ({ timers }) => timers, isNumber: true },
+          { title: 'Last changed', cell: ({ changedSeq }) => `record ${changedSeq}` },
+        ]}
+      />
     </>
   )
 }
@@ -95,23 +82,10 @@ function RecentRecords() {
   const shown = chosen ?? seq ?? (records.find(({ events }) => events.length > 0) ?? records[0])?.seq
   // A user with access to only part of the cluster gets no records, but still sees the list.
   if (shown === undefined) return null
+  const listed = records.map(one => [one.seq, lineOf(one)] as const)
+  const choices = records.some(one => one.seq === shown) ? listed : [String(shown), ...listed]
   const choice = (
-    <label class="record-choice">
-      Record{' '}
-      <select
-        value={shown}
-        onChange={event =>
-          navigate(withQuery(route, { record: event.currentTarget.value }), { replace: true })
-        }
-      >
-        {!records.some(one => one.seq === shown) && <option>{shown}</option>}
-        {records.map(one => (
-          <option key={one.seq} value={one.seq}>
-            {lineOf(one)}
-          </option>
-        ))}
-      </select>
-    </label>
+    <QuerySelect class="record-choice" label="Record" name="record" value={shown} choices={choices} />
   )
   return <Messages key={shown} seq={shown} aside={choice} />
 }

@@ -4,17 +4,18 @@ import { send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
 import { Action, OnlyNow } from '../../parts/action.tsx'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
-import { type Column, LongTable, Table } from '../../parts/table.tsx'
+import { type Column, Table, ListTable } from '../../parts/table.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Time } from '../../parts/time.tsx'
 import { commitText } from '../../parts/format-text.ts'
+import { NodeLink } from '../../parts/links.tsx'
 
 /** Always poll, because application reports produce no journal event. */
 const ALWAYS = { isMoving: () => true } as const
 
 const columns: readonly Column<AppView>[] = [
   { title: 'Application', cell: app => <a href={appHref(app)}>{app.name}</a> },
-  { title: 'Node', cell: ({ node }) => <a href={`/nodes/${encodeURIComponent(node)}`}>{node}</a> },
+  { title: 'Node', cell: ({ node }) => <NodeLink name={node} /> },
   { title: 'Liveness', cell: ({ liveness }) => <Status is={liveness} /> },
   { title: 'State', cell: ({ state, reason }) => <Status is={state} detail={reason} /> },
   { title: 'Running commit', cell: ({ applied }) => commitText(applied) },
@@ -37,19 +38,14 @@ export function AppsPage() {
 function AppsList() {
   const apps = useAll<AppView>('/apps', ALWAYS)
   return (
-    <Loaded of={apps}>
-      {({ items, next }) => (
-        <LongTable
-          caption="Applications from Git"
-          empty="No applications. To deploy Compose applications from Git, start an agent with konor agent --apps."
-          keyOf={appHref}
-          wordsOf={wordsOf}
-          isAll={next === null}
-          rows={items}
-          columns={columns}
-        />
-      )}
-    </Loaded>
+    <ListTable
+      of={apps}
+      caption="Applications from Git"
+      empty="No applications. To deploy Compose applications from Git, start an agent with konor agent --apps."
+      keyOf={appHref}
+      wordsOf={wordsOf}
+      columns={columns}
+    />
   )
 }
 

@@ -9,6 +9,7 @@ import { Status } from '../../parts/status.tsx'
 import { Table } from '../../parts/table.tsx'
 import { Age } from '../../parts/time.tsx'
 import { addressHref, capital, localText } from '../../parts/format-text.ts'
+import { StepLink } from '../../parts/links.tsx'
 
 const FILTERS = { actor: 'key/admin', resource: 'group/payments-prod', action: 'apply' } as const
 const TIMES = ['from', 'to'] as const
@@ -34,14 +35,7 @@ export function AuditPage() {
     navigate(withQuery(route, { [name]: value, [CURSOR]: null }), { replace: true })
   return (
     <>
-      <Heading
-        title="Audit"
-        aside={
-          <a class="step-link" href="/audit/ran" data-now>
-            Point-in-time lookup
-          </a>
-        }
-      />
+      <Heading title="Audit" aside={<StepLink href="/audit/ran">Point-in-time lookup</StepLink>} />
       <p class="fields">
         {Object.entries(FILTERS).map(([name, example]) => (
           <label key={name}>

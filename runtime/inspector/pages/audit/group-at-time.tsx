@@ -10,7 +10,7 @@ import { displayName } from '../../../core/contract/display-name.ts'
 import { Loaded, Panel } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { LongTable } from '../../parts/table.tsx'
-import { byName, fullText, keyHref, plural } from '../../parts/format-text.ts'
+import { byName, fullText, keyHref, plural, groupHref, nodeHref } from '../../parts/format-text.ts'
 
 const AT_OWN_TIME = { isAtItsOwnTime: true } as const
 
@@ -23,7 +23,7 @@ interface GroupAtTimeProps {
 /** Shows a group's revision, values and node reports at a point in time. */
 export function GroupAtTime({ name, time, moment: { seq, at, until } }: GroupAtTimeProps) {
   const { pathAt } = momentOf(String(seq))
-  const path = `/groups/${encodeURIComponent(name)}`
+  const path = groupHref(name)
   const group = useResource<GroupView>(pathAt(path), AT_OWN_TIME)
   if (group.problem?.status === 404)
     return (
@@ -128,10 +128,7 @@ function Nodes({ path, pathAt, committed }: PartProps & { readonly committed: nu
             pageRows={20}
             rows={[...items.filter(one => !isUsual(one)), ...items.filter(isUsual)]}
             columns={[
-              {
-                title: 'Node',
-                cell: ({ node }) => <a href={pathAt(`/nodes/${encodeURIComponent(node)}`)}>{node}</a>,
-              },
+              { title: 'Node', cell: ({ node }) => <a href={pathAt(nodeHref(node))}>{node}</a> },
               { title: 'State', cell: ({ liveness }) => <Status is={liveness} /> },
               {
                 title: 'Delivered',

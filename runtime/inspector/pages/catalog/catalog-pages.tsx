@@ -9,6 +9,7 @@ import { namesText, offerHref } from '../../parts/format-text.ts'
 import { OrderForm } from './order-form.tsx'
 import { Quotas } from './quotas.tsx'
 import { Upgrade } from './upgrade.tsx'
+import { KeywordFilter } from '../../parts/inputs.tsx'
 
 export function CatalogPage() {
   const [text, setText] = useAddressText('find', {})
@@ -21,16 +22,7 @@ export function CatalogPage() {
     <>
       <Heading title="Catalog" />
       <p class="fields" hidden={isEmpty}>
-        <label>
-          Filter{' '}
-          <input
-            type="search"
-            aria-label="Filter: Catalog"
-            value={text}
-            placeholder="keywords"
-            onInput={event => setText(event.currentTarget.value)}
-          />
-        </label>
+        <KeywordFilter of="Catalog" text={text} setText={setText} />
       </p>
       <Loaded of={offers}>
         {({ items, next }) => (

@@ -4,6 +4,7 @@ import type { GroupView } from '../../../core/contract/views.ts'
 import { useAll } from '../../app/list.ts'
 import { valueText } from '../../parts/format-text.ts'
 import { type Field, textOf } from './form-fields.ts'
+import { Options } from '../../parts/inputs.tsx'
 
 interface AriaProps {
   readonly id: string
@@ -98,11 +99,7 @@ export function FieldInput({ field, text, faults, edit, refer }: FieldInputProps
         return (
           <select {...aria} value={text} onInput={onInput}>
             <option value="">{placeholder ?? 'not set'}</option>
-            {choices.map(choice => (
-              <option key={textOf(field, choice)} value={textOf(field, choice)}>
-                {valueText(choice)}
-              </option>
-            ))}
+            <Options of={choices.map(choice => [textOf(field, choice), valueText(choice)])} />
           </select>
         )
       }}

@@ -13,6 +13,7 @@ import { deploymentHref, namesText } from '../../parts/format-text.ts'
 import { EnginePlan } from '../deployments/engine-plan.tsx'
 import type { Order } from './order.ts'
 import { QuotasAt } from './quotas.tsx'
+import { Warnings } from '../../parts/panel.tsx'
 
 /**
  * The job of the last deployment submitted from this page. Only the response has its warnings, and the next page shows
@@ -182,11 +183,7 @@ function Preview({ diff, isChange }: { readonly diff: DiffView; readonly isChang
       ) : (
         <EnginePlan plan={plan} />
       )}
-      {[...denied, ...(diff.warnings ?? [])].map(warning => (
-        <p class="note warn" key={warning}>
-          {warning}
-        </p>
-      ))}
+      <Warnings of={[...denied, ...(diff.warnings ?? [])]} />
       {isChange && changes.length > 0 && (
         <>
           <h3>Manifest changes</h3>

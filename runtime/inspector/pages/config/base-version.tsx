@@ -3,6 +3,7 @@ import type { RunningView } from '../../../core/contract/views.ts'
 import { useResource } from '../../data/resource.ts'
 import { namesText } from '../../parts/format-text.ts'
 import type { SetPage } from './set-page.ts'
+import { Select } from '../../parts/inputs.tsx'
 
 /** The base version of a change. */
 export interface BaseVersion {
@@ -70,22 +71,15 @@ export function BaseVersionChoice({ start, declared }: BaseVersionChoiceProps) {
       one === declared ? ' (latest)' : '',
       groups.length > 0 ? `: ${namesText(groups)}` : '',
     ].join('')
+  const versions = choices.map(one => [one.version, textOf(one)] as const)
   return (
     <p class="fields">
-      <label>
-        Base version{' '}
-        <select
-          value={isUnclear ? '' : String(version)}
-          onChange={({ currentTarget: { value } }) => choose(value === '' ? undefined : Number(value))}
-        >
-          {isUnclear && <option value="">choose a version</option>}
-          {choices.map(one => (
-            <option key={one.version} value={String(one.version)}>
-              {textOf(one)}
-            </option>
-          ))}
-        </select>
-      </label>
+      <Select
+        label="Base version"
+        value={isUnclear ? '' : version}
+        choices={isUnclear ? [['', 'choose a version'], ...versions] : versions}
+        choose={value => choose(value === '' ? undefined : Number(value))}
+      />
     </p>
   )
 }

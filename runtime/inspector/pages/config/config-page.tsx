@@ -1,16 +1,16 @@
-import { Fragment } from 'preact'
 import { useAll } from '../../app/list.ts'
 import { useRoute } from '../../app/route.ts'
 import { useStoredDraftNames } from '../../data/stored-drafts.ts'
 import { useResource } from '../../data/resource.ts'
 import { Heading, Loaded } from '../../parts/panel.tsx'
-import { LongTable } from '../../parts/table.tsx'
 import { Time } from '../../parts/time.tsx'
-import { pathHref } from '../../parts/format-text.ts'
+import { pathHref, groupHref } from '../../parts/format-text.ts'
 import { EntryEditor } from './entry-editor.tsx'
 import { History, KeyHistory } from './history.tsx'
 import { draftName } from './use-edits.ts'
 import type { SetPage } from './set-page.ts'
+import { StepLink, LinkList } from '../../parts/links.tsx'
+import { ListTable } from '../../parts/table.tsx'
 
 interface SetRow {
   readonly path: string
@@ -23,44 +23,32 @@ export function ConfigListPage() {
   const drafts = useStoredDraftNames()
   return (
     <>
-      <Heading
-        title="Config"
-        aside={
-          <a class="step-link" href="/begin/config" data-now>
-            New ConfigSet
-          </a>
+      <Heading title="Config" aside={<StepLink href="/begin/config">New ConfigSet</StepLink>} />
+      <ListTable
+        of={sets}
+        caption="ConfigSets"
+        empty={
+          <>
+            No ConfigSets yet. Create one with <code>konor config import PATH FILE</code> or{' '}
+            <code>konor apply -f FILE</code>.
+          </>
         }
+        keyOf={({ path }) => path}
+        wordsOf={({ path }) => path}
+        columns={[
+          {
+            title: 'Path',
+            cell: ({ path }) => (
+              <span>
+                <a href={pathHref(path)}>{path}</a>{' '}
+                {drafts.includes(draftName(path)) && <span class="tag">unsaved changes</span>}
+              </span>
+            ),
+          },
+          { title: 'Version', cell: ({ version }) => version, isNumber: true },
+          { title: 'Keys', cell: ({ keys }) => keys, isNumber: true },
+        ]}
       />
-      <Loaded of={sets}>
-        {({ items, next }) => (
-          <LongTable
-            caption="ConfigSets"
-            empty={
-              <>
-                No ConfigSets yet. Create one with <code>konor config import PATH FILE</code> or{' '}
-                <code>konor apply -f FILE</code>.
-              </>
-            }
-            keyOf={({ path }) => path}
-            wordsOf={({ path }) => path}
-            isAll={next === null}
-            rows={items}
-            columns={[
-              {
-                title: 'Path',
-                cell: ({ path }) => (
-                  <span>
-                    <a href={pathHref(path)}>{path}</a>{' '}
-                    {drafts.includes(draftName(path)) && <span class="tag">unsaved changes</span>}
-                  </span>
-                ),
-              },
-              { title: 'Version', cell: ({ version }) => version, isNumber: true },
-              { title: 'Keys', cell: ({ keys }) => keys, isNumber: true },
-            ]}
-          />
-        )}
-      </Loaded>
     </>
   )
 }
@@ -80,13 +68,8 @@ export function ConfigPage({ path }: { readonly path: string }) {
             </p>
             {found.running?.map(({ version, groups }) => (
               <p class="note warn" key={version}>
-                {groups.map((group, at) => (
-                  <Fragment key={group}>
-                    {at > 0 && ', '}
-                    <a href={`/groups/${encodeURIComponent(group)}`}>{group}</a>
-                  </Fragment>
-                ))}{' '}
-                {groups.length === 1 ? 'runs' : 'run'} version {version}, which is not the latest version.
+                <LinkList names={groups} hrefOf={groupHref} /> {groups.length === 1 ? 'runs' : 'run'} version{' '}
+                {version}, which is not the latest version.
               </p>
             ))}
             {Object.entries(found.warnings ?? {}).map(([key, warning]) => (

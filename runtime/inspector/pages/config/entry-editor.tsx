@@ -5,10 +5,10 @@ import { session } from '../../data/session.ts'
 import { useStore } from '../../data/store.ts'
 import { useUnsent } from '../../data/unsent.ts'
 import { Value } from '../../parts/redacted.tsx'
-import { Panel, ProblemNotice } from '../../parts/panel.tsx'
+import { Panel, useAttempt } from '../../parts/panel.tsx'
 import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
-import { getJson, Problem } from '../../data/api.ts'
+import { getJson } from '../../data/api.ts'
 import { byName, keyHref, namesText, valueText } from '../../parts/format-text.ts'
 import type { SetPage } from './set-page.ts'
 import { effectiveEdits } from './edits.ts'
@@ -29,6 +29,10 @@ export function EntryEditor({ set: declared }: { readonly set: SetPage }) {
   const { edits, edit } = editing
   const known = set.items.map(({ key }) => key)
   const added = Object.keys(edits).filter(key => !known.includes(key))
+  const rows = [
+    ...set.items.toSorted((a, b) => byName(a.key, b.key)),
+    ...added.map(key => ({ key, value: undefined })),
+  ]
   const canEdit = useCanEdit()
   const isReader = useStore(session)?.role === 'viewer'
   const made = effectiveEdits(edits, set.items)
@@ -48,28 +52,13 @@ export function EntryEditor({ set: declared }: { readonly set: SetPage }) {
       )}
       <BaseVersionChoice start={start} declared={declared.version} />
       <ul class="entries">
-        {set.items
-          .toSorted((a, b) => byName(a.key, b.key))
-          .map(({ key, value }) => (
-            <Entry
-              key={key}
-              path={set.path}
-              version={start.version}
-              name={key}
-              value={value}
-              text={Object.hasOwn(edits, key) ? edits[key] : undefined}
-              canEdit={canEdit}
-              isSecret={isSecret}
-              edit={edit}
-            />
-          ))}
-        {added.map(key => (
+        {rows.map(({ key, value }) => (
           <Entry
             key={key}
             path={set.path}
             version={start.version}
             name={key}
-            value={undefined}
+            value={value}
             text={Object.hasOwn(edits, key) ? edits[key] : undefined}
             canEdit={canEdit}
             isSecret={isSecret}
@@ -236,13 +225,9 @@ interface SealedEntryProps {
  */
 function SealedEntry({ path, name, version }: SealedEntryProps) {
   const [value, setValue] = useState<{ readonly value: unknown }>()
-  const [problem, setProblem] = useState<Problem>()
+  const [notice, attempt] = useAttempt()
   const reveal = async (): Promise<void> => {
-    try {
-      setValue(await getJson(`/config${path}/${encodeURIComponent(name)}?reveal=true&version=${version}`))
-    } catch (thrown) {
-      if (thrown instanceof Problem) setProblem(thrown)
-    }
+    setValue(await getJson(`/config${path}/${encodeURIComponent(name)}?reveal=true&version=${version}`))
   }
   if (value !== undefined)
     return (
@@ -256,10 +241,10 @@ function SealedEntry({ path, name, version }: SealedEntryProps) {
   return (
     <span>
       <code class="value">sealed</code>{' '}
-      <button type="button" onClick={reveal} aria-label={`Reveal ${name}`}>
+      <button type="button" onClick={() => attempt(reveal)} aria-label={`Reveal ${name}`}>
         Reveal
       </button>
-      {problem !== undefined && <ProblemNotice problem={problem} />}
+      {notice}
     </span>
   )
 }

@@ -5,7 +5,7 @@ import { EntryChanges } from '../../parts/diff.tsx'
 import { Loaded, Panel } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Time } from '../../parts/time.tsx'
-import { pathHref, plural } from '../../parts/format-text.ts'
+import { pathHref, plural, groupHref } from '../../parts/format-text.ts'
 import type { SetPage } from './set-page.ts'
 import { firstLineOf } from '../../../core/contract/change-message.ts'
 
@@ -63,7 +63,7 @@ export function KeyHistory({ path, name, running = [] }: KeyHistoryProps) {
 
 /** A group's undo creates no version, so it does not appear in the list of versions. */
 function RunsOlder({ group, version }: { readonly group: string; readonly version: number }) {
-  const href = `/groups/${encodeURIComponent(group)}`
+  const href = groupHref(group)
   const { committed, candidate } = useResource<GroupView>(href).data ?? {}
   return (
     <p class="note warn">

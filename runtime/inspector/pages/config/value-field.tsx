@@ -1,5 +1,6 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { type TypedText, VALUE_TYPES, type ValueType, valueOf } from './typed-value.ts'
+import { Options } from '../../parts/inputs.tsx'
 
 /** Longer text scrolls. */
 const ROWS_MAX = 20
@@ -31,9 +32,7 @@ export function ValueField({ name, text, isSecret, edit }: ValueFieldProps) {
         value={text.type}
         onChange={event => edit({ ...text, type: event.currentTarget.value as ValueType })}
       >
-        {VALUE_TYPES.map(type => (
-          <option key={type}>{type}</option>
-        ))}
+        <Options of={VALUE_TYPES} />
       </select>{' '}
       {isSecret && (
         <button

@@ -4,7 +4,7 @@ import { useResource } from '../../data/resource.ts'
 import { Copyable } from '../../parts/action.tsx'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { type Column, LongTable } from '../../parts/table.tsx'
-import { deploymentHref, plural } from '../../parts/format-text.ts'
+import { deploymentHref, plural, groupHref } from '../../parts/format-text.ts'
 import { DeploymentStatus, isUnderWay } from '../deployments/deployment-status.tsx'
 import { dependenciesHref, Links } from '../deployments/references.tsx'
 import { DependencyGraph } from './dependency-graph.tsx'
@@ -73,8 +73,7 @@ function Touches({ touches: { deployments, groups, hasOthers } }: { readonly tou
       {groups.length > 0 && (
         <p>
           Processes in {plural(groups.length, 'group')} may receive new values:{' '}
-          <Links names={groups} hrefOf={name => `/groups/${encodeURIComponent(name)}`} countMax={NAMED_MAX} />
-          .
+          <Links names={groups} hrefOf={groupHref} countMax={NAMED_MAX} />.
         </p>
       )}
       {hasOthers && <p class="note warn">The change may also affect resources that you cannot see.</p>}

@@ -4,7 +4,7 @@ import { navigate } from '../../app/route.ts'
 import { send } from '../../data/api.ts'
 import { Action, OnlyNow } from '../../parts/action.tsx'
 import { deploymentHref } from '../../parts/format-text.ts'
-import { countsText, Losses, Notes, Resources } from './engine-plan.tsx'
+import { UnknownChanges, ApprovalEffect } from './engine-plan.tsx'
 
 const ACTIONS = {
   abort: {
@@ -87,15 +87,7 @@ function Promote({ deployment: { path, unknown, planDigest }, plan }: Deployment
       command={`konor rollout promote ${path}`}
       effect={
         unknown === undefined ? (
-          plan && (
-            <>
-              <Losses plan={plan} />
-              <Notes plan={plan} />
-              <p>
-                {countsText(plan)} The runner applies exactly this plan once it has all required approvals.
-              </p>
-            </>
-          )
+          plan && <ApprovalEffect plan={plan} />
         ) : (
           <>
             <UnknownChanges changes={unknown} />
@@ -105,16 +97,5 @@ function Promote({ deployment: { path, unknown, planDigest }, plan }: Deployment
       }
       act={() => send('POST', `${deploymentHref(path)}/rollout/promote`, { body: { plan: planDigest } })}
     />
-  )
-}
-
-function UnknownChanges({ changes }: { readonly changes: NonNullable<DeploymentView['unknown']> }) {
-  return (
-    <div class="note bad">
-      <p>
-        Before you continue, check whether these changes happened and remove any partly created resources:
-      </p>
-      <Resources changes={changes} />
-    </div>
   )
 }

@@ -1,4 +1,3 @@
-import { Fragment } from 'preact'
 import { useState } from 'preact/hooks'
 import type { Diagnostic } from '../../../../actors/vocabulary/engine-plan.ts'
 import type { DeploymentView, EnginePlanView, OfferView } from '../../../core/contract/deployment-views.ts'
@@ -9,11 +8,18 @@ import { useRoute } from '../../app/route.ts'
 import { useResource } from '../../data/resource.ts'
 import { useStore } from '../../data/store.ts'
 import { Value } from '../../parts/redacted.tsx'
-import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
+import { Heading, Loaded, Panel, Warnings } from '../../parts/panel.tsx'
 import { Reason, Status } from '../../parts/status.tsx'
 import { Table } from '../../parts/table.tsx'
 import { Time } from '../../parts/time.tsx'
-import { addressHref, capital, deploymentHref, offerHref, pathHref } from '../../parts/format-text.ts'
+import {
+  addressHref,
+  capital,
+  deploymentHref,
+  offerHref,
+  pathHref,
+  groupHref,
+} from '../../parts/format-text.ts'
 import { OrderForm } from '../catalog/order-form.tsx'
 import { lastOrdered } from '../catalog/order-review.tsx'
 import { JobLog } from '../jobs/job-log.tsx'
@@ -23,6 +29,7 @@ import { DeploymentStatus, isUnderWay, nextStepText } from './deployment-status.
 import { OfferVersion } from './deployments-page.tsx'
 import { EnginePlan, Resources } from './engine-plan.tsx'
 import { dependenciesHref, hasReference, References, Referring } from './references.tsx'
+import { NodeLink, LinkList } from '../../parts/links.tsx'
 
 interface Of {
   readonly of: DeploymentView
@@ -106,12 +113,7 @@ function Details({ of }: Of) {
           </p>
         )}
       </div>
-      {ordered?.id === job &&
-        ordered.warnings?.map(warning => (
-          <p class="note warn" key={warning}>
-            {warning}
-          </p>
-        ))}
+      {ordered?.id === job && <Warnings of={ordered.warnings} />}
       <DeploymentActions deployment={of} plan={plan} />
       {diagnostics.length > 0 && <Diagnostics diagnostics={diagnostics} />}
       {unknown !== undefined && (
@@ -162,7 +164,7 @@ function Facts({ of }: Of) {
         {on !== null && (
           <>
             {' '}
-            on <a href={`/nodes/${encodeURIComponent(on)}`}>{on}</a>
+            on <NodeLink name={on} />
           </>
         )}
         . Last in sync: <Time at={seenAt} />.
@@ -215,13 +217,7 @@ function Outputs({ of: { path, outputs, for: groups, rollout } }: Of) {
       <Values caption="Outputs" values={outputs} empty="No outputs." />
       <p>
         {groups.length === 0 ? 'No group receives the outputs' : 'The outputs roll out to '}
-        {groups.map((group, at) => (
-          <Fragment key={group}>
-            {at > 0 && ', '}
-            <a href={`/groups/${encodeURIComponent(group)}`}>{group}</a>
-          </Fragment>
-        ))}
-        .{' '}
+        <LinkList names={groups} hrefOf={groupHref} />.{' '}
         {rollout !== undefined && (
           <>
             <a href={`/jobs/${rollout}`}>View rollout</a> {job !== undefined && <Status is={job.state} />}{' '}

@@ -10,6 +10,7 @@ import { ContinueDeployment } from '../../parts/control-button.tsx'
 import { type Column, Table, useAddressText } from '../../parts/table.tsx'
 import { deploymentHref, namesText, offerHref } from '../../parts/format-text.ts'
 import { DeploymentStatus, isAnyUnderWay, nextStepText, totalOf } from './deployment-status.tsx'
+import { KeywordFilter, Select } from '../../parts/inputs.tsx'
 
 /** Maps URL parameters to API parameters. */
 const FILTERS = {
@@ -114,16 +115,7 @@ function Filters() {
     navigate(withQuery(route, { ...FROM_THE_START, [name]: value }), { replace: true })
   return (
     <p class="fields">
-      <label>
-        Filter{' '}
-        <input
-          type="search"
-          aria-label="Filter: Deployments"
-          value={words}
-          placeholder="keywords"
-          onInput={event => setWords(event.currentTarget.value)}
-        />
-      </label>
+      <KeywordFilter of="Deployments" text={words} setText={setWords} />
       <label>
         Path prefix{' '}
         <input
@@ -134,16 +126,12 @@ function Filters() {
           onInput={event => setBelow(event.currentTarget.value)}
         />
       </label>
-      <label>
-        Offer{' '}
-        <select value={uses} onInput={event => choose('uses', event.currentTarget.value)}>
-          {[...new Set(['', ...offers, uses])].map(name => (
-            <option key={name} value={name}>
-              {name || 'any'}
-            </option>
-          ))}
-        </select>
-      </label>
+      <Select
+        label="Offer"
+        value={uses}
+        choices={[...new Set(['', ...offers, uses])].map(name => [name, name || 'any'])}
+        choose={name => choose('uses', name)}
+      />
       {Object.entries(TICKS).map(([name, title]) => (
         <label class="ticked" key={name}>
           <input

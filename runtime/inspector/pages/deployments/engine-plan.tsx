@@ -28,14 +28,14 @@ export function EnginePlan({ plan }: { readonly plan: EnginePlanView }) {
   )
 }
 
-export function countsText({ counts }: EnginePlanView): string {
+function countsText({ counts }: EnginePlanView): string {
   const some = CHANGE_ACTIONS.filter(action => counts[action] > 0)
   return some.length === 0
     ? 'No changes.'
     : `${some.map(action => `${counts[action]} to ${action}`).join(', ')}.`
 }
 
-export function Losses({ plan: { changes, counts } }: { readonly plan: EnginePlanView }) {
+function Losses({ plan: { changes, counts } }: { readonly plan: EnginePlanView }) {
   const count = counts.replace + counts.destroy
   if (count === 0) return null
   return (
@@ -51,7 +51,7 @@ export function Losses({ plan: { changes, counts } }: { readonly plan: EnginePla
   )
 }
 
-export function Notes({ plan: { notes = [] } }: { readonly plan: EnginePlanView }) {
+function Notes({ plan: { notes = [] } }: { readonly plan: EnginePlanView }) {
   if (notes.length === 0) return null
   return (
     <div class="note waits">
@@ -82,5 +82,26 @@ export function Resources({ changes, count = changes.length }: ResourcesProps) {
       ))}
       {count > changes.length && <li>and {plural(count - changes.length, 'more', 'more')}</li>}
     </ul>
+  )
+}
+
+export function UnknownChanges({ changes }: { readonly changes: readonly ResourceChange[] }) {
+  return (
+    <div class="note bad">
+      <p>
+        Before you continue, check whether these changes happened and remove any partly created resources:
+      </p>
+      <Resources changes={changes} />
+    </div>
+  )
+}
+
+export function ApprovalEffect({ plan }: { readonly plan: EnginePlanView }) {
+  return (
+    <>
+      <Losses plan={plan} />
+      <Notes plan={plan} />
+      <p>{countsText(plan)} The runner applies exactly this plan once it has all required approvals.</p>
+    </>
   )
 }

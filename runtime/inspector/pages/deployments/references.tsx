@@ -1,7 +1,7 @@
-import { Fragment } from 'preact'
 import type { DeploymentView } from '../../../core/contract/deployment-views.ts'
 import { Panel } from '../../parts/panel.tsx'
 import { deploymentHref } from '../../parts/format-text.ts'
+import { LinkList } from '../../parts/links.tsx'
 
 const NAMED_MAX = 10
 
@@ -19,12 +19,7 @@ interface LinksProps {
 export function Links({ names, hrefOf, countMax }: LinksProps) {
   return (
     <span class="reason">
-      {names.slice(0, countMax).map((name, at) => (
-        <Fragment key={name}>
-          {at > 0 && ', '}
-          <a href={hrefOf(name)}>{name}</a>
-        </Fragment>
-      ))}
+      <LinkList names={names.slice(0, countMax)} hrefOf={hrefOf} />
       {names.length > countMax && ` and ${(names.length - countMax).toLocaleString()} more`}
     </span>
   )

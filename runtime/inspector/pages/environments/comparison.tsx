@@ -3,7 +3,7 @@ import type { ComparedKey, ComparisonView } from '../../../core/contract/promoti
 import type { GroupView } from '../../../core/contract/views.ts'
 import { useResource } from '../../data/resource.ts'
 import { keyHref } from '../../parts/format-text.ts'
-import { Loaded, Panel } from '../../parts/panel.tsx'
+import { Loaded, Panel, Warnings } from '../../parts/panel.tsx'
 import { Value } from '../../parts/redacted.tsx'
 import { type Column, LongTable } from '../../parts/table.tsx'
 import { Promotion } from './promotion.tsx'
@@ -36,11 +36,7 @@ export function Comparison({ groups }: { readonly groups: readonly GroupView[] }
     <Loaded of={comparison}>
       {({ items, warnings = [] }) => (
         <>
-          {warnings.map(warning => (
-            <p key={warning} class="note warn">
-              {warning}
-            </p>
-          ))}
+          <Warnings of={warnings} />
           <Promotion {...{ groups, rows: items, selected, select }} />
           <Panel
             title="Committed values"

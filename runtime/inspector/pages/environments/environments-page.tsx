@@ -7,6 +7,8 @@ import { Heading, Loaded } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { chainsOf, inRolloutOrder } from './chains.ts'
 import { Comparison } from './comparison.tsx'
+import { GroupLink } from '../../parts/links.tsx'
+import { Options } from '../../parts/inputs.tsx'
 
 /** Maximum chains offered as links. The user can add the groups of any other chain by name. */
 const CHAINS_MAX = 20
@@ -52,7 +54,7 @@ function Environments({ groups }: { readonly groups: readonly GroupView[] }) {
       <div class="fields">
         {shown.map(({ name, state }) => (
           <span key={name} class="compared-group">
-            <a href={`/groups/${encodeURIComponent(name)}`}>{name}</a> <Status is={state} />
+            <GroupLink name={name} /> <Status is={state} />
             <button
               type="button"
               aria-label={`Remove ${name}`}
@@ -111,9 +113,7 @@ function AddGroup({
   return (
     <span class="compared-group">
       <select aria-label="Group to add" value={name} onChange={event => setPicked(event.currentTarget.value)}>
-        {choices.map(one => (
-          <option key={one.name}>{one.name}</option>
-        ))}
+        <Options of={choices.map(one => one.name)} />
       </select>
       <button type="button" onClick={() => add(name)}>
         Add group

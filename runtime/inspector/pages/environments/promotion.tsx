@@ -12,6 +12,7 @@ import { namesText, plural } from '../../parts/format-text.ts'
 import { Panel, ProblemNotice } from '../../parts/panel.tsx'
 import { useReach } from '../groups/reach.ts'
 import { isPromotable, type Pair, pairsOf } from './promotion-pairs.ts'
+import { Select } from '../../parts/inputs.tsx'
 
 /** The dialog shows the equivalent command only up to this many keys. */
 const COMMAND_KEYS_MAX = 10
@@ -45,9 +46,9 @@ export function Promotion({ groups, rows, selected, select }: PromotionProps) {
   return (
     <Panel title="Promotion">
       <div class="fields">
-        <Choice label="From" value={from} choices={names} choose={setFrom} />
-        <Choice label="To" value={to} choices={others} choose={setTo} />
-        <Choice
+        <Select label="From" value={from} choices={names} choose={setFrom} />
+        <Select label="To" value={to} choices={others} choose={setTo} />
+        <Select
           label="Target ConfigSet"
           value={path ?? AUTOMATIC}
           choices={[AUTOMATIC, ...target.sets]}
@@ -79,26 +80,6 @@ export function Promotion({ groups, rows, selected, select }: PromotionProps) {
         </div>
       ))}
     </Panel>
-  )
-}
-
-interface ChoiceProps {
-  readonly label: string
-  readonly value: string
-  readonly choices: readonly string[]
-  readonly choose: (value: string) => void
-}
-
-function Choice({ label, value, choices, choose }: ChoiceProps) {
-  return (
-    <label>
-      {label}{' '}
-      <select aria-label={label} value={value} onChange={event => choose(event.currentTarget.value)}>
-        {choices.map(one => (
-          <option key={one}>{one}</option>
-        ))}
-      </select>
-    </label>
   )
 }
 

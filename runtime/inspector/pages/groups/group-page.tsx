@@ -10,7 +10,7 @@ import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { LongTable } from '../../parts/table.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Age } from '../../parts/time.tsx'
-import { addressHref, byName, keyHref, pathHref, valueText } from '../../parts/format-text.ts'
+import { addressHref, byName, keyHref, pathHref, valueText, groupHref } from '../../parts/format-text.ts'
 import { NodeMap } from '../nodes/node-map.tsx'
 import { NodeButton, NodeDetailsPanel } from '../nodes/node-details-panel.tsx'
 import { STATUS_STYLES, NodeStatusTag } from '../nodes/node-statuses.tsx'
@@ -21,9 +21,10 @@ import { stateLabel } from './rollout-card.tsx'
 import { CurrentRollout } from './current-rollout.tsx'
 import { ConfigStatus } from './config-status.tsx'
 import { labelsText } from '../../../../actors/vocabulary/node-labels.ts'
+import { StepLink } from '../../parts/links.tsx'
 
 export function GroupPage({ name }: { readonly name: string }) {
-  const path = `/groups/${encodeURIComponent(name)}`
+  const path = groupHref(name)
   const group = useResource<GroupView>(path, { isMoving: isRolling, isOpen })
   return (
     <>
@@ -100,45 +101,36 @@ function GroupNodes({ path, group }: { readonly path: string; readonly group: Gr
     isOpen: () => true,
   })
   return (
-    <Panel
-      title="Nodes"
-      aside={
-        <a class="step-link" href={`/begin/machine?group=${group.name}`} data-now>
-          Add a node
-        </a>
-      }
-    >
+    <Panel title="Nodes" aside={<StepLink href={`/begin/machine?group=${group.name}`}>Add a node</StepLink>}>
       <NodeMap group={group.name} isRolling={isMoving} />
       <Loaded of={nodes}>
         {({ items, next }) => (
-          <>
-            <LongTable
-              caption="Nodes in progress or with problems"
-              empty={next === null ? 'No nodes are in progress or have problems.' : 'None found so far.'}
-              keyOf={({ node }) => node}
-              rows={items
-                .filter(one => isAwaited(one, revision))
-                .toSorted(
-                  (a, b) => urgencyOf(nodeStatusOf(a, revision)) - urgencyOf(nodeStatusOf(b, revision)),
-                )}
-              wordsOf={one =>
-                `${one.node} ${STATUS_STYLES[nodeStatusOf(one, revision)].words} ${reasonOf(one)}`
-              }
-              isAll={next === null}
-              prefix="node-"
-              columns={[
-                {
-                  title: 'Node',
-                  cell: ({ node }) => <NodeButton node={node}>{node}</NodeButton>,
-                },
-                { title: 'State', cell: one => <NodeStatusTag is={nodeStatusOf(one, revision)} /> },
-                { title: 'Revision', cell: ({ active }) => active ?? 'none', isNumber: true },
-                { title: 'Processes', cell: ({ processes }) => programNames(processes) },
-                { title: 'Reason', cell: reasonOf },
-                { title: 'Since', cell: ({ since }) => <Age at={since} /> },
-              ]}
-            />
-          </>
+          <LongTable
+            caption="Nodes in progress or with problems"
+            empty={next === null ? 'No nodes are in progress or have problems.' : 'None found so far.'}
+            keyOf={({ node }) => node}
+            rows={items
+              .filter(one => isAwaited(one, revision))
+              .toSorted(
+                (a, b) => urgencyOf(nodeStatusOf(a, revision)) - urgencyOf(nodeStatusOf(b, revision)),
+              )}
+            wordsOf={one =>
+              `${one.node} ${STATUS_STYLES[nodeStatusOf(one, revision)].words} ${reasonOf(one)}`
+            }
+            isAll={next === null}
+            prefix="node-"
+            columns={[
+              {
+                title: 'Node',
+                cell: ({ node }) => <NodeButton node={node}>{node}</NodeButton>,
+              },
+              { title: 'State', cell: one => <NodeStatusTag is={nodeStatusOf(one, revision)} /> },
+              { title: 'Revision', cell: ({ active }) => active ?? 'none', isNumber: true },
+              { title: 'Processes', cell: ({ processes }) => programNames(processes) },
+              { title: 'Reason', cell: reasonOf },
+              { title: 'Since', cell: ({ since }) => <Age at={since} /> },
+            ]}
+          />
         )}
       </Loaded>
     </Panel>

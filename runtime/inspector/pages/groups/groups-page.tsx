@@ -1,12 +1,13 @@
 import type { GroupView } from '../../../core/contract/views.ts'
 import { spreadOf } from '../../../core/kinds/group/spread.ts'
 import { useAll } from '../../app/list.ts'
-import { Heading, Loaded } from '../../parts/panel.tsx'
-import { LongTable } from '../../parts/table.tsx'
+import { Heading } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Age } from '../../parts/time.tsx'
 import { isOpen, isRolling } from './is-open.ts'
 import { stateLabel } from './rollout-card.tsx'
+import { StepLink, GroupLink } from '../../parts/links.tsx'
+import { ListTable } from '../../parts/table.tsx'
 
 export function GroupsPage() {
   const groups = useAll<GroupView>('/groups', {
@@ -15,57 +16,42 @@ export function GroupsPage() {
   })
   return (
     <>
-      <Heading
-        title="Groups"
-        aside={
-          <a class="step-link" href="/begin/group" data-now>
-            New group
-          </a>
-        }
+      <Heading title="Groups" aside={<StepLink href="/begin/group">New group</StepLink>} />
+      <ListTable
+        of={groups}
+        caption="Groups"
+        empty="No groups yet."
+        keyOf={({ name }) => name}
+        wordsOf={wordsOf}
+        statesOf={statesOf}
+        columns={[
+          { title: 'Group', cell: ({ name }) => <GroupLink name={name} /> },
+          {
+            title: 'State',
+            cell: group => (
+              <span>
+                <Status is={stateLabel(group)} detail={group.reason} />{' '}
+                {group.held.length > 0 && <Status is="held" />}
+              </span>
+            ),
+          },
+          {
+            title: 'Committed',
+            cell: ({ committed }) => committed?.revision ?? 'none',
+            isNumber: true,
+          },
+          {
+            title: 'Applied',
+            cell: ({ counts }) => {
+              const { done, of, words } = spreadOf({ counts })
+              return words === 'applied' ? `${done}/${of}` : `${done}/${of} delivered`
+            },
+            isNumber: true,
+          },
+          { title: 'Policy', cell: ({ policy }) => <a href={`/policies/${policy}`}>{policy}</a> },
+          { title: 'Updated', cell: ({ committed }) => <Age at={committed?.at} /> },
+        ]}
       />
-      <Loaded of={groups}>
-        {({ items, next }) => (
-          <LongTable
-            caption="Groups"
-            empty="No groups yet."
-            keyOf={({ name }) => name}
-            wordsOf={wordsOf}
-            statesOf={statesOf}
-            isAll={next === null}
-            rows={items}
-            columns={[
-              {
-                title: 'Group',
-                cell: ({ name }) => <a href={`/groups/${encodeURIComponent(name)}`}>{name}</a>,
-              },
-              {
-                title: 'State',
-                cell: group => (
-                  <span>
-                    <Status is={stateLabel(group)} detail={group.reason} />{' '}
-                    {group.held.length > 0 && <Status is="held" />}
-                  </span>
-                ),
-              },
-              {
-                title: 'Committed',
-                cell: ({ committed }) => committed?.revision ?? 'none',
-                isNumber: true,
-              },
-              {
-                title: 'Applied',
-                cell: ({ counts }) => {
-                  const { done, of, words } = spreadOf({ counts })
-                  return words === 'applied' ? `${done}/${of}` : `${done}/${of} delivered`
-                },
-                isNumber: true,
-              },
-              { title: 'Policy', cell: ({ policy }) => <a href={`/policies/${policy}`}>{policy}</a> },
-              { title: 'Updated', cell: ({ committed }) => <Age at={committed?.at} /> },
-            ]}
-          />
-        )}
-      </Loaded>
     </>
   )
 }

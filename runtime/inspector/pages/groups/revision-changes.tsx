@@ -4,7 +4,7 @@ import { useList } from '../../app/list.ts'
 import { useResource } from '../../data/resource.ts'
 import { EntryChanges } from '../../parts/diff.tsx'
 import { Loaded } from '../../parts/panel.tsx'
-import { plural } from '../../parts/format-text.ts'
+import { plural, groupHref } from '../../parts/format-text.ts'
 
 interface RevisionChangesProps {
   readonly group: string
@@ -17,7 +17,7 @@ interface RevisionChangesProps {
  * Diffs a revision against the previous committed revision. A rollback is diffed against the revision that it reverts.
  */
 export function RevisionChanges({ group, revision, keysMax = Infinity }: RevisionChangesProps) {
-  const path = `/groups/${encodeURIComponent(group)}`
+  const path = groupHref(group)
   const items = useList<RevisionView>(`${path}/revisions`).data?.items
   const isRollback = items?.some(one => one.revision === revision && one.kind === 'restore') === true
   const before = items?.find(one => one.revision < revision && (isRollback || one.outcome === 'committed'))

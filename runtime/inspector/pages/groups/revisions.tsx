@@ -1,7 +1,7 @@
 import type { DiffView } from '../../../core/contract/views.ts'
 import type { GroupView, JobView, RevisionView } from '../../../core/contract/views.ts'
 import { useList } from '../../app/list.ts'
-import { navigate, useRoute, withQuery } from '../../app/route.ts'
+import { useRoute, withQuery } from '../../app/route.ts'
 import { useResource } from '../../data/resource.ts'
 import { EntryChanges } from '../../parts/diff.tsx'
 import { LongTable } from '../../parts/table.tsx'
@@ -9,6 +9,7 @@ import { Loaded, Panel } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Age } from '../../parts/time.tsx'
 import { Undo } from './undo.tsx'
+import { QuerySelect } from '../../parts/inputs.tsx'
 
 /** Lists a group's revisions with their outcomes, and compares any two. The URL stores the selection. */
 export function Revisions({ path, group }: { readonly path: string; readonly group: GroupView }) {
@@ -90,11 +91,12 @@ function Comparison({ path, group, among }: ComparisonProps) {
   const isTwo = from > 0 && to > 0 && from !== to
   const diff = useResource<DiffView>(isTwo ? `${path}/diff?from=${from}&to=${to}` : undefined)
   if (among.length < 2) return null
+  const choices = among.map(({ revision }) => [revision, `revision ${revision}`] as const)
   return (
     <>
       <p class="fields">
-        <RevisionChoice label="Compare" name="from" chosen={from} among={among} />
-        <RevisionChoice label="with" name="to" chosen={to} among={among} />
+        <QuerySelect label="Compare" name="from" value={from} choices={choices} />
+        <QuerySelect label="with" name="to" value={to} choices={choices} />
         {isGood && isOther && <Undo group={group} to={from} />}
       </p>
       {isTwo && (
@@ -103,33 +105,5 @@ function Comparison({ path, group, among }: ComparisonProps) {
         </Loaded>
       )}
     </>
-  )
-}
-
-interface ChoiceProps {
-  readonly label: string
-  readonly name: string
-  readonly chosen: number
-  readonly among: readonly RevisionView[]
-}
-
-function RevisionChoice({ label, name, chosen, among }: ChoiceProps) {
-  const route = useRoute()
-  return (
-    <label>
-      {label}{' '}
-      <select
-        value={String(chosen)}
-        onChange={event =>
-          navigate(withQuery(route, { [name]: event.currentTarget.value }), { replace: true })
-        }
-      >
-        {among.map(({ revision }) => (
-          <option key={revision} value={revision}>
-            revision {revision}
-          </option>
-        ))}
-      </select>
-    </label>
   )
 }

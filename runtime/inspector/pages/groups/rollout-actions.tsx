@@ -4,7 +4,7 @@ import { send, type Write } from '../../data/api.ts'
 import { useBlockerAt } from '../../data/session.ts'
 import { Action } from '../../parts/action.tsx'
 import { abortText, promotionOf, ControlButton } from '../../parts/control-button.tsx'
-import { plural } from '../../parts/format-text.ts'
+import { plural, groupHref } from '../../parts/format-text.ts'
 import { Undo } from './undo.tsx'
 
 /**
@@ -15,61 +15,51 @@ export function RolloutActions({ group }: { readonly group: GroupView }) {
   const { name, state, candidate, committed, rollout, counts, held } = group
   const revision = candidate?.revision ?? committed?.revision
   const has = rollout?.wave?.nodes ?? counts.live
-  const control =
-    (verb: string, write: Write = {}) =>
-    () =>
-      // A group whose first rollout was rejected has no revision to match.
-      send('POST', `/groups/${encodeURIComponent(name)}/rollout/${verb}`, {
-        ...write,
-        ifMatch: revision?.toString(),
-      })
   const isUnderWay = candidate !== undefined
   const denied = useBlockerAt(`group/${name}`)
   const none = denied ?? (isUnderWay ? undefined : 'no rollout is in progress')
-  const common = (verb: string) => ({ verb, object: name, command: `konor rollout ${verb} ${name}` })
+  // A group whose first rollout was rejected has no revision to match.
+  const control = (verb: string, write: Write = {}) => ({
+    verb,
+    object: name,
+    command: `konor rollout ${verb} ${name}`,
+    act: () =>
+      send('POST', `${groupHref(name)}/rollout/${verb}`, { ...write, ifMatch: revision?.toString() }),
+  })
   return (
     <div class="actions">
       {canKeepRunning(group) && <ControlButton verb="keep" of={name} />}
       {state === 'paused' ? (
         <span class="goes-on">
           <Action
-            {...common('resume')}
+            {...control('resume')}
             unless={denied}
             effect={`The rollout of revision ${revision} continues. It has reached up to ${plural(has, 'node')}.`}
-            act={control('resume')}
           />
         </span>
       ) : (
         <Action
-          {...common('pause')}
+          {...control('pause')}
           unless={none}
           effect={`No more nodes receive revision ${revision}. It has reached up to ${plural(has, 'node')}, and it stays there.`}
-          act={control('pause')}
         />
       )}
       <span class={state === 'paused' || group.frozen !== undefined ? undefined : 'goes-on'}>
         <Action
-          {...common('promote')}
+          {...control('promote', promotionOf(rollout))}
           unless={none}
           effect={`The rollout of revision ${revision} advances to its next step.`}
-          act={control('promote', promotionOf(rollout))}
         />
       </span>
       <Action
-        {...common('abort')}
+        {...control('abort')}
         isGrave
         unless={none}
         effect={abortText(revision, committed?.revision, plural(has, 'node'))}
-        act={control('abort')}
       />
       <Undo group={group} />
       {(held.length > 0 || state === 'degraded') && !isUnderWay && (
-        <Action
-          {...common('retry')}
-          unless={denied}
-          effect={<Retried group={group} />}
-          act={control('retry')}
-        />
+        <Action {...control('retry')} unless={denied} effect={<Retried group={group} />} />
       )}
     </div>
   )

@@ -5,7 +5,8 @@ import { useList } from '../../app/list.ts'
 import { Reason, Status } from '../../parts/status.tsx'
 import { ContinueRollout } from '../../parts/control-button.tsx'
 import { useNow } from '../../parts/time.tsx'
-import { clockTime, namesText, plural, span } from '../../parts/format-text.ts'
+import { clockTime, namesText, plural, span, groupHref } from '../../parts/format-text.ts'
+import { GroupLink } from '../../parts/links.tsx'
 
 interface RolloutCardProps {
   readonly group: GroupView
@@ -27,7 +28,7 @@ export function RolloutCard({ group, isBare = false }: RolloutCardProps) {
     <article class="card">
       {!isBare && (
         <header>
-          <a href={`/groups/${encodeURIComponent(name)}`}>{name}</a>
+          <GroupLink name={name} />
           <span class="quiet">
             revision {revision}, policy {policy}
           </span>
@@ -72,7 +73,7 @@ const IN_PROGRESS: ReadonlySet<NodeRolloutStatus> = new Set(['offered', 'stored'
 
 /** Names the nodes that the rollout has reached and that have not applied the revision yet. */
 function WaitingFor({ group, revision }: { readonly group: string; readonly revision: number }) {
-  const path = `/groups/${encodeURIComponent(group)}/nodes?awaited=true`
+  const path = `${groupHref(group)}/nodes?awaited=true`
   const { items = [], next = null } =
     useList<GroupNodeView>(path, { isMoving: () => true }, AWAITED_MAX).data ?? {}
   const names = items.filter(one => IN_PROGRESS.has(nodeStatusOf(one, revision))).map(({ node }) => node)

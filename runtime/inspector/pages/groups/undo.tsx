@@ -7,7 +7,7 @@ import { useResource } from '../../data/resource.ts'
 import { Action } from '../../parts/action.tsx'
 import { EntryChanges } from '../../parts/diff.tsx'
 import { Loaded } from '../../parts/panel.tsx'
-import { plural } from '../../parts/format-text.ts'
+import { plural, groupHref } from '../../parts/format-text.ts'
 
 interface UndoProps {
   readonly group: GroupView
@@ -31,7 +31,7 @@ export function Undo({ group, to }: UndoProps) {
       unless={denied ?? unless}
       effect={<UndoPreview group={group} from={current} to={revision} />}
       act={() =>
-        send('POST', `/groups/${encodeURIComponent(name)}/rollback`, {
+        send('POST', `${groupHref(name)}/rollback`, {
           ifMatch: String(current),
           ...(isSent && { body: { to: revision } }),
         })
@@ -56,7 +56,7 @@ function useUndoTarget({ name, candidate, committed, previous }: GroupView, chos
   // sealed values.
   const asksCentral = chosen === undefined && candidate === undefined && previous !== undefined && !isPast
   const { data, problem } = useResource<{ readonly to: number | null }>(
-    asksCentral ? `/groups/${encodeURIComponent(name)}/undo` : undefined,
+    asksCentral ? `${groupHref(name)}/undo` : undefined,
   )
   if (chosen !== undefined) return { revision: chosen, isSent: true }
   // A running rollout is aborted, and the committed revision stays.
@@ -78,7 +78,7 @@ interface UndoPreviewProps {
 
 /** Shows the changes that the undo would make on the nodes. */
 function UndoPreview({ group: { name, counts, candidate }, from, to }: UndoPreviewProps) {
-  const path = `/groups/${encodeURIComponent(name)}/diff?from=${from}&to=${to}`
+  const path = `${groupHref(name)}/diff?from=${from}&to=${to}`
   const diff = useResource<DiffView>(from === undefined || to === undefined ? undefined : path)
   return (
     <>

@@ -1,6 +1,7 @@
 import type { RolloutTimelineView } from '../../../core/contract/timeline-views.ts'
 import { getJson } from '../../data/api.ts'
 import { type Resource, useResource } from '../../data/resource.ts'
+import { groupHref } from '../../parts/format-text.ts'
 
 /** Fetches the timeline of a revision's rollout. With `node`, it includes that node's progress. */
 export function useRolloutTimeline(
@@ -9,7 +10,7 @@ export function useRolloutTimeline(
   node?: string,
 ): Resource<RolloutTimelineView> {
   const query = node === undefined ? '' : `?node=${encodeURIComponent(node)}`
-  const path = `/groups/${encodeURIComponent(group)}/revisions/${revision}/timeline${query}`
+  const path = `${groupHref(group)}/revisions/${revision}/timeline${query}`
   return useResource<RolloutTimelineView>(revision === undefined ? undefined : path, {
     read: readWhole,
     isMoving: ({ endedAt, unknown, phases }) =>

@@ -6,7 +6,8 @@ import { Action } from '../../parts/action.tsx'
 import { Panel } from '../../parts/panel.tsx'
 import { Reason, Status } from '../../parts/status.tsx'
 import { Time } from '../../parts/time.tsx'
-import { plural } from '../../parts/format-text.ts'
+import { plural, groupHref } from '../../parts/format-text.ts'
+import { GroupLink } from '../../parts/links.tsx'
 
 /** Shows an ordered job's way through its groups. Each stage holds the groups that can roll out together. */
 export function JobStages({ job }: { readonly job: JobView }) {
@@ -59,8 +60,7 @@ function StageGroup({ job, step }: { readonly job: JobView; readonly step: StepV
   return (
     <article class="card" aria-label={name}>
       <header>
-        <a href={`/groups/${encodeURIComponent(name)}`}>{name}</a>{' '}
-        <Status is={outcome === 'pending' ? step.state : outcome} />
+        <GroupLink name={name} /> <Status is={outcome === 'pending' ? step.state : outcome} />
       </header>
       {reason !== outcome && <Reason text={reason} />}
       {isWaiting && <Wait job={job.id} name={name} />}
@@ -69,7 +69,7 @@ function StageGroup({ job, step }: { readonly job: JobView; readonly step: StepV
 }
 
 function Wait({ job, name }: { readonly job: string; readonly name: string }) {
-  const path = `/groups/${encodeURIComponent(name)}`
+  const path = groupHref(name)
   const waiting = useResource<GroupView>(path).data?.waiting
   const blocker = useBlockerAt(`group/${name}`)
   if (waiting?.job !== job) return null

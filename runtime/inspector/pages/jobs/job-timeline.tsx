@@ -1,7 +1,9 @@
 import type { GroupView, JobView } from '../../../core/contract/views.ts'
-import { navigate, useRoute, withQuery } from '../../app/route.ts'
+import { useRoute } from '../../app/route.ts'
 import { useResource } from '../../data/resource.ts'
 import { RolloutTimeline } from '../groups/rollout-timeline.tsx'
+import { groupHref } from '../../parts/format-text.ts'
+import { QuerySelect } from '../../parts/inputs.tsx'
 
 /** Shows a job's rollout in one group: the group that the URL names, or else the first that rolled back. */
 export function JobTimeline({ job: { id, groups } }: { readonly job: JobView }) {
@@ -15,28 +17,19 @@ export function JobTimeline({ job: { id, groups } }: { readonly job: JobView }) 
     moved[0]
   const known = shown?.undone ?? shown?.revision ?? undefined
   // A job gets its revision from the group only when the rollout finishes.
-  const { data } = useResource<GroupView>(
-    shown && known === undefined ? `/groups/${encodeURIComponent(shown.group)}` : undefined,
-  )
+  const { data } = useResource<GroupView>(shown && known === undefined ? groupHref(shown.group) : undefined)
   const revision = known ?? (data?.rollout?.job === id ? data.rollout.revision : undefined)
   if (shown === undefined) return null
   return (
     <>
       {moved.length > 1 && (
         <p class="fields">
-          <label>
-            Rollout in{' '}
-            <select
-              value={shown.group}
-              onChange={event =>
-                navigate(withQuery(route, { group: event.currentTarget.value }), { replace: true })
-              }
-            >
-              {moved.map(({ group }) => (
-                <option key={group}>{group}</option>
-              ))}
-            </select>
-          </label>
+          <QuerySelect
+            label="Rollout in"
+            name="group"
+            value={shown.group}
+            choices={moved.map(one => one.group)}
+          />
         </p>
       )}
       {revision !== undefined && <RolloutTimeline group={shown.group} revision={revision} />}

@@ -11,11 +11,11 @@ import { useResource } from '../../data/resource.ts'
 import { Action } from '../../parts/action.tsx'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { JsonView } from '../../parts/json-view.tsx'
-import { LongTable, Table } from '../../parts/table.tsx'
+import { Table, ListTable } from '../../parts/table.tsx'
 import { Reason, Status } from '../../parts/status.tsx'
 import { ContinueDeployment, ContinueRollout, ControlButton } from '../../parts/control-button.tsx'
 import { Age, Time } from '../../parts/time.tsx'
-import { addressHref, deploymentHref, namesText } from '../../parts/format-text.ts'
+import { addressHref, deploymentHref, namesText, groupHref } from '../../parts/format-text.ts'
 import { RolloutCard } from '../groups/rollout-card.tsx'
 import { RevisionChanges } from '../groups/revision-changes.tsx'
 import { NodeDetailsPanel } from '../nodes/node-details-panel.tsx'
@@ -24,6 +24,7 @@ import { JobStages } from './job-stages.tsx'
 import { JobTimeline } from './job-timeline.tsx'
 import { JobLog } from './job-log.tsx'
 import { PlanGraph } from './plan-graph.tsx'
+import { GroupLink } from '../../parts/links.tsx'
 
 /** The end of a job ID is random, so it is enough to recognize the job. */
 const ID_CHARACTERS = 6
@@ -33,42 +34,37 @@ export function JobsPage() {
   return (
     <>
       <Heading title="Jobs" />
-      <Loaded of={jobs}>
-        {({ items, next }) => (
-          <LongTable
-            caption="Jobs, newest first"
-            empty="No jobs yet. Every change creates a job."
-            keyOf={({ id }) => id}
-            wordsOf={wordsOf}
-            statesOf={statesOf}
-            isAll={next === null}
-            rows={items}
-            columns={[
-              { title: 'Change', cell: job => <JobChange job={job} /> },
-              { title: 'By', cell: ({ by }) => by },
-              {
-                title: 'State',
-                cell: job => (
-                  <span>
-                    <Status is={job.state} /> <Reason text={job.reason} />
-                    {job.needsPerson === true && <ContinueJob job={job} />}
-                  </span>
-                ),
-              },
-              { title: 'Targets', cell: job => namesText(targetsOf(job)) },
-              { title: 'When', cell: ({ createdAt }) => <Age at={createdAt} /> },
-              {
-                title: 'ID',
-                cell: ({ id }) => (
-                  <code class="quiet unbroken" title={id}>
-                    …{id.slice(-ID_CHARACTERS)}
-                  </code>
-                ),
-              },
-            ]}
-          />
-        )}
-      </Loaded>
+      <ListTable
+        of={jobs}
+        caption="Jobs, newest first"
+        empty="No jobs yet. Every change creates a job."
+        keyOf={({ id }) => id}
+        wordsOf={wordsOf}
+        statesOf={statesOf}
+        columns={[
+          { title: 'Change', cell: job => <JobChange job={job} /> },
+          { title: 'By', cell: ({ by }) => by },
+          {
+            title: 'State',
+            cell: job => (
+              <span>
+                <Status is={job.state} /> <Reason text={job.reason} />
+                {job.needsPerson === true && <ContinueJob job={job} />}
+              </span>
+            ),
+          },
+          { title: 'Targets', cell: job => namesText(targetsOf(job)) },
+          { title: 'When', cell: ({ createdAt }) => <Age at={createdAt} /> },
+          {
+            title: 'ID',
+            cell: ({ id }) => (
+              <code class="quiet unbroken" title={id}>
+                …{id.slice(-ID_CHARACTERS)}
+              </code>
+            ),
+          },
+        ]}
+      />
     </>
   )
 }
@@ -81,7 +77,7 @@ function ContinueJob({ job: { groups, deployments = [] } }: { readonly job: JobV
 }
 
 function PendingGroup({ name }: { readonly name: string }) {
-  const { data } = useResource<GroupView>(`/groups/${encodeURIComponent(name)}`)
+  const { data } = useResource<GroupView>(groupHref(name))
   return data === undefined ? null : <ContinueRollout group={data} />
 }
 
@@ -138,10 +134,7 @@ export function JobPage({ id }: { readonly id: string }) {
                   keyOf={({ group }) => group}
                   rows={found.groups}
                   columns={[
-                    {
-                      title: 'Group',
-                      cell: ({ group }) => <a href={`/groups/${encodeURIComponent(group)}`}>{group}</a>,
-                    },
+                    { title: 'Group', cell: ({ group }) => <GroupLink name={group} /> },
                     {
                       title: 'Revision',
                       cell: ({ undone, revision }) => undone ?? revision ?? '',
@@ -214,7 +207,7 @@ function Rollouts({ job: { id, groups } }: { readonly job: JobView }) {
 }
 
 function Rollout({ job, name }: { readonly job: string; readonly name: string }) {
-  const { data } = useResource<GroupView>(`/groups/${encodeURIComponent(name)}`, { isMoving: () => true })
+  const { data } = useResource<GroupView>(groupHref(name), { isMoving: () => true })
   return data?.rollout?.job === job ? <RolloutCard group={data} /> : null
 }
 
@@ -228,7 +221,7 @@ function Keep({
   readonly name: string
   readonly isNamed: boolean
 }) {
-  const { data } = useResource<GroupView>(`/groups/${encodeURIComponent(name)}`)
+  const { data } = useResource<GroupView>(groupHref(name))
   if (data?.wentBack?.job !== job || !canKeepRunning(data)) return null
   return (
     <span>

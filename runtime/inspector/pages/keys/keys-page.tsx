@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from 'preact/hooks'
+import { useState } from 'preact/hooks'
 import type { ApiKeyView, NewApiKey } from '../../../core/contract/access-views.ts'
 import type { DocumentView } from '../../../core/contract/views.ts'
 import { useAll } from '../../app/list.ts'
@@ -8,7 +8,7 @@ import { useStore } from '../../data/store.ts'
 import { useUnsent } from '../../data/unsent.ts'
 import { Action, OnlyNow } from '../../parts/action.tsx'
 import { DOTS, Field, Form, SecretText, useOneTimeSecret, wordsIn } from '../../parts/form.tsx'
-import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
+import { Heading, Loaded, Panel, FocusedHeading } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { LongTable } from '../../parts/table.tsx'
 import { Age } from '../../parts/time.tsx'
@@ -104,13 +104,9 @@ function NewKey({ denied }: { readonly denied: string | undefined }) {
 }
 
 function CreatedKey({ made, done }: { readonly made: NewApiKey; readonly done: () => void }) {
-  const heading = useRef<HTMLHeadingElement>(null)
-  useEffect(() => heading.current?.focus(), [])
   return (
     <section class="review" aria-label="New API key">
-      <h2 ref={heading} tabIndex={-1}>
-        API key {made.id}
-      </h2>
+      <FocusedHeading>API key {made.id}</FocusedHeading>
       <SecretText name="the key" text={made.key} redacted={DOTS} />
       <p>
         Copy the key now. It is shown only once. Use it to sign in here, or pass it to <code>konor</code> in{' '}

@@ -7,7 +7,7 @@ import { useResource } from '../../data/resource.ts'
 import { Loaded } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Time } from '../../parts/time.tsx'
-import { clockTime, plural } from '../../parts/format-text.ts'
+import { clockTime, plural, nodeHref, groupHref } from '../../parts/format-text.ts'
 import { useRolloutTimeline } from '../groups/use-rollout-timeline.ts'
 import { RevisionChanges } from '../groups/revision-changes.tsx'
 import { STATUS_STYLES, NodeStatusTag } from './node-statuses.tsx'
@@ -59,7 +59,7 @@ interface NodeDetailsProps {
 }
 
 function NodeDetails({ name, group, revision }: NodeDetailsProps) {
-  const path = `/nodes/${encodeURIComponent(name)}`
+  const path = nodeHref(name)
   const node = useResource<NodeView>(path, { isOpen: () => true })
   const heading = useRef<HTMLHeadingElement>(null)
   const opener = useRef(document.activeElement as HTMLElement | null)
@@ -128,7 +128,7 @@ interface InGroupProps {
 }
 
 function InGroup({ node, group, revision: chosen }: InGroupProps) {
-  const path = `/groups/${encodeURIComponent(group)}`
+  const path = groupHref(group)
   const { data } = useResource<GroupView>(chosen === undefined ? path : undefined)
   const revision = chosen ?? (data?.candidate ?? data?.committed)?.revision
   const timeline = useRolloutTimeline(group, revision, node.name)

@@ -1,12 +1,13 @@
 import { useMemo, useState } from 'preact/hooks'
 import type { NodeMapPart, NodeMapView } from '../../../core/contract/timeline-views.ts'
 import { isTrouble, type NodeRolloutStatus } from '../../../core/contract/node-status.ts'
-import { navigate, useRoute, withQuery } from '../../app/route.ts'
+import { useRoute } from '../../app/route.ts'
 import { useResource } from '../../data/resource.ts'
 import { Loaded } from '../../parts/panel.tsx'
 import { plural } from '../../parts/format-text.ts'
 import { NodeButton, showNode } from './node-details-panel.tsx'
 import { Counts, STATUS_STYLES, Mark, OUTLINES, NodeStatusTag, useWidth } from './node-statuses.tsx'
+import { QuerySelect } from '../../parts/inputs.tsx'
 
 /** Number of failing nodes that a part names by default, and of nodes that it lists when a count is selected. */
 const NAMED_MAX = 3
@@ -40,19 +41,7 @@ export function NodeMap({ group, isRolling = false }: NodeMapProps) {
         parts.length > 0 && (
           <div class="node-map">
             <p class="fields">
-              <label>
-                Group by{' '}
-                <select
-                  value={by ?? chosen}
-                  onChange={event =>
-                    navigate(withQuery(route, { by: event.currentTarget.value }), { replace: true })
-                  }
-                >
-                  {choices.map(choice => (
-                    <option key={choice}>{choice}</option>
-                  ))}
-                </select>
-              </label>
+              <QuerySelect label="Group by" name="by" value={by ?? chosen} choices={choices} />
               {revision !== undefined && <span class="quiet">Status of revision {revision}</span>}
               {parts.length > 1 && <Counts of={counts} />}
             </p>

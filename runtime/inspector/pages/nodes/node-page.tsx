@@ -9,12 +9,13 @@ import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Table } from '../../parts/table.tsx'
 import { Age, Time } from '../../parts/time.tsx'
-import { addressHref, plural } from '../../parts/format-text.ts'
+import { addressHref, plural, nodeHref } from '../../parts/format-text.ts'
 import { HealthPlots } from './health-plots.tsx'
 import { isInTransition } from './in-transition.ts'
+import { GroupLink } from '../../parts/links.tsx'
 
 export function NodePage({ name }: { readonly name: string }) {
-  const path = `/nodes/${encodeURIComponent(name)}`
+  const path = nodeHref(name)
   const node = useResource<NodeView>(path, { isOpen: isInTransition })
   return (
     <>
@@ -52,10 +53,7 @@ export function NodePage({ name }: { readonly name: string }) {
                 keyOf={({ group }) => group}
                 rows={found.groups}
                 columns={[
-                  {
-                    title: 'Group',
-                    cell: ({ group }) => <a href={`/groups/${encodeURIComponent(group)}`}>{group}</a>,
-                  },
+                  { title: 'Group', cell: ({ group }) => <GroupLink name={group} /> },
                   { title: 'Joined by', cell: ({ via = 'token' }) => via },
                   { title: 'Active revision', cell: ({ active }) => active ?? 'none', isNumber: true },
                   { title: 'Staged revision', cell: ({ staged }) => staged ?? 'none', isNumber: true },
@@ -89,10 +87,7 @@ function Programs({ node: { processes } }: { readonly node: NodeView }) {
         columns={[
           { title: 'Process', cell: ({ process }) => process },
           { title: 'State', cell: ({ state }) => <Status is={state} /> },
-          {
-            title: 'Group',
-            cell: ({ group }) => <a href={`/groups/${encodeURIComponent(group)}`}>{group}</a>,
-          },
+          { title: 'Group', cell: ({ group }) => <GroupLink name={group} /> },
           { title: 'Applied revision', cell: ({ revision }) => revision ?? 'none', isNumber: true },
           { title: 'Since', cell: ({ since }) => <Age at={since} /> },
           ...(processes.some(({ drifted }) => drifted !== undefined)
@@ -118,33 +113,25 @@ function NodeActions({
 }) {
   const of = plural(groups.length, 'group')
   const unless = useBlockerAt(`node/${name}`)
+  const common = (verb: string) => ({ verb, object: name, unless, command: `konor node ${verb} ${name}` })
   return (
     <div class="actions">
       {lifecycle === 'draining' ? (
         <Action
-          verb="undrain"
-          object={name}
-          unless={unless}
-          command={`konor node undrain ${name}`}
+          {...common('undrain')}
           effect={`The node receives new revisions again and counts in the rollouts of its ${of}.`}
           act={() => send('POST', `${path}/undrain`)}
         />
       ) : (
         <Action
-          verb="drain"
-          object={name}
-          unless={unless}
-          command={`konor node drain ${name}`}
+          {...common('drain')}
           effect={`The node keeps its current configuration and receives no new revisions from its ${of}.`}
           act={() => send('POST', `${path}/drain`)}
         />
       )}
       <Action
-        verb="remove"
-        object={name}
-        unless={unless}
+        {...common('remove')}
         isGrave
-        command={`konor node remove ${name}`}
         effect={`The node leaves its ${of} permanently, and its agent deletes the stored configuration. To join again, it needs a new token.`}
         act={() => send('DELETE', path)}
       />

@@ -6,24 +6,18 @@ import { Heading, Loaded } from '../../parts/panel.tsx'
 import { LongTable } from '../../parts/table.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Age } from '../../parts/time.tsx'
-import { namesText } from '../../parts/format-text.ts'
+import { namesText, nodeHref } from '../../parts/format-text.ts'
 import { isInTransition } from './in-transition.ts'
 import { NodeMap } from './node-map.tsx'
 import { NodeDetailsPanel } from './node-details-panel.tsx'
+import { StepLink } from '../../parts/links.tsx'
 
 /** Shows all nodes as a map, grouped by any label, and as a table with failing nodes first. */
 export function NodesPage() {
   const nodes = useAll<NodeView>('/nodes', { isOpen: ({ items }) => items.some(isInTransition) })
   return (
     <>
-      <Heading
-        title="Nodes"
-        aside={
-          <a class="step-link" href="/begin/machine" data-now>
-            Add a node
-          </a>
-        }
-      />
+      <Heading title="Nodes" aside={<StepLink href="/begin/machine">Add a node</StepLink>} />
       <Loaded of={nodes}>{({ items, next }) => <Fleet nodes={items} isAll={next === null} />}</Loaded>
       <NodeDetailsPanel />
     </>
@@ -46,7 +40,7 @@ function Fleet({ nodes, isAll }: { readonly nodes: readonly NodeView[]; readonly
         {
           title: 'Node',
           cell: ({ name }) => (
-            <a class="unbroken" href={`/nodes/${encodeURIComponent(name)}`}>
+            <a class="unbroken" href={nodeHref(name)}>
               {name}
             </a>
           ),

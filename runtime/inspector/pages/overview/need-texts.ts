@@ -1,7 +1,7 @@
 import { pageOfSubject } from '../../../core/contract/inspector-sections.ts'
 import type { CaseView } from '../../../core/contract/overview-views.ts'
 import type { NeedKind } from '../../../core/contract/need-kinds.ts'
-import { deploymentHref, offerHref } from '../../parts/format-text.ts'
+import { deploymentHref, offerHref, groupHref } from '../../parts/format-text.ts'
 
 /** The overview's texts and link for one kind of item. */
 interface NeedTexts {
@@ -96,7 +96,7 @@ export function subjectOf(kind: NeedKind, { name, reason }: CaseView): { text: s
   if (kind === 'source-behind')
     return { text: `Source ${name}`, href: `/sources/${encodeURIComponent(name)}` }
   if (kind === 'frozen') return { text: 'The cluster' }
-  if (!kind.endsWith('alert')) return { text: name, href: `/groups/${encodeURIComponent(name)}` }
+  if (!kind.endsWith('alert')) return { text: name, href: groupHref(name) }
   const page = pageOfSubject(name)
   if (page === undefined) return { text: name.startsWith('cluster/') ? 'The cluster' : name }
   return { text: page.name ?? 'The fleet', href: page.path }

@@ -6,6 +6,7 @@ import { Time } from '../../parts/time.tsx'
 import { Thaw } from './freeze.tsx'
 import { NEED_TEXTS, subjectOf } from './need-texts.ts'
 import { Held } from '../groups/config-status.tsx'
+import { NodeLink } from '../../parts/links.tsx'
 
 /** Number of changed keys that an item shows. Its confirmation dialog shows more. */
 const KEYS_MAX = 3
@@ -116,13 +117,7 @@ function CaseReason({ kind, of: { reason, waits, nodes = [], held = [] } }: Case
   // Link each node that appears as `NODE: REASON`.
   const parts = reason.split(/([^\s:;]+)(?=: )/)
   const linked = parts.map((part, at) =>
-    at % 2 === 1 && nodes.includes(part) ? (
-      <a key={at} href={`/nodes/${encodeURIComponent(part)}`}>
-        {part}
-      </a>
-    ) : (
-      part
-    ),
+    at % 2 === 1 && nodes.includes(part) ? <NodeLink key={at} name={part} /> : part,
   )
   return (
     <>

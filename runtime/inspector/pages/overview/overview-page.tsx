@@ -13,6 +13,7 @@ import { RolloutCard } from '../groups/rollout-card.tsx'
 import { JobChange } from '../jobs/job-change.tsx'
 import { Freeze } from './freeze.tsx'
 import { NeedList } from './needs.tsx'
+import { NodeLink } from '../../parts/links.tsx'
 
 /** Shows items that need attention, then work in progress, then healthy resources. */
 export function OverviewPage() {
@@ -149,8 +150,7 @@ function Fleet({ counts, away: unreachable }: OverviewView['nodes']) {
       <ul class="lines">
         {unreachable.map(({ name, liveness, since }) => (
           <li key={name}>
-            <a href={`/nodes/${encodeURIComponent(name)}`}>{name}</a> <Status is={liveness} />{' '}
-            <Age at={since} />
+            <NodeLink name={name} /> <Status is={liveness} /> <Age at={since} />
           </li>
         ))}
         {more > 0 && <li class="quiet">and {more.toLocaleString()} more</li>}

@@ -8,11 +8,12 @@ import { useResource } from '../../data/resource.ts'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { Reason } from '../../parts/status.tsx'
 import { ContinueRollout } from '../../parts/control-button.tsx'
-import { LongTable } from '../../parts/table.tsx'
 import { valueText } from '../../parts/format-text.ts'
 import { Draft } from './draft.tsx'
 import { manifestOf } from './draft-text.ts'
 import { Guarantees, type Playback, highlightOf } from './guarantees.tsx'
+import { StepLink, GroupLink } from '../../parts/links.tsx'
+import { ListTable } from '../../parts/table.tsx'
 
 /** Maximum number of groups named next to the statechart. The rest are only counted. */
 const GROUPS_SHOWN_MAX = 12
@@ -21,34 +22,22 @@ export function PoliciesPage() {
   const policies = useAll<PolicyView>('/policies')
   return (
     <>
-      <Heading
-        title="Policies"
-        aside={
-          <a class="step-link" href="/begin/policy" data-now>
-            New policy
-          </a>
-        }
+      <Heading title="Policies" aside={<StepLink href="/begin/policy">New policy</StepLink>} />
+      <ListTable
+        of={policies}
+        caption="Policies"
+        empty="No policies."
+        keyOf={({ name }) => name}
+        wordsOf={({ name, uses }) => `${name} ${uses}`}
+        columns={[
+          {
+            title: 'Policy',
+            cell: ({ name }) => <a href={`/policies/${encodeURIComponent(name)}`}>{name}</a>,
+          },
+          { title: 'Based on', cell: ({ uses }) => uses },
+          { title: 'Origin', cell: ({ builtIn }) => (builtIn ? 'built-in' : 'this cluster') },
+        ]}
       />
-      <Loaded of={policies}>
-        {({ items, next }) => (
-          <LongTable
-            caption="Policies"
-            empty="No policies."
-            keyOf={({ name }) => name}
-            wordsOf={({ name, uses }) => `${name} ${uses}`}
-            isAll={next === null}
-            rows={items}
-            columns={[
-              {
-                title: 'Policy',
-                cell: ({ name }) => <a href={`/policies/${encodeURIComponent(name)}`}>{name}</a>,
-              },
-              { title: 'Based on', cell: ({ uses }) => uses },
-              { title: 'Origin', cell: ({ builtIn }) => (builtIn ? 'built-in' : 'this cluster') },
-            ]}
-          />
-        )}
-      </Loaded>
     </>
   )
 }
@@ -147,7 +136,7 @@ function Users({ name, groups }: { readonly name: string; readonly groups: reado
       <ul class="findings">
         {users.slice(0, GROUPS_SHOWN_MAX).map(group => (
           <li key={group.name}>
-            <a href={`/groups/${encodeURIComponent(group.name)}`}>{group.name}</a>{' '}
+            <GroupLink name={group.name} />{' '}
             {isUnder(name, group) && (
               <>
                 is rolling out revision {group.rollout?.revision} (state{' '}

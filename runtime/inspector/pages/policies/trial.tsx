@@ -1,11 +1,12 @@
 import { useState } from 'preact/hooks'
 import type { GroupView } from '../../../core/contract/views.ts'
 import type { RehearsalView } from '../../../core/contract/rehearsal-views.ts'
-import { type Problem, problemOf, send } from '../../data/api.ts'
+import { send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
-import { Panel, ProblemNotice } from '../../parts/panel.tsx'
+import { Panel, useAttempt } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { plural, span } from '../../parts/format-text.ts'
+import { Select } from '../../parts/inputs.tsx'
 
 interface TrialProps {
   /** The draft, and the name of its policy. */
@@ -22,7 +23,7 @@ const TRIAL_PATH = '/policy-trial'
 export function Trial({ manifest, name, groups }: TrialProps) {
   const [chosen, setChosen] = useState<string>()
   const [id, setId] = useState<string>()
-  const [problem, setProblem] = useState<Problem>()
+  const [notice, attempt] = useAttempt()
   const { data } = useResource<RehearsalView>(id === undefined ? undefined : `/rehearsals/${id}`, {
     isMoving: ({ state }) => state === 'running',
     isOfAllTimes: true,
@@ -32,12 +33,9 @@ export function Trial({ manifest, name, groups }: TrialProps) {
   if (group === undefined) return null
   const start = async (): Promise<void> => {
     const manifests = [{ file: 'draft', text: manifest }, ...changeOf(group, name)]
-    setProblem(undefined)
+
     setId(undefined)
-    await send<RehearsalView>('POST', '/rehearsals', { body: { manifests, seeds: SEEDS } }).then(
-      started => setId(started.id),
-      (thrown: unknown) => setProblem(problemOf(thrown)),
-    )
+    setId((await send<RehearsalView>('POST', '/rehearsals', { body: { manifests, seeds: SEEDS } })).id)
   }
   const choose = (next: string): void => {
     setChosen(next)
@@ -50,19 +48,12 @@ export function Trial({ manifest, name, groups }: TrialProps) {
         affected.
       </p>
       <p class="fields">
-        <label>
-          Group{' '}
-          <select value={group.name} onChange={event => choose(event.currentTarget.value)}>
-            {groups.map(one => (
-              <option key={one.name}>{one.name}</option>
-            ))}
-          </select>
-        </label>
-        <button type="button" onClick={start} disabled={data?.state === 'running'}>
+        <Select label="Group" value={group.name} choices={groups.map(one => one.name)} choose={choose} />
+        <button type="button" onClick={() => attempt(start)} disabled={data?.state === 'running'}>
           Rehearse
         </button>
       </p>
-      {problem !== undefined && <ProblemNotice problem={problem} />}
+      {notice}
       {data !== undefined && <Outcome rehearsal={data} />}
     </Panel>
   )

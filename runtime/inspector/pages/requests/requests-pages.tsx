@@ -10,7 +10,7 @@ import { Action, OnlyNow } from '../../parts/action.tsx'
 import { Redacted } from '../../parts/redacted.tsx'
 import { EntryChanges } from '../../parts/diff.tsx'
 import { Evidence } from '../../parts/evidence.tsx'
-import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
+import { Heading, Loaded, Panel, Warnings } from '../../parts/panel.tsx'
 import { LongTable } from '../../parts/table.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Age, Time } from '../../parts/time.tsx'
@@ -143,23 +143,15 @@ function Effect({ request }: { readonly request: RequestView }) {
       <Loaded of={diff}>
         {({ sets, documents = [], hidden = [], warnings = [] }) => (
           <>
-            {warnings.map(warning => (
-              <p key={warning} class="note warn">
-                {warning}
-              </p>
-            ))}
-            {sets.map(({ path, changes }) => (
-              <section key={path}>
-                <h3>{path}</h3>
-                <EntryChanges changes={changes} />
-              </section>
-            ))}
-            {documents.map(({ address, changes }) => (
-              <section key={address}>
-                <h3>{address}</h3>
-                <EntryChanges changes={changes} />
-              </section>
-            ))}
+            <Warnings of={warnings} />
+            {[...sets.map(({ path, changes }) => ({ address: path, changes })), ...documents].map(
+              ({ address, changes }) => (
+                <section key={address}>
+                  <h3>{address}</h3>
+                  <EntryChanges changes={changes} />
+                </section>
+              ),
+            )}
             {hidden.length > 0 && (
               <p class="quiet">
                 The effective changes for {hidden.join(', ')} are hidden, because you cannot read all of their
@@ -221,10 +213,15 @@ function Steps({ request }: { readonly request: RequestView }) {
   const reasonBody = reason === '' ? {} : { reason }
   const isReviewed = state === 'pending-review' || state === 'approved'
   const reach = useReachOf(request)
-  const step = (name: string, body: object) => () =>
-    send('POST', `/requests/${encodeURIComponent(id)}/${name}`, { body })
   const quoted = reason === '' ? '' : ` --reason '${reason.replaceAll("'", `'\\''`)}'`
-  const common = { object: 'this request' }
+  const step = (verb: string, body: object, flags = '') => ({
+    verb,
+    object: 'this request',
+    command: `konor request ${verb} ${id}${flags}`,
+    act: () => send('POST', `/requests/${encodeURIComponent(id)}/${verb}`, { body }),
+  })
+  const wrongState = `the request’s state is ${state}`
+  const unreviewed = isReviewed ? undefined : wrongState
   return (
     <Panel title="Actions">
       <label>
@@ -240,68 +237,36 @@ function Steps({ request }: { readonly request: RequestView }) {
       <div class="actions">
         {!isReviewed && (
           <Action
-            {...common}
-            verb="submit"
+            {...step('submit', reasonBody)}
             unless={
               unless.submit ??
               (plan.digest === null && state === 'draft' ? 'the request has errors' : undefined)
             }
             effect="The request goes to the Namespace’s publishers for review."
-            command={`konor request submit ${id}`}
-            act={step('submit', reasonBody)}
           />
         )}
         <Action
-          {...common}
-          verb="approve"
-          unless={unless.approve ?? (isReviewed ? undefined : `the request’s state is ${state}`)}
+          {...step('approve', { ...reasonBody, digest: plan.digest }, quoted)}
+          unless={unless.approve ?? unreviewed}
           effect={`You approve this exact plan. ${reach}`}
-          command={`konor request approve ${id}${quoted}`}
-          act={step('approve', { ...reasonBody, digest: plan.digest })}
         />
         <Action
-          {...common}
-          verb="publish"
-          unless={unless.publish ?? (state === 'approved' ? undefined : `the request’s state is ${state}`)}
+          {...step('publish', {})}
+          unless={unless.publish ?? (state === 'approved' ? undefined : wrongState)}
           effect={reach}
-          command={`konor request publish ${id}`}
-          act={step('publish', {})}
         />
-        <Endings {...{ id, state, unless, quoted }} end={name => step(name, reasonBody)()} />
+        <Action
+          {...step('reject', reasonBody, quoted)}
+          unless={unless.reject ?? unreviewed}
+          effect="The request returns to its author and loses its approvals."
+        />
+        <Action
+          {...step('withdraw', reasonBody, quoted)}
+          isGrave
+          unless={unless.withdraw}
+          effect="The request closes, and none of its changes are applied."
+        />
       </div>
     </Panel>
-  )
-}
-
-interface EndingsProps {
-  readonly id: string
-  readonly state: RequestView['state']
-  readonly unless: NonNullable<RequestView['unless']>
-  readonly quoted: string
-  readonly end: (name: string) => Promise<unknown>
-}
-
-function Endings({ id, state, unless, quoted, end }: EndingsProps) {
-  const isReviewed = state === 'pending-review' || state === 'approved'
-  return (
-    <>
-      <Action
-        object="this request"
-        verb="reject"
-        unless={unless.reject ?? (isReviewed ? undefined : `the request’s state is ${state}`)}
-        effect="The request returns to its author and loses its approvals."
-        command={`konor request reject ${id}${quoted}`}
-        act={() => end('reject')}
-      />
-      <Action
-        object="this request"
-        verb="withdraw"
-        isGrave
-        unless={unless.withdraw}
-        effect="The request closes, and none of its changes are applied."
-        command={`konor request withdraw ${id}${quoted}`}
-        act={() => end('withdraw')}
-      />
-    </>
   )
 }

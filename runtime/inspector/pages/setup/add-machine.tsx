@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from 'preact/hooks'
+import { useState } from 'preact/hooks'
 import type { GroupView, NewToken, NodeView, TokenView } from '../../../core/contract/views.ts'
 import { useAll } from '../../app/list.ts'
 import { navigate, useRoute, withQuery } from '../../app/route.ts'
@@ -8,10 +8,10 @@ import { useBlockerAt } from '../../data/session.ts'
 import { useUnsent } from '../../data/unsent.ts'
 import { Action } from '../../parts/action.tsx'
 import { DOTS, Field, Form, SecretText, useOneTimeSecret, wordsIn } from '../../parts/form.tsx'
-import { Loaded } from '../../parts/panel.tsx'
+import { Loaded, FocusedHeading } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Time } from '../../parts/time.tsx'
-import { plural } from '../../parts/format-text.ts'
+import { plural, nodeHref } from '../../parts/format-text.ts'
 import { labelBindingOf, isLoopback, joinCommand, type Machine, joinProblem } from './join-command.ts'
 
 interface CreatedToken extends NewToken {
@@ -120,7 +120,7 @@ function GroupField({ group, groups }: { readonly group: string; readonly groups
       set={name => navigate(withQuery(route, { group: name }), { replace: true })}
       choices={[
         ...(group === '' ? [['', 'choose a group'] as const] : []),
-        ...groups.map(one => [one, one] as const),
+        ...groups,
         [BY_LABELS, 'all groups that select the node’s labels'],
       ]}
     />
@@ -130,17 +130,14 @@ function GroupField({ group, groups }: { readonly group: string; readonly groups
 function JoinCommand({ made: { id, token, address, group, machine } }: { readonly made: CreatedToken }) {
   const tokens = useAll<TokenView>('/tokens', { isOpen: () => true })
   const known = tokens.data?.items.find(one => one.id === id)
-  const heading = useRef<HTMLHeadingElement>(null)
-  // On a narrow screen, this section is below the form and out of view.
-  useEffect(() => heading.current?.focus(), [])
   const isGood = known === undefined || known.state === 'active'
   return (
     <section class="review" aria-label="Join command">
-      <h2 ref={heading} tabIndex={-1}>
+      <FocusedHeading>
         {isGood
           ? 'Run this command on the node'
           : `This token is ${known.state === 'exhausted' ? 'used up' : known.state}`}
-      </h2>
+      </FocusedHeading>
       {isGood && (
         <>
           <SecretText
@@ -205,7 +202,7 @@ function RevokeToken({ token: { id, expiresAt } }: { readonly token: TokenView }
 }
 
 function Joined({ name, group }: { readonly name: string; readonly group: string | undefined }) {
-  const path = `/nodes/${encodeURIComponent(name)}`
+  const path = nodeHref(name)
   const activeIn = (node: NodeView | undefined): number | null =>
     node?.groups.find(one => one.group === group)?.active ?? null
   const { data } = useResource<NodeView>(path, {

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact'
-import { useEffect, useRef, useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import type { DiffView } from '../../../core/contract/views.ts'
 import type { JobView } from '../../../core/contract/views.ts'
 import { navigate } from '../../app/route.ts'
@@ -8,6 +8,7 @@ import { EntryChanges } from '../../parts/diff.tsx'
 import { Form, SecretText } from '../../parts/form.tsx'
 import { plural } from '../../parts/format-text.ts'
 import { redactedDocument, type Declared } from './documents.ts'
+import { FocusedHeading, Warnings } from '../../parts/panel.tsx'
 
 /** Longer changes are collapsed, so that the button below them stays in view. */
 const FEW_CHARACTERS = 600
@@ -65,8 +66,6 @@ export function Declare(props: DeclareProps) {
 
 function Review(props: DeclareProps & { readonly apiPath: string; readonly diff: DiffView | undefined }) {
   const { document, href, apiPath, effect, done, diff } = props
-  const heading = useRef<HTMLHeadingElement>(null)
-  useEffect(() => heading.current?.focus(), [])
   const apply = async (): Promise<void> => {
     // An apply overwrites an existing resource, and another user may have taken the name since the review.
     await refuseTaken(document, apiPath)
@@ -80,9 +79,7 @@ function Review(props: DeclareProps & { readonly apiPath: string; readonly diff:
   }
   return (
     <section class="review" aria-label="Review changes">
-      <h2 ref={heading} tabIndex={-1}>
-        Review changes
-      </h2>
+      <FocusedHeading>Review changes</FocusedHeading>
       <Form label={diff === undefined ? 'Submit request' : 'Apply'} act={apply}>
         <div>
           <p>
@@ -102,11 +99,7 @@ function Review(props: DeclareProps & { readonly apiPath: string; readonly diff:
               <EntryChanges changes={changes} />
             </details>
           ))}
-          {diff?.warnings?.map(warning => (
-            <p class="note warn" key={warning}>
-              {warning}
-            </p>
-          ))}
+          <Warnings of={diff?.warnings} />
         </div>
       </Form>
     </section>

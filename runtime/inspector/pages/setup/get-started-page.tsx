@@ -6,6 +6,7 @@ import { AddMachine } from './add-machine.tsx'
 import { NewGroup } from './new-group.tsx'
 import { NewPolicy } from './new-policy.tsx'
 import { NewSet } from './new-set.tsx'
+import { StepLink } from '../../parts/links.tsx'
 
 /** In the order in which a new user needs them. */
 const STEPS = [
@@ -71,9 +72,7 @@ export function GetStartedPage() {
               <p>{about}</p>
               <p class="quiet">{existingText(existing[step])}</p>
             </div>
-            <a class="step-link" href={`/begin/${step}`} data-now>
-              {link}
-            </a>
+            <StepLink href={`/begin/${step}`}>{link}</StepLink>
           </li>
         ))}
       </ol>

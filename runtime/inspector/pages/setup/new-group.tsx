@@ -3,7 +3,7 @@ import { useAll } from '../../app/list.ts'
 import { useStoredDraft } from '../../data/stored-drafts.ts'
 import { Field, wordsIn } from '../../parts/form.tsx'
 import { Loaded } from '../../parts/panel.tsx'
-import { capital } from '../../parts/format-text.ts'
+import { capital, groupHref } from '../../parts/format-text.ts'
 import { Declare } from './declare.tsx'
 import { documentOf } from './documents.ts'
 
@@ -47,7 +47,7 @@ function GroupForm({ paths }: { readonly paths: readonly string[] }) {
   return (
     <Declare
       document={documentOf('Group', { name }, { sets, policy, ...(processes.length > 0 && { processes }) })}
-      href={`/groups/${encodeURIComponent(name)}`}
+      href={groupHref(name)}
       lacks={name === '' ? 'enter a name' : sets.length === 0 ? 'add at least one ConfigSet' : undefined}
       effect={`This creates the group ${name} with policy ${policy}. The group starts without nodes.`}
       done={() => keep(undefined)}
@@ -58,10 +58,7 @@ function GroupForm({ paths }: { readonly paths: readonly string[] }) {
         hint="If several ConfigSets have the same key, the last one wins."
         value=""
         set={path => path !== '' && change({ sets: [...sets, path] })}
-        choices={[
-          ['', free.length === 0 ? 'all ConfigSets are added' : 'add a ConfigSet'],
-          ...free.map(path => [path, path] as const),
-        ]}
+        choices={[['', free.length === 0 ? 'all ConfigSets are added' : 'add a ConfigSet'], ...free]}
       />
       {sets.length > 0 && (
         <ol class="form-layers" aria-label="Selected ConfigSets">
@@ -89,7 +86,7 @@ function GroupForm({ paths }: { readonly paths: readonly string[] }) {
         }
         value={policy}
         set={text => change({ policy: text })}
-        choices={policies.map(one => [one.name, one.name] as const)}
+        choices={policies.map(one => one.name)}
       />
       <Field
         label="Processes"

@@ -125,7 +125,7 @@ function OptionField({ option: { name, about, choices, fallback }, value, set }:
       {...{ hint, value, set }}
       label={name}
       example={fallback}
-      choices={choices && [unset, ...choices.map(one => [one, one] as const)]}
+      choices={choices && [unset, ...choices]}
     />
   )
 }

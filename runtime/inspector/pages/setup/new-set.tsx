@@ -7,6 +7,7 @@ import { namesText, pathHref, plural } from '../../parts/format-text.ts'
 import { isTypedSecret, type TypedText, VALUE_TYPES, type ValueType, valueOf } from '../config/typed-value.ts'
 import { Declare } from './declare.tsx'
 import { documentOf } from './documents.ts'
+import { Options } from '../../parts/inputs.tsx'
 
 interface Row extends TypedText {
   readonly key: string
@@ -129,9 +130,7 @@ function EntryRow({ row, number, edit, remove }: EntryRowProps) {
         value={row.type}
         onChange={event => edit({ ...row, type: event.currentTarget.value as ValueType })}
       >
-        {VALUE_TYPES.map(type => (
-          <option key={type}>{type}</option>
-        ))}
+        <Options of={VALUE_TYPES} />
       </select>
       <button type="button" aria-label={`Remove key ${number}`} onClick={remove}>
         Remove

@@ -6,7 +6,7 @@ import { useResource } from '../../data/resource.ts'
 import { Action, OnlyNow } from '../../parts/action.tsx'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
-import { type Column, LongTable, Table } from '../../parts/table.tsx'
+import { type Column, LongTable, Table, ListTable } from '../../parts/table.tsx'
 import { Age, Time } from '../../parts/time.tsx'
 import { addressHref, commitText, namesText, offerHref, plural } from '../../parts/format-text.ts'
 
@@ -61,19 +61,14 @@ export function SourcesPage() {
 function SourcesList() {
   const sources = useAll<SourceView>('/sources', ALWAYS)
   return (
-    <Loaded of={sources}>
-      {({ items, next }) => (
-        <LongTable
-          caption="Sources"
-          empty="No sources yet. A Source syncs offers, rules, schemas, teams and policies from a Git repository or folder. Create one with konor apply -f FILE."
-          keyOf={({ name }) => name}
-          wordsOf={({ name, status }) => `${name} ${status.state}`}
-          isAll={next === null}
-          rows={items}
-          columns={columns}
-        />
-      )}
-    </Loaded>
+    <ListTable
+      of={sources}
+      caption="Sources"
+      empty="No sources yet. A Source syncs offers, rules, schemas, teams and policies from a Git repository or folder. Create one with konor apply -f FILE."
+      keyOf={({ name }) => name}
+      wordsOf={({ name, status }) => `${name} ${status.state}`}
+      columns={columns}
+    />
   )
 }
 
