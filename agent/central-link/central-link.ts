@@ -1,7 +1,7 @@
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Generation } from '../../actors/vocabulary/revision.ts'
-import { type BlobFetcher, createBlobFetcher } from '../../runtime/network/links/blob-transfer.ts'
+import { BlobFetcher } from '../../runtime/network/links/blob-transfer.ts'
 import { ReceivedDeltas } from '../../runtime/network/links/bundle-delta.ts'
 import { type KeptLink, keepLinked } from '../../runtime/network/links/keep-linked.ts'
 import type { Link, LinkHandler } from '../../runtime/network/links/link.ts'
@@ -32,7 +32,7 @@ export type CentralLinkStatus = 'down' | 'joining' | 'up'
 /** The agent's side of the link to central. It reconnects forever, with one session per connection. */
 export class CentralLink {
   readonly #options: CentralLinkOptions
-  readonly #fetcher: BlobFetcher = createBlobFetcher()
+  readonly #fetcher = new BlobFetcher()
   readonly #reporter: Reporter
   readonly #outages: OutageLog
   readonly #keyRequests: ValueKeyRequests

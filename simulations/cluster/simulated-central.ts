@@ -1,7 +1,7 @@
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { type ComposedCentral, composeCentral } from '../../runtime/server/central/compose-central.ts'
 import type { Closers, ComposeOptions } from '../../runtime/server/central/compose-options.ts'
-import { composeReplica, type Replica } from '../../runtime/server/central/compose-replica.ts'
+import { Replica } from '../../runtime/server/central/compose-replica.ts'
 import type { ClusterKeys } from '../../runtime/server/central/keys/cluster-keys.ts'
 import type { Caller } from '../../runtime/core/contract/caller.ts'
 import type { Control } from '../../runtime/core/contract/control.ts'
@@ -207,7 +207,7 @@ export class SimulatedCentral {
 
   #share(program: Program, log: SharedLog): void {
     const { name, world } = program.machine
-    this.#replica = composeReplica({
+    this.#replica = new Replica({
       ...this.#parts(program),
       journal: log.openFor(program),
       name,

@@ -10,10 +10,7 @@ import {
   OFFLINE_AFTER_MS,
   SUSPECT_AFTER_MS,
 } from '../../runtime/server/central/membership/detection-bound.ts'
-import {
-  createLivenessMonitor,
-  type LivenessMonitor,
-} from '../../runtime/server/central/link-host/liveness-monitor.ts'
+import { LivenessMonitor } from '../../runtime/server/central/link-host/liveness-monitor.ts'
 import { type ObservedTime, observedTimeFor } from '../../runtime/server/central/link-host/observed-time.ts'
 import { pureSteps } from '../../runtime/core/leader/pure-steps.ts'
 import { createLeader } from '../../runtime/core/leader/create-leader.ts'
@@ -115,7 +112,7 @@ export class ModelledCentral {
     startStepRunner({ leader, executors, clock, random, logger, faults })
     this.#time = observedTimeFor(clock, HEARTBEAT_MS)
     this.#feed = new DesiredStateFeed({ leader, proofs: PROOFS, faults, logger, sendGroups: () => true })
-    this.#liveness = createLivenessMonitor({
+    this.#liveness = new LivenessMonitor({
       ...TIMES,
       leader,
       clock,

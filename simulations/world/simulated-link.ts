@@ -2,10 +2,10 @@ import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import {
   handlerFailed,
   type Link,
-  LINK_MESSAGE_BYTES_MAX,
   LINK_QUEUE_BYTES_MAX,
   type LinkHandler,
   type PublicKey,
+  refuseOversized,
 } from '../../runtime/network/links/link.ts'
 import type { Network } from './network.ts'
 import { Pipe } from './pipe.ts'
@@ -80,11 +80,7 @@ export class SimulatedLink implements Link {
   }
 
   send(message: Uint8Array): boolean {
-    if (message.length > LINK_MESSAGE_BYTES_MAX)
-      throw new KonorError(
-        'KONOR_LINK_OVERSIZED',
-        `a message of ${message.length} bytes exceeds the limit of ${LINK_MESSAGE_BYTES_MAX}: send it in chunks`,
-      )
+    refuseOversized(message)
     const peer = this.#peer
     if (this.#isClosing || !this.#owner.isAlive || peer === undefined) return true
     if (this.#unreadBytes + message.length > LINK_QUEUE_BYTES_MAX) return false
@@ -213,9 +209,7 @@ export class SimulatedLink implements Link {
 
   #release(): void {
     if (this.#waiting.length === 0) return
-    const waiting = this.#waiting
-    this.#waiting = []
-    for (const resolve of waiting) resolve()
+    for (const resolve of this.#waiting.splice(0)) resolve()
   }
 }
 

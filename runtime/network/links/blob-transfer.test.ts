@@ -6,7 +6,7 @@ import {
   BLOB_TRANSFERS_WAITING_MAX,
   BLOB_WINDOW_CHUNKS,
   BLOBS_OFFERED_MAX,
-  createBlobFetcher,
+  BlobFetcher,
   createBlobServer,
   LINK_FETCHES_MAX,
 } from './blob-transfer.ts'
@@ -44,7 +44,7 @@ async function createWorld(blobs: readonly Uint8Array[], cutAfter: readonly numb
       },
     }),
   })
-  const fetcher = createBlobFetcher()
+  const fetcher = new BlobFetcher()
   const cuts = [...cutAfter]
   let chunks = 0
   let ended = false
@@ -109,7 +109,7 @@ test('blobs of any size arrive intact, and a broken link loses only the chunks i
 
 test('a 16 MiB bundle is requested a few chunks at a time', async t => {
   const { bytes, digest } = blobOf(16 * 1024 * 1024)
-  const fetcher = createBlobFetcher()
+  const fetcher = new BlobFetcher()
   const requested: number[] = []
   fetcher.linkUp({ send: message => requested.push(fetchOf(message).offset) > 0, drained: async () => {} })
   const result = fetcher.fetch(digest, bytes.length)
@@ -129,7 +129,7 @@ test('corruption, a wrong size and a rejection each fail the transfer with their
   const { bytes, digest } = blobOf(1_000)
   const link = { send: () => true, drained: async () => {} }
   const attempt = () => {
-    const fetcher = createBlobFetcher()
+    const fetcher = new BlobFetcher()
     fetcher.linkUp(link)
     return { fetcher, result: fetcher.fetch(digest, bytes.length) }
   }
@@ -164,7 +164,7 @@ test('a missing blob is rejected immediately', async t => {
 })
 
 test('limits concurrent transfers and deduplicates fetches of the same blob', async t => {
-  const fetcher = createBlobFetcher()
+  const fetcher = new BlobFetcher()
   const requested: Digest[] = []
   fetcher.linkUp({ send: message => requested.push(fetchOf(message).digest) > 0, drained: async () => {} })
   const digests = Array.from({ length: BLOB_TRANSFERS_MAX + BLOB_TRANSFERS_WAITING_MAX }, (_, index) =>
@@ -181,7 +181,7 @@ test('limits concurrent transfers and deduplicates fetches of the same blob', as
 
 test('both sides wait on a full queue and resume when it drains', async t => {
   const { bytes, digest } = blobOf(10)
-  const fetcher = createBlobFetcher()
+  const fetcher = new BlobFetcher()
   const latch = createLatch()
   const requests: FetchMessage[] = []
   fetcher.linkUp({
@@ -216,7 +216,7 @@ test('both sides wait on a full queue and resume when it drains', async t => {
 
 test('ignores duplicate or out-of-order chunks, and a full link that breaks does not block the next', async t => {
   const { bytes, digest } = blobOf(3 * LINK_CHUNK_BYTES)
-  const fetcher = createBlobFetcher()
+  const fetcher = new BlobFetcher()
   fetcher.linkUp({ send: () => false, drained: () => new Promise(() => {}) })
   const result = fetcher.fetch(digest, bytes.length)
   fetcher.linkDown()
@@ -287,7 +287,7 @@ function createLatch() {
 }
 
 test('serves unsolicited blobs without a link, up to the cache limit', async t => {
-  const fetcher = createBlobFetcher()
+  const fetcher = new BlobFetcher()
   for (let size = 1; size <= BLOBS_OFFERED_MAX + 1; size++) fetcher.offer(blobOf(size).bytes)
   t.deepEqual(await fetcher.fetch(blobOf(2).digest, 2), blobOf(2).bytes)
   const dropped = fetcher.fetch(blobOf(1).digest, 1)

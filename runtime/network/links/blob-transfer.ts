@@ -18,24 +18,6 @@ export const BLOB_TRANSFERS_WAITING_MAX = 1_024
 /** Maximum number of unsolicited blobs retained for a later `fetch`. The oldest is evicted first. */
 export const BLOBS_OFFERED_MAX = 64
 
-export interface BlobFetcher {
-  /**
-   * Fetches a blob and verifies its digest. Waits for a link, resumes when the link is replaced, and joins a running
-   * transfer of the same blob. Rejects with `KONOR_LINK_BLOB_REFUSED`, `…_DAMAGED`, `…_BUSY` or `…_ABORTED`.
-   */
-  fetch(digest: Digest, sizeBytes: number): Promise<Uint8Array>
-  /** Stores a small unsolicited blob, so that its next `fetch` needs no transfer. */
-  offer(bytes: Uint8Array): void
-  /** Cancels the transfer of a blob that is no longer needed. */
-  abort(digest: Digest): void
-  /** Requests the missing chunks over a new link. */
-  linkUp(link: Pick<Link, 'send' | 'drained'>): void
-  linkDown(): void
-  onChunk(message: ChunkMessage): void
-  /** Returns true if the rejection concerns a transfer of this fetcher. */
-  onRefused(message: Refused): boolean
-}
-
 interface Transfer {
   readonly digest: Digest
   readonly sizeBytes: number
@@ -51,17 +33,17 @@ interface Transfer {
 }
 
 /** Creates the fetching side of blob transfers, for an agent's single current link. */
-export function createBlobFetcher(): BlobFetcher {
-  return new Fetcher()
-}
-
-class Fetcher implements BlobFetcher {
+export class BlobFetcher {
   /** In `fetch` order. The first `BLOB_TRANSFERS_MAX` are active. */
   readonly #transfers = new Map<Digest, Transfer>()
   readonly #offered = new Map<Digest, Uint8Array>()
   #link: Pick<Link, 'send' | 'drained'> | undefined
   #isWaitingForDrain = false
 
+  /**
+   * Fetches a blob and verifies its digest. Waits for a link, resumes when the link is replaced, and joins a running
+   * transfer of the same blob. Rejects with `KONOR_LINK_BLOB_REFUSED`, `…_DAMAGED`, `…_BUSY` or `…_ABORTED`.
+   */
   fetch(digest: Digest, sizeBytes: number): Promise<Uint8Array> {
     const offered = this.#offered.get(digest)
     this.#offered.delete(digest)
@@ -76,6 +58,7 @@ class Fetcher implements BlobFetcher {
     return transfer.result
   }
 
+  /** Stores a small unsolicited blob, so that its next `fetch` needs no transfer. */
   offer(bytes: Uint8Array): void {
     // Copy, to avoid retaining the buffer of the whole message.
     this.#offered.set(digestOfBytes(bytes), new Uint8Array(bytes))
@@ -83,12 +66,14 @@ class Fetcher implements BlobFetcher {
     if (oldest !== undefined && this.#offered.size > BLOBS_OFFERED_MAX) this.#offered.delete(oldest)
   }
 
+  /** Cancels the transfer of a blob that is no longer needed. */
   abort(digest: Digest): void {
     const transfer = this.#transfers.get(digest)
     if (transfer === undefined) return
     this.#end(transfer, new KonorError('KONOR_LINK_BLOB_ABORTED', `the transfer of ${digest} was stopped`))
   }
 
+  /** Requests the missing chunks over a new link. */
   linkUp(link: Pick<Link, 'send' | 'drained'>): void {
     this.#link = link
     this.#isWaitingForDrain = false
@@ -117,6 +102,7 @@ class Fetcher implements BlobFetcher {
     this.#end(transfer, isWhole ? undefined : damaged(transfer, 'digest mismatch'))
   }
 
+  /** Returns true if the rejection concerns a transfer of this fetcher. */
   onRefused(message: Refused): boolean {
     const transfer = message.about === undefined ? undefined : this.#transfers.get(message.about as Digest)
     if (transfer === undefined) return false

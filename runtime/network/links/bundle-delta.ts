@@ -5,6 +5,7 @@ import { decodeCbor } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
 import { LINK_DELTA_BYTES_MAX } from './message-bounds.ts'
+import { setNewest } from '../../lib/ports/bounded-map.ts'
 
 /** Turns the bundle `base` into the bundle `target`. */
 export interface BundleDelta {
@@ -38,11 +39,9 @@ export class ReceivedDeltas {
 
   add(deltas: readonly BundleDelta[]): void {
     for (const delta of deltas) {
-      this.#byTarget.delete(delta.target)
       // Copy, to avoid retaining the buffer of the whole message.
-      this.#byTarget.set(delta.target, { ...delta, steps: new Uint8Array(delta.steps) })
-      const [oldest] = this.#byTarget.keys()
-      if (oldest !== undefined && this.#byTarget.size > DELTAS_RETAINED_MAX) this.#byTarget.delete(oldest)
+      const copy = { ...delta, steps: new Uint8Array(delta.steps) }
+      setNewest(this.#byTarget, delta.target, copy, DELTAS_RETAINED_MAX)
     }
   }
 

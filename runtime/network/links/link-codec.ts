@@ -116,16 +116,12 @@ const agentDecoders: Decoders<AgentMessage> = {
   'ask-value-keys': fields => ({
     t: 'ask-value-keys',
     group: fields.name('group'),
-    ids: fields.list('ids', LINK_VALUE_KEYS_MAX, (item, path) =>
-      new MessageFields({ id: item }, path).text('id', LINK_TEXT_LENGTH_MAX),
-    ),
+    ids: fields.textList('ids', LINK_VALUE_KEYS_MAX, 'id', LINK_TEXT_LENGTH_MAX),
   }),
   report: fields => ({
     t: 'report',
     seq: fields.integer('seq'),
-    groups: fields.list('groups', LINK_GROUPS_MAX, (item, path) =>
-      decodeGroupReport(new MessageFields(item, path)),
-    ),
+    groups: fields.maps('groups', LINK_GROUPS_MAX, decodeGroupReport),
     ...decodeTrace(fields),
   }),
   ping: fields => ({
@@ -137,16 +133,13 @@ const agentDecoders: Decoders<AgentMessage> = {
   measured: fields => ({
     t: 'measured',
     overMs: fields.integer('overMs'),
-    means: fields.list('means', LINK_MEASURED_MEANS_MAX, (item, path) => {
-      const one = new MessageFields(item, path)
-      return {
-        group: one.name('group'),
-        revision: one.integer('revision', 1),
-        metric: decodeMetric(one),
-        count: one.integer('count', 1),
-        mean: one.number('mean'),
-      }
-    }),
+    means: fields.maps('means', LINK_MEASURED_MEANS_MAX, one => ({
+      group: one.name('group'),
+      revision: one.integer('revision', 1),
+      metric: decodeMetric(one),
+      count: one.integer('count', 1),
+      mean: one.number('mean'),
+    })),
   }),
   apps: decodeApps,
   steered: decodeAppControlResult,
@@ -190,26 +183,24 @@ const centralDecoders: Decoders<CentralMessage> = {
   }),
   centrals: fields => ({
     t: 'centrals',
-    addresses: fields.list('addresses', LINK_CENTRALS_MAX, (item, path) =>
-      new MessageFields({ address: item }, path).text('address', LINK_TEXT_LENGTH_MAX),
-    ),
+    addresses: fields.textList('addresses', LINK_CENTRALS_MAX, 'address', LINK_TEXT_LENGTH_MAX),
   }),
   desire: fields => ({
     t: 'desire',
     desire: fields.map('desire', decodeDesiredState),
     ...(fields.has('proof') ? { proof: fields.bytes('proof', LINK_PROOF_BYTES_MAX) } : {}),
     ...(fields.has('bundle') ? { bundle: fields.bytes('bundle', LINK_INLINE_BUNDLE_BYTES_MAX) } : {}),
-    ...(fields.has('deltas') ? { deltas: fields.list('deltas', LINK_DELTAS_MAX, decodeDelta) } : {}),
+    ...(fields.has('deltas') ? { deltas: fields.maps('deltas', LINK_DELTAS_MAX, decodeDelta) } : {}),
     ...decodeHistory(fields),
     ...decodeTrace(fields),
   }),
   recorded: fields => ({ t: 'recorded', seq: fields.integer('seq') }),
   'value-keys': fields => ({
     t: 'value-keys',
-    keys: fields.list('keys', LINK_VALUE_KEYS_MAX, (item, path) => {
-      const one = new MessageFields(item, path)
-      return { id: one.text('id', LINK_TEXT_LENGTH_MAX), key: decodeKey(one, 'key', VALUE_KEY_BYTES) }
-    }),
+    keys: fields.maps('keys', LINK_VALUE_KEYS_MAX, one => ({
+      id: one.text('id', LINK_TEXT_LENGTH_MAX),
+      key: decodeKey(one, 'key', VALUE_KEY_BYTES),
+    })),
   }),
   steer: decodeAppControl,
   ping: fields => ({ t: 'ping', n: fields.integer('n') }),
@@ -290,8 +281,7 @@ function decodeGroups(fields: MessageFields, name: string): string[] {
   )
 }
 
-function decodeDelta(item: CborValue, path: string): BundleDelta {
-  const fields = new MessageFields(item, path)
+function decodeDelta(fields: MessageFields): BundleDelta {
   const steps = fields.bytes('steps', LINK_DELTA_BYTES_MAX)
   return { base: fields.digest('base'), target: fields.digest('target'), steps }
 }
@@ -311,9 +301,7 @@ function decodeInvitation(fields: MessageFields): GossipInvitation {
     keys: fields.list('keys', LINK_GOSSIP_KEYS_MAX, (item, path) =>
       decodeKey(new MessageFields({ key: item }, path), 'key'),
     ),
-    seeds: fields.list('seeds', LINK_GOSSIP_SEEDS_MAX, (item, path) =>
-      new MessageFields({ seed: item }, path).text('seed', LINK_TEXT_LENGTH_MAX),
-    ),
+    seeds: fields.textList('seeds', LINK_GOSSIP_SEEDS_MAX, 'seed', LINK_TEXT_LENGTH_MAX),
     ...(fields.has('post') ? { post: fields.map('post', decodeEnvelopeDelivery) } : {}),
   }
 }
@@ -322,8 +310,7 @@ function decodeEnvelopeDelivery(fields: MessageFields): EnvelopeDelivery {
   return {
     key: decodeKey(fields, 'key'),
     issue: fields.map('issue', issue => ({ epoch: issue.integer('epoch'), stage: issue.integer('stage') })),
-    parcels: fields.list('parcels', LINK_ENVELOPES_MAX, (item, path) => {
-      const envelope = new MessageFields(item, path)
+    parcels: fields.maps('parcels', LINK_ENVELOPES_MAX, envelope => {
       const label = decodeKey(envelope, 'label', LINK_ENVELOPE_LABEL_BYTES)
       return { label, bytes: envelope.bytes('bytes', LINK_ENVELOPE_BYTES_MAX) }
     }),
@@ -348,10 +335,10 @@ function decodeTrace(fields: MessageFields): { traceparent?: string } {
 function decodeBundleKeys(fields: MessageFields) {
   return fields.has('bundleKeys')
     ? {
-        bundleKeys: fields.list('bundleKeys', LINK_GROUPS_MAX, (item, path) => {
-          const one = new MessageFields(item, path)
-          return { group: one.name('group'), key: decodeKey(one, 'key') }
-        }),
+        bundleKeys: fields.maps('bundleKeys', LINK_GROUPS_MAX, one => ({
+          group: one.name('group'),
+          key: decodeKey(one, 'key'),
+        })),
       }
     : {}
 }

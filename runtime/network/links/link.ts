@@ -121,3 +121,10 @@ export function handlerFailed(thrown: unknown): Error {
   if (isKonorError(thrown)) return thrown
   return new KonorError('KONOR_LINK_HANDLER', 'cannot handle a message from the peer', { cause: thrown })
 }
+
+/** Throws `KONOR_LINK_OVERSIZED` for a message that no link can carry. */
+export function refuseOversized({ length }: Uint8Array): void {
+  if (length <= LINK_MESSAGE_BYTES_MAX) return
+  const message = `a message of ${length} bytes exceeds the limit of ${LINK_MESSAGE_BYTES_MAX}: send it in chunks`
+  throw new KonorError('KONOR_LINK_OVERSIZED', message)
+}

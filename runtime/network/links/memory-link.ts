@@ -4,13 +4,13 @@ import {
   type DialOptions,
   handlerFailed,
   type Link,
-  LINK_MESSAGE_BYTES_MAX,
   LINK_QUEUE_BYTES_MAX,
   type LinkHandler,
   type LinkServer,
   type LinkTransport,
   type ListenOptions,
   type PublicKey,
+  refuseOversized,
 } from './link.ts'
 
 export interface MemoryTransportOptions {
@@ -146,11 +146,7 @@ class MemoryLink implements Link {
   }
 
   send(message: Uint8Array): boolean {
-    if (message.length > LINK_MESSAGE_BYTES_MAX)
-      throw new KonorError(
-        'KONOR_LINK_OVERSIZED',
-        `a message of ${message.length} bytes exceeds the limit of ${LINK_MESSAGE_BYTES_MAX}: send it in chunks`,
-      )
+    refuseOversized(message)
     const { peer } = this
     if (this.#closing || peer === undefined) return true
     if (peer.#inboxBytes + message.length > LINK_QUEUE_BYTES_MAX) return false
@@ -218,8 +214,6 @@ class MemoryLink implements Link {
   }
 
   #release(): void {
-    const waiting = this.#waiting
-    this.#waiting = []
-    for (const resolve of waiting) resolve()
+    for (const resolve of this.#waiting.splice(0)) resolve()
   }
 }

@@ -127,6 +127,18 @@ export class MessageFields {
     return (value as CborValue[]).map((item, index) => read(item, `${this.#path}/${name}/${index}`))
   }
 
+  /** Reads a list whose items are maps. */
+  maps<T>(name: string, countMax: number, read: (fields: MessageFields) => T): T[] {
+    return this.list(name, countMax, (item, path) => read(new MessageFields(item, path)))
+  }
+
+  /** Reads a list of strings. Errors call an item `itemName`. */
+  textList(name: string, countMax: number, itemName: string, lengthMax: number): string[] {
+    return this.list(name, countMax, (item, path) =>
+      new MessageFields({ [itemName]: item }, path).text(itemName, lengthMax),
+    )
+  }
+
   map<T>(name: string, read: (fields: MessageFields) => T): T {
     return read(new MessageFields(this.#get(name) ?? null, `${this.#path}/${name}`))
   }
@@ -169,9 +181,7 @@ export function decodeDesiredState(fields: MessageFields): DesiredState {
     ...(fields.has('applyTimeoutMs') ? { applyTimeoutMs: fields.integer('applyTimeoutMs') } : {}),
     ...(fields.has('processes')
       ? {
-          processes: fields.list('processes', LINK_PROGRAMS_MAX, (item, path) =>
-            new MessageFields({ name: item }, path).text('name', LINK_TEXT_LENGTH_MAX),
-          ),
+          processes: fields.textList('processes', LINK_PROGRAMS_MAX, 'name', LINK_TEXT_LENGTH_MAX),
         }
       : {}),
     retry: fields.integer('retry'),
@@ -219,9 +229,7 @@ export function decodeGroupReport(fields: MessageFields): GroupReport {
     processes: fields.integer('processes'),
     ...(fields.has('programs')
       ? {
-          programs: fields.list('programs', LINK_PROGRAMS_MAX, (item, path) =>
-            decodeProgram(new MessageFields(item, path)),
-          ),
+          programs: fields.maps('programs', LINK_PROGRAMS_MAX, decodeProgram),
         }
       : {}),
   }
@@ -238,12 +246,10 @@ function decodeProgram(fields: MessageFields): ProcessReport {
     ...(fields.has('baking') ? { baking: fields.boolean('baking') } : {}),
     ...(fields.has('restarts') ? { restarts: fields.integer('restarts') } : {}),
     ...(fields.has('crashes') ? { crashes: fields.integer('crashes') } : {}),
-    ...(fields.has('drifted') ? { drifted: fields.list('drifted', DRIFTED_FILES_MAX, decodePath) } : {}),
+    ...(fields.has('drifted')
+      ? { drifted: fields.textList('drifted', DRIFTED_FILES_MAX, 'path', DRIFTED_PATH_LENGTH_MAX) }
+      : {}),
   }
-}
-
-function decodePath(path: CborValue, place: string): string {
-  return new MessageFields({ path }, place).text('path', DRIFTED_PATH_LENGTH_MAX)
 }
 
 function decodeProgress(fields: MessageFields): Progress {
@@ -269,14 +275,11 @@ export function decodeFollowed(fields: MessageFields): Pick<AgentHello, 'history
   const history = fields.nullable('history', name => fields.map(name, decodeMark))
   const borrowed = !fields.has('borrowed')
     ? []
-    : fields.list('borrowed', LINK_RUNS_MAX, (item, path) => {
-        const one = new MessageFields(item, path)
-        return {
-          group: one.name('group'),
-          revision: one.integer('revision', 1),
-          digest: one.digest('digest'),
-        }
-      })
+    : fields.maps('borrowed', LINK_RUNS_MAX, one => ({
+        group: one.name('group'),
+        revision: one.integer('revision', 1),
+        digest: one.digest('digest'),
+      }))
   const known = { history, ...(borrowed.length === 0 ? {} : { borrowed }) }
   if (!fields.has('met')) return known
   const met = fields.map('met', one => ({
@@ -292,9 +295,7 @@ export function decodeClaim(fields: MessageFields): Claim {
 }
 
 export function decodeRuns(fields: MessageFields): RunsMessage {
-  const groups = fields.list('groups', LINK_RUNS_MAX, (item, path) =>
-    decodeRun(new MessageFields(item, path)),
-  )
+  const groups = fields.maps('groups', LINK_RUNS_MAX, decodeRun)
   return { t: 'runs', groups, isLast: fields.boolean('isLast') }
 }
 
@@ -316,20 +317,17 @@ function decodeRun(fields: MessageFields): GroupRun {
   const proof = fields.map('proof', one => ({
     timeline: one.integer('timeline'),
     epoch: one.integer('epoch'),
-    revision: one.integer('revision', 1),
-    digest: one.digest('digest'),
-    sizeBytes: one.integer('sizeBytes', 0, LINK_BLOB_BYTES_MAX),
+    ...decodeGeneration(one),
     signature: one.bytes('signature', LINK_PROOF_BYTES_MAX),
   }))
   return { ...run, proof }
 }
 
 export function decodeApps(fields: MessageFields): AppsMessage {
-  return { t: 'apps', apps: fields.list('apps', LINK_APPS_MAX, decodeApp) }
+  return { t: 'apps', apps: fields.maps('apps', LINK_APPS_MAX, decodeApp) }
 }
 
-function decodeApp(item: CborValue, path: string): AppReport {
-  const fields = new MessageFields(item, path)
+function decodeApp(fields: MessageFields): AppReport {
   const commit = (name: string): string => fields.text(name, LINK_TEXT_LENGTH_MAX)
   return {
     name: commit('name'),
@@ -337,13 +335,10 @@ function decodeApp(item: CborValue, path: string): AppReport {
     wanted: fields.nullable('wanted', commit),
     applied: fields.nullable('applied', commit),
     reason: commit('reason'),
-    services: fields.list('services', LINK_APP_SERVICES_MAX, (service, place) => {
-      const one = new MessageFields(service, place)
-      return {
-        name: one.text('name', LINK_TEXT_LENGTH_MAX),
-        health: one.text('health', LINK_TEXT_LENGTH_MAX),
-      }
-    }),
+    services: fields.maps('services', LINK_APP_SERVICES_MAX, one => ({
+      name: one.text('name', LINK_TEXT_LENGTH_MAX),
+      health: one.text('health', LINK_TEXT_LENGTH_MAX),
+    })),
   }
 }
 

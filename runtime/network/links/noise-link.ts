@@ -14,10 +14,10 @@ import {
   type KeyPair,
   type Link,
   LINK_FLUSH_TIMEOUT_MS,
-  LINK_MESSAGE_BYTES_MAX,
   LINK_QUEUE_BYTES_MAX,
   type LinkHandler,
   type PublicKey,
+  refuseOversized,
 } from './link.ts'
 import { createSecretStream, type SecretStream } from './secret-stream.ts'
 import type { TcpLimits } from './tcp-limits.ts'
@@ -96,7 +96,7 @@ export class NoiseLink implements Link {
   }
 
   send(message: Uint8Array): boolean {
-    if (message.length > LINK_MESSAGE_BYTES_MAX) throw tooLong(message.length)
+    refuseOversized(message)
     if (this.#closing) return true
     if (this.#unsealedBytes + this.#socket.queuedBytes + message.length > LINK_QUEUE_BYTES_MAX) return false
     this.#seal(KIND_MESSAGE, message)
@@ -230,13 +230,6 @@ export class NoiseLink implements Link {
     this.#resolveClosed(this.#reason)
     this.#options.onClosed(this, this.#reason)
   }
-}
-
-function tooLong(sizeBytes: number): KonorError {
-  return new KonorError(
-    'KONOR_LINK_OVERSIZED',
-    `a message of ${sizeBytes} bytes exceeds the limit of ${LINK_MESSAGE_BYTES_MAX}: send it in chunks`,
-  )
 }
 
 function wrongPeer(cause: Error): KonorError {

@@ -193,9 +193,7 @@ export function decodeFromRunner(bytes: Uint8Array): FromRunner | undefined {
     t,
     task: fields.text('task', TEXT_LENGTH_MAX),
     path: fields.text('path', TEXT_LENGTH_MAX),
-    log: fields.list('log', LOG_LINES_MAX, (line, at) =>
-      new MessageFields({ line }, at).text('line', LOG_LINE_LENGTH_MAX),
-    ),
+    log: fields.textList('log', LOG_LINES_MAX, 'line', LOG_LINE_LENGTH_MAX),
     ...(fields.has('state') && { state: fields.text('state', STATE_LENGTH_MAX) }),
     ...(fields.has('isStateTooLarge') && { isStateTooLarge: fields.boolean('isStateTooLarge') }),
     ...(fields.has('kept') && { kept: fields.text('kept', KEPT_LENGTH_MAX) }),
@@ -216,27 +214,24 @@ function decodeResult(fields: MessageFields): TaskResult {
           replace: counts.integer('replace'),
           destroy: counts.integer('destroy'),
         })),
-        changes: fields.list('changes', PLAN_CHANGES_MAX, decodeChange),
+        changes: fields.maps('changes', PLAN_CHANGES_MAX, decodeChange),
         text: fields.text('text', PLAN_TEXT_LENGTH_MAX),
-        ...(fields.has('notes') && { notes: fields.list('notes', PLAN_NOTES_MAX, decodeNote) }),
+        ...(fields.has('notes') && { notes: fields.maps('notes', PLAN_NOTES_MAX, decodeNote) }),
         ...(fields.has('outputNames') && {
-          outputNames: fields.list('outputNames', OUTPUT_NAMES_MAX, (name, at) =>
-            new MessageFields({ name }, at).text('name', TEXT_LENGTH_MAX),
-          ),
+          outputNames: fields.textList('outputNames', OUTPUT_NAMES_MAX, 'name', TEXT_LENGTH_MAX),
         }),
         ...(fields.has('unmasked') && { unmasked: fields.text('unmasked', STATE_LENGTH_MAX) }),
       }
     case 'done':
       return { is, outputs: fields.bytes('outputs', OUTPUTS_BYTES_MAX) }
     case 'failed':
-      return { is, diagnostics: fields.list('diagnostics', DIAGNOSTICS_MAX, decodeDiagnostic) }
+      return { is, diagnostics: fields.maps('diagnostics', DIAGNOSTICS_MAX, decodeDiagnostic) }
     case 'cut-off':
-      return { is, unknown: fields.list('unknown', PLAN_CHANGES_MAX, decodeChange) }
+      return { is, unknown: fields.maps('unknown', PLAN_CHANGES_MAX, decodeChange) }
   }
 }
 
-function decodeChange(item: CborValue, at: string): ResourceChange {
-  const fields = new MessageFields(item, at)
+function decodeChange(fields: MessageFields): ResourceChange {
   return {
     address: fields.text('address', DIAGNOSTIC_LENGTH_MAX),
     action: fields.oneOf('action', CHANGE_ACTIONS),
@@ -244,8 +239,7 @@ function decodeChange(item: CborValue, at: string): ResourceChange {
   }
 }
 
-function decodeNote(item: CborValue, at: string): PlanNote {
-  const fields = new MessageFields(item, at)
+function decodeNote(fields: MessageFields): PlanNote {
   const kind = fields.text('kind', TEXT_LENGTH_MAX)
   return {
     kind: NOTE_KINDS.find(known => known === kind) ?? 'warning',
@@ -255,8 +249,7 @@ function decodeNote(item: CborValue, at: string): PlanNote {
   }
 }
 
-function decodeDiagnostic(item: CborValue, at: string): Diagnostic {
-  const fields = new MessageFields(item, at)
+function decodeDiagnostic(fields: MessageFields): Diagnostic {
   return {
     summary: fields.text('summary', DIAGNOSTIC_LENGTH_MAX),
     ...textsOf(fields, ['detail', 'address', 'file']),

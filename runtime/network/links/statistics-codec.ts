@@ -1,4 +1,4 @@
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { type CborValue, isCborMap } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { decodeCbor } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
 
@@ -121,16 +121,13 @@ export function isRefused(decoded: Statistics | StatisticsRefused): decoded is S
 }
 
 function mapIn(bytes: Uint8Array): Readonly<Record<string, CborValue>> | undefined {
-  let value: CborValue
   try {
-    value = decodeCbor(bytes)
+    const value = decodeCbor(bytes)
+    return isCborMap(value) ? value : undefined
   } catch {
     // The input is untrusted. The caller counts the failure.
     return undefined
   }
-  if (value === null || typeof value !== 'object' || Array.isArray(value) || value instanceof Uint8Array)
-    return undefined
-  return value as Readonly<Record<string, CborValue>>
 }
 
 function isWithin(value: CborValue | undefined, max: number): value is number {

@@ -40,17 +40,19 @@ export interface Centrals {
 }
 
 export interface ApiOptions {
+  /** How the inspector labels this environment. */
   readonly environment?: Environment
   /** The path of `--public-url`, if any, such as `/konor`. */
   readonly publicPath?: string
   /** Authenticates users. If omitted, only API keys are accepted. */
   readonly identity?: IdentityProvider
-  /** Receives the spans of writes. If omitted, tracing is off. */
+  /** Receives the spans of writes and changes. If omitted, tracing is off. */
   readonly tracer?: Tracer
-  /** Receives denied requests and previews. */
+  /** Receives audit entries, denied requests and previews. */
   readonly auditLog?: AuditLog | undefined
   /** Allows plain HTTP on non-loopback addresses, for networks that are encrypted by other means. */
   readonly insecureHttp?: boolean
+  /** The rate limit per API key. */
   readonly rateLimitPerSecond?: number
 }
 

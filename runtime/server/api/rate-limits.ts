@@ -3,6 +3,7 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { DENIED_PER_MINUTE_MAX, RATE_LIMIT_PER_SECOND_DEFAULT } from '../../core/contract/rest-terms.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import type { ApiContext } from './api-context.ts'
+import { setNewest } from '../../lib/ports/bounded-map.ts'
 
 declare module 'fastify' {
   interface FastifyInstance {
@@ -74,17 +75,9 @@ export class RequestCounter {
     const known = this.#windows.get(caller)
     const isOver = known === undefined || nowMs - known.startedMs >= this.#windowMs
     const window = isOver ? { startedMs: nowMs, count: 0 } : known
-    if (isOver) this.#begin(caller, window)
+    if (isOver) setNewest(this.#windows, caller, window, CALLERS_MAX)
     window.count++
     if (window.count <= this.#most) return undefined
     return Math.max(1, Math.ceil((window.startedMs + this.#windowMs - nowMs) / 1_000))
-  }
-
-  #begin(caller: string, window: Window): void {
-    // Reinsert to move the caller to the end of the map.
-    this.#windows.delete(caller)
-    this.#windows.set(caller, window)
-    const [oldest] = this.#windows.keys()
-    if (this.#windows.size > CALLERS_MAX && oldest !== undefined) this.#windows.delete(oldest)
   }
 }

@@ -3,6 +3,7 @@ import { traceIdOf } from '../../../actors/vocabulary/trace-id.ts'
 import { rootState } from '../../core/contract/rest-terms.ts'
 import { reportedBy, type Tracer } from '../../lib/tracing/tracer.ts'
 import type { ApiContext } from './api-context.ts'
+import { totalCounter } from './metrics/create-metrics.ts'
 
 /** Creates a span for each authenticated write. Reads get none, because a waiting command sends hundreds. */
 export function traceRequests(app: FastifyInstance, { clock, metrics }: ApiContext, tracer: Tracer): void {
@@ -40,11 +41,10 @@ export function traceRequests(app: FastifyInstance, { clock, metrics }: ApiConte
       })
     })
   })
-  let reported = { sent: 0, dropped: 0 }
+  const countTotal = totalCounter(metrics)
   metrics.onScrape(() => {
     for (const outcome of ['sent', 'dropped'] as const)
-      metrics.count('konor_trace_spans_total', { outcome }, sink.counts[outcome] - reported[outcome])
-    reported = { ...sink.counts }
+      countTotal('konor_trace_spans_total', { outcome }, sink.counts[outcome])
   })
 }
 

@@ -1,14 +1,14 @@
 import { join } from 'node:path'
 import type { AnomalyConfig } from '../../monitoring/health/anomalies/anomaly.ts'
-import type { FleetCounts } from '../../monitoring/health/health-fleet.ts'
 import type { Retention } from '../../monitoring/health/health-store.ts'
 import { openSqliteHealthStore } from '../../monitoring/health/sqlite/sqlite-health-store.ts'
 import type { Webhook } from '../../lib/webhook/webhook.ts'
-import type { Metrics } from '../api/metrics/create-metrics.ts'
+import { type Metrics, totalCounter } from '../api/metrics/create-metrics.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 import { type ClusterKeys, webhookSecret } from './keys/cluster-keys.ts'
 import type { Closers } from './compose-options.ts'
 import type { CentralAnalyticsOptions } from './open-analytics.ts'
+import { tally } from '../../lib/ports/tally.ts'
 
 export interface AnalyticsSettings {
   readonly retention?: Retention
@@ -50,18 +50,16 @@ export async function centralAnalytics(
       metrics.count('konor_analytics_stretches_lost_total', {})
     },
     onStarted(fleet, analytics) {
-      let seen: FleetCounts = { received: 0, refused: {}, overflown: 0 }
+      const countTotal = totalCounter(metrics)
       const stop = metrics.onScrape(() => {
         const { counts } = fleet
-        metrics.count('konor_analytics_heartbeats_total', {}, counts.received - seen.received)
-        metrics.count('konor_analytics_overflown_total', {}, counts.overflown - seen.overflown)
+        countTotal('konor_analytics_heartbeats_total', {}, counts.received)
+        countTotal('konor_analytics_overflown_total', {}, counts.overflown)
         for (const [reason, count] of Object.entries(counts.refused))
-          metrics.count('konor_analytics_refused_total', { reason }, count - (seen.refused[reason] ?? 0))
-        seen = counts
-        const byKind: Record<string, number> = {}
-        for (const { kind } of analytics.raised) byKind[kind] = (byKind[kind] ?? 0) + 1
+          countTotal('konor_analytics_refused_total', { reason }, count)
+        const byKind = tally(Array.from(analytics.raised, ({ kind }) => kind))
         metrics.resetGauge('konor_anomalies')
-        for (const [kind, count] of Object.entries(byKind)) metrics.set('konor_anomalies', { kind }, count)
+        for (const [kind, count] of byKind) metrics.set('konor_anomalies', { kind }, count)
       })
       return () => {
         stop()

@@ -7,7 +7,7 @@ import { noFaults } from '../../lib/ports/fault-points.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'
 import { SeededRandom } from '../../lib/ports/seeded-random.ts'
 import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
-import { composeReplica, type ReplicaOptions } from './compose-replica.ts'
+import { Replica, type ReplicaOptions } from './compose-replica.ts'
 import { REGISTRY } from '../../modules.ts'
 
 export const ADMIN = { principal: 'key/admin', scopes: ['admin'] }
@@ -26,7 +26,7 @@ export class TestCentrals {
 
   start(name: string, onRole: ReplicaOptions['onRole'] = () => {}, own: Partial<ReplicaOptions> = {}) {
     const journal = this.log.open()
-    const replica = composeReplica({
+    const replica = new Replica({
       registry: REGISTRY,
       journal,
       name,

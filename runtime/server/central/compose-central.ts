@@ -51,7 +51,7 @@ export async function composeLeader(
   closers: Closers,
   shared?: SharedLease,
 ): Promise<ComposedCentral> {
-  const { journal, keys, clock, random, logger, version, registry } = options
+  const { keys, clock, random, logger, version, registry } = options
   const analytics = openAnalytics(options)
   const checks = openChecks(options, analytics.store)
   closers.push(() => checks.close())
@@ -77,14 +77,7 @@ export async function composeLeader(
     gossip && new KeyRotation({ leader, gossip, linked: () => links.keyStages(), clock, logger })
   if (rotation !== undefined) closers.push(() => rotation.stop())
   const linkAddress = options.advertise ?? links.address
-  const folded = { leader, kernel: opened.kernel, journal, clock, evaluator: options.evaluator }
-  const reads = createReads({
-    ...folded,
-    clusterId,
-    version,
-    registry,
-    ...(options.healthChecks === undefined ? {} : { healthChecks: options.healthChecks }),
-  })
+  const reads = createReads({ ...options, leader, kernel: opened.kernel, clusterId })
   const context = {
     leader: options.leaderForUsers?.(leader) ?? leader,
     clock,
@@ -132,22 +125,19 @@ function tokenMintOf(
 }
 
 function openLinks(
-  { keys, transport, link, advertise, addressesFor, clock, random, logger, faults }: ComposeOptions,
+  options: ComposeOptions,
   leader: RunningLeader,
   clusterId: string,
   membership: ClusterGossip | undefined,
   accusesAfterMs: number,
   hooks: Pick<LinkHostOptions, 'sink' | 'onMeasured' | 'apps' | 'runners' | 'guard'>,
 ): Promise<LinkHost> {
+  const { keys, link, advertise, addressesFor } = options
   return createLinkHost({
+    ...options,
     leader,
-    transport,
     keyPair: keys.keyPair,
     clusterId,
-    clock,
-    random,
-    logger,
-    faults,
     ...(membership === undefined ? {} : { membership }),
     ...hooks,
     centrals: () => addressesFor?.(advertise ?? link) ?? advertise,

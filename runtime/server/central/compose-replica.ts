@@ -36,36 +36,6 @@ export interface ReplicaOptions extends Omit<ComposeOptions, 'journal' | 'onDepo
 
 export type ReplicaRole = 'follows' | 'leads'
 
-/** A central that shares its journal with other centrals. */
-export interface Replica {
-  /** Undefined while it folds the journal, and between roles. */
-  readonly role: ReplicaRole | undefined
-  /**
-   * Serves writes only as leader. Always serves reads, from the last folded state while between roles. Undefined until
-   * the first fold.
-   */
-  readonly control: Control | undefined
-  /** The central's components while it is the leader. */
-  readonly composed: ComposedCentral | undefined
-  /** Notifies listeners of each record that it folds in its current role. */
-  readonly folds: Pick<Leader, 'onFolded'> | undefined
-  /** The folded position, while it has a role. */
-  readonly position: Position | undefined
-  /** The folded state, while it has a role. */
-  readonly view: StateView | undefined
-  /** Why it failed to start as leader. Set while it backs off for that reason. */
-  readonly unable: string | undefined
-  /**
-   * If it is the leader, finishes pending work and signals the others to claim immediately. It then follows, and
-   * claims again only if none of them does.
-   */
-  stepDown(): Promise<void>
-  /** Like `stepDown`, but never claims again, so that a later `close` causes no failover. */
-  handOver(): Promise<void>
-  /** Also hands over if it has not done so yet. */
-  close(): Promise<void>
-}
-
 /**
  * Runs one of several centrals on a shared journal. It starts as a follower. If there is no leader, it claims the next
  * epoch with a compare-and-swap append at its folded sequence number. The journal accepts one claim, and the losers
@@ -74,11 +44,8 @@ export interface Replica {
  * A deposed leader closes everything, discards its state, folds the journal again and follows. A leader that hands
  * over retains its state, because no other central has written yet.
  */
-export function composeReplica(options: ReplicaOptions): Replica {
-  return new RunningReplica(options)
-}
-
-class RunningReplica implements Replica {
+/** A central that shares its journal with other centrals. */
+export class Replica {
   readonly #options: ReplicaOptions
   readonly #leaseMs: number
   readonly #ended: Promise<void>
@@ -102,30 +69,40 @@ class RunningReplica implements Replica {
     this.#ended = this.#run()
   }
 
+  /** Undefined while it folds the journal, and between roles. */
   get role(): ReplicaRole | undefined {
     return this.#role
   }
 
+  /**
+   * Serves writes only as leader. Always serves reads, from the last folded state while between roles. Undefined until
+   * the first fold.
+   */
   get control(): Control | undefined {
     return this.#control ?? this.#reads
   }
 
+  /** The central's components while it is the leader. */
   get composed(): ComposedCentral | undefined {
     return this.#composed
   }
 
+  /** Notifies listeners of each record that it folds in its current role. */
   get folds(): Pick<Leader, 'onFolded'> | undefined {
     return this.#composed?.leader ?? this.#follower
   }
 
+  /** The folded position, while it has a role. */
   get position(): Position | undefined {
     return this.#role === undefined ? undefined : this.#follower?.position
   }
 
+  /** The folded state, while it has a role. */
   get view(): StateView | undefined {
     return this.#role === undefined ? undefined : this.#follower?.view
   }
 
+  /** Why it failed to start as leader. Set while it backs off for that reason. */
   get unable(): string | undefined {
     const failed = this.#failed
     return failed !== undefined && this.#options.clock.monotonicMs() < failed.untilMs
@@ -133,16 +110,22 @@ class RunningReplica implements Replica {
       : undefined
   }
 
+  /**
+   * If it is the leader, finishes pending work and signals the others to claim immediately. It then follows, and
+   * claims again only if none of them does.
+   */
   async stepDown(): Promise<void> {
     this.#interrupt()
     await this.#contending
   }
 
+  /** Like `stepDown`, but never claims again, so that a later `close` causes no failover. */
   handOver(): Promise<void> {
     this.#isHandingOver = true
     return this.stepDown()
   }
 
+  /** Also hands over if it has not done so yet. */
   async close(): Promise<void> {
     this.#isClosing = true
     this.#follower?.stop()
@@ -182,17 +165,9 @@ class RunningReplica implements Replica {
    * again.
    */
   async #followAndLead(opened: OpenedKernel): Promise<OpenedKernel | undefined> {
-    const { registry, journal, clock, random, logger } = this.#options
+    const { logger } = this.#options
     const { kernel } = opened
-    const follower = new Follower({
-      registry,
-      kernel,
-      journal,
-      clock,
-      random,
-      logger,
-      leaseMs: this.#leaseMs,
-    })
+    const follower = new Follower({ ...this.#options, kernel, leaseMs: this.#leaseMs })
     this.#follower = follower
     const control = followerControl(follower, kernel, this.#options)
     this.#reads = control

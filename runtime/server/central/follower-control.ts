@@ -25,16 +25,11 @@ export function followerControl(
   kernel: Kernel,
   options: Pick<ComposeOptions, 'registry' | 'journal' | 'clock' | 'version' | 'healthChecks' | 'evaluator'>,
 ): Control {
-  const { registry, journal, clock, version, healthChecks, evaluator } = options
+  const { registry, clock } = options
   const reads = createReads({
+    ...options,
     leader: follower,
-    registry,
     kernel,
-    journal,
-    clock,
-    version,
-    evaluator,
-    ...(healthChecks === undefined ? {} : { healthChecks }),
     // The cluster may be bootstrapped while this central follows.
     get clusterId() {
       return contextAt(follower.view, CLUSTER)?.id ?? ''

@@ -1,25 +1,22 @@
 import { join } from 'node:path'
-import type { ApiDependencies, Environment } from '../api/api-context.ts'
+import type { ApiDependencies, ApiOptions } from '../api/api-context.ts'
 import { createApi } from '../api/create-api.ts'
 import type { Metrics } from '../api/metrics/create-metrics.ts'
 import { readPageFiles } from '../api/page-files.ts'
 import type { TlsFiles } from '../api/renew-certificate.ts'
 import { EndedSessions } from '../api/sessions/ended-sessions.ts'
 import { Sessions } from '../api/sessions/sessions.ts'
-import type { AuditLog } from '../../lib/ports/audit-log.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import type { Random } from '../../lib/ports/random.ts'
 import type { Control } from '../../core/contract/control.ts'
 import type { Leader } from '../../core/leader/leader.ts'
 import type { PresetName } from '../../network/gossip/core/config.ts'
-import type { IdentityProvider } from '../../core/identity/identity-provider.ts'
 import { isGoverned } from '../../core/governance/access.ts'
 import { personOf } from '../../core/governance/person.ts'
 import { parseManifests } from '../../core/manifest/parse-manifests.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 import { Rehearsals } from '../../core/rehearsals/rehearsals.ts'
 import type { Rehearser } from '../../core/rehearsals/rehearsal-outcome.ts'
-import type { Tracer } from '../../lib/tracing/tracer.ts'
 import type { Closers } from './compose-options.ts'
 import { readIfThere, writeSecret } from './keys/secret-file.ts'
 import { newId } from './writes/writes-context.ts'
@@ -29,22 +26,9 @@ import type { ServerRegistry } from './module.ts'
 const ENDED_FILE = 'ended-sessions'
 
 /** The operator's REST settings, which are the same for every kind of central. */
-export interface RestOptions {
+export interface RestOptions extends ApiOptions {
   /** `host:port`. Port 0 picks a free port. */
   readonly http: string
-  readonly insecureHttp?: boolean
-  /** Signs users in. Without it, only API keys authenticate. */
-  readonly identity?: IdentityProvider
-  /** Receives the spans of changes. Without it, none are created. */
-  readonly tracer?: Tracer
-  /** Receives audit entries, denied requests and previews. */
-  readonly auditLog?: AuditLog | undefined
-  /** How the inspector labels this environment. */
-  readonly environment?: Environment
-  /** The path prefix behind a reverse proxy. */
-  readonly publicPath?: string
-  /** The rate limit per API key. */
-  readonly rateLimitPerSecond?: number
   /** Runs rehearsals. Without it, central returns `KONOR_REHEARSAL_UNAVAILABLE`. */
   readonly rehearser?: Rehearser
   readonly gossipPreset?: PresetName
@@ -81,7 +65,6 @@ export interface OpenRest {
  */
 export async function openRest(options: RestOptions, parts: RestParts, closers: Closers): Promise<OpenRest> {
   const { logger, clock, random, registry } = options
-  const { insecureHttp = false, environment, publicPath, identity, tracer, rateLimitPerSecond } = options
   const { state, tls, ...served } = parts
   const rehearsals = state && openRehearsals(options, state, parts.control)
   if (rehearsals !== undefined) closers.push(() => rehearsals.close())
@@ -93,15 +76,7 @@ export async function openRest(options: RestOptions, parts: RestParts, closers: 
     kinds: registry.kinds,
     pages: await readPageFiles(),
     ...(rehearsals === undefined ? {} : { rehearsals }),
-    options: {
-      insecureHttp,
-      auditLog: options.auditLog,
-      ...(environment === undefined ? {} : { environment }),
-      ...(publicPath === undefined ? {} : { publicPath }),
-      ...(identity === undefined ? {} : { identity }),
-      ...(tracer === undefined ? {} : { tracer }),
-      ...(rateLimitPerSecond === undefined ? {} : { rateLimitPerSecond }),
-    },
+    options,
   })
   const close = (): Promise<void> => api.close()
   closers.push(close)

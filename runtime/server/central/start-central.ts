@@ -121,7 +121,7 @@ async function open(
   closers: Closers,
   close: () => Promise<void>,
 ): Promise<RunningCentral> {
-  const { dataDir, advertise, keepHistoryMs, clock, random, logger, faults, version, registry } = options
+  const { dataDir, advertise, clock, random, logger, version, registry } = options
   const { journal, isNew } = await openJournal(options, closers)
   const metrics = createMetrics(version)
   const addresses = await gossipAddresses(options.gossip, advertise)
@@ -133,34 +133,21 @@ async function open(
   const { conditions, tls } = watchOperations(options, metrics, 'in-data-directory')
   const { control, leader, links, linkAddress, gossip } = await leadWhenDiskHasSpace(
     {
+      ...options,
       journal,
       keys,
       ...(await ownSecrets(options, keys, isNew)),
       arrival: readStartMode(options),
       transport: createTcpTransport(),
-      link: options.link,
-      ...(advertise === undefined ? {} : { advertise }),
-      version,
-      registry,
       ...threadReaderOption(options),
       evaluator: openSandbox(clock, closers),
-      dataDir,
-      clock,
-      random,
-      logger,
-      faults,
       ...checkBackends(options, clock),
       gossip: gossipOpener(options, addresses),
       conditions: [...conditions, offlineNodes(clock), expiringTokens(clock)],
-      tracer: options.tracer,
-      auditLog: options.auditLog,
       analytics: await centralAnalytics(options, keys, metrics, closers),
-      ...(keepHistoryMs === undefined ? {} : { keepHistoryMs }),
-      access: options.access,
       onAppended: appended => writes.appended(appended),
       onRefused: cause => writes.refused(cause),
       healthChecks: () => [writes.check()],
-      onDeposed: cause => options.onDeposed?.(cause),
     },
     closers,
     reading,
@@ -223,12 +210,8 @@ function gossipOpener(
   return { preset, open: boot => CentralMember.start({ ...boot, addresses, preset }) }
 }
 
-function startJournalMaintenance(
-  journal: SqliteJournal,
-  { clock, logger, keepHistoryMs }: CentralOptions,
-): () => Promise<void> {
-  const kept = keepHistoryMs === undefined ? {} : { keepHistoryMs }
-  const maintenance = startMaintenance({ history: sqliteHistory(journal), clock, logger, ...kept })
+function startJournalMaintenance(journal: SqliteJournal, options: CentralOptions): () => Promise<void> {
+  const maintenance = startMaintenance({ ...options, history: sqliteHistory(journal) })
   return () => maintenance.stop()
 }
 

@@ -20,7 +20,7 @@ import { centralAnalytics } from './central-analytics.ts'
 import { type ClusterKeys, givenClusterKeys } from './keys/cluster-keys.ts'
 import { closeAll, type Closers } from './compose-options.ts'
 import { checkBackends } from './open-checks.ts'
-import { composeReplica, type Replica, type ReplicaRole } from './compose-replica.ts'
+import { Replica, type ReplicaRole } from './compose-replica.ts'
 import { readStartMode } from './history/start-mode.ts'
 import { startMaintenance } from './operations/journal-maintenance.ts'
 import { CentralMember } from './membership/central-member.ts'
@@ -253,9 +253,9 @@ class SharedCentral {
   }
 
   async #compose(relay: LinkRelay, port: GossipPort, name: string): Promise<Replica> {
-    const { advertise, clock, gossipPreset: preset = 'lan' } = this.#options
+    const { clock, gossipPreset: preset = 'lan' } = this.#options
     const { keys, ring, journal, closers } = this.#parts
-    return composeReplica({
+    return new Replica({
       ...this.#options,
       journal,
       name,
@@ -267,7 +267,6 @@ class SharedCentral {
       evaluator: openSandbox(clock, closers),
       transport: relay.lending(createTcpTransport()),
       link: relay.address,
-      ...(advertise === undefined ? {} : { advertise }),
       addressesFor: own => this.#registry.linkAddresses(own),
       ...checkBackends(this.#options, clock),
       gossip: { preset, open: boot => CentralMember.start({ ...boot, ...port, preset }) },

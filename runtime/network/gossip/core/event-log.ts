@@ -1,4 +1,5 @@
 import type { EventMessage } from './messages.ts'
+import { setNewest } from '../../../lib/ports/bounded-map.ts'
 
 /** Number of application events remembered for deduplication. */
 const EVENTS_REMEMBERED_MAX = 512
@@ -12,7 +13,7 @@ interface Waiting {
 
 /** Tracks application events with a Lamport clock, a deduplication set and a forwarding queue. */
 export class EventLog {
-  readonly #seen = new Set<string>()
+  readonly #seen = new Map<string, true>()
   #waiting: Waiting[] = []
   #lamport = 0
 
@@ -26,13 +27,7 @@ export class EventLog {
     const key = `${message.author}/${message.lamport}/${message.name}`
     if (this.#seen.has(key)) return false
     this.#lamport = Math.max(this.#lamport, message.lamport)
-    this.#seen.add(key)
-    if (this.#seen.size > EVENTS_REMEMBERED_MAX) {
-      for (const oldest of this.#seen) {
-        this.#seen.delete(oldest)
-        break
-      }
-    }
+    setNewest(this.#seen, key, true, EVENTS_REMEMBERED_MAX)
     this.#waiting.push({ message, transmissions: 0 })
     if (this.#waiting.length > EVENTS_QUEUED_MAX) this.#waiting.shift()
     return true

@@ -9,6 +9,7 @@ import type { MemberTable } from './member-table.ts'
 import type { MemberEvent, Output } from './step.ts'
 import type { MemberAddress, MemberId, RecordSeal } from './messages.ts'
 import type { ProbeOrder } from './probe-order.ts'
+import { setNewest } from '../../../lib/ports/bounded-map.ts'
 
 /** Monotonic deadlines of the member's periodic work. `Infinity` means never. */
 export interface Schedule {
@@ -107,14 +108,7 @@ export class Notices {
   mayRepeat(what: string, nowMs: number, quietMs: number): boolean {
     const sentAtMs = this.#sentAtMs.get(what)
     if (sentAtMs !== undefined && nowMs - sentAtMs < quietMs) return false
-    this.#sentAtMs.delete(what)
-    this.#sentAtMs.set(what, nowMs)
-    if (this.#sentAtMs.size > NOTICES_MAX) {
-      for (const oldest of this.#sentAtMs.keys()) {
-        this.#sentAtMs.delete(oldest)
-        break
-      }
-    }
+    setNewest(this.#sentAtMs, what, nowMs, NOTICES_MAX)
     return true
   }
 }

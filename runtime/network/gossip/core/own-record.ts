@@ -3,7 +3,7 @@
 import { isRunning, type MemberState } from './member-state.ts'
 import type { RecordState, Update } from './messages.ts'
 import { isBeyond, type MemberRecord } from './member-record.ts'
-import { reportConflict } from './transitions.ts'
+import { reportConflict, store } from './transitions.ts'
 
 /** Returns this member's own update, signed if there is a seal. */
 export function ownUpdate(state: MemberState, recordState: RecordState & ('alive' | 'left')): Update {
@@ -42,8 +42,7 @@ export function storeSelf(state: MemberState, update: Update, status: 'alive' | 
     joined: true,
     sinceMs: state.nowMs,
   }
-  const slot = state.table.set(record)
-  if (slot !== undefined) state.order.insert(slot)
+  store(state, record)
 }
 
 /**

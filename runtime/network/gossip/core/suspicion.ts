@@ -1,5 +1,6 @@
 import { ACCUSERS_MAX, type MemberId, type Update } from './messages.ts'
 import { compareLives, type Life } from './member-record.ts'
+import { setNewest } from '../../../lib/ports/bounded-map.ts'
 
 export interface SuspicionOptions {
   readonly startedAtMs: number
@@ -126,11 +127,8 @@ export class EarlyAccusations {
     const later = held === undefined ? 1 : compareLives(update, held)
     if (held !== undefined && later < 0) return
     const others = held !== undefined && later === 0 ? (held.accusers ?? []) : []
-    this.#bySubject.delete(update.id)
-    this.#bySubject.set(update.id, { ...update, accusers: mergeAccusers(others, update.accusers ?? []) })
-    const eldest = this.#bySubject.keys().next()
-    if (this.#bySubject.size > EARLY_ACCUSATIONS_MAX && eldest.done !== true)
-      this.#bySubject.delete(eldest.value)
+    const accusers = mergeAccusers(others, update.accusers ?? [])
+    setNewest(this.#bySubject, update.id, { ...update, accusers }, EARLY_ACCUSATIONS_MAX)
   }
 
   /**

@@ -20,7 +20,14 @@ export class DatagramSocket {
   readonly #port: DatagramPort
   readonly #nowMs: () => number
   readonly #budget: TokenBucket
-  readonly #counts = { inCount: 0, inBytes: 0, outCount: 0, outBytes: 0, failures: 0, dropped: 0 }
+  readonly #counts = {
+    datagramsIn: 0,
+    bytesIn: 0,
+    datagramsOut: 0,
+    bytesOut: 0,
+    sendFailures: 0,
+    sendsDropped: 0,
+  }
   #inFlight = 0
   #closed = false
 
@@ -29,7 +36,7 @@ export class DatagramSocket {
     this.#nowMs = nowMs
     this.#budget = new TokenBucket(SEND_DATAGRAMS_PER_SECOND, nowMs())
     // The socket reports asynchronous errors of individual sends here as well.
-    port.onError(() => this.#counts.failures++)
+    port.onError(() => this.#counts.sendFailures++)
   }
 
   /** Throws `KONOR_GOSSIP_BIND`. */
@@ -42,21 +49,13 @@ export class DatagramSocket {
   }
 
   get stats(): DatagramStats {
-    return {
-      datagramsIn: this.#counts.inCount,
-      bytesIn: this.#counts.inBytes,
-      datagramsOut: this.#counts.outCount,
-      bytesOut: this.#counts.outBytes,
-      sendFailures: this.#counts.failures,
-      sendsDropped: this.#counts.dropped,
-      receiveBufferBytes: this.#closed ? 0 : this.#port.receiveBufferBytes,
-    }
+    return { ...this.#counts, receiveBufferBytes: this.#closed ? 0 : this.#port.receiveBufferBytes }
   }
 
   onDatagram(handle: (datagram: Uint8Array, from: string) => void): void {
     this.#port.onDatagram((datagram, from) => {
-      this.#counts.inCount++
-      this.#counts.inBytes += datagram.length
+      this.#counts.datagramsIn++
+      this.#counts.bytesIn += datagram.length
       handle(datagram, formatGossipAddress(from))
     })
   }
@@ -65,12 +64,12 @@ export class DatagramSocket {
   send(datagram: Uint8Array, to: string, onFailed: () => void): void {
     if (this.#closed) return
     if (this.#inFlight >= SENDS_IN_FLIGHT_MAX || !this.#budget.take(this.#nowMs())) {
-      this.#counts.dropped++
+      this.#counts.sendsDropped++
       return
     }
     const address = readGossipAddress(to)
     if (address === undefined || address.port === 0) {
-      this.#counts.failures++
+      this.#counts.sendFailures++
       return onFailed()
     }
     this.#inFlight++
@@ -78,11 +77,11 @@ export class DatagramSocket {
       this.#inFlight--
       if (this.#closed) return
       if (error === null) {
-        this.#counts.outCount++
-        this.#counts.outBytes += datagram.length
+        this.#counts.datagramsOut++
+        this.#counts.bytesOut += datagram.length
         return
       }
-      this.#counts.failures++
+      this.#counts.sendFailures++
       onFailed()
     })
   }

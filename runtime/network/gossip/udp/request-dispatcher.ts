@@ -8,6 +8,7 @@ import {
   REQUESTS_PER_SECOND,
   TokenBucket,
 } from './udp-limits.ts'
+import { setNewest } from '../../../lib/ports/bounded-map.ts'
 
 /**
  * Responds to an authenticated member's request with zero or more pieces of at most `REPLY_BYTES_MAX`. The iteration
@@ -65,14 +66,8 @@ export class RequestDispatcher {
 
   #requesterOf(id: MemberId, nowMs: number): Requester {
     const known = this.#requesters.get(id)
-    this.#requesters.delete(id)
     const requester = known ?? { budget: new TokenBucket(MEMBER_REQUESTS_PER_SECOND, nowMs), open: 0 }
-    this.#requesters.set(id, requester)
-    if (this.#requesters.size > REQUESTERS_MAX)
-      for (const oldest of this.#requesters.keys()) {
-        this.#requesters.delete(oldest)
-        break
-      }
+    setNewest(this.#requesters, id, requester, REQUESTERS_MAX)
     return requester
   }
 }

@@ -1,6 +1,6 @@
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import { ADDRESS_LENGTH_MAX, type MemberId } from '../core/messages.ts'
+import { ADDRESS_LENGTH_MAX, type MemberId, type Sender } from '../core/messages.ts'
 
 const ID_BYTES = 16
 const UINT32_MAX = 2 ** 32 - 1
@@ -58,6 +58,11 @@ export class BodyReader {
 
   id(name: string): MemberId {
     return this.hex(name, ID_BYTES, ID_BYTES)
+  }
+
+  /** Reads a member's ID, epoch and incarnation. */
+  speaker(): Omit<Sender, 'address'> {
+    return { id: this.id('id'), epoch: this.uint('epoch'), incarnation: this.uint('incarnation') }
   }
 
   text(name: string, lengthMax: number): string {

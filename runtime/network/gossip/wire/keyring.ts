@@ -127,11 +127,10 @@ export function peerKeysOf(own: KeyringState, peers: Iterable<Readonly<PeerSessi
 
 /** Counts peers by the key state in their newest packets. Packets carry only digests, never keys. */
 export function rotationOf(own: KeyringState, peers: Iterable<Readonly<PeerSession>>): Rotation {
-  let [count, sameKeys, samePrimary] = [0, 0, 0]
-  for (const { keyringDigest, keyId } of peers) {
-    count++
-    if (keyringDigest === own.digest) sameKeys++
-    if (keyId === own.primary) samePrimary++
+  const all = peerKeysOf(own, peers)
+  return {
+    peers: all.length,
+    sameKeys: all.filter(one => one.sameKeys).length,
+    samePrimary: all.filter(one => one.samePrimary).length,
   }
-  return { peers: count, sameKeys, samePrimary }
 }

@@ -136,11 +136,7 @@ function readUpdates(reader: BodyReader, countMax = UPDATES_MAX): Update[] {
 
 function readSubject(value: CborValue): NonNullable<AckMessage['subject']> {
   const reader = new BodyReader(value, 'subject')
-  const subject = {
-    id: reader.id('id'),
-    epoch: reader.uint('epoch'),
-    incarnation: reader.uint('incarnation'),
-  }
+  const subject = reader.speaker()
   reader.end()
   return subject
 }

@@ -65,11 +65,7 @@ export function encodeBody(speaker: Speaker, message: Message | Handshake): Uint
 export function decodeBody(bytes: Uint8Array): PacketBody {
   const reader = new BodyReader(decoded(bytes), 'body')
   const number = reader.uint('kind', KIND_NUMBER_MAX)
-  const speaker = {
-    id: reader.id('id'),
-    epoch: reader.uint('epoch'),
-    incarnation: reader.uint('incarnation'),
-  }
+  const speaker = reader.speaker()
   const kind = KINDS.get(number)
   if (kind === undefined && number !== HANDSHAKE_KIND) return { speaker, message: { kind: 'unknown' } }
   const message = kind === undefined ? readHandshake(reader) : readFields(kind, reader)

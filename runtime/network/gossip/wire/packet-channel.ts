@@ -86,7 +86,13 @@ export class PacketChannel {
   readonly #initialChallenges: InitialChallenges
   readonly #held = new HeldRequests()
   readonly #refused = noRefusals()
-  readonly #counts = { sealed: 0, taken: 0, handshakes: 0, again: 0, admitted: 0 }
+  readonly #counts = {
+    packetsSealed: 0,
+    packetsTaken: 0,
+    handshakesSent: 0,
+    requestsSentAgain: 0,
+    sessionsAdmitted: 0,
+  }
 
   constructor(options: PacketChannelOptions) {
     this.#options = options
@@ -115,11 +121,7 @@ export class PacketChannel {
 
   get stats(): ChannelStats {
     return {
-      packetsSealed: this.#counts.sealed,
-      packetsTaken: this.#counts.taken,
-      handshakesSent: this.#counts.handshakes,
-      requestsSentAgain: this.#counts.again,
-      sessionsAdmitted: this.#counts.admitted,
+      ...this.#counts,
       sessionsKnown: this.#sessions.size,
       requestsHeld: this.#held.size,
       refused: { ...this.#refused },
@@ -141,7 +143,7 @@ export class PacketChannel {
     const peer = this.#sessions.at(to)
     if (peer === undefined)
       return this.#handshake({ challenge: this.#initialChallenges.issue(to, nowMs) }, undefined)
-    this.#counts.sealed++
+    this.#counts.packetsSealed++
     return this.#sealer.seal(body, this.#context, peer.pair)
   }
 
@@ -161,7 +163,7 @@ export class PacketChannel {
     if (message.kind === 'handshake') return this.#settle(message, speaker, opened)
     if (peer === undefined || !paired || peer.address !== from) return this.#challenge(message.kind, opened)
     if (message.kind === 'unknown') return this.#refuse('unknown-kind')
-    this.#counts.taken++
+    this.#counts.packetsTaken++
     return { verdict: 'message', sender: { ...speaker, address: from }, message, replies: NO_REPLIES }
   }
 
@@ -256,7 +258,7 @@ export class PacketChannel {
     const request = !wasProven || handshake.challenge !== undefined ? this.#held.take(from, nowMs) : undefined
     const peer = this.#sessions.find(opened.header.session)
     if (request !== undefined && peer !== undefined) {
-      this.#counts.again++
+      this.#counts.requestsSentAgain++
       replies.push(this.#seal(request, peer.pair))
     }
     return { verdict: 'handshake', replies }
@@ -287,7 +289,7 @@ export class PacketChannel {
     if (pair === undefined) return false
     const admitted = this.#sessions.admit({ session, id: speaker.id, address: from, counter, pair }, nowMs)
     if (admitted === undefined) return false
-    this.#counts.admitted++
+    this.#counts.sessionsAdmitted++
     this.#recordPeerKeys(admitted, opened)
     return true
   }
@@ -306,13 +308,13 @@ export class PacketChannel {
   }
 
   #handshake(fields: Omit<Handshake, 'kind' | 'key'>, pair: PairKeys | undefined): Uint8Array {
-    this.#counts.handshakes++
+    this.#counts.handshakesSent++
     return this.#seal({ kind: 'handshake', key: this.#sealer.publicKey, ...fields }, pair)
   }
 
   #seal(message: Message | Handshake, pair: PairKeys | undefined): Uint8Array {
     const body = this.#encode(message)
-    this.#counts.sealed++
+    this.#counts.packetsSealed++
     return this.#sealer.seal(body, this.#context, pair)
   }
 

@@ -2,8 +2,9 @@ import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { Random } from '../../../lib/ports/random.ts'
 import type { Keyring } from './keyring.ts'
 import { packetKeyOf, sealPacket } from './packet-cipher.ts'
-import { createSessionKey, PairKeys, SESSION_KEY_BYTES, type SessionKey } from './session-keys.ts'
-import { COUNTER_MAX, KEY_ID_BYTES, KEYS_MAX, SESSION_BYTES, WIRE_VERSION } from './wire-limits.ts'
+import { createSessionKey, PairKeys, SESSION_KEY_BYTES, type SessionKey, remembered } from './session-keys.ts'
+import { COUNTER_MAX, KEY_ID_BYTES, SESSION_BYTES, WIRE_VERSION } from './wire-limits.ts'
+import { setNewest } from '../../../lib/ports/bounded-map.ts'
 
 /** Flag: the body starts with the 4-byte digest of the sender's keyring. */
 export const FLAG_KEYRING_DIGEST = 1
@@ -54,9 +55,7 @@ export class PacketSealer {
     const shared = this.#sessionKey.agree(peerPublicKey)
     if (shared === undefined) return undefined
     const pair = new PairKeys(shared, this.session, peerSession)
-    this.#pairs.set(name, pair)
-    const eldest = this.#pairs.keys().next()
-    if (this.#pairs.size > PAIRS_REMEMBERED_MAX && eldest.done !== true) this.#pairs.delete(eldest.value)
+    setNewest(this.#pairs, name, pair, PAIRS_REMEMBERED_MAX)
     return pair
   }
 
@@ -89,11 +88,6 @@ export class PacketSealer {
     const groupKey = this.#keyring.find(keyId)
     if (groupKey === undefined) throw new Error('A keyring must contain its primary key.')
     if (pair !== undefined) return pair.outgoing(keyId, groupKey)
-    const cached = this.#packetKeys.get(keyId)
-    if (cached !== undefined) return cached
-    if (this.#packetKeys.size >= KEYS_MAX) this.#packetKeys.clear()
-    const packetKey = packetKeyOf(groupKey, this.session)
-    this.#packetKeys.set(keyId, packetKey)
-    return packetKey
+    return remembered(this.#packetKeys, keyId, () => packetKeyOf(groupKey, this.session))
   }
 }

@@ -122,7 +122,11 @@ export class PairKeys {
 }
 
 /** Only keys from the local keyring reach this cache, so an outsider cannot fill it. */
-function remembered(cache: Map<string, Uint8Array>, keyId: string, derive: () => Uint8Array): Uint8Array {
+export function remembered(
+  cache: Map<string, Uint8Array>,
+  keyId: string,
+  derive: () => Uint8Array,
+): Uint8Array {
   const held = cache.get(keyId)
   if (held !== undefined) return held
   // This also clears keys that were rotated out.

@@ -1,6 +1,7 @@
 import type { MemberAddress, MemberId } from '../core/messages.ts'
 import type { PairKeys } from './session-keys.ts'
 import { COOKIE_LIFETIME_MS, REPLAY_WINDOW_PACKETS, SESSIONS_MAX } from './wire-limits.ts'
+import { setNewest } from '../../../lib/ports/bounded-map.ts'
 
 /** A session that has proven to be live, reachable at its address, and owned by its member. */
 export interface PeerSession {
@@ -111,11 +112,7 @@ export class SessionTable {
 
   /** Records that a packet sent to `address` reached the session. */
   reachedAt(address: MemberAddress, session: string): void {
-    this.#alternateAddresses.delete(address)
-    this.#alternateAddresses.set(address, session)
-    const eldest = this.#alternateAddresses.keys().next()
-    if (this.#alternateAddresses.size > this.#sizeMax && eldest.done !== true)
-      this.#alternateAddresses.delete(eldest.value)
+    setNewest(this.#alternateAddresses, address, session, this.#sizeMax)
   }
 
   /** Moves a session to a newly verified address. */

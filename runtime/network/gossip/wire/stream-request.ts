@@ -71,11 +71,7 @@ function decoded<T>(
   try {
     const reader = new BodyReader(decodeCanonical(body), 'body')
     if (reader.uint('kind') !== kind) return undefined
-    const speaker = {
-      id: reader.id('id'),
-      epoch: reader.uint('epoch'),
-      incarnation: reader.uint('incarnation'),
-    }
+    const speaker = reader.speaker()
     const fields = read(reader)
     reader.end()
     return { ...fields, speaker }

@@ -13,6 +13,7 @@ import {
   SOURCE_CELLS,
   SOURCE_PACKETS_PER_SECOND,
 } from './wire-limits.ts'
+import { setNewest } from '../../../lib/ports/bounded-map.ts'
 
 const SECRET_BYTES = 32
 
@@ -72,11 +73,7 @@ export class InitialChallenges {
 
   issue(to: MemberAddress, nowMs: number): Uint8Array {
     const cookie = this.#cookies.issue(NO_SESSION, to, nowMs)
-    const name = nameOf(cookie)
-    this.#addresses.delete(name)
-    this.#addresses.set(name, to)
-    const eldest = this.#addresses.keys().next()
-    if (this.#addresses.size > HELD_REQUESTS_MAX && eldest.done !== true) this.#addresses.delete(eldest.value)
+    setNewest(this.#addresses, nameOf(cookie), to, HELD_REQUESTS_MAX)
     return cookie
   }
 
@@ -112,10 +109,7 @@ export class HeldRequests {
 
   note(message: Message, to: MemberAddress, nowMs: number): void {
     if (message.kind !== 'ping' && message.kind !== 'join') return
-    this.#held.delete(to)
-    this.#held.set(to, { message, atMs: nowMs, sends: 0 })
-    const eldest = this.#held.keys().next()
-    if (this.#held.size > HELD_REQUESTS_MAX && eldest.done !== true) this.#held.delete(eldest.value)
+    setNewest(this.#held, to, { message, atMs: nowMs, sends: 0 }, HELD_REQUESTS_MAX)
   }
 
   /** Returns the held request for this address, unless it has expired or reached its resend limit. */

@@ -109,3 +109,13 @@ function measureProcess(
 function finite(value: number): number {
   return Number.isFinite(value) ? value : 0
 }
+
+/** Returns a `count` that takes a running total, and adds only its growth since the previous call. */
+export function totalCounter(metrics: Metrics): Metrics['count'] {
+  const totals = new Map<string, number>()
+  return (name, labels, total = 0) => {
+    const series = JSON.stringify([name, labels])
+    metrics.count(name, labels, total - (totals.get(series) ?? 0))
+    totals.set(series, total)
+  }
+}

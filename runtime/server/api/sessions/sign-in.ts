@@ -3,6 +3,7 @@ import type { Clock } from '../../../lib/ports/clock.ts'
 import type { Random } from '../../../lib/ports/random.ts'
 import type { SignInState } from '../../../core/identity/identity-provider.ts'
 import { type CookieSeal, cookieIn } from './cookie-seal.ts'
+import { setNewest } from '../../../lib/ports/bounded-map.ts'
 
 export const SIGN_IN_CODE_MS = 10 * 60 * 1000
 /** Maximum unused codes. The oldest is evicted. */
@@ -29,9 +30,8 @@ export class SignInCodes {
 
   create(holder: CredentialHolder): { readonly code: string; readonly expiresInMs: number } {
     const code = Buffer.from(this.#random.bytes(18)).toString('base64url')
-    this.#waiting.set(code, { holder, untilMs: this.#clock.monotonicMs() + SIGN_IN_CODE_MS })
-    const [oldest] = this.#waiting.keys()
-    if (this.#waiting.size > SIGN_IN_CODES_MAX && oldest !== undefined) this.#waiting.delete(oldest)
+    const untilMs = this.#clock.monotonicMs() + SIGN_IN_CODE_MS
+    setNewest(this.#waiting, code, { holder, untilMs }, SIGN_IN_CODES_MAX)
     return { code, expiresInMs: SIGN_IN_CODE_MS }
   }
 

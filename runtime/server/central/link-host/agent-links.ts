@@ -1,7 +1,5 @@
 import { kindOf, restOf } from '../../../../actors/vocabulary/address.ts'
 import { CLUSTER, identityAddress } from '../../../../actors/vocabulary/addresses.ts'
-import type { HeartbeatSink } from '../../../monitoring/health/health-fleet.ts'
-import type { OnMeasured } from '../../../monitoring/checks/measured-store.ts'
 import type { Folded, Leader } from '../../../core/leader/leader.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import { createBlobServer } from '../../../network/links/blob-transfer.ts'
@@ -12,26 +10,23 @@ import type { CentralMessage } from '../../../network/links/protocol.ts'
 import type { CancelTimer, Clock } from '../../../lib/ports/clock.ts'
 import type { Faults } from '../../../lib/ports/fault-points.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
-import type { Seals } from '../../../lib/sealing/seals.ts'
 import { HEARTBEAT_MS, OFFLINE_AFTER_MS, SUSPECT_AFTER_MS } from '../membership/detection-bound.ts'
 import type { LinkMembership } from '../membership/link-membership.ts'
 import { ChunkLimiter } from './chunk-limiter.ts'
 import { createCommittedProofs } from './committed-proofs.ts'
 import { DesiredStateFeed } from './desired-state-feed.ts'
 import {
-  type AppsListener,
   CONNECTIONS_MAX,
   HANDSHAKE_TIMEOUT_MS,
   HELLO_TIMEOUT_MS,
   LINK_ANSWER_MS,
   type LinkHostOptions,
   type LinkHostStats,
-  type RunnersListener,
   PING_INTERVAL_MS_MAX,
   PING_INTERVAL_PER_LINK_MS,
   SWEEP_INTERVAL_MS,
 } from './link-host-options.ts'
-import { createLivenessMonitor, linkDetectionBoundMs, type LivenessMonitor } from './liveness-monitor.ts'
+import { LivenessMonitor, linkDetectionBoundMs } from './liveness-monitor.ts'
 import { type ObservedTime, observedTimeFor } from './observed-time.ts'
 import { ReconnectBatcher } from './reconnect-batcher.ts'
 import { RedeemLimiter } from './redeem-limiter.ts'
@@ -53,11 +48,7 @@ class AgentLinks implements SessionHost<AgentSession> {
   readonly logger: Logger
   readonly faults: Faults
   readonly membership: LinkMembership | undefined
-  readonly sink: HeartbeatSink | undefined
-  readonly onMeasured: OnMeasured | undefined
-  readonly apps: AppsListener | undefined
-  readonly runners: RunnersListener | undefined
-  readonly seals: Seals | undefined
+  readonly hooks: LinkHostOptions
   readonly clock: Clock
   readonly time: ObservedTime
   readonly feed: DesiredStateFeed
@@ -92,11 +83,7 @@ class AgentLinks implements SessionHost<AgentSession> {
     this.logger = logger
     this.faults = faults
     this.membership = options.membership
-    this.sink = options.sink
-    this.onMeasured = options.onMeasured
-    this.apps = options.apps
-    this.runners = options.runners
-    this.seals = options.seals
+    this.hooks = options
     this.#heartbeatMs = options.options.heartbeatMs ?? HEARTBEAT_MS
     this.time = observedTimeFor(clock, this.#heartbeatMs)
     const proofs = createCommittedProofs(options.clusterId, options.keyPair.secretKey)
@@ -132,7 +119,7 @@ class AgentLinks implements SessionHost<AgentSession> {
     if (this.guard.closed !== undefined) return this.#sweepLater()
     const heartbeatMs = this.#heartbeatMs
     const { suspectAfterMs = SUSPECT_AFTER_MS, offlineAfterMs = OFFLINE_AFTER_MS } = options
-    const liveness = createLivenessMonitor({
+    const liveness = new LivenessMonitor({
       leader,
       clock,
       logger,

@@ -1,6 +1,7 @@
 import type { Digest } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { type BundleDelta, encodeSteps } from '../../../network/links/bundle-delta.ts'
 import type { NodeShare } from './desired-state.ts'
+import { setNewest } from '../../../lib/ports/bounded-map.ts'
 
 /** Maximum cached deltas, which is at most 16 MiB. The oldest is evicted first. */
 const DELTAS_CACHED_MAX = 1_024
@@ -40,9 +41,7 @@ export class DeltaCache {
     if (before === undefined || after === undefined) return undefined
     const steps = encodeSteps(before, after)
     const delta = steps && { base, target, steps }
-    this.#deltas.set(key, delta)
-    const [oldest] = this.#deltas.keys()
-    if (oldest !== undefined && this.#deltas.size > DELTAS_CACHED_MAX) this.#deltas.delete(oldest)
+    setNewest(this.#deltas, key, delta, DELTAS_CACHED_MAX)
     return delta
   }
 }

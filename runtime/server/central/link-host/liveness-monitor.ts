@@ -25,32 +25,6 @@ export interface MonitoredLink {
   giveUp(silentMs: number): void
 }
 
-/**
- * Records node liveness, which `judgeLiveness` derives from gossip and links. Level-triggered: it writes only the
- * latest state of each node, at most one record per second, and skips nodes whose journaled state is current.
- */
-export interface LivenessMonitor {
-  /** The node was welcomed on a link. */
-  up(node: string): void
-  /** The node's link closed. `lastSeenAtMs` is the observed time of its last message. */
-  down(node: string, lastSeenAtMs: number): void
-  /** The node announced a graceful leave. */
-  left(node: string): void
-  /** Excuses `restMs` of link silence for as long as gossip has the node as alive. Returns false if it does not now. */
-  rest(node: string, restMs: number): boolean
-  /** Updates gossip's view of the node. Undefined means that gossip no longer knows it. */
-  gossipUpdated(node: string, sighting: MemberOfNode | undefined): void
-  /**
-   * Call when a record changes a node's actor. Starts to monitor a node that is alive in the journal but has no link.
-   */
-  nodeChanged(node: string): void
-  /** Checks all links. Call from a timer that has reported its lag to `ObservedTime`. */
-  sweep(): void
-  /** Nodes that gossip reports as dead but whose links are active. */
-  readonly disputed: number
-  stop(): void
-}
-
 export interface LivenessOptions {
   readonly leader: Leader
   readonly clock: Clock
@@ -90,11 +64,11 @@ export function linkDetectionBoundMs(
   return options.heartbeatMs + options.suspectAfterMs + options.offlineAfterMs
 }
 
-export function createLivenessMonitor(options: LivenessOptions): LivenessMonitor {
-  return new Liveness(options)
-}
-
-class Liveness implements LivenessMonitor {
+/**
+ * Records node liveness, which `judgeLiveness` derives from gossip and links. Level-triggered: it writes only the
+ * latest state of each node, at most one record per second, and skips nodes whose journaled state is current.
+ */
+export class LivenessMonitor {
   readonly #options: LivenessOptions
   readonly #evidence = new Map<string, NodeEvidence>()
   /** Nodes whose journaled liveness may differ from the evidence, or whose verdict changes with time. */
@@ -116,32 +90,38 @@ class Liveness implements LivenessMonitor {
     this.#absences.inherit()
   }
 
+  /** Nodes that gossip reports as dead but whose links are active. */
   get disputed(): number {
     return this.#disputed.size
   }
 
+  /** The node was welcomed on a link. */
   up(node: string): void {
     this.#of(node).welcomed(this.#options.time.nowMs())
     // `hello` marked the node alive, but an in-flight change may have been folded after it.
     this.#open.add(node)
   }
 
+  /** The node's link closed. `lastSeenAtMs` is the observed time of its last message. */
   down(node: string, lastSeenAtMs: number): void {
     this.#of(node).lost(this.#options.time.nowMs(), lastSeenAtMs)
     this.#open.add(node)
     this.#publishSoon()
   }
 
+  /** The node announced a graceful leave. */
   left(node: string): void {
     this.#of(node).leftGracefully(this.#options.time.nowMs())
     this.#open.add(node)
     this.#publishSoon()
   }
 
+  /** Excuses `restMs` of link silence for as long as gossip has the node as alive. Returns false if it does not now. */
   rest(node: string, restMs: number): boolean {
     return this.#of(node).rest(this.#options.time.nowMs() + restMs)
   }
 
+  /** Updates gossip's view of the node. Undefined means that gossip no longer knows it. */
   gossipUpdated(node: string, sighting: MemberOfNode | undefined): void {
     const { time, linkOf } = this.#options
     const isDoubted = this.#of(node).gossipUpdated(sighting, time.nowMs())
@@ -150,6 +130,9 @@ class Liveness implements LivenessMonitor {
     this.#publishSoon()
   }
 
+  /**
+   * Call when a record changes a node's actor. Starts to monitor a node that is alive in the journal but has no link.
+   */
   nodeChanged(node: string): void {
     const journaled = this.#journaled(node)
     this.#absences.onLiveness(node, journaled)
@@ -161,6 +144,7 @@ class Liveness implements LivenessMonitor {
     if (journaled === 'suspect' || (journaled === 'alive' && isMissing)) this.#open.add(node)
   }
 
+  /** Checks all links. Call from a timer that has reported its lag to `ObservedTime`. */
   sweep(): void {
     const { links, heartbeatMs, suspectAfterMs } = this.#options
     const nowMs = this.#options.time.nowMs()

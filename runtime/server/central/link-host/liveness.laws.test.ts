@@ -9,7 +9,7 @@ import { silentLogger } from '../../../lib/ports/logger.ts'
 import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'
 import type { MemberOfNode } from '../membership/link-membership.ts'
 import type { LivenessChange } from './inputs.ts'
-import { createLivenessMonitor, type MonitoredLink } from './liveness-monitor.ts'
+import { LivenessMonitor, type MonitoredLink } from './liveness-monitor.ts'
 import { ObservedTime } from './observed-time.ts'
 
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 5_000 : 300
@@ -73,7 +73,7 @@ class LivenessModel {
         }),
     } as unknown as Leader
     for (const { name } of this.agents) this.#call(name, 'offline')
-    this.#monitor = createLivenessMonitor({
+    this.#monitor = new LivenessMonitor({
       ...TIMES,
       leader,
       clock: this.#clock,

@@ -6,6 +6,7 @@ import {
   REDEEM_FAILURES_PER_ADDRESS_MAX,
   REDEEMS_AT_ONCE_PER_ADDRESS_MAX,
 } from './link-host-options.ts'
+import { setNewest } from '../../../lib/ports/bounded-map.ts'
 
 /** The failure allowance and the running and queued redemptions of one address. */
 interface Attempts {
@@ -79,21 +80,15 @@ export class RedeemLimiter {
   }
 
   #attemptsOf(address: string): Attempts {
-    const known = this.#addresses.get(address)
-    // Reinsert the address to keep the map in least recently used order.
-    this.#addresses.delete(address)
-    const attempts = known ?? {
+    const attempts = this.#addresses.get(address) ?? {
       present: 0,
       failuresLeft: REDEEM_FAILURES_PER_ADDRESS_MAX,
       refilledAtMs: this.#clock.monotonicMs(),
       underWay: 0,
       waiting: [],
     }
-    this.#addresses.set(address, attempts)
-    for (const oldest of this.#addresses.keys()) {
-      if (this.#addresses.size <= ADDRESSES_REMEMBERED_MAX) break
-      this.#addresses.delete(oldest)
-    }
+    // The map stays in least recently used order.
+    setNewest(this.#addresses, address, attempts, ADDRESSES_REMEMBERED_MAX)
     return attempts
   }
 

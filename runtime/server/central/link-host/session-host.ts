@@ -1,7 +1,5 @@
 import { nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import type { HeartbeatSink } from '../../../monitoring/health/health-fleet.ts'
-import type { OnMeasured } from '../../../monitoring/checks/measured-store.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import { historyField } from '../../../core/leader/own-history.ts'
 import { rekeyedOf } from '../../../core/leader/selection.ts'
@@ -19,17 +17,11 @@ import {
 import type { Clock } from '../../../lib/ports/clock.ts'
 import type { Faults } from '../../../lib/ports/fault-points.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
-import type { Seals } from '../../../lib/sealing/seals.ts'
 import type { LinkMembership } from '../membership/link-membership.ts'
 import type { ChunkLimiter } from './chunk-limiter.ts'
 import type { DesiredStateFeed, DesiredStateReceiver } from './desired-state-feed.ts'
 import { groupsOf } from './desired-state.ts'
-import {
-  type AppsListener,
-  EPOCH_JUMP_MAX,
-  type RunnersListener,
-  TIMELINE_AHEAD_MS_MAX,
-} from './link-host-options.ts'
+import { EPOCH_JUMP_MAX, TIMELINE_AHEAD_MS_MAX, type LinkHostOptions } from './link-host-options.ts'
 import type { ObservedTime } from './observed-time.ts'
 import type { ReconnectBatcher } from './reconnect-batcher.ts'
 import type { RedeemLimiter } from './redeem-limiter.ts'
@@ -52,11 +44,8 @@ export interface SessionHost<Session> {
   readonly chunks: ChunkLimiter
   readonly facts: ReconnectBatcher
   readonly membership: LinkMembership | undefined
-  readonly sink: HeartbeatSink | undefined
-  readonly onMeasured: OnMeasured | undefined
-  readonly apps: AppsListener | undefined
-  readonly runners: RunnersListener | undefined
-  readonly seals: Seals | undefined
+  /** The optional parts of central that receive a session's messages. */
+  readonly hooks: Pick<LinkHostOptions, 'sink' | 'onMeasured' | 'apps' | 'runners' | 'seals'>
   readonly counters: { refused: number; reports: number }
   /** Returns the heartbeat interval for one agent. */
   nextHeartbeatMs(): number
@@ -161,18 +150,18 @@ function bundleKeysOf(
 
 /** Passes the statistics of a ping on, and builds the response. */
 export function acceptPing(
-  host: Pick<SessionHost<never>, 'leader' | 'sink' | 'grantRest'>,
+  host: Pick<SessionHost<never>, 'leader' | 'hooks' | 'grantRest'>,
   node: string,
   { n, heartbeat }: PingMessage,
 ): PongMessage {
-  host.sink?.received({ node, via: 'link', ...(heartbeat === undefined ? {} : { heartbeat }) })
+  host.hooks.sink?.received({ node, via: 'link', ...(heartbeat === undefined ? {} : { heartbeat }) })
   const restMs = host.grantRest(node)
   return { t: 'pong', n, ...historyField(host.leader), ...(restMs > 0 && { restMs }) }
 }
 
 /** Accepts metrics only for the node's own groups. */
 export function acceptMeasured(
-  { onMeasured, leader }: Pick<SessionHost<never>, 'onMeasured' | 'leader'>,
+  { hooks: { onMeasured }, leader }: Pick<SessionHost<never>, 'hooks' | 'leader'>,
   node: string,
   { overMs, means }: MeasuredMessage,
 ): void {

@@ -111,7 +111,7 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
   /** Stops reading from the link and releases anything that waits on it. */
   end(): void {
     this.#isEnded = true
-    if (this.#long !== undefined) this.#host.runners?.onDisconnect(this.node, this.#long)
+    if (this.#long !== undefined) this.#host.hooks.runners?.onDisconnect(this.node, this.#long)
     this.#reportDone?.()
   }
 
@@ -175,9 +175,9 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
       case 'measured':
         return acceptMeasured(this.#host, node, message)
       case 'apps':
-        return this.#host.apps?.onMessage(node, message)
+        return this.#host.hooks.apps?.onMessage(node, message)
       case 'steered':
-        return this.#host.apps?.onControlResult(node, message)
+        return this.#host.hooks.apps?.onControlResult(node, message)
       case 'piece':
       case 'piece-taken':
         return this.#piece(message, node)
@@ -199,7 +199,7 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
     const long = (this.#long ??= new LongMessages(piece => this.#sendOrClose(piece)))
     if (long.isPaced(message)) this.#messages--
     const whole = long.take(message)
-    if (whole !== undefined) this.#host.runners?.onMessage(node, long, whole)
+    if (whole !== undefined) this.#host.hooks.runners?.onMessage(node, long, whole)
   }
 
   async #redeem(message: Redeem): Promise<void> {
@@ -332,7 +332,8 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
   }
 
   #sendValueKeys(message: AskValueKeys, node: string): void {
-    const { leader, seals } = this.#host
+    const { leader, hooks } = this.#host
+    const { seals } = hooks
     const keys = seals === undefined ? [] : valueKeysFor(leader.view, seals, node, message)
     this.send({ t: 'value-keys', keys })
   }

@@ -1,6 +1,6 @@
 import type { Generation } from '../../../../actors/vocabulary/revision.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import { createBlobFetcher } from '../../../network/links/blob-transfer.ts'
+import { BlobFetcher } from '../../../network/links/blob-transfer.ts'
 import { encodeCentralMessage } from '../../../network/links/link-codec.ts'
 import type { Link } from '../../../network/links/link.ts'
 import { LINK_GROUPS_MAX } from '../../../network/links/message-bounds.ts'
@@ -35,7 +35,7 @@ export interface HistoryGuard {
 /** Queries an agent's revisions between its `hello` and the response. All waits end when the link closes. */
 export class Survey {
   readonly #link: Link
-  readonly #fetcher = createBlobFetcher()
+  readonly #fetcher = new BlobFetcher()
   readonly #runs: GroupRun[] = []
   #answered: () => void = () => {}
 

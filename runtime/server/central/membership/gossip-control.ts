@@ -7,6 +7,7 @@ import type { ClusterGossip } from './cluster-gossip.ts'
 import { type KeyRotation, ROTATION_NAMES_MAX } from './key-rotation.ts'
 import { detectionBoundMs } from './detection-bound.ts'
 import { keyStageOf } from './gossip-keys.ts'
+import { compareText } from '../../../core/planner/compare-text.ts'
 
 export interface GossipControlOptions {
   readonly leader: Leader
@@ -97,6 +98,5 @@ function memberView(gossip: ClusterGossip, { id, status, address }: MemberRecord
 }
 
 function compareMembers(a: GossipMemberView, b: GossipMemberView): number {
-  const [nameA, nameB] = [a.node ?? '', b.node ?? '']
-  return ORDER.indexOf(a.status) - ORDER.indexOf(b.status) || (nameA < nameB ? -1 : nameA > nameB ? 1 : 0)
+  return ORDER.indexOf(a.status) - ORDER.indexOf(b.status) || compareText(a.node ?? '', b.node ?? '')
 }

@@ -2,6 +2,7 @@
 import { createHash, type Hash } from 'node:crypto'
 import { type FileHandle, open } from 'node:fs/promises'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { isMap } from '../../../../actors/vocabulary/is-map.ts'
 
 /** Key files by name, each in base64. */
 export type BackupKeys = Readonly<Record<string, string>>
@@ -74,7 +75,7 @@ export async function isBackupStream(file: string): Promise<boolean> {
 export function parseKeys(bytes: Buffer): BackupKeys | undefined {
   try {
     const keys: unknown = JSON.parse(bytes.toString('utf8'))
-    if (typeof keys !== 'object' || keys === null || Array.isArray(keys)) return undefined
+    if (!isMap(keys)) return undefined
     return Object.values(keys).every(key => typeof key === 'string') ? (keys as BackupKeys) : undefined
   } catch {
     // The parser's message would quote the keys.

@@ -1,18 +1,18 @@
 import { JOB_KINDS } from '../../../../actors/job/context.ts'
 import { rolloutAddress, subscriptionAddress } from '../../../../actors/vocabulary/addresses.ts'
-import type { Metrics } from '../../api/metrics/create-metrics.ts'
+import { type Metrics, totalCounter } from '../../api/metrics/create-metrics.ts'
 import type { Appended, Folded, Leader } from '../../../core/leader/leader.ts'
 import { freezeOf } from '../../../core/leader/state-queries.ts'
 import { recoveryModeMessage } from '../../../core/leader/own-history.ts'
 import type { Output } from '../../../core/kernel/input.ts'
 import { type ActorRecord, contextOf, isDone, isIn, valueOf } from '../../../core/kernel/actor-record.ts'
 import type { LinkHost } from '../link-host/agent-links.ts'
-import type { LinkHostStats } from '../link-host/link-host-options.ts'
 import type { ClusterGossip } from '../membership/cluster-gossip.ts'
 import { countMembers } from '../membership/gossip-control.ts'
 import { keyStageOf } from '../membership/gossip-keys.ts'
 import { rolloutMetrics } from './rollout-metrics.ts'
 import type { ServerRegistry } from '../module.ts'
+import { tally } from '../../../lib/ports/tally.ts'
 
 /** Updates the journal metrics for one append. */
 export function countAppended(metrics: Metrics, { durationMs, bytes, inputs }: Appended): void {
@@ -31,17 +31,16 @@ export function feedMetrics(
 ): void {
   leader.onFolded(folded => countOutputs(metrics, leader, folded))
   leader.onFolded(rolloutMetrics(metrics, leader))
-  let seen: LinkHostStats = { links: 0, connected: 0, desires: 0, reports: 0, refused: 0, disputed: 0 }
+  const countTotal = totalCounter(metrics)
   metrics.onScrape(() => {
     setGauges(metrics, leader)
     for (const module of modules) module.setGauges?.(metrics, leader.view)
     initializeCounters(metrics, leader)
     const { stats } = links
     metrics.set('konor_links', {}, stats.connected)
-    metrics.count('konor_link_desires_total', {}, stats.desires - seen.desires)
-    metrics.count('konor_link_reports_total', {}, stats.reports - seen.reports)
-    metrics.count('konor_link_refusals_total', {}, stats.refused - seen.refused)
-    seen = stats
+    countTotal('konor_link_desires_total', {}, stats.desires)
+    countTotal('konor_link_reports_total', {}, stats.reports)
+    countTotal('konor_link_refusals_total', {}, stats.refused)
   })
 }
 
@@ -104,12 +103,6 @@ function livenessOf(view: Leader['view'], record: ActorRecord<'node'>): string {
   return isCounted ? 'offline' : 'absent'
 }
 
-function tally(names: readonly string[]): ReadonlyMap<string, number> {
-  const counts = new Map<string, number>()
-  for (const name of names) counts.set(name, (counts.get(name) ?? 0) + 1)
-  return counts
-}
-
 function countOutputs(metrics: Metrics, leader: Leader, { outputs, wallMs }: Folded): void {
   for (const output of outputs) {
     const { type, data } = output
@@ -152,34 +145,20 @@ export function feedGossipMetrics(
   links: LinkHost,
   gossip: ClusterGossip,
 ): void {
-  const counters = new Map<string, number>()
-  /** Returns a counter's increase since the previous scrape. */
-  const grown = (name: string, value: number): number => {
-    const by = value - (counters.get(name) ?? 0)
-    counters.set(name, value)
-    return by
-  }
+  const countTotal = totalCounter(metrics)
   metrics.onScrape(() => {
     setGossipGauges(metrics, leader, links, gossip)
     const { stats } = gossip.member.host
     const { probesReached, probesFailed, refutations } = gossip.counts
-    const count = {
-      datagrams: (direction: string, value: number) =>
-        metrics.count('konor_gossip_datagrams_total', { direction }, grown(`d-${direction}`, value)),
-      bytes: (direction: string, value: number) =>
-        metrics.count('konor_gossip_bytes_total', { direction }, grown(`b-${direction}`, value)),
-      probes: (outcome: string, value: number) =>
-        metrics.count('konor_gossip_probes_total', { outcome }, grown(`p-${outcome}`, value)),
-    }
-    count.datagrams('in', stats.datagramsIn)
-    count.datagrams('out', stats.datagramsOut)
-    count.bytes('in', stats.bytesIn)
-    count.bytes('out', stats.bytesOut)
-    count.probes('reached', probesReached)
-    count.probes('failed', probesFailed)
-    metrics.count('konor_gossip_refutations_total', {}, grown('refutations', refutations))
+    countTotal('konor_gossip_datagrams_total', { direction: 'in' }, stats.datagramsIn)
+    countTotal('konor_gossip_datagrams_total', { direction: 'out' }, stats.datagramsOut)
+    countTotal('konor_gossip_bytes_total', { direction: 'in' }, stats.bytesIn)
+    countTotal('konor_gossip_bytes_total', { direction: 'out' }, stats.bytesOut)
+    countTotal('konor_gossip_probes_total', { outcome: 'reached' }, probesReached)
+    countTotal('konor_gossip_probes_total', { outcome: 'failed' }, probesFailed)
+    countTotal('konor_gossip_refutations_total', {}, refutations)
     for (const [reason, value] of Object.entries(stats.channel.refused))
-      metrics.count('konor_gossip_refusals_total', { reason }, grown(`r-${reason}`, value))
+      countTotal('konor_gossip_refusals_total', { reason }, value)
   })
 }
 

@@ -17,6 +17,7 @@ import type { HealthFleet } from '../../../monitoring/health/health-fleet.ts'
 import { type HealthStore, RESOLUTION_MS } from '../../../monitoring/health/health-store.ts'
 import { alertView, bucketView } from '../../../monitoring/health/health-views.ts'
 import { evaluateHealth } from '../../../monitoring/health/evaluate-health.ts'
+import { compareText } from '../../../core/planner/compare-text.ts'
 
 /** Maximum buckets per response: six hours at the finest resolution, or two days by the minute. */
 const HISTORY_BUCKETS_MAX = 2_880
@@ -203,7 +204,7 @@ function sorted<Item>(items: readonly Item[], keyOf: (item: Item) => string, fal
   const sign = falling ? -1 : 1
   return items
     .map(item => ({ item, key: keyOf(item) }))
-    .sort((a, b) => sign * (a.key < b.key ? -1 : a.key > b.key ? 1 : 0))
+    .sort((a, b) => sign * compareText(a.key, b.key))
     .map(({ item }) => item)
 }
 

@@ -4,6 +4,7 @@ import type { Kernel } from '../../../core/kernel/kernel.ts'
 import { type Pace, Replay, type ReplayedJournal } from '../../../core/replay/replay.ts'
 import { openReplay, refuseBeyondHead } from '../../../core/replay/open-replay.ts'
 import type { Registry } from '../../../core/leader/module.ts'
+import { setNewest } from '../../../lib/ports/bounded-map.ts'
 
 /** Maximum cached states. They share unchanged data. */
 export const PAST_STATES_MAX = 16
@@ -136,11 +137,7 @@ export class PastStates {
   }
 
   #keep(state: Replay): void {
-    const { seq } = state.position
-    this.#kept.delete(seq)
-    this.#kept.set(seq, state)
-    const [oldest] = this.#kept.keys()
-    if (this.#kept.size > PAST_STATES_MAX && oldest !== undefined) this.#kept.delete(oldest)
+    setNewest(this.#kept, state.position.seq, state, PAST_STATES_MAX)
   }
 }
 

@@ -13,6 +13,7 @@ import { timelineView } from './timeline-view.ts'
 import { groupRecord } from './group-reads.ts'
 import { notFound } from './lookup.ts'
 import { type PastStates, slicedPace } from './past-states.ts'
+import { setNewest } from '../../../lib/ports/bounded-map.ts'
 
 /** Maximum cached traces. An unfinished replay also holds a copy of the cluster state. */
 const TIMELINES_CACHED_MAX = 8
@@ -132,10 +133,7 @@ export class RolloutTimelines {
   }
 
   #keep(key: string, reading: CachedTrace): void {
-    this.#kept.delete(key)
-    this.#kept.set(key, reading)
-    const [oldest] = this.#kept.keys()
-    if (this.#kept.size > TIMELINES_CACHED_MAX && oldest !== undefined) this.#kept.delete(oldest)
+    setNewest(this.#kept, key, reading, TIMELINES_CACHED_MAX)
   }
 
   async #readOn(reading: CachedTrace, toSeq: number, signal?: AbortSignal): Promise<void> {

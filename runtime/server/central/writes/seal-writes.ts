@@ -18,6 +18,7 @@ import { withBlobs } from './preview.ts'
 import { jobRequest, submitJob, submitPlain, type WritesContext } from './writes-context.ts'
 import type { Preparation } from '../../../core/leader/preparation.ts'
 import { refuseInvalidEntries } from './refusals.ts'
+import { setNewest } from '../../../lib/ports/bounded-map.ts'
 
 /** Maximum keys named per record. Matches the largest page of entries. */
 const KEYS_NAMED_MAX = 1_000
@@ -260,10 +261,8 @@ function createOnce(): Once {
     const before = kept.get(request) as Promise<Answer> | undefined
     if (before !== undefined) return before
     const answer = act()
-    kept.set(request, answer)
+    setNewest(kept, request, answer, KEPT_MAX)
     answer.catch(() => kept.delete(request))
-    const [oldest] = kept.keys()
-    if (kept.size > KEPT_MAX && oldest !== undefined) kept.delete(oldest)
     return answer
   }
 }

@@ -68,9 +68,8 @@ export async function withPlainSecrets(diff: DiffView): Promise<DiffView> {
 }
 
 function warningOf(path: string, keys: readonly string[]): string {
-  const more = keys.length > NAMED_MAX ? ` and ${keys.length - NAMED_MAX} more` : ''
   const phrase = keys.length === 1 ? 'looks like a secret' : 'look like secrets'
-  const names = `${keys.slice(0, NAMED_MAX).join(', ')}${more}`
+  const names = named(keys, NAMED_MAX)
   return `${names} in ${path} ${phrase} but ${keys.length === 1 ? 'is' : 'are'} not sealed: use konor config set ${path} KEY=VALUE --seal`
 }
 
