@@ -53,7 +53,30 @@ const versionQuery = { version: { ...integer, description: 'an earlier version o
 export function configRoutes(app: FastifyInstance, context: ApiContext): void {
   allRoutesHave(app, { holdsValues: true })
   readPaths(app, context)
-  readKeys(app, context)
+
+  addRoute(app, 'GET', '/api/v1/config/:path/:key', {
+    access: 'filtered',
+    tag,
+    summary: 'Get one key from the head version, or from `version`',
+    query: query({ ...versionQuery, ...atQuery, ...revealQuery }),
+    params: keyParams,
+    answers: { 200: ref('Key'), 304: null },
+    produces: [JSON_TYPE, YAML_TYPE, RAW_TYPE],
+    config: { isVersioned: true },
+    async handler(request, reply) {
+      const { path, key } = request.params
+      const reads = await readsAt(context, request, reply)
+      const view = await reads.key(assertConfigPath(path), key, request.query.version)
+      if (request.query.reveal === true) {
+        const plain = await context.control.reveal(view.path, { [key]: view.value }, callerOf(request))
+        const value = plain[key] ?? null
+        const revealed = { ...view, value }
+        return sendConfiguration(request, reply, revealed, value, true)
+      }
+      return sendConfiguration(request, reply, view, view.value)
+    },
+  })
+
   writeKeys(app, context)
 }
 
@@ -93,31 +116,6 @@ function readPaths(app: FastifyInstance, context: ApiContext): void {
         return sendConfiguration(request, reply, revealed, undefined, true)
       }
       return sendConfiguration(request, reply, { ...head, ...page })
-    },
-  })
-}
-
-function readKeys(app: FastifyInstance, context: ApiContext): void {
-  addRoute(app, 'GET', '/api/v1/config/:path/:key', {
-    access: 'filtered',
-    tag,
-    summary: 'Get one key from the head version, or from `version`',
-    query: query({ ...versionQuery, ...atQuery, ...revealQuery }),
-    params: keyParams,
-    answers: { 200: ref('Key'), 304: null },
-    produces: [JSON_TYPE, YAML_TYPE, RAW_TYPE],
-    config: { isVersioned: true },
-    async handler(request, reply) {
-      const { path, key } = request.params
-      const reads = await readsAt(context, request, reply)
-      const view = await reads.key(assertConfigPath(path), key, request.query.version)
-      if (request.query.reveal === true) {
-        const plain = await context.control.reveal(view.path, { [key]: view.value }, callerOf(request))
-        const value = plain[key] ?? null
-        const revealed = { ...view, value }
-        return sendConfiguration(request, reply, revealed, value, true)
-      }
-      return sendConfiguration(request, reply, view, view.value)
     },
   })
 }
@@ -170,11 +168,6 @@ function writeKeys(app: FastifyInstance, context: ApiContext): void {
     handler: async (request, reply) => change(request, reply, { set: {}, remove: [request.params.key] }),
   })
 
-  removePathRoute(app, context)
-}
-
-function removePathRoute(app: FastifyInstance, context: ApiContext): void {
-  const { control } = context
   addRoute(app, 'DELETE', '/api/v1/config/:path/', {
     access: 'command',
     tag,

@@ -77,10 +77,6 @@ export function keyRoutes(app: FastifyInstance, context: ApiContext): void {
     },
   })
 
-  allowRoute(app, context)
-}
-
-function allowRoute(app: FastifyInstance, { control }: ApiContext): void {
   addRoute(app, 'POST', '/api/v1/keys/:id/allow', {
     access: 'command',
     tag,

@@ -60,10 +60,6 @@ export function groupRoutes(app: FastifyInstance, context: ApiContext): void {
     },
   })
 
-  effectiveRoute(app, context)
-}
-
-function effectiveRoute(app: FastifyInstance, context: ApiContext): void {
   addRoute(app, 'GET', '/api/v1/groups/:name/effective', {
     access: 'filtered',
     tag,

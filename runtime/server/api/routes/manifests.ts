@@ -92,8 +92,29 @@ export function manifestRoutes(app: FastifyInstance, context: ApiContext): void 
     },
   })
 
-  fleetDiffRoute(app, context)
-  checkRoute(app, context)
+  addRoute(app, 'GET', '/api/v1/fleet/diff', {
+    access: 'filtered',
+    tag,
+    summary: 'Preview a takeover: compare the revisions on the nodes with restored or copied data',
+    answers: { 200: fleetDiffSchema },
+    config: { answeredBy: 'leader' },
+    async handler(request) {
+      // Node bundles do not record the source path of a value, so they cannot be filtered per reader.
+      requireFullAccess(readerOf(context, request), 'the configuration of all nodes')
+      return context.control.fleetDiff()
+    },
+  })
+
+  addRoute(app, 'POST', '/api/v1/policies/check', {
+    access: 'command',
+    tag: 'policies',
+    summary: 'Check policies, and return the shortest counterexample for a violated guarantee',
+    body,
+    answers: { 200: ref('PolicyVerdict') },
+    config: { takesManifests: true, isPreview: true },
+    handler: async request => control.checkPolicies(request.body.sources, callerOf(request)),
+  })
+
   previewRoutes(app, context)
 }
 
@@ -139,32 +160,5 @@ function previewRoutes(app: FastifyInstance, context: ApiContext): void {
       const { diff } = await preview(request)
       return shownDiff(control, readerOf(context, request), diff)
     },
-  })
-}
-
-function fleetDiffRoute(app: FastifyInstance, context: ApiContext): void {
-  addRoute(app, 'GET', '/api/v1/fleet/diff', {
-    access: 'filtered',
-    tag,
-    summary: 'Preview a takeover: compare the revisions on the nodes with restored or copied data',
-    answers: { 200: fleetDiffSchema },
-    config: { answeredBy: 'leader' },
-    async handler(request) {
-      // Node bundles do not record the source path of a value, so they cannot be filtered per reader.
-      requireFullAccess(readerOf(context, request), 'the configuration of all nodes')
-      return context.control.fleetDiff()
-    },
-  })
-}
-
-function checkRoute(app: FastifyInstance, { control }: ApiContext): void {
-  addRoute(app, 'POST', '/api/v1/policies/check', {
-    access: 'command',
-    tag: 'policies',
-    summary: 'Check policies, and return the shortest counterexample for a violated guarantee',
-    body,
-    answers: { 200: ref('PolicyVerdict') },
-    config: { takesManifests: true, isPreview: true },
-    handler: async request => control.checkPolicies(request.body.sources, callerOf(request)),
   })
 }

@@ -49,7 +49,33 @@ const body = closed(
 /** Routes that compare environments and promote values between them. */
 export function promotionRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
-  comparisonRoute(app, context)
+
+  addRoute(app, 'GET', '/api/v1/comparison', {
+    access: 'filtered',
+    tag,
+    summary: 'Compare the head versions of ConfigSets or the committed values of groups, key by key',
+    query: query(
+      { differing: { ...boolean, description: 'return only the keys that differ' }, ...atQuery },
+      { sides: text(`up to ${SIDES_MAX} paths or \`group/NAME\`, separated by commas`) },
+    ),
+    answers: { 200: comparisonSchema },
+    config: { answeredBy: 'leader' },
+    async handler(request, reply): Promise<ComparisonView> {
+      const names = request.query.sides.split(',')
+      if (names.length > SIDES_MAX) throw invalidRequest(`at most ${SIDES_MAX} sides can be compared`)
+      const reads = await readsAt(context, request, reply)
+      const sides = await Promise.all(names.map(name => readSide(reads, name)))
+      const rows = await context.control.compare(sides)
+      const warnings = sides.flatMap(side => side.warnings)
+      return {
+        sides: names,
+        differs: rows.some(({ differs }) => differs),
+        items: request.query.differing === true ? rows.filter(({ differs }) => differs) : rows,
+        ...(warnings.length > 0 && { warnings }),
+      }
+    },
+  })
+
   addRoute(app, 'POST', '/api/v1/promotions/preview', {
     access: 'command',
     tag,
@@ -82,34 +108,6 @@ function promotionOf({ all, ...promotion }: Infer<typeof body>): Promotion {
     throw invalidRequest('expected exactly one of `keys`, `all` and `job`')
   if (from === to) throw invalidRequest(`cannot promote ${from} to itself`)
   return promotion
-}
-
-function comparisonRoute(app: FastifyInstance, context: ApiContext): void {
-  addRoute(app, 'GET', '/api/v1/comparison', {
-    access: 'filtered',
-    tag,
-    summary: 'Compare the head versions of ConfigSets or the committed values of groups, key by key',
-    query: query(
-      { differing: { ...boolean, description: 'return only the keys that differ' }, ...atQuery },
-      { sides: text(`up to ${SIDES_MAX} paths or \`group/NAME\`, separated by commas`) },
-    ),
-    answers: { 200: comparisonSchema },
-    config: { answeredBy: 'leader' },
-    async handler(request, reply): Promise<ComparisonView> {
-      const names = request.query.sides.split(',')
-      if (names.length > SIDES_MAX) throw invalidRequest(`at most ${SIDES_MAX} sides can be compared`)
-      const reads = await readsAt(context, request, reply)
-      const sides = await Promise.all(names.map(name => readSide(reads, name)))
-      const rows = await context.control.compare(sides)
-      const warnings = sides.flatMap(side => side.warnings)
-      return {
-        sides: names,
-        differs: rows.some(({ differs }) => differs),
-        items: request.query.differing === true ? rows.filter(({ differs }) => differs) : rows,
-        ...(warnings.length > 0 && { warnings }),
-      }
-    },
-  })
 }
 
 async function readSide(

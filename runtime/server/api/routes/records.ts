@@ -14,7 +14,26 @@ import { pageOf } from '../schemas/components.ts'
 /** Routes for the records that `?at=SEQ` can name. */
 export function recordRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
-  momentRoute(app, context)
+
+  // Open to every caller, because a sequence number and two timestamps reveal nothing that a Namespace protects.
+  addRoute(app, 'GET', '/api/v1/moment', {
+    access: 'authenticated',
+    tag: 'events',
+    summary: 'Find the latest record at a point in time. Pass it as `?at=` to read the state at that time',
+    query: query({ time: { ...time, description: 'ISO 8601 with a time zone (default: now)' } }),
+    answers: { 200: momentSchema },
+    async handler(request) {
+      const { time: asked } = request.query
+      const wallMs = asked === undefined ? undefined : Date.parse(asked)
+      if (Number.isNaN(wallMs))
+        throw new KonorError(
+          'KONOR_API_INVALID_REQUEST',
+          'time: expected a timestamp such as 2026-03-01T12:00:00Z',
+        )
+      return control.moment(wallMs)
+    },
+  })
+
   addRoute(app, 'GET', '/api/v1/records', {
     access: 'filtered',
     tag: 'events',
@@ -40,27 +59,6 @@ export function recordRoutes(app: FastifyInstance, context: ApiContext): void {
     async handler(request, reply) {
       requireFullAccess(readerOf(context, request), 'the journal records')
       return control.record(request.params.seq, disconnectSignal(context, reply))
-    },
-  })
-}
-
-/** Open to every caller, because a sequence number and two timestamps reveal nothing that a Namespace protects. */
-function momentRoute(app: FastifyInstance, { control }: ApiContext): void {
-  addRoute(app, 'GET', '/api/v1/moment', {
-    access: 'authenticated',
-    tag: 'events',
-    summary: 'Find the latest record at a point in time. Pass it as `?at=` to read the state at that time',
-    query: query({ time: { ...time, description: 'ISO 8601 with a time zone (default: now)' } }),
-    answers: { 200: momentSchema },
-    async handler(request) {
-      const { time: asked } = request.query
-      const wallMs = asked === undefined ? undefined : Date.parse(asked)
-      if (Number.isNaN(wallMs))
-        throw new KonorError(
-          'KONOR_API_INVALID_REQUEST',
-          'time: expected a timestamp such as 2026-03-01T12:00:00Z',
-        )
-      return control.moment(wallMs)
     },
   })
 }

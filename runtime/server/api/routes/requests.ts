@@ -81,8 +81,45 @@ export function requestRoutes(app: FastifyInstance, context: ApiContext): void {
   })
 
   readRoutes(app, context)
-  editRoute(app, context)
-  stepRoutes(app, context)
+
+  addRoute(app, 'PUT', '/api/v1/requests/:id', {
+    access: 'command',
+    tag,
+    summary: 'Replace the content of a change request. This clears its approvals',
+    params,
+    body,
+    answers: { 200: ref('Request') },
+    bodyLimit,
+    async handler(request) {
+      const { id } = request.params
+      const caller = callerOf(request)
+      const found = await control.editRequest(id, contentOf(request.body), caller)
+      return request.body.submit === true && found.state !== 'pending-review'
+        ? control.stepRequest(id, 'submit', {}, callerOfSecond(caller))
+        : found
+    },
+  })
+
+  for (const [step, summary] of Object.entries(STEPS))
+    addRoute(app, 'POST', `/api/v1/requests/:id/${step}`, {
+      access: 'filtered-command',
+      tag,
+      summary,
+      params,
+      body: stepBody,
+      answers: { 200: ref('Request') },
+      async handler(request) {
+        const { id } = request.params
+        const taken = await context.control.stepRequest(
+          id,
+          step as RequestStep,
+          request.body ?? {},
+          callerOf(request),
+        )
+        return shownRequest(readerOf(context, request), taken)
+      },
+    })
+
   publishRoute(app, context)
 }
 
@@ -161,26 +198,6 @@ function readRoutes(app: FastifyInstance, context: ApiContext): void {
   })
 }
 
-function editRoute(app: FastifyInstance, { control }: ApiContext): void {
-  addRoute(app, 'PUT', '/api/v1/requests/:id', {
-    access: 'command',
-    tag,
-    summary: 'Replace the content of a change request. This clears its approvals',
-    params,
-    body,
-    answers: { 200: ref('Request') },
-    bodyLimit,
-    async handler(request) {
-      const { id } = request.params
-      const caller = callerOf(request)
-      const found = await control.editRequest(id, contentOf(request.body), caller)
-      return request.body.submit === true && found.state !== 'pending-review'
-        ? control.stepRequest(id, 'submit', {}, callerOfSecond(caller))
-        : found
-    },
-  })
-}
-
 const stepBody = nullable(
   closed({}, { reason, digest: { ...digest, description: 'the digest of the reviewed plan' } }),
 )
@@ -190,28 +207,6 @@ const STEPS: Readonly<Record<RequestStep, string>> = {
   approve: 'Approve the plan of a change request. Authors cannot approve it',
   reject: 'Reject a change request, with a reason',
   withdraw: 'Withdraw a change request',
-}
-
-function stepRoutes(app: FastifyInstance, context: ApiContext): void {
-  for (const [step, summary] of Object.entries(STEPS))
-    addRoute(app, 'POST', `/api/v1/requests/:id/${step}`, {
-      access: 'filtered-command',
-      tag,
-      summary,
-      params,
-      body: stepBody,
-      answers: { 200: ref('Request') },
-      async handler(request) {
-        const { id } = request.params
-        const taken = await context.control.stepRequest(
-          id,
-          step as RequestStep,
-          request.body ?? {},
-          callerOf(request),
-        )
-        return shownRequest(readerOf(context, request), taken)
-      },
-    })
 }
 
 function publishRoute(app: FastifyInstance, context: ApiContext): void {

@@ -47,12 +47,15 @@ export function sealRoutes(app: FastifyInstance, context: ApiContext): void {
     },
   })
 
-  renewalRoute(app, context)
-  valuesRoute(app, context)
-}
+  addRoute(app, 'POST', '/api/v1/seal/renewal', {
+    access: 'command',
+    tag,
+    summary: 'Re-encrypt sealed values with the newest key, and seal the values that their schemas require',
+    answers: { 202: sealRenewalSchema },
+    handler: async (request, reply) => reply.status(202).send(await control.renewSeals(callerOf(request))),
+  })
 
-/** A viewer may call this. It reveals no more than a diff, which also shows the ciphertext of a guessed value. */
-function valuesRoute(app: FastifyInstance, context: ApiContext): void {
+  // A viewer may call this. It reveals no more than a diff, which also shows the ciphertext of a guessed value.
   addRoute(app, 'POST', '/api/v1/seal/values', {
     access: 'filtered',
     tag,
@@ -65,15 +68,5 @@ function valuesRoute(app: FastifyInstance, context: ApiContext): void {
       requirePathAccess(readerOf(context, request), path)
       return { entries: await context.control.sealValues(path, entries) }
     },
-  })
-}
-
-function renewalRoute(app: FastifyInstance, { control }: ApiContext): void {
-  addRoute(app, 'POST', '/api/v1/seal/renewal', {
-    access: 'command',
-    tag,
-    summary: 'Re-encrypt sealed values with the newest key, and seal the values that their schemas require',
-    answers: { 202: sealRenewalSchema },
-    handler: async (request, reply) => reply.status(202).send(await control.renewSeals(callerOf(request))),
   })
 }
