@@ -32,7 +32,7 @@ interface Transfer {
   askedBytes: number
 }
 
-/** Creates the fetching side of blob transfers, for an agent's single current link. */
+/** The fetching side of blob transfers, for an agent's single current link. */
 export class BlobFetcher {
   /** In `fetch` order. The first `BLOB_TRANSFERS_MAX` are active. */
   readonly #transfers = new Map<Digest, Transfer>()

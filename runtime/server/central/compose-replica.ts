@@ -44,7 +44,6 @@ export type ReplicaRole = 'follows' | 'leads'
  * A deposed leader closes everything, discards its state, folds the journal again and follows. A leader that hands
  * over retains its state, because no other central has written yet.
  */
-/** A central that shares its journal with other centrals. */
 export class Replica {
   readonly #options: ReplicaOptions
   readonly #leaseMs: number
