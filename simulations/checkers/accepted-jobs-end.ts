@@ -1,15 +1,20 @@
 import { STALE_MACHINE } from '../cluster/stale-central.ts'
-import { type Evidence, jobsIn, type ReadRecord, revisionsIn, type Violation } from './evidence.ts'
+import {
+  type Evidence,
+  jobsIn,
+  type ReadRecord,
+  revisionsIn,
+  type Violation,
+  asViolations,
+} from './evidence.ts'
+import { desireIn } from './wire-history.ts'
 
 /**
  * Checks guarantee 1. An accepted job is in the journal, and either ends exactly once or is paused with a reason.
  * Central never reports a job or revision before its record is durable, or after a restore has discarded that record.
  */
 export function acceptedJobsEnd(evidence: Evidence): Violation[] {
-  return [...lost(evidence), ...badEndings(evidence), ...reportedBeforeDurable(evidence)].map(what => ({
-    promise: 1,
-    what,
-  }))
+  return asViolations(1, [...lost(evidence), ...badEndings(evidence), ...reportedBeforeDurable(evidence)])
 }
 
 /**
@@ -54,16 +59,10 @@ function reportedBeforeDurable({ records, restores, replies, wire }: Evidence): 
   const desired = wire.flatMap(({ t, isSent, from, atMs, body }) => {
     // Ignore the deposed central, which replays old messages.
     if (t !== 'desire' || !isSent || from === STALE_MACHINE) return []
-    const { group, candidate, committed } = body['desire'] as unknown as Desire
+    const { group, candidate, committed } = desireIn(body)
     return [candidate, committed].flatMap(one => (one ? [{ atMs, name: `${group}@${one.revision}` }] : []))
   })
   return [...replies.map(({ job, atMs }) => ({ atMs, name: `job ${job}` })), ...desired]
     .filter(({ atMs, name }) => !durable.get(name)?.some(one => one.fromMs <= atMs && atMs <= one.untilMs))
     .map(({ atMs, name }) => `central reported ${name} at ${atMs} ms, before it was durable`)
-}
-
-interface Desire {
-  readonly group: string
-  readonly candidate?: { readonly revision: number } | null
-  readonly committed?: { readonly revision: number } | null
 }

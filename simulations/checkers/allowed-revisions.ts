@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Sighting } from '../cluster/simulated-process.ts'
-import { everWritten, type Evidence, revisionsIn, type Violation } from './evidence.ts'
+import { everWritten, type Evidence, revisionsIn, type Violation, asViolations } from './evidence.ts'
 import { variantOfNode, markerKeyOf } from '../cluster/topology.ts'
 import { selects } from '../../actors/vocabulary/node-labels.ts'
 
@@ -9,12 +9,12 @@ import { selects } from '../../actors/vocabulary/node-labels.ts'
  * No rollout starts during a freeze.
  */
 export function allowedRevisions(evidence: Evidence): Violation[] {
-  return [
+  return asViolations(2, [
     ...mixedSnapshots(evidence),
     ...foreignOverrides(evidence),
     ...forbiddenRevisions(evidence),
     ...startedWhileFrozen(evidence),
-  ].map(what => ({ promise: 2, what }))
+  ])
 }
 
 /** Checks that a revision has the same content in each variant, and that two keys written together stay together. */

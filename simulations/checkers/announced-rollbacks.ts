@@ -1,7 +1,7 @@
 import type { Sighting } from '../cluster/simulated-process.ts'
 import { describeSighting } from './allowed-revisions.ts'
-import { everWritten, type Evidence, type Violation } from './evidence.ts'
-import type { WireEntry } from './wire-history.ts'
+import { everWritten, type Evidence, type Violation, asViolations } from './evidence.ts'
+import { type WireEntry, reportedGroups, desireIn } from './wire-history.ts'
 import { variantOfNode } from '../cluster/topology.ts'
 
 /**
@@ -9,18 +9,11 @@ import { variantOfNode } from '../cluster/topology.ts'
  * reported a fallback. This requires that each revision has one content and that revision numbers are never reused.
  */
 export function announcedRollbacks(evidence: Evidence): Violation[] {
-  return [...silentRollbacks(evidence), ...reusedRevisions(evidence), ...changedDigests(evidence)].map(
-    what => ({
-      promise: 4,
-      what,
-    }),
-  )
-}
-
-interface Report {
-  readonly group: string
-  readonly activation: number
-  readonly fallback: object | null
+  return asViolations(4, [
+    ...silentRollbacks(evidence),
+    ...reusedRevisions(evidence),
+    ...changedDigests(evidence),
+  ])
 }
 
 function silentRollbacks({ sightings, fallbacks, rebuilt, wire, ...evidence }: Evidence): string[] {
@@ -28,7 +21,7 @@ function silentRollbacks({ sightings, fallbacks, rebuilt, wire, ...evidence }: E
   for (const { inputs } of everWritten(evidence))
     for (const { route, body } of inputs)
       if (route === 'report')
-        for (const { fallback, group, activation } of body['groups'] as unknown as readonly Report[])
+        for (const { fallback, group, activation } of reportedGroups(body))
           if (fallback !== null) announced.push({ node: String(body['node']), group, activation })
   // After a restore, a node may rejoin a group that was deleted or that it had left.
   const left = evidence.restores.length === 0 ? [] : wire.filter(isLeaving)
@@ -56,7 +49,8 @@ function silentRollbacks({ sightings, fallbacks, rebuilt, wire, ...evidence }: E
         one.activation <= activation,
     )
     const hasLeft = left.some(
-      one => one.to === node && desireIn(one).group === group && one.atMs > before.atMs && one.atMs <= atMs,
+      one =>
+        one.to === node && desireIn(one.body).group === group && one.atMs > before.atMs && one.atMs <= atMs,
     )
     return revision >= was.revision || isAnnounced || hasLeft
       ? []
@@ -65,24 +59,7 @@ function silentRollbacks({ sightings, fallbacks, rebuilt, wire, ...evidence }: E
 }
 
 function isLeaving(entry: WireEntry): boolean {
-  return !entry.isSent && entry.t === 'desire' && desireIn(entry).removed
-}
-
-interface Desire {
-  readonly group: string
-  readonly removed: boolean
-  readonly timeline: number
-  readonly committed?: Named | null
-  readonly candidate?: Named | null
-}
-
-interface Named {
-  readonly revision: number
-  readonly digest: string
-}
-
-function desireIn({ body }: WireEntry): Desire {
-  return body['desire'] as unknown as Desire
+  return !entry.isSent && entry.t === 'desire' && desireIn(entry.body).removed
 }
 
 function reusedRevisions({ records }: Evidence): string[] {
@@ -103,7 +80,7 @@ function changedDigests({ topology, wire }: Evidence): string[] {
   const bundles = new Map<string, string>()
   return wire.flatMap(entry => {
     if (!entry.isSent || entry.t !== 'desire') return []
-    const { group, timeline, committed, candidate } = desireIn(entry)
+    const { group, timeline, committed, candidate } = desireIn(entry.body)
     return [committed, candidate].flatMap(one => {
       if (!one) return []
       const name = `revision ${one.revision} of ${group} in timeline ${timeline}${variantOfNode(topology, entry.to)}`

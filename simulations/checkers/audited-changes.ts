@@ -1,4 +1,5 @@
-import type { Evidence, ReadRecord, Violation } from './evidence.ts'
+import { type Evidence, type ReadRecord, type Violation, asViolations } from './evidence.ts'
+import { tally } from '../../runtime/lib/ports/tally.ts'
 
 /** User commands that request no change. */
 const READ_ONLY_COMMANDS: ReadonlySet<string> = new Set(['barrier'])
@@ -9,10 +10,10 @@ const READ_ONLY_COMMANDS: ReadonlySet<string> = new Set(['barrier'])
  * request. A token admits no more keys than it has uses, and none after its revocation.
  */
 export function auditedChanges(evidence: Evidence): Violation[] {
-  return [...audits(evidence), ...tokens(evidence)]
+  return asViolations(11, [...audits(evidence), ...tokens(evidence)])
 }
 
-function audits({ records }: Evidence): Violation[] {
+function audits({ records }: Evidence): string[] {
   const settled = new Set<string>()
   return records.flatMap(read => {
     const userInputs = read.inputs.filter(
@@ -35,27 +36,24 @@ type Inputs = ReadRecord['inputs']
 type Outputs = ReadRecord['outputs']
 
 /** Checks that every request has an audit entry. A repeated redemption of a token by the same key is a retry. */
-function unauditedRequests({ record }: ReadRecord, fresh: Inputs, audits: Outputs): Violation[] {
+function unauditedRequests({ record }: ReadRecord, fresh: Inputs, audits: Outputs): string[] {
   const requests = tally(fresh.filter(({ route }) => route !== 'redeem').map(({ by }) => by))
   const audited = tally(audits.map(({ data }) => String(data['actor'])))
   return [...requests]
     .filter(([by, times]) => (audited.get(by) ?? 0) !== times)
-    .map(([by, times]) => ({
-      promise: 11,
-      what: `${by} made ${times} requests in record ${record.seq}, but the audit log has ${audited.get(by) ?? 0}`,
-    }))
+    .map(
+      ([by, times]) =>
+        `${by} made ${times} requests in record ${record.seq}, but the audit log has ${audited.get(by) ?? 0}`,
+    )
 }
 
 /** Checks that every audit entry has a request. */
-function unrequestedAudits({ record }: ReadRecord, fresh: Inputs, audits: Outputs): Violation[] {
+function unrequestedAudits({ record }: ReadRecord, fresh: Inputs, audits: Outputs): string[] {
   const requests = new Set(fresh.map(({ by }) => by))
   return audits
     .map(({ data }) => String(data['actor']))
     .filter(actor => !requests.has(actor) && !actor.startsWith('node/'))
-    .map(actor => ({
-      promise: 11,
-      what: `record ${record.seq} has an audit entry for ${actor}, who made no request`,
-    }))
+    .map(actor => `record ${record.seq} has an audit entry for ${actor}, who made no request`)
 }
 
 const CHANGES: ReadonlySet<string> = new Set([
@@ -74,11 +72,11 @@ const CHANGES: ReadonlySet<string> = new Set([
 ])
 
 /** Checks that every change has an `accepted` audit entry, even when central recomputes the edit of a queued job. */
-function changes({ record, outputs }: ReadRecord): Violation[] {
+function changes({ record, outputs }: ReadRecord): string[] {
   const first = outputs.find(({ type }) => CHANGES.has(type))
   const isAccepted = outputs.some(({ type, data }) => type === 'audit' && data['outcome'] === 'accepted')
   if (first === undefined || isAccepted) return []
-  return [{ promise: 11, what: `${first.type} in record ${record.seq} has no audit entry that accepted it` }]
+  return [`${first.type} in record ${record.seq} has no audit entry that accepted it`]
 }
 
 /** Returns the input's idempotency key, or an empty string if it has none. */
@@ -86,13 +84,7 @@ function keyOf({ body }: Inputs[number]): string {
   return ((body['idempotency'] ?? {}) as { readonly key?: string }).key ?? ''
 }
 
-function tally(names: readonly string[]): ReadonlyMap<string, number> {
-  const counts = new Map<string, number>()
-  for (const name of names) counts.set(name, (counts.get(name) ?? 0) + 1)
-  return counts
-}
-
-function tokens({ records }: Evidence): Violation[] {
+function tokens({ records }: Evidence): string[] {
   const uses = new Map<string, number>()
   const keys = new Map<string, Set<string>>()
   return records.flatMap(({ record, inputs, outputs }) => {
@@ -109,12 +101,7 @@ function tokens({ records }: Evidence): Violation[] {
       keys.set(token, known)
       return known.size <= (uses.get(token) ?? 0)
         ? []
-        : [
-            {
-              promise: 11,
-              what: `token ${token} admitted ${key} in record ${record.seq} after it was used up`,
-            },
-          ]
+        : [`token ${token} admitted ${key} in record ${record.seq} after it was used up`]
     })
   })
 }

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { type Evidence, jobsIn, type Violation } from './evidence.ts'
+import { type Evidence, jobsIn, type Violation, asViolations } from './evidence.ts'
 
 /**
  * Checks guarantee 7: each effect happens exactly once and settles with one result. Central repeats a delivery only
@@ -7,10 +7,11 @@ import { type Evidence, jobsIn, type Violation } from './evidence.ts'
  * job.
  */
 export function effectsOnce(evidence: Evidence): Violation[] {
-  return [...settledTwice(evidence), ...deliveredAgain(evidence), ...requestedTwice(evidence)].map(what => ({
-    promise: 7,
-    what,
-  }))
+  return asViolations(7, [
+    ...settledTwice(evidence),
+    ...deliveredAgain(evidence),
+    ...requestedTwice(evidence),
+  ])
 }
 
 function settledTwice({ records }: Evidence): string[] {

@@ -207,3 +207,8 @@ export function revisionsIn({ outputs }: Outputs): readonly string[] {
 export function jobsIn({ outputs }: Outputs): readonly string[] {
   return outputs.flatMap(({ type, data }) => (type === 'job.accepted' ? [String(data['job'])] : []))
 }
+
+/** Turns descriptions into violations of the guarantee with the number `promise`. */
+export function asViolations(promise: number, descriptions: readonly string[]): Violation[] {
+  return descriptions.map(what => ({ promise, what }))
+}

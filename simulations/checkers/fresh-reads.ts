@@ -1,5 +1,5 @@
 import { findImpossible } from './linearizable.ts'
-import type { Evidence, Violation } from './evidence.ts'
+import { type Evidence, type Violation, asViolations } from './evidence.ts'
 
 type Operations = Evidence['operations']
 
@@ -9,7 +9,7 @@ type Operations = Evidence['operations']
  */
 export function freshReads({ operations, restores }: Evidence): Violation[] {
   const ends = [...restores.map(({ atMs }) => atMs), Infinity]
-  return [...new Set(operations.map(({ key }) => key))].flatMap(key => {
+  const problems = [...new Set(operations.map(({ key }) => key))].flatMap(key => {
     const ofKey = operations.filter(one => one.key === key)
     return ends.flatMap((untilMs, index) => {
       const age = ofAge(ofKey, ends[index - 1] ?? 0, untilMs)
@@ -18,9 +18,10 @@ export function freshReads({ operations, restores }: Evidence): Violation[] {
         initial => findImpossible(age, initial) === undefined,
       )
       const what = `reads and writes of ${key} are not linearizable: ${age.map(describeOperation).join('; ')}`
-      return [...(isFit ? [] : [{ promise: 16, what }]), ...checkVersions(key, age)]
+      return [...(isFit ? [] : [what]), ...checkVersions(key, age)]
     })
   })
+  return asViolations(16, problems)
 }
 
 /**
@@ -38,7 +39,7 @@ function ofAge(operations: Operations, fromMs: number, untilMs: number): Operati
   })
 }
 
-function checkVersions(key: string, operations: Operations): Violation[] {
+function checkVersions(key: string, operations: Operations): string[] {
   const values = new Map<number, unknown>()
   return operations.flatMap(({ did, version }) => {
     if (did.kind !== 'read' || version === undefined) return []
@@ -46,12 +47,7 @@ function checkVersions(key: string, operations: Operations): Violation[] {
     values.set(version, known)
     return known === did.value
       ? []
-      : [
-          {
-            promise: 16,
-            what: `version ${version} of ${key} was both ${String(known)} and ${String(did.value)}`,
-          },
-        ]
+      : [`version ${version} of ${key} was both ${String(known)} and ${String(did.value)}`]
   })
 }
 

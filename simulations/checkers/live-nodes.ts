@@ -1,6 +1,7 @@
 import type { GossipSighting, MemberLife } from '../cluster/gossip-log.ts'
 import type { FaultKind } from '../faults/fault.ts'
-import type { Evidence, Violation } from './evidence.ts'
+import { type Evidence, type Violation, asViolations } from './evidence.ts'
+import type { ProgramLife } from '../world/program.ts'
 
 /** Time after a fault during which a member may exceed the bound, because its local health recovers gradually. */
 const RECOVERY_MS = 30_000
@@ -29,7 +30,7 @@ const CLOCK_FAULTS = new Set<FaultKind>(['drift', 'wall-jump'])
 export function liveNodes(evidence: Evidence): Violation[] {
   if (evidence.topology.gossip === undefined) return []
   const checker = new GossipChecker(evidence)
-  return [...checker.falseDeaths(), ...checker.missedDeaths(), ...checker.falseOffline()]
+  return asViolations(10, [...checker.falseDeaths(), ...checker.missedDeaths(), ...checker.falseOffline()])
 }
 
 /** Returns the maximum time to detect a crash in a cluster of this size. */
@@ -50,22 +51,18 @@ class GossipChecker {
     this.#boundMs = publishedBoundMs(evidence.topology.gossip ?? 'lan', Math.max(2, members))
   }
 
-  falseDeaths(): Violation[] {
+  falseDeaths(): string[] {
     return this.#evidence.gossip.sightings.flatMap(({ type, atMs, observer, subject, epoch }) => {
       const life = this.#evidence.gossip.lives.find(one => one.id === subject && one.epoch === epoch)
       const fromMs = atMs - this.#boundMs
       if (type !== 'MEMBER_DEAD' || life === undefined) return []
       if (!isHealthy(life, fromMs, atMs) || wasPaused(observer, fromMs, atMs)) return []
       if (this.#isDisturbed(NETWORK_FAULTS, fromMs, atMs)) return []
-      return [
-        violation(
-          `${observer.machine} declared the healthy node ${life.machine} dead at ${formatSeconds(atMs)}`,
-        ),
-      ]
+      return [`${observer.machine} declared the healthy node ${life.machine} dead at ${formatSeconds(atMs)}`]
     })
   }
 
-  missedDeaths(): Violation[] {
+  missedDeaths(): string[] {
     const { gossip, endMs } = this.#evidence
     return gossip.lives.flatMap(life => {
       const { toMs: goneMs, end } = life.program
@@ -83,15 +80,14 @@ class GossipChecker {
         .filter(
           other => this.#considersAlive(other, life, goneMs) && this.#considersAlive(other, life, dueMs),
         )
-        .map(({ machine }) =>
-          violation(
+        .map(
+          ({ machine }) =>
             `${machine} had not detected by ${formatSeconds(dueMs)} that ${life.machine} died at ${formatSeconds(goneMs)}`,
-          ),
         )
     })
   }
 
-  falseOffline(): Violation[] {
+  falseOffline(): string[] {
     const { records, gossip, programs } = this.#evidence
     return records.flatMap(({ atMs, inputs, writer }) =>
       inputs.flatMap(({ route, body }) => {
@@ -110,9 +106,7 @@ class GossipChecker {
           )
             return []
           return [
-            violation(
-              `${node} was recorded as offline at ${formatSeconds(atMs)}, although it was always reachable`,
-            ),
+            `${node} was recorded as offline at ${formatSeconds(atMs)}, although it was always reachable`,
           ]
         })
       }),
@@ -143,19 +137,13 @@ interface Change {
   readonly to: string
 }
 
-interface Life {
-  readonly fromMs: number
-  readonly toMs: number | undefined
-  readonly suspensions: readonly { readonly fromMs: number; readonly toMs: number | undefined }[]
-}
-
 /** Returns whether the member ran for the whole interval without a restart, a pause or a voluntary shutdown. */
 function isHealthy(life: MemberLife, fromMs: number, toMs: number): boolean {
   const isSilent = life.silentSinceMs !== undefined && life.silentSinceMs <= toMs
   return life.atMs <= fromMs && !isSilent && ranThrough(life.program, fromMs, toMs)
 }
 
-function ranThrough(program: Life, fromMs: number, toMs: number): boolean {
+function ranThrough(program: ProgramLife, fromMs: number, toMs: number): boolean {
   return (
     program.fromMs <= fromMs && (program.toMs ?? Infinity) > toMs && !wasProgramPaused(program, fromMs, toMs)
   )
@@ -165,17 +153,13 @@ function wasPaused({ program }: MemberLife, fromMs: number, toMs: number): boole
   return wasProgramPaused(program, fromMs, toMs)
 }
 
-function wasProgramPaused(program: Life, fromMs: number, toMs: number): boolean {
+function wasProgramPaused(program: ProgramLife, fromMs: number, toMs: number): boolean {
   return program.suspensions.some(stand => stand.fromMs <= toMs && (stand.toMs ?? Infinity) >= fromMs)
 }
 
 /** A suspicion is not a verdict. */
 function isVerdict({ type }: GossipSighting): boolean {
   return type !== 'MEMBER_SUSPECT' && type !== 'MEMBER_UPDATED'
-}
-
-function violation(what: string): Violation {
-  return { promise: 10, what }
 }
 
 function formatSeconds(ms: number): string {

@@ -1,4 +1,4 @@
-import type { Evidence, Violation } from './evidence.ts'
+import { type Evidence, type Violation, asViolations } from './evidence.ts'
 import type { WireEntry } from './wire-history.ts'
 
 /**
@@ -6,7 +6,7 @@ import type { WireEntry } from './wire-history.ts'
  * An agent that has accepted an epoch rejects older ones on every link, even after a restart.
  */
 export function oneWriter(evidence: Evidence): Violation[] {
-  return [...epochs(evidence), ...agentFencing(evidence)].map(what => ({ promise: 8, what }))
+  return asViolations(8, [...epochs(evidence), ...agentFencing(evidence)])
 }
 
 interface EpochPosition {
@@ -51,12 +51,12 @@ function agentFencing({ wire, rebuilt, spans }: Evidence): string[] {
         'machine' in fault && fault.machine === from && ROT.has(fault.kind) && fromMs <= atMs,
     )
     const before = highest.get(`${from} ${rebuilds}`)
-    if (before === undefined || !isBelow(order, before) || isRotten) highest.set(`${from} ${rebuilds}`, order)
-    return before === undefined || !isBelow(order, before) || isRotten
-      ? []
-      : [
-          `the agent of ${from} accepted a command from ${formatEpoch(order)} at ${atMs} ms, after ${formatEpoch(before)}`,
-        ]
+    if (before !== undefined && isBelow(order, before) && !isRotten)
+      return [
+        `the agent of ${from} accepted a command from ${formatEpoch(order)} at ${atMs} ms, after ${formatEpoch(before)}`,
+      ]
+    highest.set(`${from} ${rebuilds}`, order)
+    return []
   })
 }
 

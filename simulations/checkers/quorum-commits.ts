@@ -1,9 +1,5 @@
-import type { Evidence, ReadRecord, Violation } from './evidence.ts'
-
-interface Report {
-  readonly group: string
-  readonly progress: { readonly revision: number; readonly phase: string } | null
-}
+import { type Evidence, type ReadRecord, type Violation, asViolations } from './evidence.ts'
+import { reportedGroups } from './wire-history.ts'
 
 /**
  * Checks guarantee 3 against the nodes' reports. `strong` commits only after every node has staged the revision,
@@ -21,7 +17,7 @@ export function quorumCommits({ topology, records, wire }: Evidence): Violation[
   const premature = records.flatMap(read => {
     for (const { route, body } of read.inputs)
       if (route === 'report')
-        for (const { group, progress } of body['groups'] as unknown as readonly Report[])
+        for (const { group, progress } of reportedGroups(body))
           if (progress !== null) {
             const key = `${group} ${progress.revision} ${progress.phase}`
             reporters.set(key, (reporters.get(key) ?? new Set()).add(String(body['node'])))
@@ -47,7 +43,7 @@ export function quorumCommits({ topology, records, wire }: Evidence): Violation[
       what => `${one.from} reported ${what} as staged at ${one.atMs} ms, but it is not durable`,
     ),
   )
-  return [...premature, ...notDurable].map(what => ({ promise: 3, what }))
+  return asViolations(3, [...premature, ...notDurable])
 }
 
 /** Returns a record's commits, except those that restore content, which need no acknowledgements. */

@@ -1,6 +1,7 @@
 import { durationMs } from '../../actors/vocabulary/duration.ts'
 import type { GroupPlan } from '../cluster/topology.ts'
 import type { Evidence, ReadRecord, Violation } from './evidence.ts'
+import { reportedGroups } from './wire-history.ts'
 
 /** A restart this close to a decision may not have reached central, even without faults. */
 const REPORT_LAG_MS = 500
@@ -100,12 +101,6 @@ function joined(runs: readonly Run[], run: Run): Run[] {
   return [...runs.slice(0, -1), { fromMs: last.fromMs, toMs: Math.max(last.toMs, run.toMs) }]
 }
 
-interface Reported {
-  readonly group: string
-  readonly progress: { readonly revision: number; readonly phase: string } | null
-  readonly programs?: readonly { readonly process: string; readonly revision: number | null }[]
-}
-
 /**
  * Returns the processes that central knew to run the candidate. Excludes nodes that left or that count against the
  * failure budget.
@@ -121,7 +116,7 @@ function awaitedProcesses({ group, revision, records }: Advance): ReadonlySet<st
     .flatMap(({ inputs }) => inputs)
     .filter(({ route, body }) => route === 'report' && !excused.has(String(body['node'])))
     .flatMap(({ body }) =>
-      (body['groups'] as unknown as readonly Reported[])
+      reportedGroups(body)
         .filter(
           one =>
             one.group === group && one.progress?.revision === revision && one.progress.phase === 'applied',

@@ -5,6 +5,8 @@ import { openSlot, SLOTS } from '../../agent/store/sealed-files.ts'
 import type { SimulatedFiles } from '../world/simulated-files.ts'
 import { messageKind } from '../world/simulated-link.ts'
 import type { WireMessage, World } from '../world/world.ts'
+import type { GroupReport } from '../../actors/vocabulary/report.ts'
+import type { DesiredState } from '../../actors/vocabulary/desired-state.ts'
 
 type Fields = { readonly [key: string]: CborValue }
 
@@ -29,16 +31,6 @@ export interface WireEntry {
 /** Message types that the checkers need. Excludes bundle chunks and heartbeats. */
 const RECORDED_TYPES: ReadonlySet<string> = new Set(['hello', 'report', 'welcome', 'desire'])
 
-interface Named {
-  readonly revision: number
-  readonly digest: string
-}
-
-interface Staged {
-  readonly group: string
-  readonly progress: { readonly revision: number; readonly phase: string } | null
-}
-
 /** Starts recording the messages on all links of a world. */
 export function recordWire(world: World): readonly WireEntry[] {
   const entries: WireEntry[] = []
@@ -54,13 +46,13 @@ export function recordWire(world: World): readonly WireEntry[] {
     const [sender, receiver] = [from.machine.name, to.machine.name]
     const entry = { atMs: world.nowMs, isSent, from: sender, to: receiver, link: number, t, body }
     if (!isSent && t === 'desire') {
-      const desire = body['desire'] as Fields
-      for (const one of [desire['candidate'], desire['committed']] as unknown as (Named | null)[])
-        if (one) digests.set(`${receiver} ${String(desire['group'])}@${one.revision}`, one.digest)
+      const { group, candidate, committed } = desireIn(body)
+      for (const one of [candidate, committed])
+        if (one) digests.set(`${receiver} ${group}@${one.revision}`, one.digest)
     }
     const { files } = from.machine
     const isWatched = isSent && t === 'report' && !files.conditions.lies
-    const unkept = (isWatched ? (body['groups'] as unknown as readonly Staged[]) : [])
+    const unkept = (isWatched ? reportedGroups(body) : [])
       .filter(({ progress }) => progress?.phase === 'staged')
       .map(({ group, progress }) => `${group}@${progress?.revision}`)
       .filter(name => {
@@ -87,4 +79,14 @@ function isCarried(files: SimulatedFiles, digest: string): boolean {
   return (
     sound.length < copies.length || (newest?.carried ?? []).some(bytes => digestOfBytes(bytes) === digest)
   )
+}
+
+/** Returns the groups of a report, from its link message or its journal input. */
+export function reportedGroups(body: Fields): readonly GroupReport[] {
+  return body['groups'] as unknown as readonly GroupReport[]
+}
+
+/** Returns the desired state in a `desire` message. */
+export function desireIn(body: Fields): DesiredState {
+  return body['desire'] as unknown as DesiredState
 }

@@ -13,7 +13,7 @@ import { SimulatedReceiver } from './simulated-receiver.ts'
 import { SimulatedAgent } from './simulated-agent.ts'
 import { type Behaviour, type Reaction, SimulatedProcess, type Sighting } from './simulated-process.ts'
 import { STALE_MACHINE, StaleCentral } from './stale-central.ts'
-import { type NodePlan, type Topology, tokenRequestOf, markerKeyOf } from './topology.ts'
+import { type NodePlan, type Topology, tokenRequestOf, markerKeyOf, manifestDocument } from './topology.ts'
 
 /** Time for which a process must run with its initial values before they count as applied. */
 const SETTLE_MS = 200
@@ -147,7 +147,7 @@ export class Cluster {
         return await this.central.request(this.admin, work)
       } catch (error) {
         if (!isRetryable(error)) throw error
-        await new Promise<void>(resolve => this.admin.later(RETRY_MS, resolve))
+        await this.admin.wait(RETRY_MS)
       }
     }
   }
@@ -176,9 +176,7 @@ export class Cluster {
   }
 
   losePower(machine: string): void {
-    const central = this.central.get(machine)
-    if (central !== undefined) central.losePower()
-    else this.machines.get(machine)?.powerOff()
+    this.machines.get(machine)?.powerOff()
   }
 
   /**
@@ -228,10 +226,14 @@ export class Cluster {
       ]),
     )
     const documents = [
-      ...this.topology.groups.map(({ name, policy }) => document('Policy', { name: `p-${name}` }, policy)),
-      ...[...sets].map(path => document('ConfigSet', { path }, { entries: { [markerKeyOf(path)]: 0 } })),
+      ...this.topology.groups.map(({ name, policy }) =>
+        manifestDocument('Policy', { name: `p-${name}` }, policy),
+      ),
+      ...[...sets].map(path =>
+        manifestDocument('ConfigSet', { path }, { entries: { [markerKeyOf(path)]: 0 } }),
+      ),
       ...this.topology.groups.map(({ name, sets: paths, overrides, after }) =>
-        document('Group', { name }, { sets: paths, overrides, policy: `p-${name}`, after }),
+        manifestDocument('Group', { name }, { sets: paths, overrides, policy: `p-${name}`, after }),
       ),
     ]
     return documents.join('')
@@ -253,8 +255,4 @@ function behaviourOf(value: unknown, process: string): Behaviour {
   const [behaviour, only] = typeof value === 'string' ? value.split(':') : []
   if (only !== undefined && only !== process) return 'accept'
   return (behaviour ?? 'accept') as Behaviour
-}
-
-function document(kind: string, metadata: object, spec: object): string {
-  return `---\n${JSON.stringify({ apiVersion: 'konorkestra/v1', kind, metadata, spec })}\n`
 }

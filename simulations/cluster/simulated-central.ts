@@ -139,11 +139,6 @@ export class SimulatedCentral {
     program?.kill('exit')
   }
 
-  /** Cuts the power. A local journal loses the writes that it falsely reported as durable. */
-  losePower(): void {
-    this.machine.powerOff()
-  }
-
   /**
    * Sends an admin request over the network, with the same results and errors as HTTP. A request that fails as
    * unreachable may still have taken effect.

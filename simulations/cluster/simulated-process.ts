@@ -184,8 +184,8 @@ export class SimulatedProcess {
     const behaviour = this.options.behaviour(snapshot)
     if (!ENDS_LATER.has(behaviour)) return
     const { activation } = snapshot
-    const lifetime = random.fork(`lifetime ${clock.monotonicMs()}`).fraction()
-    clock.startTimer(Math.min(LIFETIME_MS_MAX, -Math.log(1 - lifetime) * LIFETIME_MS_MEAN), () => {
+    const lifetimeMs = random.fork(`lifetime ${clock.monotonicMs()}`).exponential(LIFETIME_MS_MEAN)
+    clock.startTimer(Math.min(LIFETIME_MS_MAX, lifetimeMs), () => {
       if (client.snapshot.activation !== activation) return
       this.#recordReaction(program, snapshot, behaviour)
       this.#isBackingOff = behaviour !== 'crash-later'
@@ -226,9 +226,6 @@ const SLOW_MS_MAX = 40_000
 /** Simulates a slow listener. The promise never resolves if the program exits first. */
 function slowListener(program: Program): Promise<void> {
   const { clock, random } = program
-  const ms = Math.min(
-    SLOW_MS_MAX,
-    -Math.log(1 - random.fork(`slow ${clock.monotonicMs()}`).fraction()) * SLOW_MS_MEAN,
-  )
+  const ms = Math.min(SLOW_MS_MAX, random.fork(`slow ${clock.monotonicMs()}`).exponential(SLOW_MS_MEAN))
   return new Promise(resolve => clock.startTimer(ms, resolve))
 }

@@ -67,3 +67,8 @@ export function variantOfNode({ nodes }: Topology, node: string): string {
   const { labels } = nodes.find(({ name }) => name === node) ?? {}
   return labels === undefined ? '' : ` for ${labelsText({ labels })}`
 }
+
+/** Returns one document of a manifest file. */
+export function manifestDocument(kind: string, metadata: object, spec: object): string {
+  return `---\n${JSON.stringify({ apiVersion: 'konorkestra/v1', kind, metadata, spec })}\n`
+}

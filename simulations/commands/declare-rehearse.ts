@@ -51,7 +51,7 @@ export function declareRehearse(program: CliCommand): void {
     .next('konor apply -f FILE.')
     .run(async (session, flags: RehearseFlags) => {
       const options = readRehearseFlags(flags)
-      const { awaitInterruption } = await import('./rehearse/interruption.ts')
+      const { awaitInterruption } = await import('./interruption.ts')
       const { signal, release } = awaitInterruption()
       const report = await play(session, flags.file, options, signal).finally(release)
       session.io.progress(undefined)

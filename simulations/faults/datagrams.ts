@@ -24,11 +24,7 @@ export const DATAGRAM_FAULTS: Recipes<{
   'rotate-key': { readonly forMs: 0 }
 }> = {
   'datagram-loss': {
-    draw: ifGossip(draw => ({
-      machine: draw.machine(),
-      share: draw.share(0, 0.8),
-      forMs: draw.around(6_000),
-    })),
+    draw: ifGossip(drawShared),
     describe: ({ machine, share, forMs }) =>
       `${percent(share)} of the datagrams to and from ${machine} are lost for ${seconds(forMs)}`,
     inject: (injection, { machine, share, forMs }) => worsen(injection, machine, forMs, { loss: share }),
@@ -64,11 +60,7 @@ export const DATAGRAM_FAULTS: Recipes<{
     inject: (injection, { machine, echoMs, forMs }) => worsen(injection, machine, forMs, { echoMs }),
   },
   garble: {
-    draw: ifGossip(draw => ({
-      machine: draw.machine(),
-      share: draw.share(0, 0.8),
-      forMs: draw.around(6_000),
-    })),
+    draw: ifGossip(drawShared),
     describe: ({ machine, share, forMs }) =>
       `${percent(share)} of the datagrams of ${machine} are replayed with a flipped bit, for ${seconds(forMs)}`,
     inject: (injection, { machine, share, forMs }) => worsen(injection, machine, forMs, { garbled: share }),
@@ -116,4 +108,8 @@ function worsen(
   }
   set({ ...GOOD_DATAGRAMS, ...worse })
   lasts(forMs, () => set(GOOD_DATAGRAMS))
+}
+
+function drawShared(draw: Draw): Shared {
+  return { machine: draw.machine(), share: draw.share(0, 0.8), forMs: draw.around(6_000) }
 }

@@ -20,9 +20,7 @@ export class Draw {
   }
 
   pick<T>(list: readonly T[]): T {
-    const one = list[this.integer(list.length)]
-    if (one === undefined) throw new RangeError('nothing to pick from')
-    return one
+    return this.#random.pick(list)
   }
 
   /** Returns a fraction rounded to hundredths. */
@@ -32,7 +30,7 @@ export class Draw {
 
   /** Returns whole milliseconds, exponentially distributed with this mean, from 1 to ten times the mean. */
   around(meanMs: number): number {
-    return Math.min(meanMs * 10, 1 + Math.floor(-Math.log(1 - this.#random.fraction()) * meanMs))
+    return Math.min(meanMs * 10, 1 + Math.floor(this.#random.exponential(meanMs)))
   }
 
   node(): NodePlan {

@@ -1,5 +1,6 @@
 import type { Cluster } from '../cluster/cluster.ts'
 import { describeFault, type Fault, type FaultKind, type FaultSpan, recipeOf } from './fault.ts'
+import { tally } from '../../runtime/lib/ports/tally.ts'
 
 /** Injects the faults of a plan. Each ends after its duration, or at `heal`. */
 export class Injector {
@@ -16,9 +17,7 @@ export class Injector {
 
   /** Number of injected faults by kind. */
   get injected(): ReadonlyMap<FaultKind, number> {
-    const counts = new Map<FaultKind, number>()
-    for (const { fault } of this.spans) counts.set(fault.kind, (counts.get(fault.kind) ?? 0) + 1)
-    return counts
+    return tally(this.spans.map(({ fault }) => fault.kind))
   }
 
   schedule(faults: readonly Fault[]): void {

@@ -1,6 +1,5 @@
 import { derivedRing } from '../../runtime/lib/sealing/key-ring.ts'
 import { Seals } from '../../runtime/lib/sealing/seals.ts'
-import { groupAddress } from '../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import type { ProcessReport } from '../../actors/vocabulary/report.ts'
@@ -11,7 +10,6 @@ import { openKernel } from '../../runtime/core/leader/open-kernel.ts'
 import { prepareApply } from '../../runtime/core/leader/prepare-apply.ts'
 import { livenessInput, reportInput } from '../../runtime/server/central/link-host/inputs.ts'
 import { MemoryJournal } from '../../runtime/journal/memory-journal.ts'
-import { contextOf } from '../../runtime/core/kernel/actor-record.ts'
 import type { KernelState } from '../../runtime/core/kernel/kernel-state.ts'
 import type { Input } from '../../runtime/core/kernel/input.ts'
 import type { ManifestDocument } from '../../runtime/core/manifest/manifest-document.ts'
@@ -26,6 +24,7 @@ import {
   type RehearsalTopology,
 } from '../../runtime/core/rehearsals/rehearsal-spec.ts'
 import { REGISTRY } from '../../runtime/modules.ts'
+import { groupNamed } from '../../runtime/core/leader/state-queries.ts'
 
 export const CLUSTER_ID = 'rehearsal'
 /** Sequence number of every node's first report. */
@@ -107,8 +106,7 @@ async function declare(
 function committedOf(leader: RunningLeader, { groups }: RehearsalTopology): Map<string, Generation> {
   return new Map(
     groups.flatMap(({ name }) => {
-      const record = leader.view.get(groupAddress(name))
-      const committed = record === undefined ? null : contextOf(record).committed
+      const committed = groupNamed(leader.view, name)?.committed ?? null
       if (committed === null) return []
       const { revision, digest, sizeBytes } = committed
       return [[name, { revision, digest, sizeBytes }] as const]

@@ -18,7 +18,7 @@ import type { Folded, RunningLeader } from '../../runtime/core/leader/leader.ts'
 import { startStepRunner, type StepExecutor } from '../../runtime/core/leader/step-runner.ts'
 import type { GossipConfig } from '../../runtime/network/gossip/core/config.ts'
 import { Kernel } from '../../runtime/core/kernel/kernel.ts'
-import type { AppendRequest, Journal, JournalHead } from '../../runtime/journal/journal.ts'
+import type { Journal } from '../../runtime/journal/journal.ts'
 import { createKeyPair } from '../../runtime/network/links/secret-stream.ts'
 import type { Program } from '../world/program.ts'
 import { type ForkedDisk, ForkedJournal } from '../../runtime/core/replay/forked-journal.ts'
@@ -28,6 +28,7 @@ import { ModelledLink } from './modelled-link.ts'
 import type { ModelledNode } from './modelled-node.ts'
 import { REGISTRY } from '../../runtime/modules.ts'
 import { createCommittedProofs } from '../../runtime/server/central/link-host/committed-proofs.ts'
+import { withAppend } from '../world/simulated-journal.ts'
 
 /** One-way latency between central and a node. */
 const LATENCY_MS = 0.5
@@ -217,7 +218,7 @@ export class ModelledCentral {
     const link = new ModelledLink({
       node,
       nowMs: () => this.#time.nowMs(),
-      delayMs: () => (LATENCY_MS - Math.log(1 - program.random.fraction()) * JITTER_MEAN_MS) * node.slowness,
+      delayMs: () => (LATENCY_MS + program.random.exponential(JITTER_MEAN_MS)) * node.slowness,
       after: (delayMs, work) => void program.later(delayMs, work),
       onGivenUp: () => this.disconnect(node),
     })
@@ -263,18 +264,8 @@ export async function kernelOf({ state }: BaseCluster, disk: ForkedDisk): Promis
 /** Returns the journal for one run of central. Appends take time, and those in flight at a crash are lost. */
 export function slowJournal(disk: ForkedDisk, program: Program): Journal {
   const inner = new ForkedJournal(disk)
-  const later = (delayMs: number): Promise<void> => new Promise(resolve => program.later(delayMs, resolve))
-  return {
-    head: () => inner.head(),
-    async append(request: AppendRequest): Promise<JournalHead> {
-      await later(APPEND_LEAST_MS - Math.log(1 - program.random.fraction()) * APPEND_MEAN_MS)
-      return inner.append(request)
-    },
-    read: (fromSeq, toSeq) => inner.read(fromSeq, toSeq),
-    find: id => inner.find(id),
-    getBlob: digest => inner.getBlob(digest),
-    getCheckpoint: atSeq => inner.getCheckpoint(atSeq),
-    putCheckpoint: checkpoint => inner.putCheckpoint(checkpoint),
-    close: () => inner.close(),
-  }
+  return withAppend(inner, async request => {
+    await program.wait(APPEND_LEAST_MS + program.random.exponential(APPEND_MEAN_MS))
+    return inner.append(request)
+  })
 }

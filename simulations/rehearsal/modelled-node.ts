@@ -171,7 +171,7 @@ export class ModelledNode {
   }
 
   #later(meanMs: number, cell: GroupCell, work: () => void): void {
-    const delayMs = -Math.log(1 - this.#random.fraction()) * meanMs * this.slowness
+    const delayMs = this.#random.exponential(meanMs) * this.slowness
     this.#options.world.after(delayMs, () => {
       if (this.#cells.get(cell.group) === cell) work()
     })

@@ -111,9 +111,9 @@ function draw(
   kinds: readonly RehearsalFaultKind[],
   nodes: readonly string[],
 ): RehearsalFault {
-  const kind = pick(random, kinds)
+  const kind = random.pick(kinds)
   const atMs = Math.floor(AT_MS_MAX ** random.fraction())
-  const node = pick(random, nodes)
+  const node = random.pick(nodes)
   const forMs = around(random, FOR_MS, FOR_MS * 20)
   switch (kind) {
     case 'agent-restart':
@@ -136,17 +136,11 @@ function draw(
 
 /** Returns whole milliseconds, exponentially distributed with this mean, from 1 to `mostMs`. */
 export function around(random: SeededRandom, meanMs: number, mostMs: number): number {
-  return Math.min(mostMs, 1 + Math.floor(-Math.log(1 - random.fraction()) * meanMs))
+  return Math.min(mostMs, 1 + Math.floor(random.exponential(meanMs)))
 }
 
 /** Formats names as `n1, n2, n3 and 7 more`. */
 export function namesOf(names: readonly string[]): string {
   const shown = names.slice(0, 3).join(', ')
   return names.length <= 3 ? shown : `${shown} and ${names.length - 3} more`
-}
-
-function pick<T>(random: SeededRandom, list: readonly T[]): T {
-  const one = list[random.integer(list.length)]
-  if (one === undefined) throw new RangeError('nothing to pick from')
-  return one
 }

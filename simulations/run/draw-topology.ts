@@ -28,7 +28,7 @@ export function drawTopology(random: SeededRandom, options: SimulationOptions): 
 
 function drawOrder(random: SeededRandom, index: number): Pick<GroupPlan, 'after'> {
   if (index === 0 || random.integer(ORDERED_ONE_IN) !== 0) return {}
-  return { after: { groups: [pick(random, GROUP_NAMES.slice(0, index))], soak: `${random.integer(6)}s` } }
+  return { after: { groups: [random.pick(GROUP_NAMES.slice(0, index))], soak: `${random.integer(6)}s` } }
 }
 
 function drawGroup(
@@ -38,7 +38,7 @@ function drawGroup(
   { haste, policies }: SimulationOptions,
 ): GroupPlan {
   // If all policies are allowed, the draws below choose one.
-  const chosen = policies.length === POLICY_CHOICES.length ? undefined : pick(random.fork('policy'), policies)
+  const chosen = policies.length === POLICY_CHOICES.length ? undefined : random.fork('policy').pick(policies)
   const isIn = (choices: readonly PolicyChoice[], byChance: boolean): boolean =>
     chosen === undefined ? byChance : choices.includes(chosen)
   const sets = random.fraction() < 0.5 ? [SHARED, `/${name}`] : [`/${name}`]
@@ -48,17 +48,17 @@ function drawGroup(
   const waves = random.fork('waves')
   if (isIn(['gradual', 'canary', 'constrained'], waves.integer(WAVES_ONE_IN) === 0)) {
     const drawn = drawWaves(waves, common, () => seconds(2, 6), seconds(20, 60))
-    return { name, sets, policy: drawn.find(({ uses }) => uses === chosen) ?? pick(waves, drawn) }
+    return { name, sets, policy: drawn.find(({ uses }) => uses === chosen) ?? waves.pick(drawn) }
   }
   if (isIn(['eventual'], random.fraction() < 0.5 === (index % 2 === 0))) {
-    const quorum = pick(random, ['majority', '100%', '60%'])
+    const quorum = random.pick(['majority', '100%', '60%'])
     return {
       name,
       sets,
       policy: { uses: 'eventual', with: { ...common, quorum, progressTimeout: seconds(20, 60) } },
     }
   }
-  const onApplyFailure = pick(random, ['rollback', 'hold'])
+  const onApplyFailure = random.pick(['rollback', 'hold'])
   const timeouts = { stageTimeout: seconds(15, 40), settleTimeout: seconds(15, 40) }
   return { name, sets, policy: { uses: 'strong', with: { ...common, ...timeouts, onApplyFailure } } }
 }
@@ -74,13 +74,13 @@ function drawWaves(
     uses: 'gradual',
     with: {
       ...common,
-      waves: pick(random, [
+      waves: random.pick([
         [1, '50%', '100%'],
         ['50%', '100%'],
         [1, 2, '100%'],
       ]),
       bake: soon(),
-      failureBudget: pick(random, [0, 1, '50%']),
+      failureBudget: random.pick([0, 1, '50%']),
       progressTimeout,
     },
   } as const
@@ -88,11 +88,11 @@ function drawWaves(
     uses: 'canary',
     with: {
       ...common,
-      cohort: pick(random, [1, '40%']),
+      cohort: random.pick([1, '40%']),
       bake: soon(),
       checkEvery: '2s',
       progressTimeout,
-      then: pick(random, [
+      then: random.pick([
         { uses: 'eventual', with: { ...common, progressTimeout } },
         {
           uses: 'strong',
@@ -113,7 +113,7 @@ function drawNode(
 ): NodePlan {
   const chosen = groups.filter((_, index) => index === 0 || random.fraction() < 0.7).map(group => group.name)
   const letters = ['a', 'b', 'c', 'd']
-  const plans = letters.slice(0, processes).map(letter => ({ name: letter, group: pick(random, chosen) }))
+  const plans = letters.slice(0, processes).map(letter => ({ name: letter, group: random.pick(chosen) }))
   const copies = random.fork('copies')
   const duplicated = plans.filter(() => copies.integer(COPIES_ONE_IN) === 0)
   return {
@@ -124,10 +124,4 @@ function drawNode(
       ...duplicated.map(plan => ({ ...plan, name: `${plan.name}2`, process: plan.name })),
     ],
   }
-}
-
-function pick<T>(random: SeededRandom, list: readonly T[]): T {
-  const one = list[random.integer(list.length)]
-  if (one === undefined) throw new RangeError('nothing to pick from')
-  return one
 }

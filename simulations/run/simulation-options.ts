@@ -89,9 +89,8 @@ const SCALED_OPTIONS = [
 /** Draws the options of a seed. `given` overrides drawn values without affecting the others. */
 export function optionsOfSeed(seed: number, given: Partial<SimulationOptions> = {}): SimulationOptions {
   const random = new SeededRandom(`options ${seed}`)
-  const pick = <T>(list: readonly T[]): T => list[random.integer(list.length)] as T
   const nodes = 1 + random.integer(6)
-  const centrals = pick(CENTRAL_CHOICES)
+  const centrals = random.pick(CENTRAL_CHOICES)
   const drawn: SimulationOptions = {
     seed,
     nodes,
@@ -106,11 +105,11 @@ export function optionsOfSeed(seed: number, given: Partial<SimulationOptions> = 
     deedCount: 3 + random.integer(40),
     contentionCount: random.integer(centrals === 1 ? CONTENTIONS_END : CONTENTIONS_END - 1),
     lost: nodes >= LOSING_NODES_MIN && random.integer(3) === 0 ? 1 : 0,
-    gossip: pick(GOSSIP_CHOICES),
+    gossip: random.pick(GOSSIP_CHOICES),
     centrals,
-    log: pick(LOG_CHOICES),
-    checkpointRecords: pick(CHECKPOINT_CHOICES),
-    largeOneIn: pick(LARGE_CHOICES),
+    log: random.pick(LOG_CHOICES),
+    checkpointRecords: random.pick(CHECKPOINT_CHOICES),
+    largeOneIn: random.pick(LARGE_CHOICES),
     receivers: random.integer(RECEIVERS_END),
     haste: random.fraction() < 0.5 ? 1 : 2 + random.integer(HASTE_MAX - 1),
     restartsInCalm: random.fraction() < 0.5,

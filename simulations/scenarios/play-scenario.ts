@@ -51,12 +51,15 @@ export function formatScenario(
       `Setup: central and the nodes ${nodes}, each with a process \`app\`. ${groups.join(' ')} Job 1 declared them, and all nodes run revision 1.`,
     ),
     '',
-    renderTrace(linesOf(result), { digits: 1 }).replaceAll(ID, '…').replaceAll(DIGEST, '$1…'),
+    renderTrace(linesSinceStorm(result), { digits: 1 }).replaceAll(ID, '…').replaceAll(DIGEST, '$1…'),
   ].join('\n')
 }
 
 /** Omits cluster startup, which the setup paragraph covers. Time 0 is when the cluster has settled. */
-function linesOf({ traceLines, stormAtMs }: Pick<SimulationResult, 'traceLines' | 'stormAtMs'>): TraceLine[] {
+export function linesSinceStorm({
+  traceLines,
+  stormAtMs,
+}: Pick<SimulationResult, 'traceLines' | 'stormAtMs'>): TraceLine[] {
   return traceLines()
     .filter(({ atMs }) => atMs >= stormAtMs)
     .map(line => ({ ...line, atMs: line.atMs - stormAtMs }))

@@ -81,6 +81,8 @@ export type OperationDetail =
   | { readonly kind: 'retry-job'; readonly which: number; readonly look?: TargetSearch }
 
 export type OperationKind = OperationDetail['kind']
+
+export type OperationOf<Kind extends OperationKind> = Extract<AdminOperation, { readonly kind: Kind }>
 /** The kinds that a swarm draws. Contention and bulk are drawn separately. */
 export type DrawnOperationKind = Exclude<OperationKind, (ContentionDetail | BulkDetail)['kind']>
 

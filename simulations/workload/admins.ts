@@ -1,12 +1,11 @@
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Caller } from '../../runtime/core/contract/caller.ts'
-import type { Control } from '../../runtime/core/contract/control.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import { type AdminRequest, requestOf } from './request-of.ts'
 import { growLarge } from './bulk.ts'
 import { contend, raiseAlarm, writeFromOldState } from './contend.ts'
-import type { AdminOperation } from './admin-operation.ts'
+import type { AdminOperation, OperationOf } from './admin-operation.ts'
 import { describeOperation } from './describe-operation.ts'
 import { runOnTarget } from './run-on-target.ts'
 import {
@@ -41,11 +40,11 @@ export interface OperationResult {
 }
 
 /** Sends a request with the operation's retry behaviour. `part` distinguishes the operation's requests. */
-export type RetryingRequest = (
+export type RetryingRequest = <Answer>(
   operation: AdminOperation,
-  ask: AdminRequest,
+  ask: AdminRequest<Answer>,
   part?: string,
-) => Promise<unknown>
+) => Promise<Answer>
 
 /** Runs a plan's operations concurrently, each at its scheduled time. */
 export class Admins {
@@ -62,7 +61,7 @@ export class Admins {
     this.#cluster = cluster
     const ask: RetryingRequest = (operation, work, part) => this.#request(operation, work, part)
     this.#races = new RegisterRaces(cluster, ask)
-    this.#context = { cluster, ask, wait: ms => this.#wait(ms) }
+    this.#context = { cluster, ask, wait: ms => cluster.admin.wait(ms) }
   }
 
   /** The history of reads and swaps on the raced keys. */
@@ -161,7 +160,7 @@ export class Admins {
     }
   }
 
-  async #request(operation: AdminOperation, ask: AdminRequest, part = ''): Promise<unknown> {
+  async #request<Answer>(operation: AdminOperation, ask: AdminRequest<Answer>, part = ''): Promise<Answer> {
     const key = operation.id + part
     const caller: Caller = {
       principal: `key/${operation.by ?? 'admin'}`,
@@ -175,12 +174,12 @@ export class Admins {
       } catch (error) {
         const mayWork = isKonorError(error) && error.spec.retryable
         if (!mayWork || operation.retryMode === 'once' || tries >= TRIES_MAX) throw error
-        await this.#wait(RETRY_MS)
+        await this.#cluster.admin.wait(RETRY_MS)
       }
     }
   }
 
-  async #operate(operation: Extract<AdminOperation, { kind: 'leave' | 'stop-process' }>): Promise<void> {
+  async #operate(operation: OperationOf<'leave' | 'stop-process'>): Promise<void> {
     const one =
       operation.kind === 'leave'
         ? this.#cluster.agents.get(operation.node)
@@ -188,22 +187,22 @@ export class Admins {
     const program = one?.program
     let isStopped = false
     void one?.stop().then(() => (isStopped = true))
-    await this.#wait(operation.forMs)
+    await this.#cluster.admin.wait(operation.forMs)
     // A suspended program exits only after it resumes, so wait before restarting it.
     const isThere = (): boolean => program !== undefined && one?.program === program
-    for (let tries = 1; tries < TRIES_MAX && !isStopped && isThere(); tries++) await this.#wait(RETRY_MS)
+    for (let tries = 1; tries < TRIES_MAX && !isStopped && isThere(); tries++)
+      await this.#cluster.admin.wait(RETRY_MS)
     one?.start()
   }
 
-  async #join(operation: Extract<AdminOperation, { kind: 'join-node' }>): Promise<void> {
+  async #join(operation: OperationOf<'join-node'>): Promise<void> {
     const tokens: string[] = []
     for (const group of operation.groups) {
-      const made = await this.#request(
+      const { id, token } = await this.#request(
         operation,
         (control, caller) => control.createToken(group, { uses: 1 }, caller),
         group,
       )
-      const { id, token } = made as Awaited<ReturnType<Control['createToken']>>
       this.#tokens.push(id)
       tokens.push(token)
     }
@@ -211,9 +210,9 @@ export class Admins {
     this.#cluster.addNode({ name: operation.node, groups: operation.groups, processes }, tokens)
   }
 
-  async #freeze(operation: Extract<AdminOperation, { kind: 'freeze' }>): Promise<void> {
+  async #freeze(operation: OperationOf<'freeze'>): Promise<void> {
     await this.#request(operation, (control, caller) => control.freeze(caller), 'freeze')
-    await this.#wait(operation.forMs)
+    await this.#cluster.admin.wait(operation.forMs)
     await this.#request(
       { ...operation, retryMode: 'retries' },
       (control, caller) => control.thaw(caller),
@@ -221,13 +220,9 @@ export class Admins {
     )
   }
 
-  async #revoke(operation: Extract<AdminOperation, { kind: 'revoke-token' }>): Promise<void> {
+  async #revoke(operation: OperationOf<'revoke-token'>): Promise<void> {
     const id = this.#tokens[Math.floor(operation.which * this.#tokens.length)]
     if (id !== undefined) await this.#request(operation, (control, caller) => control.revokeToken(id, caller))
-  }
-
-  #wait(ms: number): Promise<void> {
-    return new Promise(resolve => this.#cluster.admin.later(ms, resolve))
   }
 }
 

@@ -1,7 +1,7 @@
 import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { Topology } from '../cluster/topology.ts'
-import type { AdminOperation } from './admin-operation.ts'
 import type { AdminContext } from './edge-operations.ts'
+import type { OperationOf } from './admin-operation.ts'
 
 /** Grows a path until its group's bundle must be sent in chunks. */
 export interface BulkDetail {
@@ -32,10 +32,7 @@ export function drawBulk(random: SeededRandom, { groups }: Topology): readonly B
   return [{ ...at, kind: 'bulk', path, sizeBytes }]
 }
 
-export async function growLarge(
-  { ask }: AdminContext,
-  operation: Extract<AdminOperation, { readonly kind: 'bulk' }>,
-): Promise<void> {
+export async function growLarge({ ask }: AdminContext, operation: OperationOf<'bulk'>): Promise<void> {
   const set = { ballast: 'x'.repeat(operation.sizeBytes) }
   await ask(operation, (control, caller) =>
     control.changeEntries({ path: operation.path, set, remove: [] }, caller),

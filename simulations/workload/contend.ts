@@ -1,13 +1,11 @@
 import type { Caller } from '../../runtime/core/contract/caller.ts'
-import type { Control } from '../../runtime/core/contract/control.ts'
 import { prepareEntries } from '../../runtime/core/leader/prepare-apply.ts'
 import { webhooksOf } from '../cluster/simulated-receiver.ts'
-import type { AdminOperation } from './admin-operation.ts'
 import type { AdminContext } from './edge-operations.ts'
 import type { ContendedChange } from './contention.ts'
 import type { Prepared } from '../../runtime/core/leader/preparation.ts'
-
-type Of<Kind extends AdminOperation['kind']> = Extract<AdminOperation, { readonly kind: Kind }>
+import type { OperationOf } from './admin-operation.ts'
+import { manifestDocument } from '../cluster/topology.ts'
 
 /** The path for writes from outdated state. No group includes it. */
 const OLD_PATH = '/old'
@@ -19,7 +17,7 @@ const RELAYERED_MS = 2_500
 export const STRANGER = 'key/stranger'
 
 /** Runs concurrent changes with a cancellation, a freeze and a retry. Rejections are expected. */
-export async function contend(context: AdminContext, operation: Of<'contend'>): Promise<void> {
+export async function contend(context: AdminContext, operation: OperationOf<'contend'>): Promise<void> {
   const { ask, wait } = context
   const freeze = async (): Promise<void> => {
     const { freezeAfterMs, freezeForMs, retry } = operation
@@ -38,14 +36,21 @@ export async function contend(context: AdminContext, operation: Of<'contend'>): 
 }
 
 /** Adds another group's ConfigSets to a group while earlier jobs are queued, and later restores its own list. */
-async function relayer({ cluster, ask, wait }: AdminContext, operation: Of<'contend'>): Promise<void> {
+async function relayer(
+  { cluster, ask, wait }: AdminContext,
+  operation: OperationOf<'contend'>,
+): Promise<void> {
   const { relayers, relayersAfterMs } = operation
   const [one, other] = (relayers ?? []).map(group =>
     cluster.topology.groups.find(({ name }) => name === group),
   )
   if (one === undefined || other === undefined) return
   const declares = (sets: readonly string[], part: string): Promise<unknown> => {
-    const text = documentOf('Group', { name: one.name }, { sets, policy: `p-${one.name}`, after: one.after })
+    const text = manifestDocument(
+      'Group',
+      { name: one.name },
+      { sets, policy: `p-${one.name}`, after: one.after },
+    )
     return ask(
       operation,
       (control, caller) => control.apply([{ file: operation.id, text }], {}, caller),
@@ -69,13 +74,13 @@ async function writeUnauthorized({ cluster }: AdminContext): Promise<void> {
 
 async function change(
   { ask, wait }: AdminContext,
-  operation: Of<'contend'>,
+  operation: OperationOf<'contend'>,
   wish: ContendedChange,
   index: number,
 ): Promise<void> {
   await wait(wish.waitMs)
   const sources = [{ file: operation.id, text: manifestOf(wish) }]
-  const job = await ask(
+  const { id } = await ask(
     operation,
     async (control, caller) => {
       const planned = wish.isPlanned ? (await control.preview(sources, caller)).plan : undefined
@@ -85,25 +90,23 @@ async function change(
     `w${index}`,
   )
   if (index !== operation.cancels) return
-  const { id } = job as Awaited<ReturnType<Control['apply']>>
   await wait(operation.cancelMs)
   await ask(operation, (control, caller) => control.cancelJob(id, 'abort-and-observe', caller), 'cancel')
 }
 
 function manifestOf({ paths, value, behave }: ContendedChange): string {
   const entries = { left: value, right: value, ...(behave === 'accept' ? {} : { behave }) }
-  return paths.map(path => documentOf('ConfigSet', { path }, { entries })).join('')
-}
-
-function documentOf(kind: string, metadata: object, spec: object): string {
-  return `---\n${JSON.stringify({ apiVersion: 'konorkestra/v1', kind, metadata, spec })}\n`
+  return paths.map(path => manifestDocument('ConfigSet', { path }, { entries })).join('')
 }
 
 /**
  * Prepares inputs from the current state and submits them later, as code outside the fold could. The fold must detect
  * the outdated ones.
  */
-export async function writeFromOldState(context: AdminContext, operation: Of<'old-write'>): Promise<void> {
+export async function writeFromOldState(
+  context: AdminContext,
+  operation: OperationOf<'old-write'>,
+): Promise<void> {
   const { cluster, wait } = context
   const made: Prepared[] = []
   const leading = () => cluster.central.composed?.leader
@@ -129,7 +132,7 @@ export async function writeFromOldState(context: AdminContext, operation: Of<'ol
 }
 
 /** Raises an alert as central's node health monitor would. Central clears it soon afterwards. */
-export async function raiseAlarm({ cluster }: AdminContext, { node }: Of<'alarm'>): Promise<void> {
+export async function raiseAlarm({ cluster }: AdminContext, { node }: OperationOf<'alarm'>): Promise<void> {
   const { central, admin, topology } = cluster
   const body = {
     change: 'raise',

@@ -1,8 +1,6 @@
-import type { AdminOperation, OperationKind } from './admin-operation.ts'
+import type { AdminOperation, OperationKind, OperationOf } from './admin-operation.ts'
 
-type Sentence<Kind extends OperationKind> = (
-  operation: Extract<AdminOperation, { readonly kind: Kind }>,
-) => string
+type Sentence<Kind extends OperationKind> = (operation: OperationOf<Kind>) => string
 
 const SENTENCES: { readonly [Kind in OperationKind]?: Sentence<Kind> } = {
   change: ({ path, value, behave, sizeBytes }) =>

@@ -97,7 +97,7 @@ export function drawOperations(
   const operations = Array.from({ length: count }, (_, index): AdminOperation => {
     const own = random.fork(`deed ${index}`)
     const atMs = own.integer(withinMs)
-    const kind = pick(own, phases[Math.floor((atMs * phases.length) / withinMs)] ?? kinds)
+    const kind = own.pick(phases[Math.floor((atMs * phases.length) / withinMs)] ?? kinds)
     const retryMode = own.fraction() < 0.7 ? 'retries' : 'once'
     const frail = mayCrashLater(own.fork('frail'), drawDetail(own, kind, topology, index), topology, FRAIL)
     const drawn = mayCrashLater(own.fork('supervised'), frail, topology, SUPERVISED)
@@ -114,7 +114,7 @@ function drawPhases(
   kinds: readonly DrawnOperationKind[],
 ): readonly (readonly DrawnOperationKind[])[] {
   return Array.from({ length: 1 + random.integer(PHASES_MAX) }, () => {
-    const favoured = pick(random, [GROWS, SHRINKS, new Set<DrawnOperationKind>()])
+    const favoured = random.pick([GROWS, SHRINKS, new Set<DrawnOperationKind>()])
     return kinds.flatMap(kind =>
       Array.from({ length: WEIGHTS[kind] * (favoured.has(kind) ? FAVOUR : 1) }, () => kind),
     )
@@ -129,14 +129,14 @@ function drawDetail(
 ): OperationDetail {
   const { groups, nodes } = topology
   const paths = [...new Set(groups.flatMap(group => group.sets))]
-  const group = pick(random, groups).name
-  const node = pick(random, nodes)
+  const group = random.pick(groups).name
+  const node = random.pick(nodes)
   const forMs = 500 + random.integer(8_000)
   switch (kind) {
     case 'change':
       return {
         kind,
-        path: pick(random, paths),
+        path: random.pick(paths),
         value: index,
         behave: behave(random, topology),
         sizeBytes: size(random),
@@ -144,16 +144,16 @@ function drawDetail(
     case 'apply':
       return { kind, paths: some(random, paths), value: index }
     case 'remove-key':
-      return { kind, path: pick(random, paths) }
+      return { kind, path: random.pick(paths) }
     case 'rollback':
       return { kind, group, back: random.integer(4) }
     case 'control':
-      return { kind, group, action: pick(random, ['pause', 'resume', 'promote', 'abort', 'retry']) }
+      return { kind, group, action: random.pick(['pause', 'resume', 'promote', 'abort', 'retry']) }
     case 'cancel':
       return {
         kind,
         which: random.fraction(),
-        mode: pick(random, ['stop-after-current', 'abort-and-observe']),
+        mode: random.pick(['stop-after-current', 'abort-and-observe']),
       }
     case 'freeze':
       return { kind, forMs }
@@ -190,12 +190,9 @@ function drawEdgeOperation(
   index: number,
 ): OperationDetail {
   const { groups, nodes } = topology
-  const path = pick(
-    random,
-    groups.flatMap(({ sets }) => sets),
-  )
-  const group = pick(random, groups).name
-  const node = pick(random, nodes).name
+  const path = random.pick(groups.flatMap(({ sets }) => sets))
+  const group = random.pick(groups).name
+  const node = random.pick(nodes).name
   const forMs = 500 + random.integer(8_000)
   switch (kind) {
     case 'race': {
@@ -221,7 +218,7 @@ function drawEdgeOperation(
 
 function behave(random: SeededRandom, topology: Topology): string {
   if (random.integer(POISON_ONE_IN) > 0) return 'accept'
-  return scopeBehaviour(random, pick(random, BEHAVIOURS), topology)
+  return scopeBehaviour(random, random.pick(BEHAVIOURS), topology)
 }
 
 /** Applies a behaviour to all processes, or to those with one name. */
@@ -239,7 +236,7 @@ function mayCrashLater(
 ): OperationDetail {
   if (detail.kind !== 'change' || detail.behave !== 'accept' || random.integer(FRAIL_ONE_IN) > 0)
     return detail
-  return { ...detail, behave: scopeBehaviour(random, pick(random, behaviours), topology) }
+  return { ...detail, behave: scopeBehaviour(random, random.pick(behaviours), topology) }
 }
 
 /**
@@ -285,11 +282,5 @@ function size(random: SeededRandom): number {
 
 function some<T>(random: SeededRandom, list: readonly T[]): readonly T[] {
   const chosen = list.filter(() => random.fraction() < 0.5)
-  return chosen.length === 0 ? [pick(random, list)] : chosen
-}
-
-function pick<T>(random: SeededRandom, list: readonly T[]): T {
-  const one = list[random.integer(list.length)]
-  if (one === undefined) throw new RangeError('nothing to pick from')
-  return one
+  return chosen.length === 0 ? [random.pick(list)] : chosen
 }

@@ -1,10 +1,8 @@
 import type { Control } from '../../runtime/core/contract/control.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { RetryingRequest } from './admins.ts'
-import type { AdminOperation } from './admin-operation.ts'
 import { tokenRequestOf } from '../cluster/topology.ts'
-
-type Of<Kind extends AdminOperation['kind']> = Extract<AdminOperation, { readonly kind: Kind }>
+import type { OperationOf } from './admin-operation.ts'
 
 export interface AdminContext {
   readonly cluster: Cluster
@@ -18,12 +16,12 @@ const TOKEN_MS = 1_000
 /** Adds a node with an expired token, which central must reject. */
 export async function joinWithExpiredToken(
   { cluster, ask, wait }: AdminContext,
-  operation: Of<'late-token'>,
+  operation: OperationOf<'late-token'>,
 ): Promise<void> {
   const { node, group, forMs } = operation
-  const { token } = (await ask(operation, (control, caller) =>
+  const { token } = await ask(operation, (control, caller) =>
     control.createToken(group, { uses: 1, expiresInMs: TOKEN_MS }, caller),
-  )) as Awaited<ReturnType<Control['createToken']>>
+  )
   await wait(TOKEN_MS + forMs)
   cluster.addNode({ name: node, groups: [group], processes: [] }, [token])
 }
@@ -31,17 +29,18 @@ export async function joinWithExpiredToken(
 /** Adds a machine that claims another node's name. */
 export async function joinWithTakenName(
   { cluster, ask }: AdminContext,
-  operation: Of<'join-again'>,
+  operation: OperationOf<'join-again'>,
 ): Promise<void> {
   const { node, group } = operation
-  const { token } = (await ask(operation, (control, caller) =>
-    control.createToken(group, { uses: 1 }, caller),
-  )) as Awaited<ReturnType<Control['createToken']>>
+  const { token } = await ask(operation, (control, caller) => control.createToken(group, { uses: 1 }, caller))
   cluster.addNode({ name: node, groups: [group], processes: [] }, [token], `twin-${operation.id}`)
 }
 
 /** Removes a node and reinstalls its machine with an empty disk and new tokens. */
-export async function rejoin({ cluster, ask, wait }: AdminContext, operation: Of<'rejoin'>): Promise<void> {
+export async function rejoin(
+  { cluster, ask, wait }: AdminContext,
+  operation: OperationOf<'rejoin'>,
+): Promise<void> {
   const plan = cluster.topology.nodes.find(({ name }) => name === operation.node)
   if (plan === undefined) return
   await ask(operation, (control, caller) => control.removeNode(operation.node, caller), 'remove')
@@ -49,11 +48,11 @@ export async function rejoin({ cluster, ask, wait }: AdminContext, operation: Of
   await wait(operation.forMs)
   const tokens: string[] = []
   for (const group of plan.groups) {
-    const made = (await ask(
+    const made = await ask(
       operation,
       (control, caller) => control.createToken(group, tokenRequestOf(plan), caller),
       group,
-    )) as Awaited<ReturnType<Control['createToken']>>
+    )
     tokens.push(made.token)
   }
   cluster.addNode(plan, tokens)
@@ -62,7 +61,7 @@ export async function rejoin({ cluster, ask, wait }: AdminContext, operation: Of
 /** Deletes a group, declares it again with its initial spec, and rejoins one of its nodes. */
 export async function redeclare(
   { cluster, ask, wait }: AdminContext,
-  operation: Of<'delete-group'>,
+  operation: OperationOf<'delete-group'>,
 ): Promise<void> {
   const plan = cluster.topology.groups.find(({ name }) => name === operation.group)
   if (plan === undefined) return
@@ -88,11 +87,11 @@ export async function redeclare(
   const member = cluster.topology.nodes.find(({ groups }) => groups.includes(name))
   const agent = cluster.agents.get(member?.name ?? '')
   if (agent === undefined) return
-  const { token } = (await ask(
+  const { token } = await ask(
     operation,
     (control, caller) => control.createToken(name, { uses: 1 }, caller),
     'token',
-  )) as Awaited<ReturnType<Control['createToken']>>
+  )
   await agent.restartWithToken(token)
 }
 
@@ -106,7 +105,10 @@ export interface Repetition {
   readonly other: string | undefined
 }
 
-export async function requestTwice({ ask, wait }: AdminContext, operation: Of<'twice'>): Promise<Repetition> {
+export async function requestTwice(
+  { ask, wait }: AdminContext,
+  operation: OperationOf<'twice'>,
+): Promise<Repetition> {
   const change = (value: number) => ({ path: operation.path, set: { left: value, right: value }, remove: [] })
   const refusals: (string | undefined)[] = []
   const once = async (delayMs: number): Promise<string | undefined> => {
@@ -114,7 +116,7 @@ export async function requestTwice({ ask, wait }: AdminContext, operation: Of<'t
     const answer = await ask(operation, (control, caller) =>
       control.changeEntries(change(operation.value), caller),
     ).catch((error: unknown) => void refusals.push((error as { readonly code?: string }).code))
-    return (answer as { readonly id?: string } | undefined)?.id
+    return answer?.id
   }
   const jobs = await Promise.all([once(0), once(operation.gapMs)])
   const other = await ask(operation, (control, caller) =>

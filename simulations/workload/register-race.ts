@@ -2,7 +2,7 @@ import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Operation, RegisterValue } from '../checkers/linearizable.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { RetryingRequest } from './admins.ts'
-import type { AdminOperation } from './admin-operation.ts'
+import type { AdminOperation, OperationOf } from './admin-operation.ts'
 
 /** No group includes this path, so races cause no rollouts. */
 const RACE_PATH = '/races'
@@ -29,16 +29,16 @@ export class RegisterRaces {
     this.#request = ask
   }
 
-  async race(operation: Extract<AdminOperation, { kind: 'race' }>): Promise<void> {
+  async race(operation: OperationOf<'race'>): Promise<void> {
     const racers = Array.from({ length: operation.admins }, async (_, index) => {
-      await new Promise<void>(resolve => this.#cluster.admin.later(index * operation.gapMs, resolve))
+      await this.#cluster.admin.wait(index * operation.gapMs)
       await this.#run(operation, index)
     })
     await Promise.all(racers)
   }
 
   /** Reads the key, swaps in a unique value, and reads it again. */
-  async #run(operation: Extract<AdminOperation, { kind: 'race' }>, index: number): Promise<void> {
+  async #run(operation: OperationOf<'race'>, index: number): Promise<void> {
     const seen = await this.#read(operation, `${index}a`)
     if (seen === undefined) return
     await this.#swap(operation, index, seen)
@@ -46,7 +46,7 @@ export class RegisterRaces {
   }
 
   async #read(
-    operation: Extract<AdminOperation, { kind: 'race' }>,
+    operation: OperationOf<'race'>,
     part: string,
   ): Promise<{ readonly value: RegisterValue; readonly version: number } | undefined> {
     const { key } = operation
@@ -84,7 +84,7 @@ export class RegisterRaces {
   }
 
   async #swap(
-    operation: Extract<AdminOperation, { kind: 'race' }>,
+    operation: OperationOf<'race'>,
     index: number,
     { value: expected, version }: { readonly value: RegisterValue; readonly version: number },
   ): Promise<void> {

@@ -1,8 +1,9 @@
 import type { Caller } from '../../runtime/core/contract/caller.ts'
 import type { Control } from '../../runtime/core/contract/control.ts'
-import type { AdminOperation } from './admin-operation.ts'
+import type { AdminOperation, OperationOf } from './admin-operation.ts'
+import { manifestDocument } from '../cluster/topology.ts'
 
-export type AdminRequest = (control: Control, caller: Caller) => Promise<unknown>
+export type AdminRequest<Answer = unknown> = (control: Control, caller: Caller) => Promise<Answer>
 
 /** Operations that consist of one request. */
 type SingleRequestOperation = Exclude<
@@ -70,16 +71,16 @@ export function requestOf(operation: SingleRequestOperation): AdminRequest {
 }
 
 /** `left` and `right` are always written together. A process that sees different values has read a mix of revisions. */
-function entriesOf({ value, behave, sizeBytes }: Extract<AdminOperation, { kind: 'change' }>) {
+function entriesOf({ value, behave, sizeBytes }: OperationOf<'change'>) {
   return { left: value, right: value, behave, filler: 'x'.repeat(sizeBytes) }
 }
 
-function manifestOf({ paths, value, allOrNothing }: Extract<AdminOperation, { kind: 'apply' }>): string {
+function manifestOf({ paths, value, allOrNothing }: OperationOf<'apply'>): string {
   return paths
     .map((path, index) => {
       const behaves = allOrNothing !== undefined && index === paths.length - 1
       const entries = { left: value, right: value, ...(behaves && { behave: allOrNothing.behave }) }
-      return `---\n${JSON.stringify({ apiVersion: 'konorkestra/v1', kind: 'ConfigSet', metadata: { path }, spec: { entries } })}\n`
+      return manifestDocument('ConfigSet', { path }, { entries })
     })
     .join('')
 }

@@ -1,10 +1,10 @@
 import type { Control } from '../../runtime/core/contract/control.ts'
 import type { JobState, JobView } from '../../runtime/core/contract/views.ts'
 import { type AdminRequest, requestOf } from './request-of.ts'
-import type { AdminOperation, TargetSearch } from './admin-operation.ts'
+import type { TargetSearch, OperationOf } from './admin-operation.ts'
 import type { AdminContext } from './edge-operations.ts'
 
-type TargetedOperation = Extract<AdminOperation, { readonly kind: 'control' | 'cancel' | 'retry-job' }>
+type TargetedOperation = OperationOf<'control' | 'cancel' | 'retry-job'>
 type Action = Extract<TargetedOperation, { readonly kind: 'control' }>['action']
 
 /** Poll interval and maximum number of polls. Most rollouts finish within a second. */

@@ -94,6 +94,11 @@ export class Network {
     return this.#path(from, to).blocks > 0
   }
 
+  /** Whether `near` can complete a connection to `far`, which takes traffic in both directions. */
+  canConnect(near: string, far: Machine): boolean {
+    return !this.isBlocked(near, far.name) && !this.isBlocked(far.name, near) && far.isUp
+  }
+
   /** Blocks one direction until every `block` has a matching `unblock`. */
   block(from: string, to: string): void {
     this.#path(from, to).blocks++

@@ -73,6 +73,11 @@ export class Program {
     }
   }
 
+  /** Resolves after `delayMs` of true time, under the same conditions as `later`. */
+  wait(delayMs: number): Promise<void> {
+    return new Promise(resolve => this.later(delayMs, resolve))
+  }
+
   /** Starts a timer that never fires early on the machine's clock, even if the clock rate changes. */
   #startTimer(delayMs: number, fire: () => void): CancelTimer {
     const { machine } = this

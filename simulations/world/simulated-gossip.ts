@@ -95,8 +95,7 @@ function attemptConnect(
   if (there === undefined) return refuse('EHOSTUNREACH')
   world.after(network.linkDelayMs(here, there.name), () => {
     if (near.isClosed || !program.isAlive) return
-    const isLost = network.isBlocked(here, there.name) || network.isBlocked(there.name, here)
-    if (isLost || !there.isUp) {
+    if (!network.canConnect(here, there)) {
       if (tries >= SYN_RETRIES_MAX) return refuse('ETIMEDOUT')
       return void world.after(SYN_RETRY_MS, () => attemptConnect(network, program, near, to, tries + 1))
     }

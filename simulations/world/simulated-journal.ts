@@ -1,5 +1,5 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { AppendRequest, Journal, JournalHead, JournalRecord } from '../../runtime/journal/journal.ts'
+import type { AppendRequest, Journal, JournalRecord } from '../../runtime/journal/journal.ts'
 import { MemoryDisk, MemoryJournal } from '../../runtime/journal/memory-journal.ts'
 import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { Program } from './program.ts'
@@ -22,7 +22,7 @@ const APPEND_MS_MAX = 10_000
 
 /** Draws an exponentially distributed append latency for a shared log. */
 export function drawAppendMs(random: SeededRandom, meanMs: number): number {
-  return Math.min(APPEND_MS_MAX, -Math.log(1 - random.fraction()) * meanMs)
+  return Math.min(APPEND_MS_MAX, random.exponential(meanMs))
 }
 
 const GOOD_JOURNAL: JournalConditions = {
@@ -120,25 +120,33 @@ export function openSimulatedJournal(store: JournalStore, program: Program): Jou
           () => {},
         )
   })
-  const later = (delayMs: number): Promise<void> => new Promise(resolve => program.later(delayMs, resolve))
+  return withAppend(inner, async request => {
+    store.onAppendRequested(request, program)
+    pending.add(request)
+    await program.wait(FIRST_TRY_MS + program.machine.world.around(random, conditions.appendMs))
+    pending.delete(request)
+    if (conditions.isFull) throw new KonorError('KONOR_JOURNAL_FULL', "the journal's disk is full")
+    const isUnclear = conditions.ambiguous > 0 && random.fraction() < conditions.ambiguous
+    if (isUnclear && random.fraction() < 0.5) throw unclear()
+    const head = await inner.append(request)
+    const { world } = program.machine
+    store.appended(world.nowMs)
+    for (const { payload } of request.records) world.trace.note(world.nowMs, 'append', program.name, payload)
+    if (isUnclear) throw unclear()
+    return head
+  })
+}
+
+/** Returns the error for an append with an unknown outcome. */
+export function unclear(): KonorError {
+  return new KonorError('KONOR_JOURNAL_AMBIGUOUS', 'no response to the append, so its outcome is unknown')
+}
+
+/** Returns a view of `inner` that has a different `append`. */
+export function withAppend(inner: Journal, append: Journal['append']): Journal {
   return {
     head: () => inner.head(),
-    async append(request: AppendRequest): Promise<JournalHead> {
-      store.onAppendRequested(request, program)
-      pending.add(request)
-      await later(FIRST_TRY_MS + program.machine.world.around(random, conditions.appendMs))
-      pending.delete(request)
-      if (conditions.isFull) throw new KonorError('KONOR_JOURNAL_FULL', "the journal's disk is full")
-      const isUnclear = conditions.ambiguous > 0 && random.fraction() < conditions.ambiguous
-      if (isUnclear && random.fraction() < 0.5) throw unclear()
-      const head = await inner.append(request)
-      const { world } = program.machine
-      store.appended(world.nowMs)
-      for (const { payload } of request.records)
-        world.trace.note(world.nowMs, 'append', program.name, payload)
-      if (isUnclear) throw unclear()
-      return head
-    },
+    append,
     read: (fromSeq, toSeq) => inner.read(fromSeq, toSeq),
     find: id => inner.find(id),
     getBlob: digest => inner.getBlob(digest),
@@ -146,9 +154,4 @@ export function openSimulatedJournal(store: JournalStore, program: Program): Jou
     putCheckpoint: checkpoint => inner.putCheckpoint(checkpoint),
     close: () => inner.close(),
   }
-}
-
-/** Returns the error for an append with an unknown outcome. */
-export function unclear(): KonorError {
-  return new KonorError('KONOR_JOURNAL_AMBIGUOUS', 'no response to the append, so its outcome is unknown')
 }

@@ -59,7 +59,6 @@ class Dial {
     this.#network = network
     this.#program = program
     this.#options = options
-    this.#settle = settle
     const cancel = program.later(options.timeoutMs, () => this.#refuse('KONOR_LINK_UNREACHABLE', 'timed out'))
     this.#settle = {
       resolve: link => {
@@ -92,8 +91,7 @@ class Dial {
     if (delayMs > NEXT_ADDRESS_MS) return void world.after(NEXT_ADDRESS_MS, next)
     world.after(delayMs, () => {
       if (this.#isOver || !this.#program.isAlive) return
-      const isLost = this.#network.isBlocked(near, far.name) || this.#network.isBlocked(far.name, near)
-      if (isLost || !far.isUp) return void world.after(NEXT_ADDRESS_MS, next)
+      if (!this.#network.canConnect(near, far)) return void world.after(NEXT_ADDRESS_MS, next)
       const { address } = this.#options
       const there = `${far.name}${address.slice(address.lastIndexOf(':'))}`
       if (this.#network.listeners.get(there) !== undefined) return this.#arrive(far, there)
@@ -106,8 +104,8 @@ class Dial {
     const delayMs = this.#network.linkDelayMs(near, far.name)
     this.#network.world.after(delayMs, () => {
       if (this.#isOver || !this.#program.isAlive) return
-      const isLost = this.#network.isBlocked(near, far.name) || this.#network.isBlocked(far.name, near)
-      if (isLost || !far.isUp) return void this.#network.world.after(DIAL_RETRY_MS, () => this.#attempt(far))
+      if (!this.#network.canConnect(near, far))
+        return void this.#network.world.after(DIAL_RETRY_MS, () => this.#attempt(far))
       this.#arrive(far, this.#options.address)
     })
   }

@@ -84,7 +84,7 @@ export class World {
    */
   around(random: SeededRandom, meanMs: number): number {
     if (meanMs === 0 || this.#isSteady) return meanMs
-    return -Math.log(1 - random.fraction()) * meanMs
+    return random.exponential(meanMs)
   }
 
   get nowMs(): number {

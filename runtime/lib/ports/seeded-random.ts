@@ -50,6 +50,18 @@ export class SeededRandom implements Random {
     return Math.floor(this.fraction() * below)
   }
 
+  /** Returns one item of a list. Throws `RangeError` if the list is empty. */
+  pick<Item>(list: readonly Item[]): Item {
+    const one = list[this.integer(list.length)]
+    if (one === undefined) throw new RangeError('nothing to pick from')
+    return one
+  }
+
+  /** Returns an exponentially distributed number. */
+  exponential(mean: number): number {
+    return -Math.log(1 - this.fraction()) * mean
+  }
+
   /** The next 32 bits of the stream. */
   uint32(): number {
     const scrambled = Math.imul(rotateLeft(Math.imul(this.#s1, 5), 7), 9) >>> 0

@@ -108,6 +108,6 @@ function seedOf(text: string): number {
   throw usage(`a seed must be a non-negative integer, got ${JSON.stringify(text)}`)
 }
 
-function usage(message: string): KonorError {
+export function usage(message: string): KonorError {
   return new KonorError('KONOR_CLI_USAGE', message)
 }

@@ -1,12 +1,12 @@
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { summaryOf } from '../../run/run-summary.ts'
-import { playScenario, formatScenario } from '../../scenarios/play-scenario.ts'
+import { playScenario, formatScenario, linesSinceStorm } from '../../scenarios/play-scenario.ts'
 import type { Scenario } from '../../scenarios/scenario.ts'
 import { SCENARIOS } from '../../scenarios/scenarios.ts'
 import type { Session } from '../../../runtime/cli/session.ts'
 import type { SimulateFlags } from './parse-simulate.ts'
 import { rebased } from './render-failure.ts'
 import { verdictOf } from './render-run.ts'
+import { usage } from './parse-simulate.ts'
 
 /** Flags that conflict with `--scenario`. */
 const CONFLICTING_FLAGS = ['seed', 'seeds', 'jobs', 'for', 'set', 'only', 'shrink'] as const
@@ -26,11 +26,7 @@ export async function runScenario(session: Session, flags: SimulateFlags, name: 
   const violations = found.map(one => rebased(one, result.stormAtMs))
   const summary = { ...rest, violations }
   const { about, shows } = scenario
-  const { stormAtMs } = result
-  const story = result
-    .traceLines()
-    .filter(({ atMs }) => atMs >= stormAtMs)
-    .map(line => ({ ...line, atMs: line.atMs - stormAtMs }))
+  const story = linesSinceStorm(result)
   const { commits, traceHash } = summary
   const again = `rerun:  konor simulate --scenario ${name}\n`
   await session.print({
@@ -51,8 +47,4 @@ async function list(session: Session): Promise<boolean> {
     text: () => SCENARIOS.map(line).join(''),
   })
   return true
-}
-
-function usage(message: string): KonorError {
-  return new KonorError('KONOR_CLI_USAGE', message)
 }

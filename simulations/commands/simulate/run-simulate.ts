@@ -1,4 +1,3 @@
-import process from 'node:process'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { shrink } from '../../run/shrink.ts'
 import { type RunSummary, summaryOf } from '../../run/run-summary.ts'
@@ -25,6 +24,7 @@ import { simulateCaught } from './catch-uncaught.ts'
 import { excerptOf, marked } from './render-failure.ts'
 import { runScenario } from './run-scenario.ts'
 import { runSeeds } from './run-seeds.ts'
+import { awaitInterruption } from '../interruption.ts'
 
 /** Default number of random seeds. */
 const RANDOM_SEEDS = 100
@@ -114,9 +114,10 @@ async function runMany(session: Session, flags: SimulateFlags): Promise<boolean>
     io.out(`${verdictOf(run)}rerun:  ${commandWith('--trace')}\nshrink: ${commandWith('--shrink')}\n`)
   }
   const source = seedSource(flags)
-  const stop = stopOnce(() => io.note('stopping after the running seeds finish'))
+  const { signal } = awaitInterruption()
+  signal.addEventListener('abort', () => io.note('stopping after the running seeds finish'))
   await runSeeds({
-    nextSeed: () => (stop.isRequested ? undefined : source()),
+    nextSeed: () => (signal.aborted ? undefined : source()),
     given: givenOptions(flags),
     jobs: jobsOf(flags),
     onRun,
@@ -140,7 +141,7 @@ async function runMany(session: Session, flags: SimulateFlags): Promise<boolean>
     data,
     names: failed.map(({ options }) => `seed/${options.seed}`),
     text: () =>
-      (stop.isRequested ? `interrupted after ${runs}${total} seeds\n` : '') +
+      (signal.aborted ? `interrupted after ${runs}${total} seeds\n` : '') +
       sweepText(sweep, elapsedMs, holes),
   })
   const [first] = failed
@@ -148,7 +149,7 @@ async function runMany(session: Session, flags: SimulateFlags): Promise<boolean>
     io.out(`\ntrace of failed seed ${first.options.seed}:\n`)
     io.out(traceOf(await simulateCaught(first.options), false, false))
   }
-  if (stop.isRequested) throw new ExitWith(EXIT_INTERRUPTED)
+  if (signal.aborted) throw new ExitWith(EXIT_INTERRUPTED)
   return failed.length === 0 && holes.length === 0
 }
 
@@ -193,25 +194,6 @@ function sweepText(
     ...(holes.length === 0 ? [] : [`FAILED: no seed covered ${holes.join(', ')}`]),
     '',
   ].join('\n')
-}
-
-const SIGNALS = ['SIGINT', 'SIGTERM'] as const
-
-/** Whether the user requested a stop. */
-export interface Stop {
-  readonly isRequested: boolean
-}
-
-/** The first SIGINT or SIGTERM requests a graceful stop and calls the callback. A second one terminates the process. */
-function stopOnce(onRequested: () => void): Stop {
-  const stop = { isRequested: false }
-  const requestStop = (): void => {
-    for (const signal of SIGNALS) process.off(signal, requestStop)
-    stop.isRequested = true
-    onRequested()
-  }
-  for (const signal of SIGNALS) process.on(signal, requestStop)
-  return stop
 }
 
 /**

@@ -234,7 +234,7 @@ export class SimulatedLog {
   }
 
   exponential(meanMs: number): number {
-    return meanMs === 0 ? 0 : -Math.log(1 - this.random.fraction()) * meanMs
+    return meanMs === 0 ? 0 : this.random.exponential(meanMs)
   }
 
   #isHit(share: number): boolean {

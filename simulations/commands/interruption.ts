@@ -2,7 +2,7 @@ import process from 'node:process'
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 
-/** Signals that a user or supervisor wants a long rehearsal to stop. */
+/** Signals that a user or supervisor wants a long rehearsal or simulation to stop. */
 export interface Interruption {
   readonly signal: AbortSignal
   /** Restores the default signal handling. */
