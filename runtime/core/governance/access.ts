@@ -1,9 +1,10 @@
 // The cluster's access mode, and ownership by Namespaces.
 
 import type { AccessMode } from '../../../actors/cluster/statechart.ts'
-import type { Address } from '../../../actors/vocabulary/address.ts'
+import type { DocumentContext } from '../../../actors/document/statechart.ts'
+import { type Address, documentKind } from '../../../actors/vocabulary/address.ts'
 import { CLUSTER, groupAddress } from '../../../actors/vocabulary/addresses.ts'
-import { contextAt, contextOf, isDone, isIn } from '../kernel/actor-record.ts'
+import { contextAt, contextOf, isDone, isIn, liveAt } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 
 /** Undefined before fold version 12. */
@@ -48,8 +49,16 @@ export function ownerField({ namespace }: { readonly namespace?: string | undefi
 
 /** Returns the paths whose roles govern a group: its owning Namespace, or else its layers. */
 export function groupPaths(view: StateView, group: string): readonly string[] {
-  const record = view.get(groupAddress(group))
-  if (record === undefined || isDone(record)) return []
+  const record = liveAt(view, groupAddress(group))
+  if (record === undefined) return []
   const owner = ownerOf(view, record.address)
   return owner === undefined ? contextOf(record).sets : [owner]
+}
+
+/** Returns the documents of a kind that are not deleted. */
+export function declaredDocuments(view: StateView, kind: string): DocumentContext[] {
+  return view
+    .list(documentKind(kind))
+    .filter(record => !isIn(record, 'deleted'))
+    .map(contextOf)
 }

@@ -1,5 +1,5 @@
-import { contextOf, isIn } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
+import { declaredDocuments } from './access.ts'
 import type { ClaimRule, TeamSpec } from './vocabulary.ts'
 
 /** The claims of a token, as signed by its issuer. */
@@ -34,10 +34,7 @@ export function matchingRules(
   claims: Claims,
   before: PreviousMatches = { fits: [] },
 ): readonly string[] {
-  const rules = view
-    .list('team')
-    .filter(record => !isIn(record, 'deleted'))
-    .flatMap(record => (contextOf(record).spec as unknown as TeamSpec).claims ?? [])
+  const rules = declaredDocuments(view, 'team').flatMap(({ spec }) => (spec as TeamSpec).claims ?? [])
   return [...new Set(rules.filter(rule => matchesRule(rule, claims, before)).map(ruleText))].sort()
 }
 

@@ -1,7 +1,8 @@
-import { contextOf, isDone, isIn } from '../kernel/actor-record.ts'
+import { contextOf, liveContexts } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
-import type { ManifestDocument, PlainDocument } from '../manifest/manifest-document.ts'
+import { type ManifestDocument, plainOf } from '../manifest/manifest-document.ts'
 import { hintFor } from '../manifest/nearest-name.ts'
+import { declaredDocuments } from './access.ts'
 import type { NamespaceSpec } from './vocabulary.ts'
 import { EVERYONE } from './person.ts'
 
@@ -27,9 +28,7 @@ function ambiguousYamlValues({ kind, origin: { file, asides = [] } }: ManifestDo
  * come later. After a typo, though, the intended path is not validated and its passwords are stored in plaintext.
  */
 function unusedSchemas(view: StateView, documents: readonly ManifestDocument[]): readonly string[] {
-  const places = documents.flatMap(document => {
-    if (document.kind !== 'Plain' || document.of !== 'namespace') return []
-    const { name, spec } = document
+  const places = plainOf(documents, 'namespace').flatMap(({ name, spec }) => {
     const { schema } = spec as NamespaceSpec
     const named = typeof schema === 'object' ? Object.keys(schema) : []
     return named.map(place => ({ name, path: place === '' ? name : `${name}/${place}` }))
@@ -53,11 +52,9 @@ function unusedSchemas(view: StateView, documents: readonly ManifestDocument[]):
  * typo locks users out.
  */
 function unknownTeams(view: StateView, documents: readonly ManifestDocument[]): readonly string[] {
-  const isOf = (document: ManifestDocument, kind: string): document is PlainDocument =>
-    document.kind === 'Plain' && document.of === kind
-  const namespaces = documents.filter(document => isOf(document, 'namespace'))
+  const namespaces = plainOf(documents, 'namespace')
   if (namespaces.length === 0) return []
-  const together = documents.filter(document => isOf(document, 'team')).map(({ name }) => name)
+  const together = plainOf(documents, 'team').map(({ name }) => name)
   const known = new Set([EVERYONE, ...together, ...teamsIn(view)])
   return namespaces.flatMap(({ name, spec }) => {
     const { roles = {} } = spec as NamespaceSpec
@@ -72,10 +69,6 @@ function unknownTeams(view: StateView, documents: readonly ManifestDocument[]): 
 
 /** Returns the teams that a Team resource declares or that an API key belongs to. */
 export function teamsIn(view: StateView): readonly string[] {
-  const declared = view.list('team').filter(record => !isIn(record, 'deleted'))
-  const keys = view.list('key').filter(record => !isDone(record))
-  return [
-    ...declared.map(record => contextOf(record).name),
-    ...keys.flatMap(record => contextOf(record).teams),
-  ]
+  const declared = declaredDocuments(view, 'team').map(({ name }) => name)
+  return [...declared, ...liveContexts(view.list('key')).flatMap(({ teams }) => teams)]
 }

@@ -1,7 +1,7 @@
 import { addressNamed } from '../../../actors/vocabulary/address.ts'
 import { contextOf, isIn } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
-import { isStrict } from './access.ts'
+import { isStrict, declaredDocuments } from './access.ts'
 import type { Person } from './person.ts'
 import { type NamespaceSpec, type Role, ROLES } from './vocabulary.ts'
 
@@ -58,10 +58,7 @@ function declaredAt(view: StateView, path: string): NamespaceSpec | undefined {
 
 /** Returns the paths of all declared Namespaces. */
 export function namespacePaths(view: StateView): readonly string[] {
-  return view
-    .list('namespace')
-    .filter(record => !isIn(record, 'deleted'))
-    .map(record => contextOf(record).name)
+  return declaredDocuments(view, 'namespace').map(({ name }) => name)
 }
 
 /** Returns the user's highest role in any of these Namespaces. */

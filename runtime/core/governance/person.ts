@@ -1,8 +1,8 @@
 import { type Address, kindOf, restOf } from '../../../actors/vocabulary/address.ts'
 import { CLUSTER, personAddress } from '../../../actors/vocabulary/addresses.ts'
-import { type ActorRecord, contextOf, isDone, isIn } from '../kernel/actor-record.ts'
+import { type ActorRecord, contextOf, isDone, isIn, contextAt } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
-import { accessOf, ownerOf } from './access.ts'
+import { accessOf, ownerOf, declaredDocuments } from './access.ts'
 import { ruleText } from './claim-rules.ts'
 import type { TeamSpec } from './vocabulary.ts'
 
@@ -98,18 +98,14 @@ function hasOperators(view: StateView, teams: readonly string[]): boolean {
 }
 
 function teamsWhere(view: StateView, matches: (spec: TeamSpec) => boolean): readonly string[] {
-  return view
-    .list('team')
-    .filter(record => !isIn(record, 'deleted'))
-    .map(record => contextOf(record))
+  return declaredDocuments(view, 'team')
     .filter(({ spec }) => matches(spec as unknown as TeamSpec))
     .map(({ name }) => name)
 }
 
 /** Returns true for the root key. It is created with the cluster and still works when all other keys are lost. */
 export function isRootKey(view: StateView, name: string): boolean {
-  const cluster = view.get(CLUSTER)
-  return cluster !== undefined && contextOf(cluster).keys.some(({ id }) => id === name)
+  return contextAt(view, CLUSTER)?.keys.some(({ id }) => id === name) === true
 }
 
 /** A user's identity as stated in a token. */

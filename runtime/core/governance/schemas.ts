@@ -1,11 +1,11 @@
 import { addressNamed } from '../../../actors/vocabulary/address.ts'
 import { contextOf, isIn } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
-import type {
-  ConfigSetDocument,
-  Entries,
-  ManifestDocument,
-  PlainDocument,
+import {
+  type ConfigSetDocument,
+  type Entries,
+  type ManifestDocument,
+  plainOf,
 } from '../manifest/manifest-document.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
@@ -13,7 +13,7 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Problem } from '../manifest/problems.ts'
 import { entryOf, isUnchecked } from '../manifest/value-schema.ts'
 import { sameValue } from '../planner/resolve-bundle.ts'
-import { type Namespace, namespacesOf, schemaPathFor } from './namespaces.ts'
+import { namespacesOf, schemaPathFor } from './namespaces.ts'
 import type { NamespaceSpec, SchemaSpec } from './vocabulary.ts'
 import type { Evaluate } from '../manifest/evaluation.ts'
 
@@ -28,30 +28,20 @@ export function schemaFor(
   path: string,
   together: readonly ManifestDocument[] = [],
 ): SchemaAt | undefined {
-  const plain = together.filter(document => document.kind === 'Plain')
-  const at = schemaPathFor(namespacesWith(view, path, plain), path)
-  const schema = at === undefined ? undefined : schemaAt(view, at, plain)
-  return at === undefined || schema === undefined ? undefined : { at, schema }
-}
-
-/** Like `namespacesOf`, but the job's declarations override the stored ones. */
-function namespacesWith(
-  view: StateView,
-  path: string,
-  plain: readonly PlainDocument[],
-): readonly Namespace[] {
-  const declared = new Map(
-    plain.flatMap(({ of, name, spec }) => (of === 'namespace' ? [[name, spec as NamespaceSpec]] : [])),
+  const declared = plainOf(together, 'namespace').map(
+    ({ name, spec }) => [name, spec as NamespaceSpec] as const,
   )
-  return declared.size === 0 ? namespacesOf(view, path) : namespacesOf(view, path, declared)
+  const at = schemaPathFor(namespacesOf(view, path, new Map(declared)), path)
+  const schema = at === undefined ? undefined : schemaAt(view, at, together)
+  return at === undefined || schema === undefined ? undefined : { at, schema }
 }
 
 function schemaAt(
   view: StateView,
   path: string,
-  plain: readonly PlainDocument[],
+  together: readonly ManifestDocument[],
 ): SchemaSpec['schema'] | undefined {
-  const declared = plain.find(({ of, name }) => of === 'schema' && name === path)
+  const declared = plainOf(together, 'schema').find(({ name }) => name === path)
   if (declared !== undefined) return (declared.spec as unknown as SchemaSpec).schema
   const record = view.get(addressNamed('schema', path))
   if (record === undefined || isIn(record, 'deleted')) return undefined

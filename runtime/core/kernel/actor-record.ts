@@ -37,13 +37,42 @@ export function contextOf<Kind extends ActorKind>(record: ActorRecord<Kind>): Co
   return record.snapshot.context as Contexts[Kind]
 }
 
+interface ActorLookup {
+  get<Kind extends string>(address: Address<Kind>): ActorRecord<Kind> | undefined
+}
+
 /** Returns the context of the running or stopped actor at an address, or undefined if there is none. */
 export function contextAt<Kind extends ActorKind>(
-  view: { get<Of extends string>(address: Address<Of>): ActorRecord<Of> | undefined },
+  view: ActorLookup,
   address: Address<Kind>,
 ): Contexts[Kind] | undefined {
   const record = view.get(address)
   return record === undefined ? undefined : contextOf(record)
+}
+
+/** Returns the actor at an address, or undefined if there is none or it has ended. */
+export function liveAt<Kind extends string>(
+  view: ActorLookup,
+  address: Address<Kind>,
+): ActorRecord<Kind> | undefined {
+  const record = view.get(address)
+  return record === undefined || isDone(record) ? undefined : record
+}
+
+/** Returns the context of the actor at an address, or undefined if there is none or it has ended. */
+export function liveContextAt<Kind extends ActorKind>(
+  view: ActorLookup,
+  address: Address<Kind>,
+): Contexts[Kind] | undefined {
+  const record = liveAt(view, address)
+  return record && contextOf(record)
+}
+
+/** Returns the contexts of the actors that have not ended. */
+export function liveContexts<Kind extends ActorKind>(
+  records: readonly ActorRecord<Kind>[],
+): Contexts[Kind][] {
+  return records.filter(record => !isDone(record)).map(contextOf)
 }
 
 /** Returns an actor's state value, such as `operating` or `{ lifecycle: 'operating', … }`. */

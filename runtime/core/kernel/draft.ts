@@ -94,6 +94,10 @@ export class Draft implements StateView {
     return this.#ended.get(kind) ?? this.#base.ended(kind)
   }
 
+  setEnded(kind: string, addresses: readonly Address[]): void {
+    this.#ended.set(kind, addresses)
+  }
+
   /** Retains a stopped actor, and evicts the oldest of its kind beyond `retain`. */
   keepEnded(record: ActorRecord, retain: number): void {
     this.set(record)
@@ -141,30 +145,17 @@ export class Draft implements StateView {
     return this.#actors.size
   }
 
-  /** Merges all changes into the underlying draft. */
-  mergeInto(below: Draft): void {
+  /** Merges all changes into the underlying draft or state. */
+  mergeInto(below: Draft | KernelState): void {
     for (const [address, record] of this.#actors) {
       if (record === null) below.delete(address)
       else below.set(record)
     }
-    for (const [kind, addresses] of this.#ended) below.#ended.set(kind, addresses)
+    for (const [kind, addresses] of this.#ended) below.setEnded(kind, addresses)
     for (const [key, effect] of this.#effects) {
       if (effect === null) below.deleteEffect(key)
       else below.setEffect(effect)
     }
-  }
-
-  /** Applies all changes to the state. */
-  applyTo(state: KernelState): void {
-    for (const [address, record] of this.#actors) {
-      if (record === null) state.delete(address)
-      else state.set(record)
-    }
-    for (const [key, effect] of this.#effects) {
-      if (effect === null) state.deleteEffect(key)
-      else state.setEffect(effect)
-    }
-    for (const [kind, addresses] of this.#ended) state.setEnded(kind, addresses)
   }
 
   #adjustCount(address: Address, by: 1 | -1): void {

@@ -1,6 +1,7 @@
 import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Stamp } from '../../../actors/vocabulary/instruction.ts'
+import type { JournalRecord } from '../../journal/journal.ts'
 import type { StatechartRegistry } from './machine.ts'
 import { Draft } from './draft.ts'
 import { type FoldContext, foldInput, type SentMessage } from './fold.ts'
@@ -11,15 +12,7 @@ import { decodeState } from './state-codec.ts'
 import { runAtOnce, type Sliced } from './slices.ts'
 
 /** The fields of a journal record that the kernel needs to fold it. */
-export interface FoldableRecord {
-  readonly seq: number
-  readonly timeline: number
-  readonly epoch: number
-  readonly timeMs: number
-  readonly wallMs: number
-  readonly payload: Uint8Array
-  readonly outputs: Uint8Array
-}
+export type FoldableRecord = Omit<JournalRecord, 'id' | 'prevHash' | 'hash'>
 
 /**
  * The replicated state machine: `state = fold(journal)`. It holds the durable state. A leader folds speculatively into
@@ -101,7 +94,7 @@ export class Kernel {
 
   /** Applies a draft to the state once its records are durable. */
   commit(draft: Draft, position: Position): void {
-    draft.applyTo(this.#state)
+    draft.mergeInto(this.#state)
     this.#state.position = position
     this.#trail?.note(this.#state, draft.changedCount)
   }

@@ -3,20 +3,20 @@ import { type JobContext, outcomeIn } from '../../../actors/job/context.ts'
 import { configSetAddress } from '../../../actors/vocabulary/address.ts'
 import { jobAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Pin } from '../../../actors/vocabulary/revision.ts'
-import { contextOf, isDone } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { canonicalForm, mapInBlob } from '../manifest/canonical-entries.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
 import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../planner/observed.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
+import { pinnedEntries } from './committed-values.ts'
 import { groupNamed, groupsLayering } from './state-queries.ts'
 import type { Preparation } from './preparation.ts'
 import { withEdit } from '../manifest/edit-entries.ts'
 import type { EntryChange } from '../contract/writes.ts'
 import { waitOf } from './commands/waits.ts'
+import { contextAt, liveContextAt } from '../kernel/actor-record.ts'
 
 /*
  * The baseline of a ConfigSet is the set of entries that a per-key edit starts from. It can differ from the head,
@@ -116,19 +116,20 @@ export function liveVersions({ view, blob }: Preparation, path: string): readonl
 
 /** Applies the pending changes to the entries that a group runs. */
 function entriesAfter(
-  { view, blob }: Preparation,
+  preparation: Preparation,
   path: string,
   pin: Pin,
   pending: ConfigSetContext['versions'],
 ): Entries {
-  const entriesOf = (digest: Digest): Entries =>
-    digest === NO_ENTRIES_DIGEST ? NO_ENTRIES : mapInBlob(blob(digest))
-  return pending.reduceRight((before, { job, deleted, digest }) => {
-    if (deleted) return NO_ENTRIES
-    const after = entriesOf(digest)
-    const edit = jobNamed(view, job)?.edits?.find(one => one.path === path)
-    return edit === undefined ? after : withEdit(before, pick(after, edit.set), edit.remove)
-  }, entriesOf(pin.digest))
+  return pending.reduceRight(
+    (before, version) => {
+      if (version.deleted) return NO_ENTRIES
+      const after = pinnedEntries(preparation, version)
+      const edit = jobNamed(preparation.view, version.job)?.edits?.find(one => one.path === path)
+      return edit === undefined ? after : withEdit(before, pick(after, edit.set), edit.remove)
+    },
+    pinnedEntries(preparation, pin),
+  )
 }
 
 /**
@@ -184,18 +185,16 @@ export function entriesAt({ view, blob }: Preparation, path: string, version: nu
     throw new KonorError('KONOR_ENGINE_NOT_FOUND', `version ${version} of ${path} not found`, {
       details: { path, version },
     })
-  return found.digest === NO_ENTRIES_DIGEST ? NO_ENTRIES : mapInBlob(blob(found.digest))
+  return pinnedEntries({ blob }, found)
 }
 
 function setAt(view: StateView, path: string): ConfigSetContext | undefined {
-  const record = view.get(configSetAddress(path))
-  return record === undefined ? undefined : contextOf(record)
+  return contextAt(view, configSetAddress(path))
 }
 
 /** Returns the job only if it is still open. */
 function jobNamed(view: StateView, id: string): JobContext | undefined {
-  const record = view.get(jobAddress(id))
-  return record === undefined || isDone(record) ? undefined : contextOf(record)
+  return liveContextAt(view, jobAddress(id))
 }
 
 function pick(entries: Entries, keys: readonly string[]): Readonly<Record<string, CborValue>> {
@@ -236,8 +235,7 @@ export function pathsHeld(
 ): readonly PathHeld[] {
   if (committed === null) return []
   return sets.toSorted().flatMap(path => {
-    const record = view.get(configSetAddress(path))
-    const head = record && contextOf(record).head.version
+    const head = setAt(view, path)?.head.version
     const pinned = committed.pins[path]?.version ?? null
     if (head === undefined || pinned === head || candidate?.pins[path]?.version === head) return []
     return [{ path, pinned, head }]

@@ -3,18 +3,17 @@ import { type CommandOrder, compareOrder } from '../../../actors/vocabulary/comm
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { newTimeline } from '../../journal/new-timeline.ts'
 import type { Input, Reply } from '../kernel/input.ts'
-import type { Position } from '../kernel/kernel-state.ts'
 import type { Seals } from '../../lib/sealing/seals.ts'
 import type { AppendRequest, Journal } from '../../journal/journal.ts'
-import { BlobCache, NeededBlobs } from './blobs.ts'
+import { NeededBlobs } from './blobs.ts'
 import { DeadlineTimer, type DueDeadline, JournalClock } from './deadline-timer.ts'
 import { FACTS_PER_RECORD_MAX, FoldAhead, type PendingRecord, type WaitingInput } from './fold-ahead.ts'
-import type { Folded, LeaderOptions, Recorded, RunningLeader, StepListener } from './leader.ts'
-import { StepListeners } from './step-listeners.ts'
+import { systemInput } from './input-of.ts'
+import type { LeaderOptions, Recorded, RunningLeader } from './leader.ts'
 import { Evaluations, KeyedMutex } from './evaluations.ts'
 import type { Preparation, Prepared } from './preparation.ts'
-import type { Registry } from './module.ts'
 import { runYielding, runAtOnce } from '../kernel/slices.ts'
+import { Replica } from './replica.ts'
 
 /** Maximum number of queued inputs. Beyond it, senders get a retryable error (backpressure). */
 export const INPUTS_WAITING_MAX = 10_000
@@ -27,14 +26,11 @@ export function createLeader(options: LeaderOptions): RunningLeader {
   return new EmbeddedLeader(options)
 }
 
-class EmbeddedLeader implements RunningLeader {
+class EmbeddedLeader extends Replica implements RunningLeader {
   readonly #options: LeaderOptions
-  readonly #blobs = new BlobCache()
   readonly #deadlines: DeadlineTimer
   readonly #time: JournalClock
   readonly #queue: WaitingInput[] = []
-  readonly #steps: StepListeners
-  readonly #listeners = new Set<(folded: Folded) => void>()
   readonly #turns = new KeyedMutex()
   #order: CommandOrder
   #running: Promise<void> | undefined
@@ -42,8 +38,8 @@ class EmbeddedLeader implements RunningLeader {
   #isDeposed = false
 
   constructor(options: LeaderOptions) {
+    super(options)
     this.#options = options
-    this.#steps = new StepListeners(options.logger)
     this.#order = { timeline: options.timeline, epoch: options.epoch }
     this.#time = new JournalClock(options.clock, options.kernel.position.timeMs)
     this.#deadlines = new DeadlineTimer({
@@ -56,24 +52,12 @@ class EmbeddedLeader implements RunningLeader {
     for (const record of options.kernel.state.actors()) this.#deadlines.note(record)
   }
 
-  get registry(): Registry {
-    return this.#options.registry
-  }
-
-  get view() {
-    return this.#options.kernel.state
-  }
-
   get seals(): Seals {
     return this.#options.seals
   }
 
   get evaluator() {
     return this.#options.evaluator
-  }
-
-  get position(): Position {
-    return this.#options.kernel.position
   }
 
   get order(): CommandOrder {
@@ -112,21 +96,8 @@ class EmbeddedLeader implements RunningLeader {
     }
   }
 
-  onFolded(listener: (folded: Folded) => void): () => void {
-    this.#listeners.add(listener)
-    return () => this.#listeners.delete(listener)
-  }
-
-  onStep(listener: StepListener): void {
-    this.#steps.add(listener)
-  }
-
-  getBlob(digest: Digest): Promise<Uint8Array | undefined> {
-    return this.#blobs.load(digest, missing => this.#options.journal.getBlob(missing))
-  }
-
   cachedBlob(digest: Digest): Uint8Array | undefined {
-    return this.#blobs.get(digest)
+    return this.blobs.get(digest)
   }
 
   async fence(above: CommandOrder): Promise<void> {
@@ -138,9 +109,7 @@ class EmbeddedLeader implements RunningLeader {
       timeline: newTimeline(Math.max(timeline, above.timeline), this.#options),
       epoch: Math.max(epoch, above.epoch) + 1,
     }
-    await this.submit(() => ({
-      input: { route: 'claim', by: 'system', scopes: ['system'], body: { ...this.#order } },
-    }))
+    await this.submit(() => ({ input: systemInput('claim', { ...this.#order }) }))
   }
 
   depose(cause: unknown): void {
@@ -207,7 +176,7 @@ class EmbeddedLeader implements RunningLeader {
     return new FoldAhead(this.#options, {
       order: this.#order,
       timeMs: () => this.#time.nowMs(),
-      blob: digest => this.#blobs.get(digest),
+      blob: digest => this.blobs.get(digest),
     })
   }
 
@@ -278,8 +247,8 @@ class EmbeddedLeader implements RunningLeader {
       ),
       inputs: pending.map(({ replies }) => replies.length),
     })
-    for (const { digest, bytes } of fresh) this.#blobs.set(digest, bytes)
-    this.#steps.notifyBatch(pending, kernel.state)
+    for (const { digest, bytes } of fresh) this.blobs.set(digest, bytes)
+    this.notifyBatch(pending, kernel.state)
     const last = pending.at(-1)
     if (last !== undefined) kernel.commit(draft, last.position)
     faults.hit('engine.before-reply')
@@ -298,14 +267,7 @@ class EmbeddedLeader implements RunningLeader {
       else waiting.reject(refusalOf(reply))
     }
     for (const { waiting, why } of refused) waiting.reject(why)
-    const folded: Folded = { timeline, seq, wallMs: draft.wallMs, outputs, changed }
-    for (const listener of this.#listeners) {
-      try {
-        listener(folded)
-      } catch (cause) {
-        this.#options.logger.error({ err: cause, seq }, 'a record listener threw an error')
-      }
-    }
+    this.notifyFolded({ timeline, seq, wallMs: draft.wallMs, outputs, changed })
   }
 
   /** Loads the blobs for the first queued input. A read failure rejects only that input. */
@@ -324,13 +286,11 @@ class EmbeddedLeader implements RunningLeader {
     for (const one of due) {
       const { address, timer } = one
       if (this.view.get(address)?.deadlines[timer] === undefined) continue
-      this.submitFact({ route: 'timer', by: 'system', scopes: ['system'], body: { address, timer } }).catch(
-        (cause: unknown) => {
-          this.#options.logger.error({ err: cause, address, timer }, 'cannot record a deadline')
-          // The deadline is still due in the state. A full disk or queue must not lose it.
-          this.#deadlines.retryLater(one)
-        },
-      )
+      this.submitFact(systemInput('timer', { address, timer })).catch((cause: unknown) => {
+        this.#options.logger.error({ err: cause, address, timer }, 'cannot record a deadline')
+        // The deadline is still due in the state. A full disk or queue must not lose it.
+        this.#deadlines.retryLater(one)
+      })
     }
   }
 }

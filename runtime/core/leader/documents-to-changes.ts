@@ -15,7 +15,7 @@ import { ownerField } from '../governance/access.ts'
 import { notifyIn } from '../governance/notify.ts'
 import { type SealEntriesOptions, sealEntries, sealNotify } from '../governance/seal-entries.ts'
 import type { Blob } from '../../journal/journal.ts'
-import { contextOf, isDone, isIn } from '../kernel/actor-record.ts'
+import { contextOf, isIn, liveAt } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { canonicalForm, mapInBlob, cacheDecoded } from '../manifest/canonical-entries.ts'
 import {
@@ -24,6 +24,7 @@ import {
   type Labels,
   type ManifestDocument,
   type PlainDocument,
+  plainOf,
 } from '../manifest/manifest-document.ts'
 import { referencesOf } from '../manifest/references.ts'
 import { sameValue } from '../planner/resolve-bundle.ts'
@@ -212,8 +213,8 @@ export function offerBlobs(
   changes: readonly DocumentChange[],
 ): Blob[] {
   const offers = new Set(changes.flatMap(({ kind, name }) => (kind === 'offer' ? [name] : [])))
-  return documents.flatMap(document => {
-    if (document.kind !== 'Plain' || document.of !== 'offer' || !offers.has(document.name)) return []
+  return plainOf(documents, 'offer').flatMap(document => {
+    if (!offers.has(document.name)) return []
     const bytes = encodeCanonical(documentContent(document))
     return [{ digest: digestOfBytes(bytes), bytes }]
   })
@@ -251,9 +252,10 @@ function refuseDangling(view: StateView, document: ManifestDocument, together: R
   )
 }
 
-function isDeclared(view: StateView, address: Address): boolean {
-  const record = view.get(address)
-  return record !== undefined && !isDone(record) && !isIn(record, 'deleted')
+/** Returns whether a resource exists and was not deleted. */
+export function isDeclared(view: StateView, address: string): boolean {
+  const record = liveAt(view, address as Address)
+  return record !== undefined && !isIn(record, 'deleted')
 }
 
 /**

@@ -1,19 +1,16 @@
-import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { corruptJournal } from '../../journal/journal-errors.ts'
 import type { JournalRecord } from '../../journal/journal.ts'
 import type { SharedJournal } from '../../journal/shared-journal.ts'
 import type { Kernel } from '../kernel/kernel.ts'
-import type { Position, StateView } from '../kernel/kernel-state.ts'
 import { decodeInputs, decodeOutputs } from '../kernel/record-codec.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 import type { Random } from '../../lib/ports/random.ts'
-import { BlobCache } from './blobs.ts'
-import type { Folded, Leader, Recorded, StepListener } from './leader.ts'
-import { StepListeners } from './step-listeners.ts'
+import type { Folded, Leader, Recorded } from './leader.ts'
 import { ElectionTimer } from './lease.ts'
 import type { Registry } from './module.ts'
+import { Replica } from './replica.ts'
 
 /**
  * No record has this ID. A definite "not found" proves that the journal has just accepted a message from this central.
@@ -42,29 +39,14 @@ export interface FollowerOptions {
  * result. It implements `Leader` for reads, and rejects every write with `KONOR_ENGINE_NO_LEADER` and the leader's
  * name, if known.
  */
-export class Follower implements Leader {
+export class Follower extends Replica implements Leader {
   readonly #options: FollowerOptions
-  readonly #blobs = new BlobCache()
-  readonly #steps: StepListeners
-  readonly #listeners = new Set<(folded: Folded) => void>()
   #leader: string | undefined
   #stopFollowing: () => void = () => {}
 
   constructor(options: FollowerOptions) {
+    super(options)
     this.#options = options
-    this.#steps = new StepListeners(options.logger)
-  }
-
-  get registry(): Registry {
-    return this.#options.registry
-  }
-
-  get view(): StateView {
-    return this.#options.kernel.state
-  }
-
-  get position(): Position {
-    return this.#options.kernel.position
   }
 
   /** The name of the central that claimed the current epoch. Undefined if this follower did not see the claim. */
@@ -151,19 +133,6 @@ export class Follower implements Leader {
     )
   }
 
-  onFolded(listener: (folded: Folded) => void): () => void {
-    this.#listeners.add(listener)
-    return () => this.#listeners.delete(listener)
-  }
-
-  onStep(listener: StepListener): void {
-    this.#steps.add(listener)
-  }
-
-  getBlob(digest: Digest): Promise<Uint8Array | undefined> {
-    return this.#blobs.load(digest, missing => this.#options.journal.getBlob(missing))
-  }
-
   /** A plain read is not enough, because a server on our side of a partition still serves reads. */
   async #probeJournal(): Promise<void> {
     const { journal, logger } = this.#options
@@ -187,14 +156,8 @@ export class Follower implements Leader {
     }
     const folded: Folded = { timeline, seq, wallMs, outputs: decodeOutputs(record.outputs), changed }
     const changes = [...changed].map(address => ({ address, after: this.view.get(address) }))
-    this.#steps.notify({ record, changes, outputs: folded.outputs }, this.view)
-    for (const listener of this.#listeners) {
-      try {
-        listener(folded)
-      } catch (cause) {
-        logger.error({ err: cause, seq }, 'a record listener threw an error')
-      }
-    }
+    this.notifyStep({ record, changes, outputs: folded.outputs }, this.view)
+    this.notifyFolded(folded)
   }
 }
 

@@ -3,8 +3,10 @@ import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { traceIdOf } from '../../../actors/vocabulary/trace-id.ts'
 import type { Input } from '../kernel/input.ts'
 import type { Caller } from '../contract/caller.ts'
+import type { DeclareBody } from './commands/declare-body.ts'
 import type { Idempotency } from './commands/idempotency.ts'
 import type { CommandName } from './commands/commands.ts'
+import type { JobRequest } from './preparation.ts'
 
 /** Builds the input for a caller's command. */
 export function inputOf<Name extends string = CommandName>(
@@ -28,4 +30,19 @@ export function inputOf<Name extends string = CommandName>(
 export function idempotencyOf({ principal, idempotencyKey, requestDigest }: Caller): Idempotency | null {
   if (idempotencyKey === undefined) return null
   return { key: digestOf([principal, idempotencyKey]), digest: requestDigest ?? '' }
+}
+
+/** Builds the input of a command that central itself submits. */
+export function systemInput<Name extends string = CommandName>(route: NoInfer<Name>, body: object): Input {
+  return inputOf<Name>({ principal: 'system', scopes: ['system'] }, route, body)
+}
+
+/** Builds the `declare` input of a request. It changes only what `declared` lists. */
+export function declareInput(
+  { caller, action }: JobRequest,
+  declared: Pick<DeclareBody, 'job'> & Partial<DeclareBody>,
+): Input {
+  const unchanged = { sets: [], groups: [], policies: [], retry: [] }
+  const body: DeclareBody = { ...unchanged, idempotency: idempotencyOf(caller), action, ...declared }
+  return inputOf(caller, 'declare', body)
 }

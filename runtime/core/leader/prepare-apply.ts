@@ -28,7 +28,6 @@ import {
   versionOfKey,
 } from './documents-to-changes.ts'
 import { documentAt, editedSet, type PathRequest, pathRequestOf, namedIn } from './edited-set.ts'
-import { idempotencyOf, inputOf } from './input-of.ts'
 import { groupNamed } from './state-queries.ts'
 import { adoptedGroups } from './own-history.ts'
 import {
@@ -48,6 +47,7 @@ import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import { isSameLayering } from '../../../actors/vocabulary/layering.ts'
 import { refuseBadOrder } from './group-order.ts'
 import { prunedSets } from './pruned-sets.ts'
+import { declareInput } from './input-of.ts'
 
 /** An apply as one input, with its sources. `from` is absent if the caller may not see the declared resources. */
 export interface PreparedApply extends Prepared {
@@ -109,7 +109,7 @@ export function prepareApply(
     skipsWait: named.skipsWait,
   })
   refuseMovedPlan(compiled, request.options)
-  const body: DeclareBody = {
+  const input = declareInput(request, {
     job: jobOf(request, orders.length > 0 && orders.length === given.length ? 'deploy' : 'apply', compiled, {
       touched: [...documents.flatMap(one => (one.kind === 'ConfigSet' ? one.path : [])), ...removed],
       ...(orders.length > 0 && { stacks: orders.map(({ path }) => path) }),
@@ -124,12 +124,10 @@ export function prepareApply(
     ...(plain.length === 0 ? {} : { documents: plain }),
     ...(orders.length > 0 && { orders: orders.map(({ path, order }) => ({ path, order })) }),
     retry: isRepeat ? retry : [],
-    idempotency: idempotencyOf(request.caller),
-    action: request.action,
     ...(request.options.supersede === true ? { supersede: true } : {}),
-  }
+  })
   return {
-    input: inputOf(request.caller, 'declare', body),
+    input,
     blobs: [...blobs, ...offerBlobs(declared, plain), ...compiled.blobs, ...statesOf(orders)],
     from: { declared, compiled: compiled.compiled, orders, removed },
   }
@@ -217,17 +215,7 @@ function prepareDenied(
   request: JobRequest,
   denied: Partial<Pick<DeclareBody, 'sets' | 'references'>>,
 ): Prepared {
-  const body: DeclareBody = {
-    job: plainJob(request, 'apply', [], []),
-    sets: [],
-    groups: [],
-    policies: [],
-    retry: [],
-    idempotency: idempotencyOf(request.caller),
-    action: request.action,
-    ...denied,
-  }
-  return { input: inputOf(request.caller, 'declare', body) }
+  return { input: declareInput(request, { job: plainJob(request, 'apply', [], []), ...denied }) }
 }
 
 /** Prepares a per-key edit that changes no other running value. `ifMatch` makes it a compare-and-swap. */
@@ -275,17 +263,12 @@ export function prepareDeleteSet(
   for (const hook of preparation.registry.applyHooks) hook.validateSetDeletion?.(preparation, path)
   if (ifVersion !== undefined && ifVersion !== head.version) throw moved(path, ifVersion, head.version)
   const compiled = compileJob(preparation, { documents: [], touched: [], removed: [path], relayered: [] })
-  const body: DeclareBody = {
+  const input = declareInput(request, {
     job: jobOf(request, 'apply', compiled, { touched: [path], relayered: [] }),
     sets: [{ path, base: head.version, declare: null }],
-    groups: [],
-    policies: [],
-    retry: [],
-    idempotency: idempotencyOf(request.caller),
-    action: request.action,
     ...(force ? {} : { onlyUnused: true }),
-  }
-  return { input: inputOf(request.caller, 'declare', body), blobs: compiled.blobs }
+  })
+  return { input, blobs: compiled.blobs }
 }
 
 /** Deletes a plain document. If it is redeclared, its version numbers continue. */
@@ -300,18 +283,12 @@ export function prepareDeleteDocument(
   if (base === undefined)
     throw new KonorError('KONOR_ENGINE_NOT_FOUND', `${kind} ${name} not found`, { details: { kind, name } })
   if (ifVersion !== undefined && ifVersion !== base) throw moved(addressNamed(kind, name), ifVersion, base)
-  const body: DeclareBody = {
+  const input = declareInput(request, {
     job: plainJob(request, 'apply', [], []),
-    sets: [],
-    groups: [],
-    policies: [],
     documents: [{ kind, name, base, declare: null }],
-    retry: [],
-    idempotency: idempotencyOf(request.caller),
-    action: request.action,
     ...(force ? {} : { onlyUnused: true }),
-  }
-  return { input: inputOf(request.caller, 'declare', body) }
+  })
+  return { input }
 }
 
 /** Returns the input of a job that needs no plan. */

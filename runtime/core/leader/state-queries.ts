@@ -3,21 +3,19 @@ import type { DeclaredPolicyContext } from '../../../actors/policy/statechart.ts
 import type { OfferSpec } from '../../../actors/stack/offer.ts'
 import { CLUSTER, groupAddress, policyAddress } from '../../../actors/vocabulary/addresses.ts'
 import { referencedPolicies } from '../../../policies/resolve-policy.ts'
-import { contextOf, isDone } from '../kernel/actor-record.ts'
+import { contextOf, isDone, liveContextAt, contextAt } from '../kernel/actor-record.ts'
 import type { ActorIndex, StateView, Total } from '../kernel/kernel-state.ts'
 import type { Freeze } from '../../../actors/cluster/statechart.ts'
 import { planBytesOf } from '../planner/plan.ts'
 
 /** Returns a group unless it is missing or deleted. */
 export function groupNamed(view: StateView, name: string): GroupContext | undefined {
-  const record = view.get(groupAddress(name))
-  return record === undefined || isDone(record) ? undefined : contextOf(record)
+  return liveContextAt(view, groupAddress(name))
 }
 
 /** Returns a declared policy unless it is missing or deleted. */
 export function declaredPolicy(view: StateView, name: string): DeclaredPolicyContext | undefined {
-  const record = view.get(policyAddress(name))
-  return record === undefined || isDone(record) ? undefined : contextOf(record)
+  return liveContextAt(view, policyAddress(name))
 }
 
 /** Returns the groups and offers that use these policies, directly or through `then`. */
@@ -41,8 +39,7 @@ export function usersOfPolicies(
 
 /** Returns the current freeze, or null. */
 export function freezeOf(view: StateView): Freeze | null {
-  const cluster = view.get(CLUSTER)
-  return cluster === undefined ? null : contextOf(cluster).frozen
+  return contextAt(view, CLUSTER)?.frozen ?? null
 }
 
 type Indexed = Pick<StateView, 'listUnder'>

@@ -1,6 +1,6 @@
 import type { ActorEvent } from '../../../actors/vocabulary/instruction.ts'
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { Semaphore } from '../../lib/ports/semaphore.ts'
 import type { Effect } from '../kernel/kernel-state.ts'
 import type { Blob } from '../../journal/journal.ts'
 import type { StepClass } from '../planner/plan.ts'
@@ -9,6 +9,7 @@ import type { Clock } from '../../lib/ports/clock.ts'
 import type { Faults } from '../../lib/ports/fault-points.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 import type { Random } from '../../lib/ports/random.ts'
+import { systemInput } from './input-of.ts'
 import type { Leader } from './leader.ts'
 import type { Preparation } from './preparation.ts'
 
@@ -61,9 +62,7 @@ export interface StepRunner {
  * earlier leader's effects and observes them before it repeats them.
  */
 export function startStepRunner(options: StepRunnerOptions): StepRunner {
-  const runner = new OutboxRunner(options)
-  runner.resume()
-  return runner
+  return new OutboxRunner(options)
 }
 
 class OutboxRunner implements StepRunner {
@@ -71,18 +70,14 @@ class OutboxRunner implements StepRunner {
   readonly #inFlight = new Set<string>()
   readonly #cancels = new Set<() => void>()
   readonly #unsubscribe: () => void
-  /** Results that wait for a submission slot, oldest first. */
-  readonly #slotWaiters = new Set<() => void>()
-  #submitted = 0
+  /** Results wait here for a submission slot, oldest first. */
+  readonly #slots = new Semaphore(RESULTS_WAITING_MAX)
   #scannedSeq = -1
   #stopped = false
 
   constructor(options: StepRunnerOptions) {
     this.#options = options
     this.#unsubscribe = options.leader.onFolded(() => this.#scanOutbox(false))
-  }
-
-  resume(): void {
     this.#scanOutbox(true)
   }
 
@@ -145,30 +140,15 @@ class OutboxRunner implements StepRunner {
     return result
   }
 
-  async #settle(effect: Effect, result: (preparation: Preparation) => StepResult): Promise<void> {
-    if (this.#submitted < RESULTS_WAITING_MAX) this.#submitted++
-    else await new Promise<void>(resolve => this.#slotWaiters.add(resolve))
-    try {
-      if (!this.#stopped) await this.#submit(effect, result)
-    } finally {
-      this.#releaseSlot()
-    }
-  }
-
-  #releaseSlot(): void {
-    const [next] = this.#slotWaiters
-    if (next === undefined) this.#submitted--
-    else {
-      this.#slotWaiters.delete(next)
-      next()
-    }
+  #settle(effect: Effect, result: (preparation: Preparation) => StepResult): Promise<void> {
+    return this.#slots.run(() => this.#submit(effect, result))
   }
 
   async #submit(effect: Effect, result: (preparation: Preparation) => StepResult): Promise<void> {
+    if (this.#stopped) return
     await this.#options.leader.submit(preparation => {
       const { event, blobs } = result(preparation)
-      const body = { key: effect.key, event: event as unknown as CborValue }
-      return { input: { route: 'effect', by: 'system', scopes: ['system'], body }, blobs: blobs ?? [] }
+      return { input: systemInput('effect', { key: effect.key, event }), blobs: blobs ?? [] }
     })
   }
 

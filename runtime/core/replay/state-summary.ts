@@ -1,7 +1,7 @@
 import { type Address, kindOf } from '../../../actors/vocabulary/address.ts'
 import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import type { TimerView } from '../contract/actor-views.ts'
-import { contextOf, isDone } from '../kernel/actor-record.ts'
+import { contextOf, isDone, liveContexts } from '../kernel/actor-record.ts'
 import type { KernelState, Position } from '../kernel/kernel-state.ts'
 import { encodeState } from '../kernel/state-codec.ts'
 import { actorState, timersOf } from './actor-view.ts'
@@ -78,11 +78,7 @@ function actorCounts(state: KernelState): StateSummary['actors'] {
 }
 
 function headsOf(state: KernelState): StateSummary['heads'] {
-  return state
-    .list('configset')
-    .filter(record => !isDone(record))
-    .map(record => contextOf(record))
-    .map(({ path, head }) => ({ path, version: head.version }))
+  return liveContexts(state.list('configset')).map(({ path, head }) => ({ path, version: head.version }))
 }
 
 function groupsOf(state: KernelState): StateSummary['groups'] {

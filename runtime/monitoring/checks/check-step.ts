@@ -5,7 +5,7 @@ import type { Revision } from '../../../actors/vocabulary/revision.ts'
 import { CHECKS_MAX } from '../../../policies/kit/check-options.ts'
 import type { HealthStore } from '../health/health-store.ts'
 import type { StepExecutor } from '../../core/leader/step-runner.ts'
-import { contextOf, isDone } from '../../core/kernel/actor-record.ts'
+import { contextOf, liveContexts } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import { type Check, checkOf, isProbe, probeName } from './check.ts'
@@ -179,10 +179,7 @@ async function readHeartbeatSides(
 }
 
 function nodesOf(view: StateView, group: string): string[] {
-  return view
-    .list('node')
-    .filter(record => !isDone(record))
-    .map(record => contextOf(record))
+  return liveContexts(view.list('node'))
     .filter(({ groups }) => Object.hasOwn(groups, group))
     .map(({ name }) => name)
 }

@@ -1,5 +1,5 @@
 import type { AlertContent } from '../../../actors/alert/statechart.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { systemInput } from '../../core/leader/input-of.ts'
 import type { Leader } from '../../core/leader/leader.ts'
 import type { AlertChange } from '../../core/leader/commands/alerts.ts'
 import { type ActorRecord, contextOf, isIn } from '../../core/kernel/actor-record.ts'
@@ -89,8 +89,7 @@ export class AlertReconciler {
     const { leader, logger } = this.#options
     const { kind, subject } = change
     try {
-      const body = change as unknown as CborValue
-      await leader.submitFact({ route: 'alert', by: 'system', scopes: ['system'], body })
+      await leader.submitFact(systemInput('alert', change))
       return [change]
     } catch (err) {
       logger.warn({ err, kind, subject }, 'cannot record an alert; retrying')

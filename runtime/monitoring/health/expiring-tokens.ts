@@ -2,11 +2,11 @@ import type { TokenContext } from '../../../actors/token/statechart.ts'
 import { groupAddress, tokenAddress } from '../../../actors/vocabulary/addresses.ts'
 import { hasItsGroup, whyTokenInvalid } from '../../core/leader/commands/token-validity.ts'
 import { isGoverned } from '../../core/governance/access.ts'
-import { contextOf, isDone } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import { isoTime } from '../../lib/ports/iso-time.ts'
 import type { Condition, Finding } from './watch-conditions.ts'
+import { liveContexts, liveAt } from '../../core/kernel/actor-record.ts'
 
 const DAY_MS = 86_400_000
 /** Both must hold, so that a short-lived token raises no alert when it is new. */
@@ -23,11 +23,9 @@ export function expiringTokens(clock: Pick<Clock, 'wallMs'>): Condition {
     kind: 'expiring-token',
     whyOver: 'the token was revoked or replaced',
     evaluate(view) {
-      const tokens = view
-        .list('token')
-        .filter(record => !isDone(record))
-        .map(record => contextOf(record))
-        .filter(token => isForFutureNodes(token) && hasGroup(view, token))
+      const tokens = liveContexts(view.list('token')).filter(
+        token => isForFutureNodes(token) && hasGroup(view, token),
+      )
       const invalid = new Map(tokens.map(token => [token, whyTokenInvalid(view, token, clock.wallMs())]))
       const expiring = tokens.filter(token => invalid.get(token) ?? expiresSoon(token, clock.wallMs()))
       if (expiring.length === 0) return []
@@ -52,8 +50,7 @@ function isForFutureNodes({ ephemeral, uses, redeemedBy, createdAtMs, expiresAtM
 function hasGroup(view: StateView, token: TokenContext): boolean {
   const { group } = token
   if (group === undefined || isGoverned(view)) return hasItsGroup(view, token)
-  const record = view.get(groupAddress(group))
-  return record !== undefined && !isDone(record)
+  return liveAt(view, groupAddress(group)) !== undefined
 }
 
 function expiresSoon({ createdAtMs, expiresAtMs }: TokenContext, nowMs: number): boolean {

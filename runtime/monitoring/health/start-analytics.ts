@@ -3,7 +3,7 @@ import { nodeAddress, subscriptionAddress } from '../../../actors/vocabulary/add
 import { restOf } from '../../../actors/vocabulary/address.ts'
 import type { Address } from '../../../actors/vocabulary/address.ts'
 import type { Folded, Leader } from '../../core/leader/leader.ts'
-import { contextOf, isDone, isIn, valueOf } from '../../core/kernel/actor-record.ts'
+import { contextOf, isDone, isIn, valueOf, liveAt } from '../../core/kernel/actor-record.ts'
 import type { CancelTimer, Clock } from '../../lib/ports/clock.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 import { AlertReconciler } from './alert-reconciler.ts'
@@ -202,7 +202,6 @@ class RunningAnalytics implements Analytics {
   }
 
   #nodeExists(node: string): boolean {
-    const record = this.#options.leader.view.get(nodeAddress(node))
-    return record !== undefined && !isDone(record)
+    return liveAt(this.#options.leader.view, nodeAddress(node)) !== undefined
   }
 }

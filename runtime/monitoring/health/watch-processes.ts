@@ -1,5 +1,5 @@
 import { groupAddress } from '../../../actors/vocabulary/addresses.ts'
-import { contextOf, isDone, isIn } from '../../core/kernel/actor-record.ts'
+import { contextOf, isIn, liveContexts } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import type { Anomaly } from './anomalies/anomaly.ts'
 
@@ -10,10 +10,7 @@ const NAMES_MAX = 8
 
 /** Finds groups in which a known or expected process is not running, and so cannot acknowledge or reject a change. */
 export function watchProcesses(view: StateView, wallMs: number): readonly Anomaly[] {
-  return view
-    .list('group')
-    .filter(record => !isDone(record))
-    .flatMap(record => missingIn(view, contextOf(record).name, wallMs))
+  return liveContexts(view.list('group')).flatMap(({ name }) => missingIn(view, name, wallMs))
 }
 
 function missingIn(view: StateView, group: string, wallMs: number): readonly Anomaly[] {

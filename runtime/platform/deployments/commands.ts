@@ -10,7 +10,7 @@ import { personOf } from '../../core/governance/person.ts'
 import { type ActorRecord, contextAt, contextOf, isIn } from '../../core/kernel/actor-record.ts'
 import type { Audit, CommandHandler, CommandResult } from '../../core/kernel/input.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
-import { storeReceipt, replayedResult } from '../../core/leader/commands/idempotency.ts'
+import { storeReceipt, idempotent } from '../../core/leader/commands/idempotency.ts'
 import { notFound, refuse } from '../../core/leader/commands/refusals.ts'
 import type { PlacedOrder } from '../../core/leader/commands/declare-body.ts'
 
@@ -78,7 +78,7 @@ function commitAudit(
 /**
  * Promotes or aborts a deployment's operation. A promotion counts as one approval if the Namespace requires several.
  */
-export const controlStackCommand: CommandHandler = (view, input, _, position) => {
+export const controlStackCommand: CommandHandler = idempotent((view, input, _, position) => {
   const { path, action, seen } = input.body as unknown as ControlStackBody
   const record = view.get(stackAddress(path))
   const stack = record && contextOf(record)
@@ -87,15 +87,13 @@ export const controlStackCommand: CommandHandler = (view, input, _, position) =>
     resource: addressNamed('deployment', path),
     detail: { plan: stack?.plan?.digest ?? null, unknown: stack?.doubts.map(({ address }) => address) ?? [] },
   }
-  const settled = replayedResult(view, input, position)
-  if (settled !== undefined) return settled
   if (record === undefined || stack === undefined) return notFound('deployment', path, audit)
   const event = action === 'abort' ? abortOf(stack, audit) : promotionOf(view, record, input.by, seen, audit)
   if (typeof event !== 'string') return event
   const reply = { job: stack.order?.jobs[0] ?? stack.job }
   const instruction = send(stackAddress(path), { type: event, by: input.by })
   return { audit, reply, instructions: [instruction, ...storeReceipt(view, input, position, reply)] }
-}
+})
 
 /** Returns true if the result of the deployment's last apply is unknown. */
 export function isUnknown(record: ActorRecord<'stack'>): boolean {

@@ -1,8 +1,8 @@
 import { type Address, addressNamed, restOf } from '../../../actors/vocabulary/address.ts'
 import type { SourceProblem } from '../../core/contract/source-views.ts'
 import { type OwnedDocument, owningSource, syncedOf } from '../../core/governance/synced.ts'
-import { isDone, isIn } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
+import { isDeclared } from '../../core/leader/documents-to-changes.ts'
 import { addressOfDocument, type ManifestDocument } from '../../core/manifest/manifest-document.ts'
 import { type BadFile, type CheckedFiles, type GoodFile, problemAt } from './check-files.ts'
 import { namespacesOf } from '../../core/governance/namespaces.ts'
@@ -45,11 +45,6 @@ export function planSync(
     problems: [...bad.flatMap(one => one.problems), ...clashes.flat()],
     owned: new Map(owned),
   }
-}
-
-export function isDeclared(view: StateView, address: string): boolean {
-  const record = view.get(address as Address)
-  return record !== undefined && !isDone(record) && !isIn(record, 'deleted')
 }
 
 /** Maps each address to its file. If several files declare it, the previous file wins, or else the first. */

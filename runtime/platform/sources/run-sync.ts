@@ -6,7 +6,12 @@ import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { refuseUndeclaredChecks } from '../../monitoring/checks/named-checks.ts'
 import type { Caller } from '../../core/contract/caller.ts'
 import type { SourceProblem, SyncView } from '../../core/contract/source-views.ts'
-import { declaredDocument, documentDigest, sealedPlain } from '../../core/leader/documents-to-changes.ts'
+import {
+  declaredDocument,
+  documentDigest,
+  sealedPlain,
+  isDeclared,
+} from '../../core/leader/documents-to-changes.ts'
 import { inputOf } from '../../core/leader/input-of.ts'
 import { prepareApply } from '../../core/leader/prepare-apply.ts'
 import { type DeclareBody, type DocumentChange, versionOf } from '../../core/leader/commands/declare-body.ts'
@@ -19,7 +24,7 @@ import { addressOfDocument, type ManifestDocument } from '../../core/manifest/ma
 import { prepareRemoval } from '../../server/central/writes/declaration-writes.ts'
 import { jobRequest, type WritesContext } from '../../server/central/writes/writes-context.ts'
 import { type CheckedFiles, type GoodFile, problemAt, problemsOf } from './check-files.ts'
-import { isDeclared, planSync } from './plan-sync.ts'
+import { planSync } from './plan-sync.ts'
 import type { PlatformCommand } from '../commands.ts'
 import type { Preparation, Prepared } from '../../core/leader/preparation.ts'
 

@@ -13,7 +13,7 @@ import {
 } from '../../governance/namespaces.ts'
 import type { Person } from '../../governance/person.ts'
 import type { NamespaceSpec } from '../../governance/vocabulary.ts'
-import { contextAt, contextOf, isDone } from '../../kernel/actor-record.ts'
+import { contextAt, liveContexts } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { groupNamed, groupsLayering, pathsOf, usersOfPolicies } from '../state-queries.ts'
 import { changesPolicy, type DeclareBody, type PlacedOrder, ROLLBACK_ACTION } from './declare-body.ts'
@@ -66,8 +66,7 @@ function pathsOfGroup(view: StateView, name: string): readonly (string | undefin
 
 function policiesNaming(view: StateView, checks: readonly string[]): readonly string[] {
   if (checks.length === 0) return []
-  const declared = view.list('policy').flatMap(record => (isDone(record) ? [] : contextOf(record)))
-  return declared
+  return liveContexts(view.list('policy'))
     .filter(one => checksNamedBy(one.with).some(name => checks.includes(name)))
     .map(one => one.name)
 }

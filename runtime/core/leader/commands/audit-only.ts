@@ -1,8 +1,8 @@
 import { CLUSTER, nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { isDone } from '../../kernel/actor-record.ts'
 import type { CommandHandler } from '../../kernel/input.ts'
 import { configSetAddress } from '../../../../actors/vocabulary/address.ts'
 import { notFound } from './refusals.ts'
+import { liveAt } from '../../kernel/actor-record.ts'
 
 /**
  * Authorizes and audits a control action on an application, without changing any actor. Central notifies the server
@@ -16,8 +16,7 @@ export const controlAppCommand: CommandHandler = (view, input) => {
     readonly to: string | null
   }
   const audit = { action: `app.${action}`, resource: nodeAddress(node), detail: { app, to } }
-  const record = view.get(nodeAddress(node))
-  if (record === undefined || isDone(record)) return notFound('node', node, audit)
+  if (liveAt(view, nodeAddress(node)) === undefined) return notFound('node', node, audit)
   return { audit, instructions: [], reply: null }
 }
 

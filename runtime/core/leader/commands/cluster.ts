@@ -9,7 +9,7 @@ import { effectDoneCommand, timerDueCommand } from '../../kernel/fold.ts'
 import type { Audit, Input, CommandHandler } from '../../kernel/input.ts'
 import { freezeOf } from '../state-queries.ts'
 import type { Redeclared } from '../../../../actors/job/context.ts'
-import { storeReceipt, replayedResult } from './idempotency.ts'
+import { storeReceipt, idempotent } from './idempotency.ts'
 import { type RecordedPlan, unpackPlan } from './declare-body.ts'
 
 /** The actor kind that drives rollouts. It pauses during a freeze, so nodes receive no new revisions. */
@@ -63,17 +63,15 @@ function accessIn({ body }: Input, foldVersion: number): { readonly access?: Acc
 }
 
 /** Records an admin's request for a handover. The next claim identifies the new leader. */
-export const handOverCommand: CommandHandler = (view, input, _, position) => {
+export const handOverCommand: CommandHandler = idempotent((view, input, _, position) => {
   const { from, to } = input.body as { readonly from: string; readonly to: string | null }
   const answer = { from, epoch: position.epoch }
-  return (
-    replayedResult(view, input, position) ?? {
-      audit: { action: 'cluster.hand-over', resource: CLUSTER, detail: { from, to } },
-      reply: answer,
-      instructions: storeReceipt(view, input, position, answer),
-    }
-  )
-}
+  return {
+    audit: { action: 'cluster.hand-over', resource: CLUSTER, detail: { from, to } },
+    reply: answer,
+    instructions: storeReceipt(view, input, position, answer),
+  }
+})
 
 /** Replaces the extra addresses that central advertises to agents in addition to its current ones. */
 export const announceCommand: CommandHandler = (_, input) => {

@@ -72,8 +72,7 @@ function checkToken(view: StateView, person: Person, { group, binds }: TokenCont
 export function checkNode(view: StateView, person: Person, { node }: { readonly node: string }): Refused {
   const bound = boundTo(view, node)
   if (bound !== undefined) return checkOwnsMachines(view, person, bound)
-  const record = view.get(nodeAddress(node))
-  const groups = record === undefined ? [] : Object.keys(contextOf(record).groups)
+  const groups = Object.keys(contextAt(view, nodeAddress(node))?.groups ?? {})
   if (groups.length === 0 && isStrict(view)) return operatorsOnly(view, person)
   return firstOf(groups, group => checkGroup(view, person, group))
 }

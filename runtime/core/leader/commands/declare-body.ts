@@ -15,7 +15,7 @@ import type { GroupPlan, ResolvedPolicy } from '../../../../actors/vocabulary/gr
 import { type Instruction, spawn, send } from '../../../../actors/vocabulary/instruction.ts'
 import type { Pin, Revision } from '../../../../actors/vocabulary/revision.ts'
 import { hasOwnership } from '../../governance/access.ts'
-import { type ActorRecord, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
+import { type ActorRecord, contextOf, isDone, isIn, contextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { Reference } from '../../manifest/references.ts'
 import { declaredPolicy } from '../state-queries.ts'
@@ -148,8 +148,7 @@ export interface DocumentChange {
 
 /** Returns the head version of a plain document, or 0 if it never existed. */
 export function versionOf(view: StateView, address: Address<'document'>): number {
-  const record = view.get(address)
-  return record === undefined ? 0 : contextOf(record).head.version
+  return contextAt(view, address)?.head.version ?? 0
 }
 
 export function declareDocument(

@@ -10,7 +10,7 @@ import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-val
 import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
 import { type Instruction, spawn, type Stamp, send } from '../../../../actors/vocabulary/instruction.ts'
 import { hasOwnership } from '../../governance/access.ts'
-import { contextOf, isDone } from '../../kernel/actor-record.ts'
+import { contextOf, isDone, contextAt } from '../../kernel/actor-record.ts'
 import type { Audit, CommandHandler, CommandResult } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { declaredPolicy, groupNamed } from '../state-queries.ts'
@@ -27,7 +27,7 @@ import {
   unpackPlan,
   versionOf,
 } from './declare-body.ts'
-import { storeReceipt, replayedResult } from './idempotency.ts'
+import { storeReceipt, idempotent } from './idempotency.ts'
 import { recordClaims } from './open-groups.ts'
 import {
   refuseListedSet,
@@ -51,12 +51,10 @@ export const JOBS_OPEN_MAX = 10_000
  * version, so only one of two racing writes succeeds. Reads return the new head as soon as the job is accepted.
  */
 export function declareCommand(hooks: readonly FoldHooks[]): CommandHandler {
-  return (view, input, at, position) => {
+  return idempotent((view, input, at, position) => {
     const body = input.body as unknown as DeclareBody
     const { documents = [] } = body
     const audit = auditOf(view, body)
-    const settled = replayedResult(view, input, position)
-    if (settled !== undefined) return settled
     const refused =
       whyNotPublish(view, input.by, body, audit, position.foldVersion) ??
       checkBaseVersions(view, body, audit) ??
@@ -93,7 +91,7 @@ export function declareCommand(hooks: readonly FoldHooks[]): CommandHandler {
         ...hooks.flatMap(hook => hook.afterJob?.(view, body) ?? []),
       ],
     }
-  }
+  })
 }
 
 function auditOf(view: StateView, body: DeclareBody): Audit {
@@ -175,8 +173,7 @@ export function checkOpenJobLimit(view: StateView, audit: Audit): CommandResult 
 
 function checkBaseVersions(view: StateView, body: DeclareBody, audit: Audit): CommandResult | undefined {
   const sets = body.sets.map(({ path, base }) => {
-    const record = view.get(configSetAddress(path))
-    return { path, base, head: record === undefined ? 0 : contextOf(record).head.version }
+    return { path, base, head: contextAt(view, configSetAddress(path))?.head.version ?? 0 }
   })
   const documents = (body.documents ?? []).map(({ kind, name, base }) => {
     const path = documentAddress(kind, name)

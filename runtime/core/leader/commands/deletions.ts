@@ -1,14 +1,14 @@
 import { groupAddress, policyAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { type Instruction, send } from '../../../../actors/vocabulary/instruction.ts'
 import type { JobInput } from '../../../../actors/job/context.ts'
-import { isDone } from '../../kernel/actor-record.ts'
 import type { Audit, Input, CommandHandler } from '../../kernel/input.ts'
 import type { Position, StateView } from '../../kernel/kernel-state.ts'
 import { groupsUsing } from '../state-queries.ts'
 import { acceptJob, checkOpenJobLimit } from './declare.ts'
-import { storeReceipt, replayedResult } from './idempotency.ts'
+import { storeReceipt, idempotent } from './idempotency.ts'
 import { refuseGroupWithNodes, refuseUpstreamGroup } from './in-use.ts'
 import { notFound, refuse } from './refusals.ts'
+import { liveAt } from '../../kernel/actor-record.ts'
 
 interface Deletion {
   readonly job: JobInput
@@ -20,25 +20,20 @@ interface Deletion {
  * Deletes a group through a job that first acquires the group's lock, so never during a rollout. The group's nodes
  * drop its generations.
  */
-export const deleteGroupCommand: CommandHandler = (view, input, _, position) => {
+export const deleteGroupCommand: CommandHandler = idempotent((view, input, _, position) => {
   const { job, group, onlyUnused } = input.body as unknown as Deletion & { group: string }
   const audit: Audit = { action: 'group.delete', resource: groupAddress(group), detail: { job: job.id } }
-  const settled = replayedResult(view, input, position)
-  if (settled !== undefined) return settled
-  const record = view.get(groupAddress(group))
-  if (record === undefined || isDone(record)) return notFound('group', group, audit)
+  if (liveAt(view, groupAddress(group)) === undefined) return notFound('group', group, audit)
   const refused =
     (onlyUnused && (refuseGroupWithNodes(view, group, audit) ?? refuseUpstreamGroup(view, group, audit))) ??
     checkOpenJobLimit(view, audit)
   if (refused !== undefined) return refused
   return { audit, reply: { job: job.id }, instructions: accepted(view, input, position) }
-}
+})
 
-export const deletePolicyCommand: CommandHandler = (view, input, _, position) => {
+export const deletePolicyCommand: CommandHandler = idempotent((view, input, _, position) => {
   const { job, policy } = input.body as unknown as Deletion & { policy: string }
   const audit: Audit = { action: 'policy.delete', resource: policyAddress(policy), detail: { job: job.id } }
-  const settled = replayedResult(view, input, position)
-  if (settled !== undefined) return settled
   if (view.get(policyAddress(policy)) === undefined) return notFound('policy', policy, audit)
   const users = groupsUsing(view, policy).map(({ name }) => name)
   if (users.length > 0) {
@@ -50,7 +45,7 @@ export const deletePolicyCommand: CommandHandler = (view, input, _, position) =>
     reply: { job: job.id },
     instructions: [send(policyAddress(policy), { type: 'DELETE' }), ...accepted(view, input, position)],
   }
-}
+})
 
 function accepted(view: StateView, input: Input, position: Position): Instruction[] {
   const { job } = input.body as unknown as Deletion

@@ -2,7 +2,7 @@
 
 import { CLUSTER, nodeAddress, subscriptionAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { type Instruction, send } from '../../../../actors/vocabulary/instruction.ts'
-import { contextAt, contextOf, isDone, isIn, valueOf } from '../../kernel/actor-record.ts'
+import { contextAt, contextOf, isDone, isIn, valueOf, liveAt } from '../../kernel/actor-record.ts'
 import type { CommandHandler } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { mayBeAbsent } from './absence.ts'
@@ -30,8 +30,8 @@ export const forgetCommand: CommandHandler = (view, input) => {
  * rollout stays until the rollout finishes, because the change may have killed it.
  */
 export function mayBeForgotten(view: StateView, node: string): boolean {
-  const record = view.get(nodeAddress(node))
-  if (record === undefined || isDone(record)) return false
+  const record = liveAt(view, nodeAddress(node))
+  if (record === undefined) return false
   const { ephemeral, groups } = contextOf(record)
   const { liveness } = valueOf(record) as { readonly liveness: string }
   if (ephemeral !== true || (liveness !== 'left' && liveness !== 'offline')) return false

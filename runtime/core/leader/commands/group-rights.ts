@@ -7,7 +7,7 @@ import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
 import { groupPaths } from '../../governance/access.ts'
 import { namespacesOf, rollbackNeedsApproval } from '../../governance/namespaces.ts'
 import type { Person } from '../../governance/person.ts'
-import { contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
+import { contextOf, isIn, liveAt, liveContextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { checkPaths, firstOf, needsRequest } from './role-checks.ts'
 
@@ -26,7 +26,7 @@ export function checkNewMachines(
   group: string,
   foldVersion: number,
 ): InputRefusal | undefined {
-  const record = liveGroup(view, group)
+  const record = liveAt(view, groupAddress(group))
   const ofLayers = checkGroup(view, person, group) ?? checkPaths(view, person, setsOf(view, group))
   if (ofLayers !== undefined || record === undefined || foldVersion < SINCE.formerLayersNeedRights)
     return ofLayers
@@ -67,12 +67,11 @@ export function checkRollback(
 }
 
 export function setsOf(view: StateView, group: string): readonly string[] {
-  const record = liveGroup(view, group)
-  return record === undefined ? [] : contextOf(record).sets
+  return liveContextAt(view, groupAddress(group))?.sets ?? []
 }
 
 function setsOfTarget(view: StateView, group: string, to: number | null): readonly string[] {
-  const record = liveGroup(view, group)
+  const record = liveAt(view, groupAddress(group))
   if (record === undefined || (to === null && isIn(record, 'rolling'))) return []
   return rollbackTarget(contextOf(record), to)?.sets ?? []
 }
@@ -83,9 +82,4 @@ export function rollbackTarget(
   to: number | null,
 ): GroupRevision | undefined {
   return to === null ? (previous ?? undefined) : revisions.find(one => one.revision === to)
-}
-
-function liveGroup(view: StateView, group: string) {
-  const record = view.get(groupAddress(group))
-  return record === undefined || isDone(record) ? undefined : record
 }

@@ -6,8 +6,8 @@ import {
 } from '../../../../actors/vocabulary/addresses.ts'
 import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
 import { type Instruction, spawn, send } from '../../../../actors/vocabulary/instruction.ts'
-import { type ActorRecord, contextOf } from '../../kernel/actor-record.ts'
-import type { Input, CommandResult } from '../../kernel/input.ts'
+import { type ActorRecord, contextOf, contextAt } from '../../kernel/actor-record.ts'
+import type { Input, CommandResult, CommandHandler } from '../../kernel/input.ts'
 import type { Position, StateView } from '../../kernel/kernel-state.ts'
 import { refuse } from './refusals.ts'
 
@@ -70,8 +70,7 @@ export function storeReceipt(
 }
 
 function generationOf(view: StateView, principal: string): number {
-  const record = view.get(callerAddress(principal))
-  return record === undefined ? 1 : contextOf(record).generation
+  return contextAt(view, callerAddress(principal))?.generation ?? 1
 }
 
 /** Inputs that predate receipts lack this field. */
@@ -83,4 +82,10 @@ function checkGlobalReceiptLimit(view: StateView): CommandResult | undefined {
   if (view.count('request') < REQUESTS_MAX) return undefined
   const message = `the limit of ${REQUESTS_MAX} stored idempotency keys is reached`
   return refuse('KONOR_ENGINE_QUEUE_FULL', message, { bound: 'REQUESTS_MAX', max: REQUESTS_MAX })
+}
+
+/** Wraps a handler, so that a repeated request gets its stored response. The handler must call `storeReceipt`. */
+export function idempotent(handler: CommandHandler): CommandHandler {
+  return (view, input, at, position) =>
+    replayedResult(view, input, position) ?? handler(view, input, at, position)
 }

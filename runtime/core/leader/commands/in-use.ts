@@ -2,7 +2,7 @@ import { type Address, addressNamed } from '../../../../actors/vocabulary/addres
 import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
 import { ownerOf } from '../../governance/access.ts'
 import { namespacesOf } from '../../governance/namespaces.ts'
-import { contextOf, isDone } from '../../kernel/actor-record.ts'
+import { contextOf, isDone, liveContexts } from '../../kernel/actor-record.ts'
 import type { Audit, CommandResult } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { groupsLayering } from '../state-queries.ts'
@@ -29,10 +29,7 @@ export function groupsListing(view: StateView, path: string): readonly string[] 
 }
 
 export function nodesIn(view: StateView, group: string): readonly string[] {
-  return view
-    .listBelow(`sub/${group}/`)
-    .filter(record => !isDone(record))
-    .map(record => contextOf(record).node)
+  return liveContexts(view.listBelow(`sub/${group}/`)).map(({ node }) => node)
 }
 
 const OWNABLE = ['group', 'policy', 'check', 'offer', 'source'] as const
@@ -113,15 +110,15 @@ export function refuseNamespaceOfMachines(
   path: string,
   audit: Audit,
 ): CommandResult | undefined {
-  const nodes = view
-    .list('node')
-    .flatMap(one => (!isDone(one) && contextOf(one).bound?.namespace === path ? contextOf(one).name : []))
-  const tokens = view
-    .list('token')
-    .flatMap(one => (!isDone(one) && contextOf(one).binds?.namespace === path ? contextOf(one).id : []))
-  const groups = view
-    .list('group')
-    .flatMap(one => (!isDone(one) && contextOf(one).selector?.namespace === path ? contextOf(one).name : []))
+  const nodes = liveContexts(view.list('node')).flatMap(one =>
+    one.bound?.namespace === path ? one.name : [],
+  )
+  const tokens = liveContexts(view.list('token')).flatMap(one =>
+    one.binds?.namespace === path ? one.id : [],
+  )
+  const groups = liveContexts(view.list('group')).flatMap(one =>
+    one.selector?.namespace === path ? one.name : [],
+  )
   const users = Object.entries({ node: nodes, token: tokens, group: groups })
     .filter(([, names]) => names.length > 0)
     .map(([what, names]) => formatNames(names.toSorted(), what))

@@ -5,13 +5,13 @@ import { spawn, send } from '../../../../actors/vocabulary/instruction.ts'
 import { isRootKey } from '../../governance/person.ts'
 import { isDone } from '../../kernel/actor-record.ts'
 import type { Audit, CommandHandler } from '../../kernel/input.ts'
-import { storeReceipt, replayedResult } from './idempotency.ts'
+import { storeReceipt, idempotent } from './idempotency.ts'
 import { notFound, refuse } from './refusals.ts'
 
 /** Maximum number of active API keys. Authentication compares each request against all of them. */
 export const KEYS_MAX = 1_000
 
-export const createKeyCommand: CommandHandler = (view, input, _, position) => {
+export const createKeyCommand: CommandHandler = idempotent((view, input, _, position) => {
   const key = input.body as unknown as Omit<KeyContext, 'createdAtMs' | 'by'>
   const { name, serial, digest, readOnly, expiresAtMs, teams } = key
   const whose = key.person === undefined ? {} : { person: key.person }
@@ -20,8 +20,6 @@ export const createKeyCommand: CommandHandler = (view, input, _, position) => {
     resource: keyAddress(name),
     detail: { readOnly, expiresAtMs, teams: [...teams], ...whose },
   }
-  const settled = replayedResult(view, input, position)
-  if (settled !== undefined) return settled
   const record = view.get(keyAddress(name))
   if (isRootKey(view, name) || (record !== undefined && !isDone(record))) {
     const message = `key ${name} already exists: revoke it first, or choose another name`
@@ -48,17 +46,15 @@ export const createKeyCommand: CommandHandler = (view, input, _, position) => {
       }),
     ],
   }
-}
+})
 
 /** Replaces the root key. Only the root key may request this. */
-export const rotateRootKeyCommand: CommandHandler = (view, input, _, position) => {
+export const rotateRootKeyCommand: CommandHandler = idempotent((view, input, _, position) => {
   const { serial, digest } = input.body as { readonly serial: string; readonly digest: string }
   const name = restOf(input.by as Address)
   // An SSO user may have the same name.
   const isRootCaller = input.by === keyAddress(name) && isRootKey(view, name)
   const audit: Audit = { action: 'key.rotate', resource: keyAddress(name), detail: {} }
-  const settled = replayedResult(view, input, position)
-  if (settled !== undefined) return settled
   if (!isRootCaller) {
     const message = `only the root key can be rotated, and ${input.by} is not the root key: to replace another API key, revoke it and create a new one`
     return refuse('KONOR_ENGINE_DENIED', message, { name }, audit)
@@ -72,7 +68,7 @@ export const rotateRootKeyCommand: CommandHandler = (view, input, _, position) =
       send(CLUSTER, { type: 'ROTATE_KEY', id: name, digest, serial }),
     ],
   }
-}
+})
 
 export const revokeKeyCommand: CommandHandler = (view, input) => {
   const { name } = input.body as { name: string }

@@ -10,7 +10,7 @@ import { type Instruction, send } from '../../../../actors/vocabulary/instructio
 import type { NodeContext } from '../../../../actors/node/statechart.ts'
 import { isAbsent, type SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
 import { bakeRulesOf } from '../../../../policies/kit/bake-options.ts'
-import { contextAt, contextOf, isDone } from '../../kernel/actor-record.ts'
+import { contextAt, contextOf, liveAt } from '../../kernel/actor-record.ts'
 import type { Audit, CommandHandler } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { groupNamed } from '../state-queries.ts'
@@ -60,10 +60,7 @@ function notifyRollouts(view: StateView, groups: readonly string[]): Instruction
 
 /** Returns the groups that a node still subscribes to. Deleting a group deletes its subscriptions. */
 function groupsOf(view: StateView, node: string, { groups }: NodeContext): string[] {
-  return Object.keys(groups).filter(group => {
-    const subscription = view.get(subscriptionAddress(group, node))
-    return subscription !== undefined && !isDone(subscription)
-  })
+  return Object.keys(groups).filter(group => liveAt(view, subscriptionAddress(group, node)) !== undefined)
 }
 
 /** Forwards an agent's report on its groups. The node actor ignores a repeated sequence number. */
@@ -96,8 +93,8 @@ export const forgetProcessCommand: CommandHandler = (view, input) => {
   const { node, process, group } = input.body as unknown as ForgetBody
   const detail = { process, ...(group !== undefined && { group }) }
   const audit: Audit = { action: 'node.forget-process', resource: nodeAddress(node), detail }
-  const record = view.get(nodeAddress(node))
-  if (record === undefined || isDone(record)) return notFound('node', node, audit)
+  const record = liveAt(view, nodeAddress(node))
+  if (record === undefined) return notFound('node', node, audit)
   const subscriptions = groupsOf(view, node, contextOf(record))
     .filter(name => group === undefined || name === group)
     .sort()
@@ -155,8 +152,7 @@ function nodeEventCommand(action: string, type: string): CommandHandler {
   return (view, input) => {
     const { node } = input.body as { node: string }
     const audit: Audit = { action, resource: nodeAddress(node), detail: {} }
-    const record = view.get(nodeAddress(node))
-    if (record === undefined || isDone(record)) return notFound('node', node, audit)
+    if (liveAt(view, nodeAddress(node)) === undefined) return notFound('node', node, audit)
     return { audit, instructions: [send(nodeAddress(node), { type, expectsReply: true })] }
   }
 }

@@ -9,12 +9,12 @@ import { FOLD_VERSION, SINCE } from '../../../../actors/vocabulary/fold-version.
 import { type Instruction, send } from '../../../../actors/vocabulary/instruction.ts'
 import { isGoverned } from '../../governance/access.ts'
 import { EVERYONE, memberOf, personOf } from '../../governance/person.ts'
-import { contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { groupNamed } from '../state-queries.ts'
 import type { DeclareBody } from './declare-body.ts'
 import { checkNewMachines } from './group-rights.ts'
 import { isSameLayering } from '../../../../actors/vocabulary/layering.ts'
+import { liveContextAt } from '../../kernel/actor-record.ts'
 
 /** Whether a principal has the roles to add a node to a group. */
 export function mayAddNodes(view: StateView, by: string, group: string, foldVersion = FOLD_VERSION): boolean {
@@ -46,8 +46,7 @@ export function recordOpenJoin(
   { node, group, by }: { readonly node: string; readonly group: string; readonly by: string },
   foldVersion: number,
 ): Instruction[] {
-  const record = view.get(nodeAddress(node))
-  const { openJoins = {} } = record === undefined || isDone(record) ? {} : contextOf(record)
+  const { openJoins = {} } = liveContextAt(view, nodeAddress(node)) ?? {}
   const isOpenJoin = isRestricted(view, by, foldVersion) && isOpenGroup(view, group, foldVersion)
   if (!isOpenJoin && !Object.hasOwn(openJoins, group)) return []
   const others = Object.entries(openJoins).filter(([name]) => name !== group && groupNamed(view, name))

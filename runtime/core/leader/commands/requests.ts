@@ -22,14 +22,14 @@ import {
 import { noticeTargets } from '../../governance/notify.ts'
 import { type Person, personOf } from '../../governance/person.ts'
 import { requestPaths, reviewPaths } from '../../governance/reader.ts'
-import { type ActorRecord, contextOf, isDone, isIn, valueOf } from '../../kernel/actor-record.ts'
+import { type ActorRecord, contextOf, isDone, isIn, valueOf, contextAt } from '../../kernel/actor-record.ts'
 import type { Audit, CommandHandler, CommandResult } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { Role } from '../../governance/vocabulary.ts'
 import { affectedBy } from './approvals.ts'
 import { changesPolicy, type DeclareBody } from './declare-body.ts'
-import { firstOf, requireRole } from './role-checks.ts'
-import { type Idempotency, storeReceipt, replayedResult } from './idempotency.ts'
+import { firstOf, requireRole, checkPaths } from './role-checks.ts'
+import { type Idempotency, storeReceipt, idempotent } from './idempotency.ts'
 import { notFound, refuse } from './refusals.ts'
 import { roomForRequest } from './request-limits.ts'
 import { storedText } from '../../../../actors/vocabulary/stored-text.ts'
@@ -52,14 +52,12 @@ export interface RequestStepBody {
   readonly digest?: Digest
 }
 
-export const requestCommand: CommandHandler = (view, input, _, position) => {
+export const requestCommand: CommandHandler = idempotent((view, input, _, position) => {
   const body = input.body as unknown as RequestStepBody
   const { step, id, wording, reason = null } = body
   const address = requestAddress(id)
   const detail = { ...(reason === null ? {} : { reason }), plan: wording?.plan ?? body.digest ?? null }
   const audit: Audit = { action: `request.${step}`, resource: address, detail }
-  const settled = replayedResult(view, input, position)
-  if (settled !== undefined) return settled
   const person = personOf(view, input.by)
   const found = view.get(address)
   const before = found === undefined ? undefined : contextOf(found)
@@ -118,7 +116,7 @@ export const requestCommand: CommandHandler = (view, input, _, position) => {
     found !== undefined && isIn(found, 'approved') && findMissingApprovals(view, before, before.approvals)
   const type = isShort && position.foldVersion >= SINCE.approvalsAddedLater ? 'ADD_APPROVAL' : event.type
   return { audit, instructions: [send(address, { ...event, type, digest, isEnough, instead })], whenAccepted }
-}
+})
 
 /**
  * Returns true if this plan is still under review. A request that was resubmitted or closed does not become stale with
@@ -139,11 +137,6 @@ function notificationFields(
   const hasRoom = view.count('notice') + notify.length <= NOTICES_WAITING_MAX
   if (notify.length === 0) return {}
   return { notify: notify as unknown as CborValue, ...(hasRoom ? {} : { isCrowded: true }) }
-}
-
-function contextAt(view: StateView, id: string): RequestContext | undefined {
-  const record = view.get(requestAddress(id))
-  return record && contextOf(record)
 }
 
 function contentFields(view: StateView, wording: RequestStepBody['wording']) {
@@ -282,10 +275,7 @@ export function whyNotPublishAs(
   const paths = (needed === 'admin' ? reviewPaths : requestPaths)(view, request)
   if (paths.length === 0 && needed === 'admin' && foldVersion >= SINCE.pathlessRequestsForAuthors)
     return requireAuthor(view, person, request)
-  return firstOf(paths, path => {
-    const namespaces = namespacesOf(view, path)
-    return namespaces.length === 0 ? undefined : requireRole(namespaces, person, needed, path)
-  })
+  return checkPaths(view, person, paths, needed)
 }
 
 /** Closes the change request that a job publishes, and marks open requests for the same resources as stale. */
@@ -300,7 +290,7 @@ export function updateOpenRequests(view: StateView, body: DeclareBody, by: strin
             job: job.id,
             by,
             reason: request.force ?? request.reason ?? null,
-            ...notificationFields(view, [contextAt(view, request.id)]),
+            ...notificationFields(view, [contextAt(view, requestAddress(request.id))]),
           }),
         ]
   if (view.count('proposal') === view.ended('proposal').length) return published

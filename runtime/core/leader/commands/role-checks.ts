@@ -27,8 +27,7 @@ export function checkedByHandler(): undefined {
 }
 
 export function checkEditor(view: StateView, person: Person, path: string): InputRefusal | undefined {
-  const namespaces = namespacesOf(view, path)
-  return namespaces.length === 0 ? undefined : requireRole(namespaces, person, 'editor', path)
+  return checkPaths(view, person, [path], 'editor')
 }
 
 export function checkPaths(

@@ -9,7 +9,7 @@ import {
   type NodeLabels,
 } from '../../../../actors/vocabulary/node-labels.ts'
 import { namespacesOf } from '../../governance/namespaces.ts'
-import { contextOf, isDone, valueOf, isIn } from '../../kernel/actor-record.ts'
+import { contextOf, isDone, valueOf, isIn, liveContextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { LINK_GROUPS_MAX } from '../../../network/links/message-bounds.ts'
 import { freezeOf, groupNamed } from '../state-queries.ts'
@@ -101,7 +101,7 @@ export function bindLabels(
   token: NodeLabels,
   own: string | undefined,
 ): InputRefusal | Instruction[] {
-  const before = liveNode(view, node)?.bound
+  const before = liveContextAt(view, nodeAddress(node))?.bound
   if (before !== undefined && before.namespace !== token.namespace) {
     const [has, wants] = [before, token].map(({ namespace }) => namespace ?? 'the cluster')
     const message = `node ${node} belongs to ${has}, but the token is for nodes of ${wants}: remove the node first`
@@ -139,7 +139,7 @@ function changeVariants(
   bound: NodeLabels,
   leaving: readonly string[],
 ): InputRefusal | Instruction[] {
-  const known = liveNode(view, node)
+  const known = liveContextAt(view, nodeAddress(node))
   // A node that has never connected has no bundle and no peer key.
   if (known === undefined || known.version === '') return []
   const instructions: Instruction[] = []
@@ -183,15 +183,10 @@ function select(view: StateView, group: string, node: string): Instruction {
 
 /** The welcome message lists all of a node's groups, so an agent with too many could not connect. */
 function checkGroupLimit(view: StateView, node: string, gain: number): InputRefusal | undefined {
-  const named = Object.keys(liveNode(view, node)?.groups ?? {})
+  const named = Object.keys(liveContextAt(view, nodeAddress(node))?.groups ?? {})
   if (gain <= 0 || named.length + gain <= LINK_GROUPS_MAX) return undefined
   const count = named.filter(group => view.get(subscriptionAddress(group, node)) !== undefined).length + gain
   if (count <= LINK_GROUPS_MAX) return undefined
   const message = `${node} would be in ${count} groups, and the limit for one node is ${LINK_GROUPS_MAX}`
   return { code: 'KONOR_ENGINE_INVALID', message, details: { bound: 'LINK_GROUPS_MAX', node } }
-}
-
-function liveNode(view: StateView, node: string) {
-  const record = view.get(nodeAddress(node))
-  return record === undefined || isDone(record) ? undefined : contextOf(record)
 }

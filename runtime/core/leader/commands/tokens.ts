@@ -16,7 +16,7 @@ import type { Audit, CommandHandler, CommandResult } from '../../kernel/input.ts
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { groupNamed } from '../state-queries.ts'
 import { joinedVia } from '../selection.ts'
-import { storeReceipt, replayedResult } from './idempotency.ts'
+import { storeReceipt, idempotent } from './idempotency.ts'
 import { recordOpenJoin } from './open-groups.ts'
 import { notFound, refuse } from './refusals.ts'
 import { bindLabels } from './selectors.ts'
@@ -33,7 +33,7 @@ export const TOKENS_PER_PERSON_MAX = 1_000
  */
 const TOKENS_SPENT_KEPT_MAX = 1_000
 
-export const createTokenCommand: CommandHandler = (view, input, at, position) => {
+export const createTokenCommand: CommandHandler = idempotent((view, input, at, position) => {
   const token = input.body as unknown as Omit<TokenContext, 'redeemedBy' | 'createdAtMs' | 'by'>
   const { id, group, uses, expiresAtMs, secretDigest } = token
   const life = ephemeralField(token)
@@ -42,8 +42,6 @@ export const createTokenCommand: CommandHandler = (view, input, at, position) =>
     resource: tokenAddress(id),
     detail: { ...grantOf(token), uses, expiresAtMs, ...life },
   }
-  const settled = replayedResult(view, input, position)
-  if (settled !== undefined) return settled
   if (group !== undefined && groupNamed(view, group) === undefined) return notFound('group', group, audit)
   const namespace = token.binds?.namespace
   if (namespace !== undefined && namespacesOf(view, namespace)[0]?.path !== namespace)
@@ -78,7 +76,7 @@ export const createTokenCommand: CommandHandler = (view, input, at, position) =>
       }),
     ],
   }
-}
+})
 
 function basisOf(view: StateView, by: string, at: Stamp): Pick<TokenContext, 'createdSeq' | 'keySerial'> {
   const address = by as Address

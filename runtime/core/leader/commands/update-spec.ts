@@ -6,7 +6,7 @@ import type { CommandHandler } from '../../kernel/input.ts'
 import type { ActionBody } from '../../kinds/kind.ts'
 import { declaredDocument } from '../documents-to-changes.ts'
 import { declareDocument } from './declare-body.ts'
-import { replayedResult, storeReceipt } from './idempotency.ts'
+import { storeReceipt, idempotent } from './idempotency.ts'
 import { notFound } from './refusals.ts'
 
 /**
@@ -20,9 +20,7 @@ export function updateSpec<Spec extends object>(
   action: string,
   update: (spec: Spec, at: Stamp) => Spec,
 ): CommandHandler {
-  return (view, input, at, position) => {
-    const replayed = replayedResult(view, input, position)
-    if (replayed !== undefined) return replayed
+  return idempotent((view, input, at, position) => {
     const { name } = input.body as unknown as ActionBody
     const audit = { action: `${kind}.${action}`, resource: documentAddress(kind, name), detail: {} }
     const document = declaredDocument(view, kind, name)
@@ -33,5 +31,5 @@ export function updateSpec<Spec extends object>(
     const declare = { ...content, digest: digestOf(content) }
     const change = declareDocument(view, { kind, name, base: head.version, declare }, input.by, '')
     return { audit, instructions: [change, ...storeReceipt(view, input, position, {})], reply: null }
-  }
+  })
 }

@@ -1,5 +1,5 @@
 import { receiverAddress } from '../../../../actors/vocabulary/addresses.ts'
-import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
+import { systemInput } from '../../../core/leader/input-of.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import type { ReceiverChange } from '../../../core/leader/commands/alerts.ts'
 import { contextAt, contextOf } from '../../../core/kernel/actor-record.ts'
@@ -31,13 +31,7 @@ export interface NotifierOptions {
 export function startNotifier({ leader, receivers, clock, logger }: NotifierOptions): () => void {
   let cancel: CancelTimer | undefined
   let isStopped = false
-  const record = (change: ReceiverChange) =>
-    leader.submitFact({
-      route: 'receiver',
-      by: 'system',
-      scopes: ['system'],
-      body: change as unknown as CborValue,
-    })
+  const record = (change: ReceiverChange) => leader.submitFact(systemInput('receiver', change))
   let checked: readonly Receiver[] | undefined
   const poll = async (): Promise<void> => {
     try {

@@ -6,7 +6,7 @@ import type { EnginePreview } from '../../../core/contract/deployment-views.ts'
 import { currentOutputsDigest, dependencyWaitOf, dependencyWaitText, dependentsOf } from '../dependencies.ts'
 import type { SealingLeader } from '../../../core/leader/leader.ts'
 import { mayRun, offerDeclaration, runnerAccess } from '../runner-access.ts'
-import { contextAt, contextOf, isDone } from '../../../core/kernel/actor-record.ts'
+import { contextAt, contextOf, liveAt } from '../../../core/kernel/actor-record.ts'
 import type { LongMessages } from '../../../network/links/long-messages.ts'
 import {
   decodeFromRunner,
@@ -351,8 +351,8 @@ export class Dispatcher {
   /** Returns true if the runner was removed, or if this leader has seen no runner link from it for a whole lease. */
   #isGone(node: string): boolean {
     const { leader, clock } = this.#options
-    const record = leader.view.get(nodeAddress(node))
-    if (record === undefined || isDone(record)) return true
+    const record = liveAt(leader.view, nodeAddress(node))
+    if (record === undefined) return true
     return clock.monotonicMs() - (this.#leftAtMs.get(node) ?? this.#startedAtMs) > RUNNER_LEASE_MS
   }
 

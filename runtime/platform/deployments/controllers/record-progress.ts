@@ -1,3 +1,4 @@
+import { systemInput } from '../../../core/leader/input-of.ts'
 import { specOfSelector } from '../../../core/leader/selection.ts'
 import {
   type PublishedOutputs,
@@ -8,7 +9,6 @@ import {
 } from '../../../../actors/stack/context.ts'
 import { configSetAddress } from '../../../../actors/vocabulary/address.ts'
 import { stackAddress } from '../../../../actors/vocabulary/addresses.ts'
-import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
 import { decodeCanonical } from '../../../../actors/vocabulary/canonical/decode-cbor.ts'
 import { digestOf, digestOfBytes } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../../../actors/vocabulary/canonical/encode-canonical.ts'
@@ -18,6 +18,7 @@ import type { EnginePreview } from '../../../core/contract/deployment-views.ts'
 import { declaredSet } from '../../../core/leader/documents-to-changes.ts'
 import type { SealingLeader } from '../../../core/leader/leader.ts'
 import { groupNamed, groupsLayering } from '../../../core/leader/state-queries.ts'
+import type { PlatformCommand } from '../../commands.ts'
 import type { OfferContent } from '../orders.ts'
 import { prepareApply, prepareDeleteSet } from '../../../core/leader/prepare-apply.ts'
 import { resolveOrder } from '../resolve-order.ts'
@@ -59,7 +60,7 @@ const ORIGIN = { file: 'outputs', line: 1 }
 type Fact = { readonly event: StackEvent; readonly blobs?: readonly Blob[] } & Pick<StackFacts, 'declare'>
 
 export function factsInput(facts: StackFacts): Input {
-  return { route: 'stack-facts', by: 'system', scopes: ['system'], body: facts as unknown as CborValue }
+  return systemInput<PlatformCommand>('stack-facts', facts)
 }
 
 /** Writes a runner's report as one record: its log, engine state and result, and the outputs as a ConfigSet version. */

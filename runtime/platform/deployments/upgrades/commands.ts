@@ -10,7 +10,7 @@ import { type ActorRecord, contextOf, isIn } from '../../../core/kernel/actor-re
 import type { Audit, CommandHandler } from '../../../core/kernel/input.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { activeStates } from '../../../core/leader/awaits-user.ts'
-import { storeReceipt, replayedResult } from '../../../core/leader/commands/idempotency.ts'
+import { storeReceipt, idempotent } from '../../../core/leader/commands/idempotency.ts'
 import { refuse } from '../../../core/leader/commands/refusals.ts'
 import { type StoredText, storedText } from '../../../../actors/vocabulary/stored-text.ts'
 
@@ -33,7 +33,7 @@ export type UpgradeStep =
   | { readonly path: string; readonly stranded: string }
 
 /** Lets an offer's owner control its upgrade. No action here passes a deployment's approval gate. */
-export const controlUpgradeCommand: CommandHandler = (view, input, _, position) => {
+export const controlUpgradeCommand: CommandHandler = idempotent((view, input, _, position) => {
   const { offer, action, plan, number, wave } = input.body as unknown as ControlUpgradeBody
   const record = view.get(upgradeAddress(offer))
   const upgrade = record && contextOf(record)
@@ -45,8 +45,6 @@ export const controlUpgradeCommand: CommandHandler = (view, input, _, position) 
       ? { version: plan.to.version, policy: plan.policy.name }
       : { version: upgrade?.to.version ?? 0, ...now },
   }
-  const settled = replayedResult(view, input, position)
-  if (settled !== undefined) return settled
   if ((number ?? now.number) !== now.number || (wave ?? now.wave) !== now.wave) {
     const message = `upgrade ${now.number} of ${offer} is now at wave ${now.wave}: review it and try again`
     return refuse('KONOR_ENGINE_VERSION_MOVED', message, { offer, ...now }, audit)
@@ -72,7 +70,7 @@ export const controlUpgradeCommand: CommandHandler = (view, input, _, position) 
     return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { offer }, audit)
   }
   return { audit, reply: {}, instructions: [instruction, ...storeReceipt(view, input, position, {})] }
-}
+})
 
 /** Returns the actions that the upgrade's state allows. Does not check the caller's permissions. */
 export function upgradeActionsOf(view: StateView, offer: string): readonly UpgradeAction[] {

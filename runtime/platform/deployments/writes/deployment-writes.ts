@@ -5,10 +5,9 @@ import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { forgettingText } from '../../../core/contract/deployment-views.ts'
 import type { DeploymentWrites } from '../../../core/contract/writes.ts'
 import { declaredDocument } from '../../../core/leader/documents-to-changes.ts'
-import { idempotencyOf, inputOf } from '../../../core/leader/input-of.ts'
+import { idempotencyOf, declareInput } from '../../../core/leader/input-of.ts'
 import { plainJob, prepareApply } from '../../../core/leader/prepare-apply.ts'
 import { refuseUsedDeployment } from '../references.ts'
-import type { DeclareBody } from '../../../core/leader/commands/declare-body.ts'
 import { isUnknown } from '../commands.ts'
 import { refuseDenied } from '../../rules/rules.ts'
 import { hiddenAt, viewDenied } from '../../../core/governance/reader.ts'
@@ -149,17 +148,11 @@ function prepareUndo(preparation: Preparation, request: JobRequest, path: string
 }
 
 export function prepareOrder(request: JobRequest, path: string, order: Order): Prepared {
-  const body: DeclareBody = {
+  const input = declareInput(request, {
     job: { ...plainJob(request, 'deploy', [], []), stacks: [path] },
-    sets: [],
-    groups: [],
-    policies: [],
-    retry: [],
     orders: [{ path, order: { ...order, jobs: [request.id] } }],
-    idempotency: idempotencyOf(request.caller),
-    action: request.action,
-  }
-  return { input: inputOf(request.caller, 'declare', body) }
+  })
+  return { input }
 }
 
 export function stackNamed(
