@@ -1,4 +1,5 @@
 import { type Counts, denominatorOf } from './counts.ts'
+import { lowerBound } from './lower-bound.ts'
 
 /** A number of nodes, or a percentage (`10%`). */
 export type Amount = number | string
@@ -43,22 +44,11 @@ export type CohortSelection = Pick<Cohort, 'members' | 'controls' | 'wanted' | '
 
 /** Returns whether a rollout may reach a node. Without a cohort, it reaches every node. */
 export function isOffered(cohort: Cohort | undefined, node: string): boolean {
-  return cohort === undefined || cohort.members === null || hasName(cohort.members, node)
+  if (cohort === undefined || cohort.members === null) return true
+  return cohort.members[lowerBound(cohort.members, node)] === node
 }
 
 /** Returns whether the cohort has a gap that a new or reconnected node could fill. */
 export function isShort({ members, counts, wanted }: Cohort): boolean {
   return members !== null && counts !== null && denominatorOf(counts) < wanted
-}
-
-/** Binary search in a sorted list. */
-function hasName(names: readonly string[], name: string): boolean {
-  let low = 0
-  let high = names.length
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if ((names[middle] ?? '') < name) low = middle + 1
-    else high = middle
-  }
-  return names[low] === name
 }

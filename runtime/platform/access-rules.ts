@@ -1,7 +1,7 @@
 // RBAC rules for the platform's documents and commands.
 import type { InputRefusal } from '../../actors/vocabulary/instruction.ts'
 import { checkOwnedDocument, checkOffer } from '../core/leader/commands/owner-rights.ts'
-import { checkedByHandler, firstOf, checkEditor, checkPaths } from '../core/leader/commands/role-checks.ts'
+import { checkedByHandler, checkEditor, checkPaths } from '../core/leader/commands/role-checks.ts'
 import { SYNC_KIND } from '../core/governance/synced.ts'
 import type { StateView } from '../core/kernel/kernel-state.ts'
 import type { Person } from '../core/governance/person.ts'
@@ -16,6 +16,7 @@ import {
 } from '../core/governance/namespaces.ts'
 import { checkAdmin } from '../core/leader/commands/declare-rights.ts'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
+import { firstOf } from '../lib/ports/first-of.ts'
 import { quotaAt } from './deployments/quotas.ts'
 import { contextAt } from '../core/kernel/actor-record.ts'
 import { addressNamed, documentAddress } from '../../actors/vocabulary/address.ts'

@@ -1,3 +1,4 @@
+import { tryParseJson } from '../../lib/ports/try-parse-json.ts'
 import { diffText } from './diff-text.ts'
 import { isTree, type MemberChange } from './member-changes.ts'
 import { commonEnds, cutText, textPair } from './text-pair.ts'
@@ -51,12 +52,7 @@ export function isLongLine(value: unknown, { lengthMax }: DiffBounds): value is 
 
 /** Parses text as a JSON object or array. Returns `undefined` if it is neither. */
 export function treeIn(text: string): unknown {
-  if (!/^\s*[[{]/.test(text)) return undefined
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
+  return /^\s*[[{]/.test(text) ? tryParseJson(text) : undefined
 }
 
 /** A changed span of a long line, with some context. */

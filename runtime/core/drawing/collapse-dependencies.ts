@@ -1,3 +1,4 @@
+import { groupBy } from '../../lib/ports/group-by.ts'
 import type { DependenciesView, DependencyNode } from '../contract/platform-views.ts'
 
 /** A larger graph is unreadable, and its layout would take seconds. */
@@ -81,14 +82,7 @@ export function folderOf(box: Box): string {
 }
 
 function partitionBy(nodes: Box, keyOf: (node: DependencyNode) => unknown): readonly Box[] {
-  const parts = new Map<unknown, DependencyNode[]>()
-  for (const node of nodes) {
-    const key = keyOf(node)
-    const part = parts.get(key)
-    if (part === undefined) parts.set(key, [node])
-    else part.push(node)
-  }
-  return [...parts.values()]
+  return [...groupBy(nodes, keyOf).values()]
 }
 
 function arrowsOf(

@@ -93,8 +93,13 @@ export function disabledStates(chart: StateConfig, options: Options): readonly s
   return [...reachedBy(chart, arcs)].filter(path => !open.has(path))
 }
 
-function reachedBy(chart: StateConfig, arcs: readonly Arc[]): ReadonlySet<string> {
-  const reached = new Set([''])
+/** Returns the states that these arcs reach from `starts`, including ancestors and initial children. */
+export function reachedBy(
+  chart: StateConfig,
+  arcs: readonly Pick<Arc, 'from' | 'to'>[],
+  starts: Iterable<string> = [''],
+): ReadonlySet<string> {
+  const reached = new Set(starts)
   for (const path of reached) {
     const { type, initial, states = {} } = stateAt(chart, path) ?? {}
     const first = type === 'parallel' ? Object.keys(states) : initial === undefined ? [] : [initial]

@@ -4,7 +4,7 @@ import type { Address } from '../../../actors/vocabulary/address.ts'
 import { type Instruction, spawn, send } from '../../../actors/vocabulary/instruction.ts'
 import type { ActorIndex } from './kernel-state.ts'
 import { storedRecord } from './actor-record.ts'
-import type { Draft } from './draft.ts'
+import { Draft } from './draft.ts'
 import { TestKernel } from './kernel.test.kit.ts'
 import { encodeState } from './state-codec.ts'
 
@@ -45,7 +45,7 @@ test('stacked drafts produce the same replies, outputs, views and bytes as commi
         const found = stacked.kernel.fold(top, input, at, position)
         t.deepEqual(found, expected)
         sameView(t, top, committed)
-        drafts.push(stacked.kernel.draftOn(top))
+        drafts.push(new Draft(top))
         if (index % depth === 0) {
           for (let at = drafts.length - 1; at > 0; at--) drafts[at]?.mergeInto(drafts[at - 1] ?? top)
           stacked.kernel.commit(drafts[0] ?? top, position)

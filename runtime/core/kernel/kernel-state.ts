@@ -1,5 +1,6 @@
 import { type Address, type KindIn, kindOf } from '../../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { lowerBound } from '../../../actors/vocabulary/lower-bound.ts'
 import type { ActorRecord } from './actor-record.ts'
 
 /** A side effect in the outbox. It stays there until its result arrives as an input. */
@@ -184,18 +185,6 @@ export class KernelState implements StateView {
   allEnded(): Readonly<Record<string, readonly Address[]>> {
     return Object.fromEntries([...this.#ended].filter(([, addresses]) => addresses.length > 0))
   }
-}
-
-function lowerBound(addresses: readonly Address[], prefix: string): number {
-  let low = 0
-  let high = addresses.length
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    const address = addresses[middle]
-    if (address !== undefined && address < prefix) low = middle + 1
-    else high = middle
-  }
-  return low
 }
 
 /**

@@ -70,11 +70,6 @@ export class Kernel {
     return new Draft(this.#state)
   }
 
-  /** An empty set of changes on top of another draft. */
-  draftOn(draft: Draft): Draft {
-    return new Draft(draft)
-  }
-
   /** Folds one input on top of `draft`, under the fold version of `position`. */
   fold(
     draft: Draft,

@@ -9,7 +9,7 @@ import {
   RECORD_BYTES_MAX,
   type RecordDraft,
 } from '../../journal/journal.ts'
-import type { Draft } from '../kernel/draft.ts'
+import { Draft } from '../kernel/draft.ts'
 import type { Output, Reply, FoldResult } from '../kernel/input.ts'
 import type { Position } from '../kernel/kernel-state.ts'
 import { encodeInputs, encodeOutputs } from '../kernel/record-codec.ts'
@@ -170,7 +170,7 @@ export class FoldAhead {
     const wallMs = clock.wallMs()
     const at = { seq: position.seq, timeMs, wallMs }
     const payload = encodeInputs(prepared.map(({ input }) => input))
-    const layer = kernel.draftOn(this.draft)
+    const layer = new Draft(this.draft)
     const folded: (FoldResult & { readonly waiting: WaitingInput })[] = []
     for (const { waiting, input } of prepared)
       folded.push({ waiting, ...(yield* kernel.foldSliced(layer, input, at, position)) })

@@ -1,3 +1,4 @@
+import { tryParseJson } from '../../lib/ports/try-parse-json.ts'
 import { LEXEMES_MAX, SYNTAX_DEPTH_MAX } from './manifest-bounds.ts'
 import type { ReadValue } from './to-json.ts'
 
@@ -8,12 +9,8 @@ import type { ReadValue } from './to-json.ts'
  */
 export function readJson(text: string): ReadValue | undefined {
   if (!/^\s*[{[]/.test(text)) return undefined
-  let value: ReadValue
-  try {
-    value = JSON.parse(text) as ReadValue
-  } catch {
-    return undefined
-  }
+  const value = tryParseJson(text) as ReadValue | undefined
+  if (value === undefined) return undefined
   const walk = { nodes: 0, members: 0 }
   if (!isPlain(value, 0, walk)) return undefined
   // `JSON.parse` silently keeps the last duplicate key. The text then has more members than the value.

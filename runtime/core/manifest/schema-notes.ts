@@ -1,3 +1,4 @@
+import { stepsOf } from './json-pointer.ts'
 import type { Schema } from './json-schema.ts'
 import { isMap } from '../../../actors/vocabulary/is-map.ts'
 
@@ -105,14 +106,11 @@ export function referredBy(
 ): unknown[] {
   return [$ref, $dynamicRef]
     .filter(reference => typeof reference === 'string')
-    .map(reference => (reference.startsWith('#/') ? at(root, reference.slice(2)) : undefined) ?? root)
+    .map(reference => (reference.startsWith('#/') ? at(root, reference.slice(1)) : undefined) ?? root)
 }
 
 function at(root: Schema, pointer: string): unknown {
-  const steps = decodeURIComponent(pointer)
-    .split('/')
-    .map(step => step.replaceAll('~1', '/').replaceAll('~0', '~'))
-  return steps.reduce<unknown>(
+  return stepsOf(decodeURIComponent(pointer)).reduce<unknown>(
     (node, step) =>
       typeof node === 'object' && node !== null && Object.hasOwn(node, step)
         ? (node as Readonly<Record<string, unknown>>)[step]

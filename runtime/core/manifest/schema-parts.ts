@@ -1,5 +1,6 @@
 import type { Step } from './json-pointer.ts'
 import { type Schema, text } from './json-schema.ts'
+import { NAMES } from './schema-notes.ts'
 
 /** Keywords that hold one subschema, a list of subschemas, or a map of them. */
 const ONE = new Set([
@@ -16,15 +17,13 @@ const ONE = new Set([
   'unevaluatedProperties',
 ])
 const LISTS = new Set(['allOf', 'anyOf', 'oneOf', 'prefixItems'])
-const NAMED = new Set(['$defs', 'definitions', 'dependentSchemas', 'patternProperties', 'properties'])
-
 /** Maps the direct subschemas of a schema. Leaves data and unknown keywords unchanged. */
 export function mapParts(schema: Schema, change: (part: unknown, at: readonly Step[]) => unknown): Schema {
   const members = Object.entries(schema).map(([name, value]): [string, unknown] => {
     if (ONE.has(name)) return [name, change(value, [name])]
     if (LISTS.has(name) && Array.isArray(value))
       return [name, value.map((part, index) => change(part, [name, index]))]
-    if (!NAMED.has(name) || !isSchema(value)) return [name, value]
+    if (!NAMES.has(name) || !isSchema(value)) return [name, value]
     return [
       name,
       Object.fromEntries(Object.entries(value).map(([key, part]) => [key, change(part, [name, key])])),

@@ -2,7 +2,7 @@ import { createContext, Script } from 'node:vm'
 import type { ValidateFunction } from 'ajv/dist/2020.js'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import { problemsOf } from './schema-messages.ts'
-import { pointerOf, type Step } from './json-pointer.ts'
+import { pointerOf, type Step, stepsOf } from './json-pointer.ts'
 import type { Schema } from './json-schema.ts'
 import type { Entries } from './manifest-document.ts'
 import type { Problem } from './problems.ts'
@@ -79,7 +79,7 @@ function redactSealedPointer(schema: Schema, violation: Problem): Problem {
 
 /** Returns the entry key that a pointer leads into, or an empty string for the root. */
 export function entryOf(pointer: string): string {
-  return (pointer.split('/')[1] ?? '').replaceAll('~1', '/').replaceAll('~0', '~')
+  return stepsOf(pointer)[0] ?? ''
 }
 
 /** Returns whether the entries are valid, or why validation could not finish. */

@@ -5,8 +5,9 @@ import type {
   TransitionConfig,
 } from '../../../actors/vocabulary/statechart.ts'
 import { edgesOf } from '../drawing/draw-statechart.ts'
+import { reachedBy } from '../drawing/statechart-arcs.ts'
 import { createMachineOf, type StatechartMachine } from '../kernel/machine.ts'
-import { childPath } from '../../../actors/vocabulary/statechart-parts.ts'
+import { childPath, typeOf } from '../../../actors/vocabulary/statechart-parts.ts'
 
 /** The parts of a statechart that the search did not cover. States are identified by path. */
 export interface Gaps {
@@ -38,7 +39,7 @@ const CONSTANT_GUARDS = ['option-is', 'option-given']
 export class Coverage {
   readonly machine: StatechartMachine
   readonly #statechart: AnyStatechart
-  readonly #states = new Map<string, StateConfig>()
+  readonly #paths = new Set<string>()
   readonly #entered = new Set<string>()
   readonly #guards: WatchedGuard[] = []
 
@@ -77,10 +78,10 @@ export class Coverage {
         .filter(({ guard }) => constant.some(name => guard.includes(name)))
         .map(({ from, event }) => `${from} ${event}`),
     )
-    const linked = this.#reachable([''], edges)
+    const linked = reachedBy(this.#statechart.config, edges)
     const fixed = edges.filter(({ from, event }) => !byOption.has(`${from} ${event}`))
-    const expected = this.#reachable([...this.#entered], fixed)
-    const left = [...this.#states.keys()].filter(path => !this.#entered.has(path))
+    const expected = reachedBy(this.#statechart.config, fixed, this.#entered)
+    const left = [...this.#paths].filter(path => !this.#entered.has(path))
     const optional = left.filter(path => linked.has(path) && !expected.has(path))
     return {
       orphans: left.filter(path => !linked.has(path)),
@@ -96,15 +97,13 @@ export class Coverage {
   }
 
   #watch(state: StateConfig, path: string): StateConfig {
-    this.#states.set(path, state)
+    this.#paths.add(path)
     const where = path === '' ? 'the root state' : `the state ${path}`
     const watchOne = (one: TransitionConfig | string): TransitionConfig => {
       if (typeof one === 'string') return { target: one }
       if (one.guard === undefined) return one
-      const name = typeof one.guard === 'string' ? one.guard : one.guard.type
-      const commits = [one.actions ?? []]
-        .flat()
-        .some(ref => (typeof ref === 'string' ? ref : ref.type) === 'commit')
+      const name = typeOf(one.guard)
+      const commits = [one.actions ?? []].flat().some(ref => typeOf(ref) === 'commit')
       const place = this.#guards.push({ name, where, path, commits, outcomes: new Set() }) - 1
       return { ...one, guard: { type: 'watched', params: { place, guard: one.guard } } }
     }
@@ -120,19 +119,6 @@ export class Coverage {
       ...(after && { after: table(after, watchAll) }),
       ...(states && { states: table(states, (child, name) => this.#watch(child, childPath(path, name))) }),
     }
-  }
-
-  /** Returns the states that these edges reach, including ancestors and initial children. */
-  #reachable(from: readonly string[], edges: readonly { from: string; to: string }[]): ReadonlySet<string> {
-    const found = new Set(from)
-    for (const path of found) {
-      const { type, initial, states = {} } = this.#states.get(path) ?? {}
-      const inner = type === 'parallel' ? Object.keys(states) : initial === undefined ? [] : [initial]
-      for (const name of inner) found.add(childPath(path, name))
-      found.add(path.slice(0, Math.max(0, path.lastIndexOf('.'))))
-      for (const edge of edges) if (edge.from === path) found.add(edge.to)
-    }
-    return found
   }
 }
 

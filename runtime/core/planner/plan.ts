@@ -103,7 +103,7 @@ export interface PlannedStep extends StepBody {
 
 /** Adds the digest and the steps' effect keys to a plan body. */
 export function sealPlan(body: PlanBody): Plan {
-  const digest = digestOf(asValue(body))
+  const digest = digestOf(planValue(body))
   const steps = body.steps.map(step => ({ ...step, effectKey: effectKeyOf(digest, step) }))
   return { ...body, digest, steps }
 }
@@ -114,8 +114,8 @@ export function effectKeyOf(planDigest: Digest, step: StepBody): Digest {
 }
 
 /** Returns the plan as a value for an input, response or blob. */
-export function planValue(plan: Plan): CborValue {
-  return asValue(plan)
+export function planValue(plan: PlanBody): CborValue {
+  return plan as unknown as CborValue
 }
 
 export function encodePlan(plan: Plan): Uint8Array {
@@ -133,6 +133,3 @@ export function planBytesOf({ name, sets, layering }: Layered & { readonly name:
 }
 
 // Every plan field is JSON, but interfaces have no index signature, so the cast is required.
-function asValue(plan: PlanBody): CborValue {
-  return plan as unknown as CborValue
-}

@@ -1,4 +1,5 @@
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isoTime } from '../../lib/ports/iso-time.ts'
 import type { ManifestSource } from '../manifest/manifest-document.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
@@ -172,7 +173,7 @@ export class Rehearsals {
       id,
       state: 'running',
       by,
-      createdAt: isoOf(clock),
+      createdAt: isoTime(clock.wallMs()),
       wanted: seeds.length,
       runs: 0,
       ends: tally.ends,
@@ -213,7 +214,7 @@ export class Rehearsals {
     const ended = failure === undefined && tally.runs === seeds.length ? 'done' : 'cancelled'
     const state: RehearsalState = failure === undefined ? ended : 'failed'
     const error = failure === undefined ? {} : { error: errorOf(failure) }
-    this.#update(tracked, { state, finishedAt: isoOf(clock), report, ...error })
+    this.#update(tracked, { state, finishedAt: isoTime(clock.wallMs()), report, ...error })
   }
 
   #update(tracked: TrackedRehearsal, changes: Partial<RehearsalView>): void {
@@ -281,8 +282,4 @@ function tooLarge(bound: string, max: number, what: string): KonorError {
 function errorOf(failure: unknown): { code: string; message: string } {
   const message = failure instanceof Error ? failure.message : String(failure)
   return { code: isKonorError(failure) ? failure.code : 'KONOR_REHEARSAL_WORKER', message }
-}
-
-function isoOf(clock: Clock): string {
-  return new Date(clock.wallMs()).toISOString()
 }

@@ -1,3 +1,4 @@
+import { groupBy } from '../../lib/ports/group-by.ts'
 import { checkLimits, type RehearsalLimits } from './rehearsal-limits.ts'
 import {
   REHEARSAL_ENDS,
@@ -99,12 +100,8 @@ export class Tally {
   }
 
   #reasons(): readonly ReasonCount[] {
-    const byReason = new Map<string, Omit<RehearsalOutcome, 'story'>[]>()
-    for (const outcome of this.#outcomes) {
-      if (outcome.end === 'committed') continue
-      const key = `${outcome.end} ${outcome.reason}`
-      byReason.set(key, [...(byReason.get(key) ?? []), outcome])
-    }
+    const uncommitted = this.#outcomes.filter(({ end }) => end !== 'committed')
+    const byReason = groupBy(uncommitted, ({ end, reason }) => `${end} ${reason}`)
     return [...byReason.values()].map(reasonOf).toSorted((a, b) => b.runs - a.runs || a.seed - b.seed)
   }
 }

@@ -76,7 +76,7 @@ function unsafe(message: string): KonorError {
   return new KonorError('KONOR_JOURNAL_UNSAFE', message)
 }
 
-interface Ports {
+export interface JetStreamPorts {
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
@@ -89,7 +89,7 @@ interface Ports {
 export function awaitJetStream(
   address: NatsAddress,
   clientName: string,
-  { clock, random, logger }: Ports,
+  { clock, random, logger }: JetStreamPorts,
 ): Promise<JetStreamLogService> {
   let isLogged = false
   return retryWhileUnreachable(new Waits(clock, random).begin(), async () => {

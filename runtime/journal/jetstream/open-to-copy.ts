@@ -1,27 +1,19 @@
 import { type Digest, isDigest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
-import type { Logger } from '../../lib/ports/logger.ts'
-import type { Random } from '../../lib/ports/random.ts'
 import { type CopySource, unfinishedCopy } from '../copy-journal.ts'
 import { decodeBeat } from '../stream/stream-message.ts'
 import type { LogService } from '../stream/log-service.ts'
 import { BLOB_PREFIX } from '../stream/stream-blobs.ts'
 import { StreamJournal } from '../stream/stream-journal.ts'
-import { awaitJetStream } from './open-jetstream.ts'
+import { awaitJetStream, type JetStreamPorts } from './open-jetstream.ts'
 import type { NatsAddress } from './nats-address.ts'
 
 /** Leaders send a heartbeat every two seconds. */
 const LISTEN_MS = 5_000
 
-interface Ports {
-  readonly clock: Clock
-  readonly random: Random
-  readonly logger: Logger
-}
-
 /** Opens a shared journal as a copy source. Its centrals may keep running. Throws `KONOR_JOURNAL_UNFINISHED_COPY`. */
-export async function openStreamToCopy(address: NatsAddress, ports: Ports): Promise<CopySource> {
+export async function openStreamToCopy(address: NatsAddress, ports: JetStreamPorts): Promise<CopySource> {
   const { service, source, isUnfinished } = await openStream(address, ports)
   if (isUnfinished) {
     await source.journal.close()
@@ -32,7 +24,7 @@ export async function openStreamToCopy(address: NatsAddress, ports: Ports): Prom
 }
 
 /** Opens a shared journal as a copy target. Throws `KONOR_JOURNAL_LOCKED` if it has an active leader. */
-export async function openStreamToFill(address: NatsAddress, ports: Ports): Promise<CopySource> {
+export async function openStreamToFill(address: NatsAddress, ports: JetStreamPorts): Promise<CopySource> {
   const { service, source: target, isUnfinished, isEmpty } = await openStream(address, ports)
   // A leader has always written its claim, and an unfinished copy has no leader.
   if (isEmpty || isUnfinished || !(await detectLeader(service, ports.clock))) return target
@@ -42,7 +34,7 @@ export async function openStreamToFill(address: NatsAddress, ports: Ports): Prom
   })
 }
 
-async function openStream(address: NatsAddress, ports: Ports) {
+async function openStream(address: NatsAddress, ports: JetStreamPorts) {
   const service = await awaitJetStream(address, 'konor journal copy', ports)
   const journal = new StreamJournal({ service, ...ports })
   const source: CopySource = {

@@ -1,4 +1,6 @@
 import { createHmac, timingSafeEqual } from 'node:crypto'
+import { isMap } from '../../../actors/vocabulary/is-map.ts'
+import { tryParseJson } from '../ports/try-parse-json.ts'
 import { standardSigner } from '../webhook/delivery.ts'
 import { ByteCollector } from '../ports/byte-collector.ts'
 
@@ -48,10 +50,6 @@ export async function deliveryOf(
 }
 
 function refIn(body: Buffer): string | undefined {
-  try {
-    const { ref } = JSON.parse(body.toString('utf8')) as { readonly ref?: unknown }
-    return typeof ref === 'string' ? ref : undefined
-  } catch {
-    return undefined
-  }
+  const payload = tryParseJson(body.toString('utf8'))
+  return isMap(payload) && typeof payload['ref'] === 'string' ? payload['ref'] : undefined
 }

@@ -1,4 +1,4 @@
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { type CborValue, isCborMap } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 
 /** The data source of a check: process metrics, agent heartbeat statistics, or an external system. */
 export type CheckedSource =
@@ -32,11 +32,9 @@ const SHARE = /^(\d{1,6}(?:\.\d{1,6})?)%$/
 
 /** Parses a check from policy options. Returns `undefined` if it is invalid. */
 export function checkOf(value: CborValue): Check | undefined {
-  if (typeof value !== 'object' || value === null || Array.isArray(value) || value instanceof Uint8Array)
-    return undefined
-  const fields = value as Readonly<Record<string, CborValue>>
-  const source = sourceOf(fields)
-  const bounds = boundsOf(fields)
+  if (!isCborMap(value)) return undefined
+  const source = sourceOf(value)
+  const bounds = boundsOf(value)
   if (source === undefined || bounds === undefined) return undefined
   const hasControl = 'metric' in source || 'heartbeat' in source
   if (!hasControl && bounds.worseThanControl !== undefined) return undefined

@@ -1,3 +1,4 @@
+import { clipText } from '../../network/links/clip-text.ts'
 import { type Check, isProbe, probeName } from './check.ts'
 import { compareWithControl, PAIRS_MIN } from './compare-with-control.ts'
 import { HEARTBEAT_NAMES, isHeartbeatName } from './heartbeat-evidence.ts'
@@ -77,8 +78,7 @@ function evaluatePrometheus(
   answers: Readonly<Record<string, PrometheusResult>>,
 ): Finding[] {
   const answer = Object.hasOwn(answers, query) ? answers[query] : undefined
-  const name =
-    query.length <= NAME_SHOWN_MAX ? query : `${query.slice(0, NAME_SHOWN_MAX - 1).toWellFormed()}…`
+  const name = clipText(query, NAME_SHOWN_MAX)
   if (answer === undefined) return [{ verdict: 'unknown', text: `${name} was not queried` }]
   if ('failure' in answer) return [{ verdict: 'unknown', text: `${name}: ${answer.failure}` }]
   return evaluateBounds(name, check, answer.values)

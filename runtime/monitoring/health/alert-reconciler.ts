@@ -2,7 +2,8 @@ import type { AlertContent } from '../../../actors/alert/statechart.ts'
 import { systemInput } from '../../core/leader/input-of.ts'
 import type { Leader } from '../../core/leader/leader.ts'
 import type { AlertChange } from '../../core/leader/commands/alerts.ts'
-import { type ActorRecord, contextOf, isIn } from '../../core/kernel/actor-record.ts'
+import { contextOf, isIn } from '../../core/kernel/actor-record.ts'
+import { groupBy } from '../../lib/ports/group-by.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 import { anomalyKey } from './anomalies/anomaly.ts'
 
@@ -39,7 +40,7 @@ export class AlertReconciler {
   open(): readonly AlertContent[] {
     return this.#options.leader.view
       .list('alert')
-      .filter(isRaised)
+      .filter(record => isIn(record, 'raised'))
       .map(record => contextOf(record))
   }
 
@@ -100,12 +101,7 @@ export class AlertReconciler {
 
 /** Groups changes by action and alert kind, preserving their order. */
 function groupByActionAndKind(changes: readonly AlertChange[]): AlertChange[][] {
-  const sorts = new Map<string, AlertChange[]>()
-  for (const change of changes) {
-    const sort = `${change.change} ${change.kind}`
-    if (sorts.get(sort)?.push(change) === undefined) sorts.set(sort, [change])
-  }
-  return [...sorts.values()]
+  return [...groupBy(changes, ({ change, kind }) => `${change} ${kind}`).values()]
 }
 
 function logRecorded(alike: readonly AlertChange[], logger: Logger): void {
@@ -124,8 +120,4 @@ function loggableFieldsOf(change: AlertChange): object {
   if (change.change === 'clear') return { reason: change.reason }
   const { severity, summary, evidence } = change
   return 'reason' in evidence || 'reasons' in evidence ? { severity } : { severity, summary }
-}
-
-function isRaised(record: ActorRecord): boolean {
-  return isIn(record, 'raised')
 }

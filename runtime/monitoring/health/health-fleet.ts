@@ -7,22 +7,15 @@ const FLEET_NODES_MAX = 20_000
 
 /** The latest data from a node. Times are this process's monotonic milliseconds. */
 export interface NodeVitals {
-  readonly statistics: Statistics | undefined
-  readonly statisticsAtMs: number | undefined
-  readonly gossipAtMs: number | undefined
-  readonly linkAtMs: number | undefined
+  readonly statistics?: Statistics
+  readonly statisticsAtMs?: number
+  readonly gossipAtMs?: number
+  readonly linkAtMs?: number
   /** The latest round-trip time from central. */
-  readonly centralRoundTripMs: number | undefined
+  readonly centralRoundTripMs?: number
 }
 
-interface TrackedNode {
-  statistics: Statistics | undefined
-  statisticsAtMs: number | undefined
-  gossipAtMs: number | undefined
-  linkAtMs: number | undefined
-  centralRoundTripMs: number | undefined
-  measures: HealthMeasures
-}
+type TrackedNode = { -readonly [Name in keyof NodeVitals]: NodeVitals[Name] } & { measures: HealthMeasures }
 
 /** Cumulative counters. */
 export interface FleetCounts {
@@ -115,14 +108,7 @@ export class HealthFleet implements HeartbeatSink {
       this.#overflown++
       return undefined
     }
-    const tracked: TrackedNode = {
-      statistics: undefined,
-      statisticsAtMs: undefined,
-      gossipAtMs: undefined,
-      linkAtMs: undefined,
-      centralRoundTripMs: undefined,
-      measures: {},
-    }
+    const tracked: TrackedNode = { measures: {} }
     this.#nodes.set(node, tracked)
     return tracked
   }

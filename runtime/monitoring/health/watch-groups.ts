@@ -50,12 +50,12 @@ export class GroupWatch {
       const { silent, skew } = this.#config
       const skewBefore = this.#skew.get(group)?.state ?? startSkew()
       const living = members.filter(({ isLive, version }) => isLive && version !== '')
-      const { state } = detectSkew(skew, skewBefore, nowMs, new Set(living.map(one => one.version)).size)
+      const state = detectSkew(skew, skewBefore, nowMs, new Set(living.map(one => one.version)).size)
       this.#skew.set(group, { state, members: living })
       if (!canJudgeSilence) continue
       const silentBefore = this.#silent.get(group)?.state ?? startSilent()
       const silence = { members: members.length, silent: members.filter(({ isSilent }) => isSilent).length }
-      this.#silent.set(group, { state: detectSilent(silent, silentBefore, silence).state, members })
+      this.#silent.set(group, { state: detectSilent(silent, silentBefore, silence), members })
     }
   }
 

@@ -45,14 +45,14 @@ export class NodeWatch {
   /** Records a liveness change from the journal. */
   livenessChanged(node: string, nowMs: number): void {
     const before = this.#flapping.get(node) ?? startFlapping(this.#startedAtMs)
-    this.#flapping.set(node, detectFlapping(this.#config.flapping, before, nowMs, true).state)
+    this.#flapping.set(node, detectFlapping(this.#config.flapping, before, nowMs, true))
   }
 
   /** Feeds the measurements of a completed bucket to the detectors. */
   observeBucket(rows: readonly NodeMeasures[], nowMs: number, nodeExists: (node: string) => boolean): void {
     for (const { node, measures } of rows) this.#sample(node, measures)
     for (const [node, before] of this.#flapping) {
-      const { state } = detectFlapping(this.#config.flapping, before, nowMs, false)
+      const state = detectFlapping(this.#config.flapping, before, nowMs, false)
       if (!nodeExists(node) || (!state.isRaised && state.changedAtMs.length === 0))
         this.#flapping.delete(node)
       else this.#flapping.set(node, state)
@@ -77,11 +77,7 @@ export class NodeWatch {
     // Prefer the node's own peer measurements. Central's measurements apply only until the node reports some.
     if (before?.source === 'peers' && source === 'central') return
     const state = before?.source === source ? before.state : RISING_START
-    this.#rising.set(node, {
-      state: detectRising(this.#config.rising, state, sampleMs).state,
-      source,
-      sampleMs,
-    })
+    this.#rising.set(node, { state: detectRising(this.#config.rising, state, sampleMs), source, sampleMs })
   }
 
   #flappingAnomaly(node: string, { changedAtMs }: FlappingState): Anomaly {

@@ -3,6 +3,7 @@ import { groupAddress, policyRunAddress, rolloutAddress } from '../../../actors/
 import { awaitsUser } from '../../core/leader/awaits-user.ts'
 import { type ActorRecord, contextOf, isDone, isIn } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
+import { clipText } from '../../network/links/clip-text.ts'
 import { type Anomaly, anomalyKey } from './anomalies/anomaly.ts'
 
 /** Maximum length of a reason in an alert. Reasons contain text from processes and are sent to webhooks. */
@@ -92,7 +93,5 @@ function degradedGroup(view: StateView, record: ActorRecord<'group'>): Anomaly[]
 }
 
 function bounded(reason: string): string {
-  return reason.length <= ALERT_REASON_LENGTH_MAX
-    ? reason
-    : `${reason.slice(0, ALERT_REASON_LENGTH_MAX - 1).toWellFormed()}…`
+  return clipText(reason, ALERT_REASON_LENGTH_MAX)
 }

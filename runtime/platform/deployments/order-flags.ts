@@ -5,9 +5,11 @@ import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
 import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import { CLUSTER_ENGINES, type EngineName, type OrderFlags } from '../../../actors/vocabulary/engine-plan.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isMap } from '../../../actors/vocabulary/is-map.ts'
 import type { OrderOptions } from '../../core/contract/writes.ts'
 import type { Blob } from '../../journal/journal.ts'
 import { contextAt } from '../../core/kernel/actor-record.ts'
+import { tryParseJson } from '../../lib/ports/try-parse-json.ts'
 import { type RunnerFeature, STATE_LENGTH_MAX } from '../../network/links/runner-protocol.ts'
 import { openPart, sealPart } from '../../lib/sealing/engine-state.ts'
 import { stateScope } from '../../lib/sealing/seals.ts'
@@ -103,18 +105,13 @@ export function whyPushIsRisky(preparation: Preparation, stack: StackContext): s
 
 /** An encrypted OpenTofu state also has these two fields in plaintext. */
 function terraformHeader(bytes: Uint8Array): { lineage: string; serial: number; json: string } | undefined {
-  try {
-    const state = JSON.parse(Buffer.from(bytes).toString()) as Record<string, unknown>
-    const { lineage, serial } = state
-    return typeof lineage === 'string' && typeof serial === 'number'
-      ? { lineage, serial, json: JSON.stringify(state) }
-      : undefined
-  } catch {
-    return undefined
-  }
+  const state = tryParseJson(Buffer.from(bytes).toString())
+  const { lineage, serial } = isMap(state) ? state : {}
+  if (typeof lineage !== 'string' || typeof serial !== 'number') return undefined
+  return { lineage, serial, json: JSON.stringify(state) }
 }
 
-function notPossible(message: string): KonorError {
+export function notPossible(message: string): KonorError {
   return new KonorError('KONOR_ENGINE_NOT_POSSIBLE', message, { help: 'Nothing was changed.' })
 }
 

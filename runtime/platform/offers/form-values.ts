@@ -1,5 +1,5 @@
 import type { OutputReference, Order, StackContext } from '../../../actors/stack/context.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { type CborValue, isCborMap } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { isReference } from '../../core/manifest/output-references.ts'
@@ -78,10 +78,10 @@ function nestedProblems(form: Entries, values: Entries, accepted: readonly Entri
 }
 
 export function withDefaults(schema: CborValue, value: CborValue): CborValue {
-  const fields = isMap(schema) ? schema['properties'] : undefined
-  if (!isMap(value) || !isMap(fields) || isReference(value)) return value
+  const fields = isCborMap(schema) ? schema['properties'] : undefined
+  if (!isCborMap(value) || !isCborMap(fields) || isReference(value)) return value
   const filled = Object.entries(fields).flatMap(([name, field]) => {
-    const own = Object.hasOwn(value, name) ? value[name] : isMap(field) ? field['default'] : undefined
+    const own = Object.hasOwn(value, name) ? value[name] : isCborMap(field) ? field['default'] : undefined
     return own === undefined ? [] : [[name, withDefaults(field, own)] as const]
   })
   return { ...(value as Entries), ...Object.fromEntries(filled) }
@@ -118,8 +118,4 @@ function isAbout({ pointer, message }: Problem, { at }: OutputReference, isPlain
   const place = pointerOf(at)
   if (!isPlainForm || pointer.startsWith(`${place}/`)) return true
   return pointer === place && !message.startsWith('unknown field')
-}
-
-function isMap(value: CborValue | undefined): value is Entries {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }

@@ -13,7 +13,7 @@ import {
   SEAL_ACTION,
   versionOf,
 } from '../../core/leader/commands/declare-body.ts'
-import { firstOf } from '../../core/leader/commands/role-checks.ts'
+import { firstOf } from '../../lib/ports/first-of.ts'
 import { ownsSourceChange } from '../access-rules.ts'
 
 /** Each source costs a copy on central's disk, and a secret that every webhook call is checked against. */

@@ -4,6 +4,7 @@ import { type Address, addressNamed, kindOf, restOf } from '../../../../actors/v
 import { groupAddress, policyAddress, stackAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
 import { checksNamedBy } from '../../../../policies/kit/check-options.ts'
+import { firstOf } from '../../../lib/ports/first-of.ts'
 import { hasOwnership, ownerOf } from '../../governance/access.ts'
 import {
   approvalsIn,
@@ -19,7 +20,7 @@ import { groupNamed, groupsLayering, pathsOf, usersOfPolicies } from '../state-q
 import { changesPolicy, type DeclareBody, type PlacedOrder, ROLLBACK_ACTION } from './declare-body.ts'
 import { changesWhatRuns, wasPublished } from './group-changes.ts'
 import { nodesIn } from './in-use.ts'
-import { checkPaths, firstOf } from './role-checks.ts'
+import { checkPaths } from './role-checks.ts'
 
 type Refused = InputRefusal | undefined
 type Changes = Pick<DeclareBody, 'sets' | 'groups' | 'policies' | 'documents' | 'references'>

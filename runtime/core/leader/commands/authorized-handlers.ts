@@ -2,11 +2,11 @@ import { configSetAddress } from '../../../../actors/vocabulary/address.ts'
 import { CLUSTER, groupAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
 import type { InputRefusal, Stamp } from '../../../../actors/vocabulary/instruction.ts'
+import { firstOf } from '../../../lib/ports/first-of.ts'
 import type { Input, CommandHandler } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { whyNotCaller } from './caller-status.ts'
 import { authorizeCommand } from './authorize.ts'
-import { firstOf } from './role-checks.ts'
 import type { Command, FoldHooks } from './command.ts'
 
 type Commands = ReadonlyMap<string, Command>

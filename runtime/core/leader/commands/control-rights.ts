@@ -8,10 +8,11 @@ import { contextAt, contextOf } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { checkGroup, checkNewMachines } from './group-rights.ts'
 import { boundTo, checkOwnsMachines } from './machine-rights.ts'
-import { checkEditor, checkPaths, firstOf, operatorsOnly } from './role-checks.ts'
+import { checkEditor, checkPaths, operatorsOnly } from './role-checks.ts'
 
 import { checkDeletionApproved } from './approvals.ts'
 import { isStrict } from '../../governance/access.ts'
+import { firstOf } from '../../../lib/ports/first-of.ts'
 
 type Refused = InputRefusal | undefined
 

@@ -4,12 +4,13 @@ import type { GroupContext, GroupRevision } from '../../../../actors/group/conte
 import { groupAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
 import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
+import { firstOf } from '../../../lib/ports/first-of.ts'
 import { groupPaths } from '../../governance/access.ts'
 import { namespacesOf, rollbackNeedsApproval } from '../../governance/namespaces.ts'
 import type { Person } from '../../governance/person.ts'
 import { contextOf, isIn, liveAt, liveContextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { checkPaths, firstOf, needsRequest } from './role-checks.ts'
+import { checkPaths, needsRequest } from './role-checks.ts'
 
 /** Controlling a group requires the publisher role in its owning Namespace or, without an owner, at every layer. */
 export function checkGroup(view: StateView, person: Person, group: string): InputRefusal | undefined {

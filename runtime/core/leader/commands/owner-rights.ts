@@ -4,6 +4,7 @@
 import { type Address, addressNamed, documentAddress } from '../../../../actors/vocabulary/address.ts'
 import { policyAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
+import { firstOf } from '../../../lib/ports/first-of.ts'
 import { hasOwnership, isStrict, ownerOf } from '../../governance/access.ts'
 import { type Person, personOf } from '../../governance/person.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
@@ -11,7 +12,7 @@ import type { StateView } from '../../kernel/kernel-state.ts'
 import { declaredPolicy, usersOfPolicies } from '../state-queries.ts'
 import { changesPolicy, type DocumentChange, type PolicyChange } from './declare-body.ts'
 import { checkGroup } from './group-rights.ts'
-import { checkPaths, firstOf, operatorsOnly } from './role-checks.ts'
+import { checkPaths, operatorsOnly } from './role-checks.ts'
 
 type Refused = InputRefusal | undefined
 

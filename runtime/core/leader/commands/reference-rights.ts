@@ -1,11 +1,12 @@
 import { type Address, kindOf, restOf } from '../../../../actors/vocabulary/address.ts'
 import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
+import { firstOf } from '../../../lib/ports/first-of.ts'
 import { groupPaths, ownerOf } from '../../governance/access.ts'
 import { namespacesOf } from '../../governance/namespaces.ts'
 import type { Person } from '../../governance/person.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { AddedReference } from './declare-body.ts'
-import { checkPaths, firstOf } from './role-checks.ts'
+import { checkPaths } from './role-checks.ts'
 
 const NAMED_BY_PATH = new Set(['configset', 'rule', 'schema'])
 

@@ -10,6 +10,7 @@ import {
   spawn,
   send,
 } from '../../../../actors/vocabulary/instruction.ts'
+import { firstOf } from '../../../lib/ports/first-of.ts'
 import { hasOwnership, isStrict } from '../../governance/access.ts'
 import {
   approvalsIn,
@@ -28,7 +29,7 @@ import type { StateView } from '../../kernel/kernel-state.ts'
 import type { Role } from '../../governance/vocabulary.ts'
 import { affectedBy } from './approvals.ts'
 import { changesPolicy, type DeclareBody } from './declare-body.ts'
-import { firstOf, requireRole, checkPaths } from './role-checks.ts'
+import { requireRole, checkPaths } from './role-checks.ts'
 import { type Idempotency, storeReceipt, idempotent } from './idempotency.ts'
 import { notFound, refuse } from './refusals.ts'
 import { roomForRequest } from './request-limits.ts'

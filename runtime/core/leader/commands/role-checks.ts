@@ -1,6 +1,7 @@
 // The building blocks of command authorization. Each check returns a refusal, or undefined if allowed.
 
 import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
+import { firstOf } from '../../../lib/ports/first-of.ts'
 import {
   approvalsIn,
   isAtLeast,
@@ -83,15 +84,4 @@ export function needsRequest(namespaces: readonly Namespace[], path: string): In
     message: `a change of ${path} needs ${of}: konor request create ${path} KEY=VALUE`,
     details: { path, approvals },
   }
-}
-
-export function firstOf<Item>(
-  items: readonly Item[],
-  check: (item: Item) => InputRefusal | undefined,
-): InputRefusal | undefined {
-  for (const item of items) {
-    const refusal = check(item)
-    if (refusal !== undefined) return refusal
-  }
-  return undefined
 }

@@ -1,3 +1,4 @@
+import { firstOf } from '../../../lib/ports/first-of.ts'
 import { pointerOf, type Step } from '../json-pointer.ts'
 import type { Problem } from '../problems.ts'
 import { type Fields, isFields } from './flag.ts'
@@ -51,17 +52,6 @@ export function targetingProblem(
 interface Rule {
   readonly rule: Fields
   readonly at: readonly Step[]
-}
-
-function firstOf<Item>(
-  items: readonly Item[],
-  problemOf: (item: Item, index: number) => Problem | undefined,
-): Problem | undefined {
-  for (const [index, item] of items.entries()) {
-    const problem = problemOf(item, index)
-    if (problem !== undefined) return problem
-  }
-  return undefined
 }
 
 /** Adds each rule after the rules inside it. */

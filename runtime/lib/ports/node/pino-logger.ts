@@ -1,6 +1,7 @@
 import { pino } from 'pino'
 import type { Logger } from '../logger.ts'
 import { visibleText } from '../printable-text.ts'
+import { tryParseJson } from '../try-parse-json.ts'
 import { redactLogLine } from './redact-log-line.ts'
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'silent'
@@ -58,10 +59,6 @@ function isOneLine(value: unknown): value is string {
 }
 
 function parse(line: string): Record<string, unknown> | undefined {
-  try {
-    const value: unknown = JSON.parse(line)
-    return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : undefined
-  } catch {
-    return undefined
-  }
+  const value = tryParseJson(line)
+  return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : undefined
 }

@@ -1,6 +1,8 @@
+import { isMap } from '../../../../actors/vocabulary/is-map.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import { textOf } from '../../../lib/ports/http-response.ts'
 import { outboundFetch } from '../../../lib/ports/node/outbound-fetch.ts'
+import { tryParseJson } from '../../../lib/ports/try-parse-json.ts'
 import type { WebAddress } from '../web-address.ts'
 import type { QueryPrometheus, PrometheusResult } from './prometheus.ts'
 
@@ -85,20 +87,19 @@ const ERROR_LENGTH_MAX = 160
  * and fails if no value remains.
  */
 function parseResponse(status: number, text: string, server: string): PrometheusResult {
-  const body = recordOf(parsed(text))
-  if (body?.['status'] === 'error' && typeof body['error'] === 'string')
+  const body = fieldsOf(tryParseJson(text))
+  if (body['status'] === 'error' && typeof body['error'] === 'string')
     return {
       failure: `${server} returned an error: ${body['error'].slice(0, ERROR_LENGTH_MAX).toWellFormed()}`,
     }
   if (status !== 200) return { failure: `${server} returned ${status}` }
-  const data = recordOf(body?.['data'])
-  const { resultType, result } = data ?? {}
-  if (body?.['status'] !== 'success' || !Array.isArray(result))
+  const { resultType, result } = fieldsOf(body['data'])
+  if (body['status'] !== 'success' || !Array.isArray(result))
     return { failure: `${server} did not return a query result` }
   if (resultType !== 'scalar' && resultType !== 'vector')
     return { failure: `the query returns a ${String(resultType)} instead of one number per series` }
   const samples: readonly unknown[] =
-    resultType === 'scalar' ? [result] : result.map(series => recordOf(series)?.['value'])
+    resultType === 'scalar' ? [result] : result.map(series => fieldsOf(series)['value'])
   const values = samples.map(valueOf).filter(value => !Number.isNaN(value))
   return values.length === 0 ? { failure: `${server} returned no data for the query` } : { values }
 }
@@ -111,16 +112,6 @@ function valueOf(sample: unknown): number {
   return typeof text === 'string' && text !== '' ? Number(text) : Number.NaN
 }
 
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
-}
-
-function recordOf(value: unknown): Readonly<Record<string, unknown>> | undefined {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
-    ? (value as Readonly<Record<string, unknown>>)
-    : undefined
+function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
+  return isMap(value) ? value : {}
 }

@@ -5,26 +5,24 @@ import { detectFlapping, FLAPPING, startFlapping } from './flapping.ts'
 import { detectRising, resumeRising, RISING, RISING_START, type RisingState } from './rising-round-trip.ts'
 import { detectSilent, SILENT, startSilent, type GroupSilence } from './silent-group.ts'
 import { detectSkew, SKEW, startSkew } from './skewed-versions.ts'
-import type { Detected, AnomalyChange } from './verdict.ts'
 
 /** Runs a detector over a trace and returns its verdicts, such as `raise@INDEX`. */
-function runDetector<State, Item>(
+function runDetector<State extends { readonly isRaised: boolean }, Item>(
   start: State,
   trace: readonly Item[],
-  step: (state: State, item: Item) => Detected<State>,
+  step: (state: State, item: Item) => State,
 ): { readonly verdicts: string[]; readonly state: State } {
   let state = start
   const verdicts: string[] = []
   for (const [index, item] of trace.entries()) {
-    const detected = step(state, item)
-    state = detected.state
-    if (detected.verdict !== undefined) verdicts.push(`${detected.verdict}@${index}`)
+    const next = step(state, item)
+    if (next.isRaised !== state.isRaised) verdicts.push(`${next.isRaised ? 'raise' : 'clear'}@${index}`)
+    state = next
   }
   return { verdicts, state }
 }
 
-const kinds = (verdicts: readonly string[]): AnomalyChange[] =>
-  verdicts.map(one => one.split('@')[0] as AnomalyChange)
+const kinds = (verdicts: readonly string[]): string[] => verdicts.map(one => one.replace(/@.*/, ''))
 
 const MINUTE = 60_000
 /** Each entry holds the minutes since the start and whether liveness changed. */

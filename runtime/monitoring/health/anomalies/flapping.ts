@@ -1,5 +1,3 @@
-import type { Detected } from './verdict.ts'
-
 export interface FlappingConfig {
   readonly windowMs: number
   /** Number of liveness changes within the window that raises the alert. */
@@ -32,14 +30,14 @@ export function detectFlapping(
   before: FlappingState,
   nowMs: number,
   changed: boolean,
-): Detected<FlappingState> {
+): FlappingState {
   const within = before.changedAtMs.filter(atMs => atMs > nowMs - config.windowMs)
   const changedAtMs = (changed ? [...within, nowMs] : within).slice(-config.transitionsMin)
   const { isRaised, sinceMs } = before
   if (!isRaised && changedAtMs.length >= config.transitionsMin)
-    return { state: { isRaised: true, changedAtMs, sinceMs }, verdict: 'raise' }
+    return { isRaised: true, changedAtMs, sinceMs }
   const isObserved = nowMs - sinceMs >= config.windowMs
   if (isRaised && isObserved && changedAtMs.length <= config.transitionsCalm)
-    return { state: { isRaised: false, changedAtMs, sinceMs }, verdict: 'clear' }
-  return { state: { isRaised, changedAtMs, sinceMs }, verdict: undefined }
+    return { isRaised: false, changedAtMs, sinceMs }
+  return { isRaised, changedAtMs, sinceMs }
 }

@@ -1,5 +1,3 @@
-import type { Detected } from './verdict.ts'
-
 export interface RisingConfig {
   /** Minimum number of samples for a reliable baseline. No alert is raised before then. */
   readonly samplesMin: number
@@ -66,11 +64,7 @@ export function resumeRising(config: RisingConfig, baselineMs: number): RisingSt
  * Detects a sustained rise in round-trip time. The baseline is an exponentially weighted moving average (EWMA).
  * Samples are clamped to the high threshold, so outliers barely move it. It is frozen while the alert is active.
  */
-export function detectRising(
-  config: RisingConfig,
-  before: RisingState,
-  sampleMs: number,
-): Detected<RisingState> {
+export function detectRising(config: RisingConfig, before: RisingState, sampleMs: number): RisingState {
   const recentMs = [...before.recentMs, sampleMs].slice(-config.recent)
   return before.isRaised
     ? whileRaised(config, before, recentMs)
@@ -91,29 +85,25 @@ function whileCalm(
   before: RisingState,
   recentMs: readonly number[],
   sampleMs: number,
-): Detected<RisingState> {
+): RisingState {
   const limitMs = highAboveMs(config, before)
   const isLearned = before.samples >= config.samplesMin
   const high = recentMs.filter(ms => ms > limitMs).length
   if (isLearned && recentMs.length === config.recent && high >= config.highMin)
-    return { state: { ...before, recentMs, isRaised: true, raisedFor: 0 }, verdict: 'raise' }
+    return { ...before, recentMs, isRaised: true, raisedFor: 0 }
   const weight = 1 / Math.min(before.samples + 1, config.memorySamples)
   const takenMs = isLearned ? Math.min(sampleMs, limitMs) : sampleMs
   const baselineMs = before.baselineMs + weight * (takenMs - before.baselineMs)
   const strayedMs = before.samples === 0 ? 0 : Math.abs(takenMs - before.baselineMs)
   const deviationMs = before.deviationMs + weight * (strayedMs - before.deviationMs)
   const samples = Math.min(before.samples + 1, config.memorySamples)
-  return { state: { ...before, samples, baselineMs, deviationMs, recentMs }, verdict: undefined }
+  return { ...before, samples, baselineMs, deviationMs, recentMs }
 }
 
-function whileRaised(
-  config: RisingConfig,
-  before: RisingState,
-  recentMs: readonly number[],
-): Detected<RisingState> {
-  if (before.raisedFor + 1 >= config.acceptAfter) return { state: RISING_START, verdict: 'clear' }
+function whileRaised(config: RisingConfig, before: RisingState, recentMs: readonly number[]): RisingState {
+  if (before.raisedFor + 1 >= config.acceptAfter) return RISING_START
   const calmBelowMs = Math.max(before.baselineMs * config.calmFactor, before.baselineMs + config.floorMs)
   const isCalm = recentMs.length === config.recent && recentMs.every(ms => ms <= calmBelowMs)
-  if (!isCalm) return { state: { ...before, recentMs, raisedFor: before.raisedFor + 1 }, verdict: undefined }
-  return { state: { ...before, recentMs, isRaised: false, raisedFor: 0 }, verdict: 'clear' }
+  if (!isCalm) return { ...before, recentMs, raisedFor: before.raisedFor + 1 }
+  return { ...before, recentMs, isRaised: false, raisedFor: 0 }
 }

@@ -1,5 +1,3 @@
-import type { Detected } from './verdict.ts'
-
 export interface SilentConfig {
   /** A node is silent after this long without a heartbeat. */
   readonly silentAfterMs: number
@@ -37,11 +35,10 @@ export function detectSilent(
   config: SilentConfig,
   before: SilentState,
   { members, silent }: GroupSilence,
-): Detected<SilentState> {
+): SilentState {
   const share = members === 0 ? 0 : silent / members
   const contradicts = before.isRaised ? share <= config.shareCalm : share >= config.shareMin
   const against = contradicts ? before.against + 1 : 0
-  if (against < config.evaluations) return { state: { ...before, against }, verdict: undefined }
-  const isRaised = !before.isRaised
-  return { state: { isRaised, against: 0 }, verdict: isRaised ? 'raise' : 'clear' }
+  if (against < config.evaluations) return { ...before, against }
+  return startSilent(!before.isRaised)
 }

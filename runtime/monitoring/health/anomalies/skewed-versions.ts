@@ -1,5 +1,3 @@
-import type { Detected } from './verdict.ts'
-
 export interface SkewConfig {
   /** Grace period for upgrades. Mixed versions raise the alert after this time. */
   readonly graceMs: number
@@ -23,13 +21,9 @@ export function detectSkew(
   before: SkewState,
   nowMs: number,
   versions: number,
-): Detected<SkewState> {
-  if (versions <= 1) {
-    const state = { isRaised: false, mixedSinceMs: null }
-    return { state, verdict: before.isRaised ? 'clear' : undefined }
-  }
+): SkewState {
+  if (versions <= 1) return startSkew()
   const mixedSinceMs = before.mixedSinceMs ?? nowMs
   const isLong = nowMs - mixedSinceMs >= config.graceMs
-  const isRaised = before.isRaised || isLong
-  return { state: { isRaised, mixedSinceMs }, verdict: isRaised && !before.isRaised ? 'raise' : undefined }
+  return { isRaised: before.isRaised || isLong, mixedSinceMs }
 }

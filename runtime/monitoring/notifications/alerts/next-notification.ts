@@ -3,6 +3,7 @@ import type { AlertNotification, Incident, ReceiverContext } from '../../../../a
 import { groupAddress, jobAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { groupBy } from '../../../lib/ports/group-by.ts'
 
 /** Grouping delay for alerts of one kind. It exceeds the ten-second evaluation interval. */
 const GROUP_WAIT_MS = 12_000
@@ -49,10 +50,8 @@ function isRaised({ clearedAtMs }: AlertContext): boolean {
 }
 
 function byKind(alerts: readonly AlertContext[]): ReadonlyMap<string, readonly AlertContext[]> {
-  const kinds = new Map<string, AlertContext[]>()
-  for (const alert of alerts.toSorted((a, b) => latestRaise(a).seq - latestRaise(b).seq))
-    if (kinds.get(alert.kind)?.push(alert) === undefined) kinds.set(alert.kind, [alert])
-  return kinds
+  const oldestFirst = alerts.toSorted((a, b) => latestRaise(a).seq - latestRaise(b).seq)
+  return groupBy(oldestFirst, ({ kind }) => kind)
 }
 
 function isUnreported(alert: AlertContext, { toldSeq, sinceMs }: ReceiverContext, nowMs: number): boolean {

@@ -14,6 +14,7 @@ import {
 } from '../../../server/central/writes/writes-context.ts'
 import type { PlatformCommand } from '../../commands.ts'
 import type { Preparation, Prepared, JobRequest } from '../../../core/leader/preparation.ts'
+import { notPossible } from '../order-flags.ts'
 
 /** Implements `konor state pull` and `konor state push`. */
 export function stateWrites(context: WritesContext): Pick<DeploymentWrites, 'pullState' | 'pushState'> {
@@ -68,8 +69,4 @@ export function preparePush(
   const { copy, blob } = sealedState(preparation, path, base.engine, state)
   const push = { ...base, by: request.caller.principal, state: copy, digest: digestOf(['push', copy.digest]) }
   return { ...prepareOrder(request, path, { ...push, to: 'push' }), blobs: [blob] }
-}
-
-function notPossible(message: string): KonorError {
-  return new KonorError('KONOR_ENGINE_NOT_POSSIBLE', message, { help: 'Nothing was changed.' })
 }

@@ -10,12 +10,12 @@ import { syncedOf } from '../../../core/governance/synced.ts'
 import { hiddenFrom, viewDenied, readerOf } from '../../../core/governance/reader.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { ManifestDocument, ManifestSource } from '../../../core/manifest/manifest-document.ts'
+import { firstOf } from '../../../lib/ports/first-of.ts'
 import { layerWarnings } from './layer-warnings.ts'
 import { previewOf, withBlobs } from './preview.ts'
 import { policyWarnings } from './refuse-refuted.ts'
 import { rulesChanged, existingValueWarnings, withPlainSecrets, moduleWarnings } from './warnings.ts'
 import { dryRunJob, jobRequest, type WritesContext } from './writes-context.ts'
-import { firstOf } from '../../../core/leader/commands/role-checks.ts'
 import type { Preparation } from '../../../core/leader/preparation.ts'
 
 /** Parses manifests and runs the checks that an apply by this caller runs before preparation. */
