@@ -9,7 +9,6 @@ import { isMap } from '../../../actors/vocabulary/is-map.ts'
 import type { OrderOptions } from '../../core/contract/writes.ts'
 import type { Blob } from '../../journal/journal.ts'
 import { contextAt } from '../../core/kernel/actor-record.ts'
-import { tryParseJson } from '../../lib/ports/try-parse-json.ts'
 import { type RunnerFeature, STATE_LENGTH_MAX } from '../../network/links/runner-protocol.ts'
 import { openPart, sealPart } from '../../lib/sealing/engine-state.ts'
 import { stateScope } from '../../lib/sealing/seals.ts'
@@ -105,10 +104,15 @@ export function whyPushIsRisky(preparation: Preparation, stack: StackContext): s
 
 /** An encrypted OpenTofu state also has these two fields in plaintext. */
 function terraformHeader(bytes: Uint8Array): { lineage: string; serial: number; json: string } | undefined {
-  const state = tryParseJson(Buffer.from(bytes).toString())
-  const { lineage, serial } = isMap(state) ? state : {}
-  if (typeof lineage !== 'string' || typeof serial !== 'number') return undefined
-  return { lineage, serial, json: JSON.stringify(state) }
+  try {
+    const state: unknown = JSON.parse(Buffer.from(bytes).toString())
+    const { lineage, serial } = isMap(state) ? state : {}
+    if (typeof lineage !== 'string' || typeof serial !== 'number') return undefined
+    return { lineage, serial, json: JSON.stringify(state) }
+  } catch {
+    // `JSON.stringify` also throws, if the state is nested too deeply.
+    return undefined
+  }
 }
 
 export function notPossible(message: string): KonorError {
