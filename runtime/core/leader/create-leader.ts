@@ -13,7 +13,7 @@ import type { LeaderOptions, Recorded, RunningLeader } from './leader.ts'
 import { Evaluations, KeyedMutex } from './evaluations.ts'
 import type { Preparation, Prepared } from './preparation.ts'
 import { runYielding, runAtOnce } from '../kernel/slices.ts'
-import { Replica } from './replica.ts'
+import { BaseLeader } from './base-leader.ts'
 
 /** Maximum number of queued inputs. Beyond it, senders get a retryable error (backpressure). */
 export const INPUTS_WAITING_MAX = 10_000
@@ -26,7 +26,7 @@ export function createLeader(options: LeaderOptions): RunningLeader {
   return new EmbeddedLeader(options)
 }
 
-class EmbeddedLeader extends Replica implements RunningLeader {
+class EmbeddedLeader extends BaseLeader implements RunningLeader {
   readonly #options: LeaderOptions
   readonly #deadlines: DeadlineTimer
   readonly #time: JournalClock

@@ -10,7 +10,7 @@ import type { Random } from '../../lib/ports/random.ts'
 import type { Folded, Leader, Recorded } from './leader.ts'
 import { ElectionTimer } from './lease.ts'
 import type { Registry } from './module.ts'
-import { Replica } from './replica.ts'
+import { BaseLeader } from './base-leader.ts'
 
 /**
  * No record has this ID. A definite "not found" proves that the journal has just accepted a message from this central.
@@ -39,7 +39,7 @@ export interface FollowerOptions {
  * result. It implements `Leader` for reads, and rejects every write with `KONOR_ENGINE_NO_LEADER` and the leader's
  * name, if known.
  */
-export class Follower extends Replica implements Leader {
+export class Follower extends BaseLeader implements Leader {
   readonly #options: FollowerOptions
   #leader: string | undefined
   #stopFollowing: () => void = () => {}

@@ -115,6 +115,7 @@ export function effectKeyOf(planDigest: Digest, step: StepBody): Digest {
 
 /** Returns the plan as a value for an input, response or blob. */
 export function planValue(plan: PlanBody): CborValue {
+  // Every plan field is JSON, but interfaces have no index signature, so the cast is required.
   return plan as unknown as CborValue
 }
 
@@ -131,5 +132,3 @@ export function planBytesOf({ name, sets, layering }: Layered & { readonly name:
   const own = variants.reduce((sum, one) => sum + VARIANT_BYTES + one.length, GROUP_BYTES + rules)
   return sets.reduce((sum, path) => sum + LAYER_BYTES + 2 * path.length, own + 3 * name.length)
 }
-
-// Every plan field is JSON, but interfaces have no index signature, so the cast is required.

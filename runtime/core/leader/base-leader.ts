@@ -6,20 +6,20 @@ import type { PendingRecord } from './fold-ahead.ts'
 import type { FoldedStep, StepListener, LeaderOptions, Folded } from './leader.ts'
 import type { Registry } from './module.ts'
 
-type ReplicaOptions = Pick<LeaderOptions, 'registry' | 'kernel' | 'journal' | 'logger'>
+type BaseOptions = Pick<LeaderOptions, 'registry' | 'kernel' | 'journal' | 'logger'>
 
 /**
  * The part that a leader and a follower share: the state, the blob cache and the listeners. An error in a listener is
  * logged and affects nothing else.
  */
-export abstract class Replica {
+export abstract class BaseLeader {
   readonly registry: Registry
   protected readonly blobs = new BlobCache()
-  readonly #options: ReplicaOptions
+  readonly #options: BaseOptions
   readonly #foldedListeners = new Set<(folded: Folded) => void>()
   readonly #stepListeners: StepListener[] = []
 
-  constructor(options: ReplicaOptions) {
+  constructor(options: BaseOptions) {
     this.registry = options.registry
     this.#options = options
   }
