@@ -23,29 +23,41 @@ test('the first measurement is sent early, later ones every ten seconds, and not
   const { clock, said: sent, measurements } = setup()
   measurements.record(measured(1))
   measurements.record(measured(2))
-  measurements.record(measured(9, 2))
   clock.advanceBy(MEASURED_FIRST_MS)
   t.deepEqual(sent.splice(0), [
     {
       t: 'measured',
       overMs: MEASURED_FIRST_MS,
-      means: [
-        { group: 'g', revision: 1, metric: 'errorRate', count: 2, mean: 1.5 },
-        { group: 'g', revision: 2, metric: 'errorRate', count: 1, mean: 9 },
-      ],
+      means: [{ group: 'g', revision: 1, metric: 'errorRate', count: 2, mean: 1.5 }],
     },
   ])
   measurements.record(measured(3))
-  measurements.record(measured(3, 2))
   clock.advanceBy(MEASURED_EVERY_MS - 1)
   t.is(sent.length, 0)
   clock.advanceBy(1)
   t.is(sent.length, 1)
   t.is(clock.pending, 0)
-  measurements.record(measured(3))
-  measurements.record(measured(3, 3))
+})
+
+test('the first report of a new revision is sent early, and contains no older samples', t => {
+  const { clock, said: sent, measurements } = setup()
+  measurements.record(measured(1))
   clock.advanceBy(MEASURED_FIRST_MS)
-  t.is(sent.length, 2, 'a new revision does not wait')
+  measurements.record(measured(2))
+  clock.advanceBy(8_000)
+  measurements.record(measured(9, 2))
+  measurements.record(measured(3))
+  clock.advanceBy(MEASURED_FIRST_MS)
+  t.like(sent.slice(1), [
+    { overMs: 8_000, means: [{ revision: 1, count: 1, mean: 2 }] },
+    {
+      overMs: MEASURED_FIRST_MS,
+      means: [
+        { revision: 2, count: 1, mean: 9 },
+        { revision: 1, count: 1, mean: 3 },
+      ],
+    },
+  ])
 })
 
 test('measurements during an outage are merged into one sum and reported with their age', t => {

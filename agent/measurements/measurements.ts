@@ -52,16 +52,18 @@ export class Measurements {
       const message = `the processes on this node report more than ${LINK_MEASURED_MEANS_MAX} different metrics`
       throw new KonorError('KONOR_SOCKET_REPORT_REFUSED', message)
     }
+    if (revision > (this.#newest.get(group) ?? 0)) {
+      this.#newest.set(group, revision)
+      // Central dates a report by its first sample, and a check ignores reports from before its rollout.
+      this.#flush()
+      this.#sentAtMs = -Infinity
+      this.#cancel?.()
+      this.#cancel = undefined
+    }
     if (this.#sums.size === 0) this.#startedAtMs = this.#options.clock.monotonicMs()
     for (const { key, metric, value } of entries) {
       const { count, sum } = this.#sums.get(key) ?? { count: 0, sum: 0 }
       this.#sums.set(key, { group, revision, metric, count: count + 1, sum: sum + value })
-    }
-    if (revision > (this.#newest.get(group) ?? 0)) {
-      this.#newest.set(group, revision)
-      this.#sentAtMs = -Infinity
-      this.#cancel?.()
-      this.#cancel = undefined
     }
     this.#arm()
   }
