@@ -240,7 +240,7 @@ withCluster('the GitOps routes hide a deployment from users without a role on it
   t.like(await ended(await order('small')), { state: 'succeeded' })
   t.is((await konor(['wait', `deployment${DB}`, '--for=committed'])).code, 0)
   const waited = await konor(['wait', `deployment${DB}`, '--for=ready'])
-  t.like(waited, { code: 1, out: `deployment${DB} never\n` })
+  t.like(waited, { code: 1, out: `deployment${DB} cannot meet the condition ready\n` })
   t.regex(
     waited.err,
     /Central cannot see whether the commit was applied to a cluster.*\. Wait with --for=committed/,
