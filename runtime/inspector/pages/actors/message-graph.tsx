@@ -44,9 +44,9 @@ export function MessageGraph({ parties, steps, at, seq, own }: MessageGraphProps
         >
           <Arrowheads />
           {drawn.transitions.map(({ id, path }) => (
-            <path key={id} class={played.some(one => arrowId(one) === id) ? 'way usual' : 'way'} d={path} />
+            <path key={id} class={played.some(one => arrowId(one) === id) ? 'arc usual' : 'arc'} d={path} />
           ))}
-          {underWay && <path key={at} class="way raised under-way" d={underWay.path} pathLength={1} />}
+          {underWay && <path key={at} class="arc raised under-way" d={underWay.path} pathLength={1} />}
           {drawn.states.map(box => (
             <Box
               key={box.id}

@@ -36,7 +36,7 @@ export function PlanGraph({ plan: { heads, groups }, steps }: PlanGraphProps) {
         aria-label={label}
       >
         {edges.map(({ from, to }) => (
-          <path key={`${from} ${to}`} class="way" d={curve(from, to)} />
+          <path key={`${from} ${to}`} class="arc" d={curve(from, to)} />
         ))}
         {sets.map(({ path, version, digest }, row) => (
           <Box
