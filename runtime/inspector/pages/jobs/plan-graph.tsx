@@ -71,7 +71,7 @@ interface BoxProps {
 function Box({ x, row, text, isActive = false }: BoxProps) {
   const y = row * ROW + 6
   return (
-    <g class={isActive ? 'state active' : 'state'}>
+    <g class={isActive ? 'state lit' : 'state'}>
       <title>{text}</title>
       <rect {...BOX} x={x} y={y} rx="8" />
       <text x={x + BOX.width / 2} y={y + BOX.height / 2 + 4}>
