@@ -119,7 +119,7 @@ function Entry(props: EntryProps) {
     edit(name, text ?? typedTextOf(value))
   }
   return (
-    <li class={text === undefined ? undefined : 'edited'}>
+    <li>
       <code>{name}</code>
       <FlagCard name={name} flag={flag} change={canEdit ? change : undefined} />
       <EntryActions {...props} open={openJson} />
@@ -179,7 +179,7 @@ function PlainEntry(props: EntryProps) {
       </li>
     )
   return (
-    <li class="edited">
+    <li>
       <code>{name}</code>
       <ValueField
         name={name}

@@ -18,7 +18,7 @@ export function CurrentRollout({ group }: { readonly group: GroupView }) {
   const needsUser = rollout?.needsPerson === true
   // The buttons keep their position in the tree, so that an open dialog survives a change of the rollout.
   return (
-    <div class={`rollout-now ${needsUser ? 'asks' : rollout === undefined ? 'rests' : 'moves'}`}>
+    <div class={`rollout-now ${needsUser ? 'asks' : rollout === undefined ? 'rests' : ''}`}>
       <div>
         {canKeepRunning(group) && (
           <div class="note warn">

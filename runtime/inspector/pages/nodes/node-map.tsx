@@ -39,7 +39,7 @@ export function NodeMap({ group, isRolling = false }: NodeMapProps) {
     <Loaded of={{ ...map, data: map.data ?? shown }}>
       {({ by: chosen, choices, counts, parts, revision, leftOut }) =>
         parts.length > 0 && (
-          <div class="node-map">
+          <div>
             <p class="fields">
               <QuerySelect label="Group by" name="by" value={by ?? chosen} choices={choices} />
               {revision !== undefined && <span class="quiet">Status of revision {revision}</span>}

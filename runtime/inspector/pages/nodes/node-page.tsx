@@ -93,7 +93,7 @@ function Programs({ node: { processes } }: { readonly node: NodeView }) {
           ...(processes.some(({ drifted }) => drifted !== undefined)
             ? [{ title: 'Drifted files', cell: driftedFiles }]
             : []),
-          { title: 'Last message', cell: ({ said: output = '' }) => <span class="said">{output}</span> },
+          { title: 'Last message', cell: ({ said: output = '' }) => output },
         ]}
       />
     </Panel>
@@ -101,7 +101,7 @@ function Programs({ node: { processes } }: { readonly node: NodeView }) {
 }
 
 function driftedFiles({ drifted = [] }: NodeView['processes'][number]) {
-  return <span class="said">{drifted.join(', ')}</span>
+  return <span>{drifted.join(', ')}</span>
 }
 
 function NodeActions({
