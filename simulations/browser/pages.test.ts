@@ -114,10 +114,49 @@ spec:
   )
 }
 
+/** Transitions are lines with arrowheads in every diagram, and the plan graph highlights a running step. */
+const stylesDiagrams: Scenario = async (t, { ben, person, page }) => {
+  const styleOf = async (selector: string): Promise<Record<'fill' | 'stroke' | 'markerEnd', string>> => {
+    await page.locator(selector).first().waitFor({ state: 'attached' })
+    return page.evaluate(`(({ fill, stroke, markerEnd }) => ({ fill, stroke, markerEnd }))(
+      getComputedStyle(document.querySelector('${selector}')))`)
+  }
+  const assertArrow = async (selector: string, head: string): Promise<void> => {
+    const { fill, stroke, markerEnd } = await styleOf(`.statechart > ${selector}`)
+    t.deepEqual({ fill, markerEnd }, { fill: 'none', markerEnd: `url("#${head}")` }, page.url())
+    t.not(stroke, 'none', page.url())
+    t.is(await page.locator(`marker#${head}`).count(), 1, page.url())
+  }
+  await person.goTo('/policies/gradual')
+  await assertArrow('path:not(.usual)', 'head-quiet')
+  await assertArrow('path.usual', 'head-usual')
+  await page.getByRole('img', { name: 'state baking', exact: true }).focus()
+  await assertArrow('path.raised', 'head-raised')
+
+  const group = 'Group drawn { sets: [/drawn], policy: eventual }'
+  await ben('POST', 'apply', manifests('ConfigSet /drawn { entries: { a: 1 } }', group))
+  const { body: job } = await ben('PUT', 'config/drawn/a', { value: 2 })
+  await person.goTo('/actors')
+  await assertArrow('path.raised', 'head-raised')
+
+  // The group has no nodes, so its step ends immediately. Report the step as running.
+  await page.route(`**/api/v1/jobs/${job.id}`, async route => {
+    const json = await (await route.fetch()).json()
+    for (const step of json.plan.steps) step.state = 'running'
+    await route.fulfill({ json })
+  })
+  await person.goTo(`/jobs/${job.id}`)
+  t.is((await styleOf('.statechart > path')).fill, 'none')
+  const configSet = await styleOf('.statechart > g:first-of-type > rect')
+  const runningStep = await styleOf('.statechart > g:last-of-type > rect')
+  t.not(runningStep.stroke, configSet.stroke)
+}
+
 const SCENARIOS = [
   confirmsBeforeOverwrite,
   rollsBackToPreview,
   showsPolicyCounterexample,
+  stylesDiagrams,
   // Must run last, because it signs out.
   sharesSessionAcrossTabs,
 ]
