@@ -67,7 +67,7 @@ type Settled = On<AlertEvent, 'DELIVERED'> | On<AlertEvent, 'UNDELIVERED'>
  * An alert, from raise to clear. Each transition queues one effect per webhook (outbox pattern). An effect stays in
  * the state until it is delivered or abandoned. The actor stops once the alert has cleared and no effect is pending.
  */
-export const alertStatechart = defineStatechart<AlertContext & { readonly targets: readonly string[] }>({
+export const alertStatechart = defineStatechart<AlertContext & { readonly targets: readonly string[] }>()({
   kind: 'alert',
   name: 'alert@1',
   retain: ALERTS_KEPT_MAX,

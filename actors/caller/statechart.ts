@@ -23,7 +23,7 @@ const nextGeneration = { target: 'asking', reenter: true, actions: ['turn', 'for
  * Evicts one caller's oldest idempotency keys, so that a busy script cannot lock out other callers. Eviction drops a
  * whole generation, which costs one scan per thousands of calls and needs no timer per key.
  */
-export const callerStatechart = defineStatechart<CallerContext>({
+export const callerStatechart = defineStatechart<CallerContext>()({
   kind: 'caller',
   name: 'caller@1',
   initialContext: input => ({

@@ -1,8 +1,8 @@
-import { defineStatechart } from '../vocabulary/statechart.ts'
+import { defineStatechart, type On } from '../vocabulary/statechart.ts'
 import { jobAddress } from '../vocabulary/addresses.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
 import { type Claim, CLAIMS_KEPT_MAX, type RecoveryReason } from '../vocabulary/history.ts'
-import { emit, type Stamp, send } from '../vocabulary/instruction.ts'
+import { emit, send } from '../vocabulary/instruction.ts'
 
 /** An API key. Central stores only its digest. */
 export interface ApiKey {
@@ -52,24 +52,39 @@ export interface ClusterContext {
   readonly access?: AccessMode
 }
 
-/** Starts a leadership term. Without `role`, recovery mode is unchanged. */
-interface LeadershipStarted {
-  readonly role?: RecoveryReason | 'take-over'
-  readonly access?: AccessMode
-  readonly at: Stamp
+export type ClaimRole = RecoveryReason | 'take-over'
+
+type ClusterEvent =
+  /** Starts a leadership term. Without `role`, recovery mode is unchanged. */
+  | { readonly type: 'BEGAN'; readonly role?: ClaimRole; readonly access?: AccessMode }
+  | { readonly type: 'CLAIMED' }
+  | { readonly type: 'ANNOUNCE'; readonly addresses: readonly string[] }
+  | { readonly type: 'ROTATE_KEY'; readonly id: string; readonly digest: string; readonly serial: string }
+  | { readonly type: 'FREEZE'; readonly by: string }
+  | { readonly type: 'THAW'; readonly by: string }
+  | { readonly type: 'ENTER'; readonly job: string }
+  | { readonly type: 'WITHDRAW'; readonly job: string }
+
+declare module '../vocabulary/instruction.ts' {
+  interface Events {
+    readonly cluster: ClusterEvent
+  }
+  interface Inputs {
+    readonly cluster: Pick<ClusterContext, 'id' | 'keys'>
+  }
 }
 
-const ROTATE_KEY = { actions: ['replaceKey', 'announceKey'] }
+const ROTATE_KEY = { actions: ['replaceKey', 'announceKey'] } as const
 
 /**
  * Cluster-wide state, including the freeze barrier that every job passes just before its rollout. Rollbacks bypass the
  * barrier.
  */
-export const clusterStatechart = defineStatechart<ClusterContext>({
+export const clusterStatechart = defineStatechart<ClusterContext>()({
   kind: 'cluster',
   name: 'cluster@1',
   initialContext: input => ({
-    ...(input as unknown as Pick<ClusterContext, 'id' | 'keys'>),
+    ...input,
     frozen: null,
     waiting: [],
   }),
@@ -97,7 +112,7 @@ export const clusterStatechart = defineStatechart<ClusterContext>({
   },
   guards: {},
   updates: {
-    noteFreeze: (_, { by, at }: { readonly by: string; readonly at: Stamp }) => ({
+    noteFreeze: (_, { by, at }: On<ClusterEvent, 'FREEZE'>) => ({
       frozen: {
         by,
         atMs: at.wallMs,
@@ -105,38 +120,38 @@ export const clusterStatechart = defineStatechart<ClusterContext>({
       },
     }),
     // The first record of fold version 5 is a claim. An older freeze stops rollout deadlines from that record on.
-    noteStandstill: ({ frozen }, { at }: { readonly at: Stamp }) =>
+    noteStandstill: ({ frozen }, { at }: On<ClusterEvent, 'CLAIMED'>) =>
       frozen === null || frozen.sinceMs !== undefined ? {} : { frozen: { ...frozen, sinceMs: at.timeMs } },
-    noteClaim: ({ claims = [] }, { role, access, at }: LeadershipStarted) => ({
+    noteClaim: ({ claims = [] }, { role, access, at }: On<ClusterEvent, 'BEGAN'>) => ({
       ...(access && { access }),
       claims: [...claims, { seq: at.seq, wallMs: Math.floor(at.wallMs) }].slice(-CLAIMS_KEPT_MAX),
       ...(role === 'take-over' ? { looking: undefined, takenOverSeq: at.seq } : role && { looking: role }),
     }),
-    replaceKey: ({ keys }, { id, digest, serial }: Pick<Required<ApiKey>, 'id' | 'digest' | 'serial'>) => ({
+    replaceKey: ({ keys }, { id, digest, serial }: On<ClusterEvent, 'ROTATE_KEY'>) => ({
       keys: keys.map(key => (key.id === id ? { ...key, digest, serial } : key)),
     }),
-    noteAddresses: (_, { addresses }: { readonly addresses: readonly string[] }) => ({
+    noteAddresses: (_, { addresses }: On<ClusterEvent, 'ANNOUNCE'>) => ({
       announced: addresses,
     }),
     forgetFreeze: () => ({ frozen: null, waiting: [] }),
-    keepWaiting: ({ waiting }, event: { readonly job: string }) => ({ waiting: [...waiting, event.job] }),
-    withdraw: ({ waiting }, event: { readonly job: string }) => ({
+    keepWaiting: ({ waiting }, event: On<ClusterEvent, 'ENTER'>) => ({ waiting: [...waiting, event.job] }),
+    withdraw: ({ waiting }, event: On<ClusterEvent, 'WITHDRAW'>) => ({
       waiting: waiting.filter(id => id !== event.job),
     }),
   },
   instructions: {
-    admit: (_, event: { readonly job: string }) => send(jobAddress(event.job), { type: 'ADMITTED' }),
-    tellFrozen: (_, event: { readonly job: string }) => send(jobAddress(event.job), { type: 'FROZEN' }),
+    admit: (_, event: On<ClusterEvent, 'ENTER'>) => send(jobAddress(event.job), { type: 'ADMITTED' }),
+    tellFrozen: (_, event: On<ClusterEvent, 'ENTER'>) => send(jobAddress(event.job), { type: 'FROZEN' }),
     admitWaiting: ({ waiting }) => waiting.map(job => send(jobAddress(job), { type: 'ADMITTED' })),
-    announceFreeze: (_, event: { readonly by: string }) => [
+    announceFreeze: (_, event: On<ClusterEvent, 'FREEZE'>) => [
       { do: 'reply', body: null },
       emit('cluster.frozen', { by: event.by }),
     ],
-    announceRole: (_, { role }: LeadershipStarted) => {
+    announceRole: (_, { role }: On<ClusterEvent, 'BEGAN'>) => {
       if (role === undefined) return []
       return role === 'take-over' ? emit('cluster.taken-over', {}) : emit('cluster.looking', { why: role })
     },
-    announceKey: (_, { id }: { readonly id: string }) => emit(ROOT_KEY_ROTATED, { id }),
+    announceKey: (_, { id }: On<ClusterEvent, 'ROTATE_KEY'>) => emit(ROOT_KEY_ROTATED, { id }),
     announceThaw: () => [{ do: 'reply', body: null }, emit('cluster.thawed', {})],
   },
 })

@@ -1,5 +1,5 @@
 import type { Digest } from '../vocabulary/canonical/digest.ts'
-import { defineStatechart } from '../vocabulary/statechart.ts'
+import { defineStatechart, type On } from '../vocabulary/statechart.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
 import { emit, type Stamp } from '../vocabulary/instruction.ts'
 import type { Pin } from '../vocabulary/revision.ts'
@@ -58,16 +58,25 @@ interface Declared {
   readonly promotedFrom?: Origin
 }
 
-interface At {
-  readonly at: Pick<Stamp, 'wallMs' | 'fold'>
+type ConfigSetEvent =
+  | ({ readonly type: 'DECLARE' } & Declared)
+  | ({ readonly type: 'DELETE' } & Pick<Declared, 'by' | 'job' | 'message'>)
+
+declare module '../vocabulary/instruction.ts' {
+  interface Events {
+    readonly configset: ConfigSetEvent
+  }
+  interface Inputs {
+    readonly configset: Declared & { readonly path: string }
+  }
 }
 
 /** The ConfigSet at one path: its head and its append-only history of immutable versions. */
-export const configSetStatechart = defineStatechart<ConfigSetContext>({
+export const configSetStatechart = defineStatechart<ConfigSetContext>()({
   kind: 'configset',
   name: 'configset@1',
   initialContext(input, at) {
-    const { path, ...declared } = input as unknown as Declared & { readonly path: string }
+    const { path, ...declared } = input
     const head = entryOf(1, declared, at.wallMs)
     return { path, labels: declared.labels, head, versions: [head] }
   },
@@ -88,11 +97,11 @@ export const configSetStatechart = defineStatechart<ConfigSetContext>({
   },
   guards: {},
   updates: {
-    advance: (context, event: Declared & At) => ({
+    advance: (context, event: On<ConfigSetEvent, 'DECLARE'>) => ({
       labels: event.labels,
       ...pushVersion(context, entryOf(context.head.version + 1, event, event.at.wallMs), event.at),
     }),
-    bury(context, event: Pick<Declared, 'by' | 'job' | 'message'> & At) {
+    bury(context, event: On<ConfigSetEvent, 'DELETE'>) {
       const { version, digest, versions } = context.head
       const empty = { ...event, digest, versions, keys: 0, sizeBytes: 0, labels: {} }
       return pushVersion(
@@ -125,7 +134,7 @@ function entryOf(
 function pushVersion(
   context: ConfigSetContext,
   head: VersionEntry,
-  { fold = 0 }: At['at'],
+  { fold = 0 }: Stamp,
 ): Pick<ConfigSetContext, 'head' | 'versions' | 'times'> {
   const versions = [head, ...context.versions]
   const dropped = versions[VERSIONS_KEPT_MAX]

@@ -49,7 +49,7 @@ interface At {
 }
 
 /** A resource without behaviour. It stores the latest declaration and the version history. */
-export const documentStatechart = defineStatechart<DocumentContext>({
+export const documentStatechart = defineStatechart<DocumentContext>()({
   kind: 'document',
   name: DOCUMENT_STATECHART,
   initialContext(input, at) {

@@ -1,6 +1,6 @@
 import type { NodeLabels } from '../vocabulary/node-labels.ts'
 import type { CountedNode } from '../vocabulary/counts.ts'
-import type { Content, GroupPlan, GroupOutcome } from '../vocabulary/group-plan.ts'
+import type { Content, GroupPlan, GroupOutcome, RestoredContent } from '../vocabulary/group-plan.ts'
 import type { Revision } from '../vocabulary/revision.ts'
 import type { Layering } from '../vocabulary/layering.ts'
 import type { After } from '../vocabulary/group-order.ts'
@@ -162,7 +162,7 @@ export type GroupEvent =
       readonly type: 'ROLLBACK'
       readonly job: string
       /** Null means the previously committed content. */
-      readonly to: (Content & { readonly revision: Revision }) | null
+      readonly to: RestoredContent | null
       /** The outcome that the job receives when the rollback completes. */
       readonly outcome: GroupOutcome
     }
@@ -190,6 +190,17 @@ export type GroupEvent =
       readonly before: CountedNode | null
       readonly after: CountedNode | null
     }
+
+export type GroupInput = GroupSpec & Pick<GroupContext, 'name' | 'lastRevision' | 'createdSeq'>
+
+declare module '../vocabulary/instruction.ts' {
+  interface Events {
+    readonly group: GroupEvent
+  }
+  interface Inputs {
+    readonly group: GroupInput
+  }
+}
 
 type NodeOrNull = CountedNode | null
 

@@ -2,7 +2,7 @@
 import type { GroupOutcome } from '../vocabulary/group-plan.ts'
 import type { On } from '../vocabulary/statechart.ts'
 import type { GroupContext, GroupEvent } from './context.ts'
-import { type Instruction, send } from '../vocabulary/instruction.ts'
+import { type EventOf, type Instruction, send } from '../vocabulary/instruction.ts'
 import { groupAddress, rolloutAddress, jobAddress } from '../vocabulary/addresses.ts'
 
 /** Rolls back the holder's rollout: the candidate's before the commit, the committed revision's after it. */
@@ -14,7 +14,7 @@ export function outcomeOf(reason: string): GroupOutcome {
   return reason === 'aborted' || reason === 'cancelled' ? 'aborted' : 'rolled-back'
 }
 
-export function toJob(job: string | null, event: Parameters<typeof send>[1]): Instruction[] {
+export function toJob(job: string | null, event: EventOf<'job'>): Instruction[] {
   return job === null || job === '' ? [] : [send(jobAddress(job), event)]
 }
 

@@ -1,17 +1,10 @@
 import { endAll, outcomeOf, revert, toJob, undoRollout } from './messages.ts'
 import { jobAddress, policyRunAddress, rolloutAddress } from '../vocabulary/addresses.ts'
-import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
+import type { Digest } from '../vocabulary/canonical/digest.ts'
 import { defineStatechart, type On } from '../vocabulary/statechart.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
-import { emit, send } from '../vocabulary/instruction.ts'
-import {
-  recountNodes,
-  recountProcessNodes,
-  type GroupContext,
-  type GroupEvent,
-  type GroupSpec,
-  specOf,
-} from './context.ts'
+import { emit, send, spawn } from '../vocabulary/instruction.ts'
+import { recountNodes, recountProcessNodes, type GroupContext, type GroupEvent, specOf } from './context.ts'
 import {
   startRollout,
   commitCandidate,
@@ -41,13 +34,12 @@ type RollbackEvent = On<GroupEvent, 'ROLLBACK'>
  * Up to two rollouts report at once: the candidate's and the committed revision's. Each report therefore names its
  * revision, and guards match on it. `GroupContext` lists the invariants of each state.
  */
-export const groupStatechart = defineStatechart<GroupContext>({
+export const groupStatechart = defineStatechart<GroupContext>()({
   kind: 'group',
   name: 'group@1',
   retain: GROUPS_KEPT_MAX,
-  initialContext(input) {
+  initialContext(spec) {
     // A recreated group continues the deleted group's numbering, so revision numbers are never reused.
-    const spec = input as unknown as GroupSpec & Pick<GroupContext, 'name' | 'lastRevision'>
     return {
       ...spec,
       retry: 0,
@@ -263,29 +255,24 @@ export const groupStatechart = defineStatechart<GroupContext>({
     ...watcherInstructions,
     revert,
     announceDeclared: ({ name, sets, policy }) => emit('group.declared', { group: name, sets, policy }),
-    spawnRollout: ({ name, candidate, nodes, offline, programs }, { plan, job, kind }: RollEvent) => ({
-      do: 'spawn',
-      address: rolloutAddress(name, candidate?.revision ?? 0),
-      input: {
+    spawnRollout: ({ name, candidate, nodes, offline, programs }, { plan, job, kind }: RollEvent) =>
+      spawn(rolloutAddress(name, candidate?.revision ?? 0), {
         group: name,
         revision: candidate?.revision ?? 0,
         digest: plan.digest,
         ...(plan.variants && { bundles: bundleDigests(plan) }),
         kind,
         job,
-        policy: plan.policy as unknown as CborValue,
+        policy: plan.policy,
         nodes,
         offline,
         ...(programs === undefined ? {} : { programs: { ...programs } }),
-      },
-    }),
-    spawnRestore: ({ name, committed, nodes, offline, programs }) => ({
-      do: 'spawn',
-      address: rolloutAddress(name, committed?.revision ?? 0),
-      input: {
+      }),
+    spawnRestore: ({ name, committed, nodes, offline, programs }) =>
+      spawn(rolloutAddress(name, committed?.revision ?? 0), {
         group: name,
         revision: committed?.revision ?? 0,
-        digest: committed?.digest ?? '',
+        digest: committed?.digest ?? ('' as Digest),
         ...(committed?.variants && { bundles: bundleDigests(committed) }),
         kind: 'restore',
         job: committed?.job ?? '',
@@ -293,8 +280,7 @@ export const groupStatechart = defineStatechart<GroupContext>({
         nodes,
         offline,
         ...(programs === undefined ? {} : { programs: { ...programs } }),
-      },
-    }),
+      }),
     supersede: ({ name, superseded }) =>
       superseded === null ? [] : send(rolloutAddress(name, superseded), { type: 'SUPERSEDED' }),
     announceCommitted: ({ name, committed }) =>
@@ -311,10 +297,10 @@ export const groupStatechart = defineStatechart<GroupContext>({
         node,
         before: before && { ...before },
         after: after && { ...after },
-      }
+      } as const
       return [candidate?.revision, tracked]
         .filter(revision => revision !== undefined && revision !== null)
-        .map(revision => send(rolloutAddress(name, revision), event as never))
+        .map(revision => send(rolloutAddress(name, revision), event))
     },
     undo: (context, { reason }: On<GroupEvent, 'UNDO'>) => undoRollout(context, reason),
     undoForRollback: context => undoRollout(context, 'rolled-back'),

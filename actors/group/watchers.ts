@@ -2,7 +2,7 @@
 
 import { waitAddress } from '../vocabulary/addresses.ts'
 import type { GroupStatus } from '../vocabulary/group-order.ts'
-import { type ActorEvent, type Instruction, send } from '../vocabulary/instruction.ts'
+import { type Instruction, send } from '../vocabulary/instruction.ts'
 import { layersDigest } from '../vocabulary/layering.ts'
 import type { On } from '../vocabulary/statechart.ts'
 import type { GroupContext, GroupEvent } from './context.ts'
@@ -40,7 +40,7 @@ function notify(
     pins: committed?.pins ?? {},
     layers: committed && layersDigest(committed),
   }
-  const event = { type: 'GROUP_STATUS', ...status } as unknown as ActorEvent
+  const event = { type: 'GROUP_STATUS', ...status } as const
   return watchers.map(watcher => send(waitAddress(watcher), event))
 }
 

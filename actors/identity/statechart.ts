@@ -6,7 +6,7 @@ export interface IdentityContext {
 }
 
 /** A public key that authenticates a node. Removing the node deletes the identity. An unknown key has no access. */
-export const identityStatechart = defineStatechart<IdentityContext>({
+export const identityStatechart = defineStatechart<IdentityContext>()({
   kind: 'identity',
   name: 'identity@1',
   initialContext: input => input as unknown as IdentityContext,

@@ -1,7 +1,7 @@
+import type { InputOf } from '../vocabulary/instruction.ts'
 import type { Address } from '../vocabulary/address.ts'
 import type { Digest } from '../vocabulary/canonical/digest.ts'
-import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
-import type { GroupPlan, GroupOutcome } from '../vocabulary/group-plan.ts'
+import type { GroupPlan, GroupOutcome, RestoredContent } from '../vocabulary/group-plan.ts'
 import type { Revision } from '../vocabulary/revision.ts'
 import type { GroupOrder } from '../vocabulary/group-order.ts'
 
@@ -74,7 +74,7 @@ export interface RestoredVersion {
 /** A ConfigSet version that a queued job declares once it runs, because its base version was rolled back. */
 export interface Redeclared {
   readonly path: string
-  readonly declare: Readonly<Record<string, CborValue>>
+  readonly declare: Omit<InputOf<'configset'>, 'path' | 'by' | 'job'>
 }
 
 /**
@@ -155,6 +155,8 @@ export function plannedGroups({ plan, planned }: JobContext): readonly string[] 
   return planned ?? plan?.groups.map(({ group }) => group) ?? []
 }
 
+export type CancelMode = 'stop-after-current' | 'abort-and-observe'
+
 export type JobEvent =
   | { readonly type: 'ADMITTED' }
   | { readonly type: 'FROZEN' }
@@ -178,7 +180,7 @@ export type JobEvent =
   | { readonly type: 'REPLACED'; readonly by: string }
   | ({ readonly type: 'STACK_ENDED' } & StackOutcome)
   | { readonly type: 'LOGGED'; readonly part: LogPart }
-  | { readonly type: 'CANCEL'; readonly mode: 'stop-after-current' | 'abort-and-observe' }
+  | { readonly type: 'CANCEL'; readonly mode: CancelMode }
 
 /** The initial input of a job. `plan` is null if it could not be compiled yet. */
 export interface JobInput extends Pick<
@@ -202,7 +204,16 @@ export interface JobInput extends Pick<
   | 'plan'
 > {
   /** The content that a rollback restores. Null rolls back the rollout in progress. */
-  readonly restore?: CborValue
+  readonly restore?: RestoredContent | null
+}
+
+declare module '../vocabulary/instruction.ts' {
+  interface Events {
+    readonly job: JobEvent
+  }
+  interface Inputs {
+    readonly job: JobInput
+  }
 }
 
 /** Counts of a job's groups by outcome. */

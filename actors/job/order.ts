@@ -1,12 +1,12 @@
 // The job's side of ordered rollouts. A `wait` actor holds back each group that comes after others.
 
 import { CLUSTER, groupAddress, waitAddress } from '../vocabulary/addresses.ts'
-import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
 import type { GroupOrder } from '../vocabulary/group-order.ts'
-import { type Instruction, send, spawn } from '../vocabulary/instruction.ts'
+import { type InputOf, type Instruction, send, spawn } from '../vocabulary/instruction.ts'
 import type { On } from '../vocabulary/statechart.ts'
 import { type JobContext, type JobEvent, type JobOutcome, outcomeIn, withOutcome } from './context.ts'
 
+type RollKind = InputOf<'wait'>['kind']
 type Ended = On<JobEvent, 'GROUP_ENDED'>
 type Waiting = On<JobEvent, 'GROUP_WAITING'>
 
@@ -23,7 +23,7 @@ export function orderIn({ plan }: JobContext, group: string): GroupOrder | undef
 /** Sends an event to the waits of the groups that have not started. */
 export function toWaits(
   context: Pick<JobContext, 'id' | 'plan' | 'outcomes'>,
-  event: { readonly type: string; readonly reason?: string },
+  event: { readonly type: 'STOP'; readonly reason: string } | { readonly type: 'DISMISS' },
 ): Instruction[] {
   return unstarted(context).map(({ group }) => send(waitAddress(group), { ...event, job: context.id }))
 }
@@ -59,12 +59,14 @@ export const orderUpdates = {
 export const orderInstructions = {
   /** Starts the rollouts that come after no other group, and a wait for each of the rest. */
   tellRoll(context: JobContext): readonly Instruction[] {
-    const { id: job, kind, plan: whole } = context
-    return (whole?.groups ?? []).map(one => {
-      const [order, plan] = [orderIn(context, one.group), one as unknown as CborValue]
+    const { id: job, plan: whole } = context
+    // A `deploy` or `delete-group` job has no rollouts.
+    const kind = context.kind as RollKind
+    return (whole?.groups ?? []).map(plan => {
+      const order = orderIn(context, plan.group)
       return order === undefined
-        ? send(groupAddress(one.group), { type: 'ROLL', job, kind, plan })
-        : spawn(waitAddress(one.group), { ...order, job, kind, plan })
+        ? send(groupAddress(plan.group), { type: 'ROLL', job, kind, plan })
+        : spawn(waitAddress(plan.group), { ...order, job, kind, plan })
     })
   },
   /** An upstream group that is not part of the job counts as unchanged. */

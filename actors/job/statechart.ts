@@ -1,6 +1,5 @@
 import { configSetAddress } from '../vocabulary/address.ts'
 import { CLUSTER, groupAddress, lockAddress, stackAddress } from '../vocabulary/addresses.ts'
-import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
 import { defineStatechart, type On, type Stamped } from '../vocabulary/statechart.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
 import { emit, type Stamp, send } from '../vocabulary/instruction.ts'
@@ -24,19 +23,18 @@ export const JOBS_KEPT_MAX = 2_000
 /** Maximum number of times that a job recompiles after a concurrent change to a group. The job then fails. */
 const STALE_MAX = 16
 
-type Context = JobContext & { readonly restore: CborValue | undefined }
+type Context = JobContext & { readonly restore: JobInput['restore'] }
 
 /**
  * Tracks a change from acceptance to completion. The job acquires locks in name order, compiles a plan, passes the
  * freeze barrier and runs one rollout per group. It succeeds, fails or is canceled. While it waits, its state shows
  * why.
  */
-export const jobStatechart = defineStatechart<Context>({
+export const jobStatechart = defineStatechart<Context>()({
   kind: 'job',
   name: 'job@2',
   retain: JOBS_KEPT_MAX,
-  initialContext(input, at) {
-    const initial = input as unknown as JobInput
+  initialContext(initial, at) {
     return {
       // Keep the spread after this member. After a leading spread, Node 20 takes microseconds for each added member.
       held: 0,
@@ -341,5 +339,5 @@ export const jobStatechart = defineStatechart<Context>({
 })
 
 function finalActions(state: string) {
-  return ['noteFinished', 'releaseLocks', { type: 'announceEnded', params: { state } }]
+  return ['noteFinished', 'releaseLocks', { type: 'announceEnded', params: { state } }] as const
 }

@@ -25,7 +25,7 @@ export interface KeyContext {
  * An API key of a user or service. Expiry depends on the wall clock, so it is checked when the key is used. The root
  * key is stored in the cluster actor instead.
  */
-export const keyStatechart = defineStatechart<KeyContext>({
+export const keyStatechart = defineStatechart<KeyContext>()({
   kind: 'key',
   name: 'key@1',
   retain: KEYS_KEPT_MAX,

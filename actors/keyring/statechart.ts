@@ -33,7 +33,7 @@ type Held = On<KeyringEvent, 'HELD'>
  * it, and every member encrypts with it before the old key is removed. Each phase is a journal record, so the rotation
  * resumes after a crash.
  */
-export const keyringStatechart = defineStatechart<KeyringContext>({
+export const keyringStatechart = defineStatechart<KeyringContext>()({
   kind: 'keyring',
   name: 'keyring@1',
   initialContext: (_, at) => ({ generation: 1, sinceMs: at.wallMs, by: 'system', owed: false }),
@@ -80,5 +80,5 @@ function next(phase: KeyringPhase) {
     guard: { type: 'isOfPhase', params: { to: phase } },
     target: phase,
     actions: ['noteHeld', 'announceHeld'],
-  }
+  } as const
 }

@@ -1,5 +1,5 @@
 import { jobAddress } from '../vocabulary/addresses.ts'
-import { defineStatechart } from '../vocabulary/statechart.ts'
+import { defineStatechart, type On } from '../vocabulary/statechart.ts'
 import { send } from '../vocabulary/instruction.ts'
 
 export interface LockContext {
@@ -13,17 +13,27 @@ export interface LockContext {
   readonly queue: readonly string[]
 }
 
-interface ByJob {
-  readonly job: string
-  readonly at: { readonly timeMs: number }
+type LockEvent =
+  | { readonly type: 'ACQUIRE'; readonly job: string }
+  | { readonly type: 'RELEASE'; readonly job: string }
+
+type ByJob = On<LockEvent, 'ACQUIRE' | 'RELEASE'>
+
+declare module '../vocabulary/instruction.ts' {
+  interface Events {
+    readonly lock: LockEvent
+  }
+  interface Inputs {
+    readonly lock: Pick<LockContext, 'resource'>
+  }
 }
 
 /** A fair lock on one resource, with a fencing token. Jobs acquire multiple locks in name order. */
-export const lockStatechart = defineStatechart<LockContext>({
+export const lockStatechart = defineStatechart<LockContext>()({
   kind: 'lock',
   name: 'lock@1',
   initialContext: (input, at) => ({
-    resource: (input as { readonly resource: string }).resource,
+    resource: input.resource,
     holder: null,
     sinceMs: at.timeMs,
     token: 0,

@@ -73,7 +73,7 @@ function groupsOf({ groups }: NodeContext): string[] {
 const BUSY = new Set(['staging', 'staged', 'activated'])
 
 /** A node, with two parallel regions: its lifecycle (join, sync, operate, react) and its journaled liveness. */
-export const nodeStatechart = defineStatechart<NodeContext>({
+export const nodeStatechart = defineStatechart<NodeContext>()({
   kind: 'node',
   name: 'node@1',
   retain: 1_000,
@@ -241,13 +241,13 @@ function to(liveness: LivenessState) {
     guard: { type: 'isTo', params: { to: liveness } },
     target: liveness,
     actions: ['noteSince', 'announce'],
-  }
+  } as const
 }
 
 function toOffline(liveness: LivenessState) {
-  return { ...to(liveness), actions: ['noteSince', 'announce', 'tellOffline'] }
+  return { ...to(liveness), actions: ['noteSince', 'announce', 'tellOffline'] } as const
 }
 
 function toOnline(liveness: LivenessState) {
-  return { ...to(liveness), actions: ['noteSince', 'announce', 'tellOnline'] }
+  return { ...to(liveness), actions: ['noteSince', 'announce', 'tellOnline'] } as const
 }

@@ -29,7 +29,7 @@ export interface Notice {
 type NoticeEvent = { readonly type: 'DELIVERED' } | { readonly type: 'UNDELIVERED'; readonly reason: string }
 
 /** Tracks one webhook notification until it is delivered or abandoned. */
-export const noticeStatechart = defineStatechart<Notice & { readonly id: string }>({
+export const noticeStatechart = defineStatechart<Notice & { readonly id: string }>()({
   kind: 'notice',
   name: 'notice@1',
   sinceFold: SINCE.notices,

@@ -46,7 +46,7 @@ interface Lock {
  * An SSO user. Tokens are verified before they reach this actor. It stores the facts that permissions derive from,
  * also between sessions, because an approval counts only while its author may still approve.
  */
-export const personStatechart = defineStatechart<PersonContext>({
+export const personStatechart = defineStatechart<PersonContext>()({
   kind: 'person',
   name: 'person@1',
   sinceFold: SINCE.people,

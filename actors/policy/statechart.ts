@@ -27,7 +27,7 @@ export interface DeclaredPolicyContext {
  * A declared policy: a name for a built-in statechart with its options. Running rollouts keep the definition that they
  * started with.
  */
-export const policyStatechart = defineStatechart<DeclaredPolicyContext>({
+export const policyStatechart = defineStatechart<DeclaredPolicyContext>()({
   kind: 'policy',
   name: 'policy@1',
   initialContext: (input, at) => ({

@@ -20,7 +20,7 @@ const receiptBase = {
 } as const
 
 /** Receipts from before fold version 3. Each has its own expiry timer. */
-export const timedReceiptStatechart = defineStatechart<ReceiptContext>({
+export const timedReceiptStatechart = defineStatechart<ReceiptContext>()({
   ...receiptBase,
   name: 'request@1',
   config: {
@@ -37,7 +37,7 @@ export const timedReceiptStatechart = defineStatechart<ReceiptContext>({
  * Stores an idempotency key, so that a retry after a lost response gets the original result. The `caller` actor evicts
  * it.
  */
-export const receiptStatechart = defineStatechart<ReceiptContext>({
+export const receiptStatechart = defineStatechart<ReceiptContext>()({
   ...receiptBase,
   name: 'request@2',
   sinceFold: SINCE.receiptsPerCaller,

@@ -50,7 +50,7 @@ type ReceiverEvent =
   | { readonly type: 'UNDELIVERED'; readonly reason: string }
 
 /** Tracks the notifications sent to one receiver. Only one is in flight at a time, so they arrive in order. */
-export const receiverStatechart = defineStatechart<ReceiverContext>({
+export const receiverStatechart = defineStatechart<ReceiverContext>()({
   kind: 'receiver',
   name: 'receiver@1',
   sinceFold: SINCE.alertReceivers,

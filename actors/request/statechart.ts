@@ -62,16 +62,16 @@ type Approved = Pick<Approval, 'digest'> & { readonly instead: readonly string[]
  */
 type EditEvent = Attributed & Wording & { readonly title?: string; readonly isAsWritten?: true }
 
-const announce = (as: string) => ({ type: 'announce', params: { as } })
-const SUBMIT = { target: 'pending-review', actions: ['rewrite', 'answer'] }
-const REJECT = { target: 'rejected', actions: ['dropApprovals', 'note', 'answer'] }
-const MOVED = { target: 'stale', actions: ['dropApprovals', 'note'] }
+const announce = (as: string) => ({ type: 'announce', params: { as } }) as const
+const SUBMIT = { target: 'pending-review', actions: ['rewrite', 'answer'] } as const
+const REJECT = { target: 'rejected', actions: ['dropApprovals', 'note', 'answer'] } as const
+const MOVED = { target: 'stale', actions: ['dropApprovals', 'note'] } as const
 /** Transitions shared by all non-final states. */
 const OPEN = {
   EDIT: { target: 'draft', actions: ['rewrite', 'answer'] },
   WITHDRAW: { target: 'withdrawn', actions: ['note', 'answer'] },
   FORCE: { target: 'published', actions: 'noteJob' },
-}
+} as const
 
 /** An event that can notify webhooks. Each webhook lists the events that it subscribes to. */
 interface NotifyingEvent extends Omit<Attributed, 'at'> {
@@ -127,7 +127,7 @@ function noticesOf(
  * A change request, which needs approvals before it is published. Each approval applies to one plan, and any change to
  * the plan revokes all approvals.
  */
-export const requestStatechart = defineStatechart<RequestContext>({
+export const requestStatechart = defineStatechart<RequestContext>()({
   kind: 'proposal',
   name: 'proposal@1',
   retain: REQUESTS_KEPT_MAX,

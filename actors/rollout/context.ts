@@ -59,3 +59,21 @@ export type RolloutEvent =
   | { readonly type: 'SUPERSEDED' }
   /** Requests that the last `ROLLOUT_TRACKED` report be sent again. */
   | { readonly type: 'RECALL' }
+
+export interface RolloutInput extends Pick<
+  RolloutContext,
+  'group' | 'revision' | 'digest' | 'bundles' | 'kind' | 'job' | 'policy'
+> {
+  readonly nodes: number
+  readonly offline: number
+  readonly programs?: Partial<Counts>
+}
+
+declare module '../vocabulary/instruction.ts' {
+  interface Events {
+    readonly rollout: RolloutEvent
+  }
+  interface Inputs {
+    readonly rollout: RolloutInput
+  }
+}

@@ -3,7 +3,7 @@ import { defineStatechart, type On } from '../vocabulary/statechart.ts'
 import { type Cohort, isOffered, isShort } from '../vocabulary/cohort.ts'
 import { NO_COUNTS, phaseFor, recount, recountProcesses } from '../vocabulary/counts.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
-import { emit, type Instruction, type Stamp, send } from '../vocabulary/instruction.ts'
+import { emit, type Instruction, type Stamp, send, spawn } from '../vocabulary/instruction.ts'
 import type { RolloutContext, RolloutEvent } from './context.ts'
 
 /** Maximum time that a job waits for restored content to settle. Slower nodes are counted in the `tracked` state. */
@@ -24,15 +24,12 @@ type SubEvent = On<RolloutEvent, 'SUB_CHANGED'>
  * Delivers one revision to the nodes of a group. The rollout counts node progress and executes its policy's intents,
  * but makes no decisions. After the commit, it keeps counting until the next revision commits.
  */
-export const rolloutStatechart = defineStatechart<RolloutContext>({
+export const rolloutStatechart = defineStatechart<RolloutContext>()({
   kind: 'rollout',
   name: 'rollout@2',
   retain: ROLLOUTS_KEPT_MAX,
   initialContext(input, at) {
-    const { nodes, offline, programs, ...initial } = input as unknown as Pick<
-      RolloutContext,
-      'group' | 'revision' | 'digest' | 'bundles' | 'kind' | 'job' | 'policy'
-    > & { readonly nodes: number; readonly offline: number; readonly programs?: object }
+    const { nodes, offline, programs, ...initial } = input
     const restored = initial.policy === null
     return {
       ...initial,
@@ -210,11 +207,9 @@ export const rolloutStatechart = defineStatechart<RolloutContext>({
     spawnPolicyRun: ({ group, revision, policy, counts, programs, cohort }) =>
       policy === null
         ? []
-        : {
-            do: 'spawn',
-            address: policyRunAddress(group, revision),
-            chart: policy.chart,
-            input: {
+        : spawn(
+            policyRunAddress(group, revision),
+            {
               group,
               revision,
               options: policy.options,
@@ -222,7 +217,8 @@ export const rolloutStatechart = defineStatechart<RolloutContext>({
               ...(programs === undefined ? {} : { programs: { ...programs } }),
               ...(cohort === undefined ? {} : { offers: cohort.offer }),
             },
-          },
+            policy.chart,
+          ),
     // Sends no facts during cohort selection, because the policy would advance without the next members.
     tellPolicy: ({ group, revision, counts, programs, cohort }) => {
       if (cohort !== undefined && cohort.askedSeq !== null) return []

@@ -36,7 +36,7 @@ export const whileIdle = {
     { guard: 'isSound', actions: ['noteLook', 'announceIdle'] },
   ],
   UNLOOKED: { guard: 'isSound', actions: ['announceUnlooked', 'noteUnlooked'] },
-}
+} as const
 
 export const driftCheckGuards = {
   isSound: isFullyApplied,

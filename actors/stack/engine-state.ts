@@ -9,7 +9,7 @@ export const inEveryState = {
   MIRRORED: { actions: 'noteState' },
   KEPT: { actions: 'noteKept' },
   UNMIRRORED: { actions: 'noteUnmirrored' },
-}
+} as const
 
 export const stateUpdates = {
   noteState: ({ newerState, lease }: StackContext, { state }: Event<'MIRRORED'>) => ({

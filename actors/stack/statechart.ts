@@ -40,19 +40,19 @@ const BEFORE_APPLY = {
     { target: 'choosing', actions: 'queue' },
   ],
   ABORT: { guard: 'isAboutOrder', target: 'choosing', actions: ['tellAborted', 'giveUp'] },
-}
+} as const
 
 /** A rejected state push leaves the deployment unchanged. */
 const ON_FAILURE = [
   { guard: 'isPush', target: 'choosing', actions: ['tellPushFailed', 'dropOrder'] },
   { target: 'choosing', actions: ['noteFailure', 'tellTrouble', 'dropOrder'] },
-]
+] as const
 
 /**
  * Runs the operations of one deployment: plan on a runner, approval gate, then apply of exactly that plan. An
  * interrupted apply is never repeated. Known results lead to a new plan, and unknown results wait for a user.
  */
-export const stackStatechart = defineStatechart<Context>({
+export const stackStatechart = defineStatechart<Context>()({
   kind: 'stack',
   name: 'stack@1',
   initialContext(input) {

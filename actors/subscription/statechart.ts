@@ -47,7 +47,7 @@ const INITIAL_STATUS: CountedNode = { offline: false, active: null, digest: null
  * One node's membership in one group, with its agent's last report. It converts reports and liveness events into
  * status changes, which the group and its rollouts count.
  */
-export const subscriptionStatechart = defineStatechart<SubscriptionContext>({
+export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
   kind: 'sub',
   name: 'sub@1',
   initialContext: (input, at) => ({
@@ -234,7 +234,7 @@ function report(phase: string) {
     guard: { type: 'isPhase', params: { phase } },
     target: `.${phase}`,
     actions: ['note', 'tellChange', 'noteTold', 'tellNode'],
-  }
+  } as const
 }
 
 function statusOf({ offline, active, digest, progress, programs, owes }: CountedNode): CountedNode {

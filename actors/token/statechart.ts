@@ -36,7 +36,7 @@ interface Redeem {
  * A join token. Expiry depends on the wall clock, so it is checked at redemption. Redemption is idempotent per (token,
  * key), so an agent can retry after a lost response.
  */
-export const tokenStatechart = defineStatechart<TokenContext>({
+export const tokenStatechart = defineStatechart<TokenContext>()({
   kind: 'token',
   name: 'token@1',
   retain: 1_000,

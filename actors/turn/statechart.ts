@@ -30,14 +30,14 @@ interface Ended {
   readonly isConflict: boolean
 }
 
-const endedAs = (outcome: Ended['outcome']) => ({ type: 'endedAs', params: { outcome } })
-const announce = (what: string) => ({ type: 'announce', params: { what } })
+const endedAs = (outcome: Ended['outcome']) => ({ type: 'endedAs', params: { outcome } }) as const
+const announce = (what: string) => ({ type: 'announce', params: { what } }) as const
 
 /**
  * One deployment's part in an offer upgrade. The actor is created in the record that starts the operation, and
  * receives the outcome in the record that finishes it. A crash therefore cannot repeat an operation or lose a failure.
  */
-export const turnStatechart = defineStatechart<TurnContext>({
+export const turnStatechart = defineStatechart<TurnContext>()({
   kind: 'turn',
   name: 'turn@1',
   initialContext(input) {

@@ -12,15 +12,15 @@ type Event<Type extends UpgradeEvent['type']> = On<UpgradeEvent, Type>
 /** The pause reason that a policy uses when a wave times out. */
 export const TIMED_OUT = 'progress-timeout'
 
-const BEGIN = { target: 'rolling', actions: 'begin' }
-const UNDO = { target: 'returning', actions: 'noteUndo' }
-const announce = (what: string) => ({ type: 'announce', params: { what } })
+const BEGIN = { target: 'rolling', actions: 'begin' } as const
+const UNDO = { target: 'returning', actions: 'noteUndo' } as const
+const announce = (what: string) => ({ type: 'announce', params: { what } }) as const
 
 /**
  * Rolls a new offer version out to its deployments, as a rollout does for a group. The `gradual` policy makes the
  * decisions. This statechart records the policy's intents and reports progress to it.
  */
-export const upgradeStatechart = defineStatechart<Context>({
+export const upgradeStatechart = defineStatechart<Context>()({
   kind: 'upgrade',
   name: 'upgrade@1',
   initialContext: (input, at) => initialUpgradeContext(input as unknown as UpgradePlan, 1, at),

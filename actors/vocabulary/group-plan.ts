@@ -15,6 +15,9 @@ export interface Content extends Bundled {
   readonly adopted?: Adopted
 }
 
+/** The content that a rollback restores, with the number that it had. */
+export type RestoredContent = Content & { readonly revision: Revision }
+
 /** Where an adopted bundle was committed, in a history that is missing from this journal. */
 export interface Adopted {
   readonly timeline: number

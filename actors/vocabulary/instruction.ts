@@ -47,12 +47,31 @@ export type Instruction =
   /** Postpones the timers of every actor under a prefix by the time elapsed since `sinceMs`. */
   | { readonly do: 'postpone'; readonly prefix: string; readonly sinceMs: number }
 
-export function send(to: Address, event: ActorEvent): Instruction {
-  return { do: 'tell', to, event }
+/** The events that each actor kind receives. An actor adds its kind with `declare module`. See `README.md`. */
+export interface Events {}
+
+/** The input that each actor kind is spawned with. An actor adds its kind as it does for `Events`. */
+export interface Inputs {}
+
+/** An address of unknown kind, such as a plain `Address`, accepts any event and any input. */
+export type EventOf<Kind extends string> = Kind extends keyof Events ? Events[Kind] : ActorEvent
+export type InputOf<Kind extends string> = Kind extends keyof Inputs ? Inputs[Kind] : CborValue
+
+/** With `expectsReply`, the kernel refuses the input if the actor does not handle the event. */
+export function send<Kind extends string>(
+  to: Address<Kind>,
+  event: NoInfer<EventOf<Kind>> & { readonly expectsReply?: boolean },
+): Instruction {
+  return { do: 'tell', to, event: event as ActorEvent }
 }
 
-export function spawn(address: Address, input: CborValue, chart?: string): Instruction {
-  return chart === undefined ? { do: 'spawn', address, input } : { do: 'spawn', address, input, chart }
+export function spawn<Kind extends string>(
+  address: Address<Kind>,
+  input: NoInfer<InputOf<Kind>>,
+  chart?: string,
+): Instruction {
+  const instruction = { do: 'spawn', address, input: input as CborValue } as const
+  return chart === undefined ? instruction : { ...instruction, chart }
 }
 
 export function emit(event: string, data: Readonly<Record<string, CborValue>>): Instruction {

@@ -1,34 +1,54 @@
 import type { Address } from './address.ts'
 import type { CborValue } from './canonical/cbor-value.ts'
-import type { Instruction, Stamp } from './instruction.ts'
+import type { EventOf, InputOf, Instruction, Stamp } from './instruction.ts'
+
+/** The names that a config may use. By default, it may use any. */
+export interface ConfigNames {
+  readonly event: string
+  readonly guard: string
+  readonly action: string
+  readonly delay: string
+}
 
 /** A reference to a guard or action by name, with optional constant parameters. */
-export type NamedRef =
-  | string
-  | { readonly type: string; readonly params?: Readonly<Record<string, CborValue>> }
+export type NamedRef<Name extends string = string> =
+  | Name
+  | { readonly type: Name; readonly params?: Readonly<Record<string, CborValue>> }
 
-export interface TransitionConfig {
+type Actions<Names extends ConfigNames> = NamedRef<Names['action']> | readonly NamedRef<Names['action']>[]
+
+export interface TransitionConfig<Names extends ConfigNames = ConfigNames> {
   readonly target?: string | readonly string[]
-  readonly guard?: NamedRef
-  readonly actions?: NamedRef | readonly NamedRef[]
+  readonly guard?: NamedRef<Names['guard']>
+  readonly actions?: Actions<Names>
   readonly reenter?: boolean
   readonly description?: string
 }
 
-type Transitions = string | TransitionConfig | readonly TransitionConfig[]
+export type Transitions<Names extends ConfigNames = ConfigNames> =
+  | string
+  | TransitionConfig<Names>
+  | readonly TransitionConfig<Names>[]
+
+/** A table with some of the keys. The case without keys is separate, because the type `{}` accepts any object. */
+type Table<Key extends string, Value> = [Key] extends [never]
+  ? Readonly<Record<string, never>>
+  : string extends Key
+    ? Readonly<Record<string, Value>>
+    : { readonly [Name in Key]?: Value }
 
 /**
  * A state of a statechart. This is the plain-data subset of XState's machine config: no functions, invokes or history.
  */
-export interface StateConfig {
+export interface StateConfig<Names extends ConfigNames = ConfigNames> {
   readonly type?: 'parallel' | 'final'
   readonly initial?: string
-  readonly states?: Readonly<Record<string, StateConfig>>
-  readonly on?: Readonly<Record<string, Transitions>>
-  readonly after?: Readonly<Record<string, Transitions>>
-  readonly always?: Transitions
-  readonly entry?: NamedRef | readonly NamedRef[]
-  readonly exit?: NamedRef | readonly NamedRef[]
+  readonly states?: Readonly<Record<string, StateConfig<Names>>>
+  readonly on?: Table<Names['event'], Transitions<Names>>
+  readonly after?: Table<Names['delay'], Transitions<Names>>
+  readonly always?: Transitions<Names>
+  readonly entry?: Actions<Names>
+  readonly exit?: Actions<Names>
   readonly description?: string
 }
 
@@ -78,7 +98,35 @@ export interface Statechart<Context> {
 /** A statechart with its context type erased. The registry passes it only its own contexts. */
 export type AnyStatechart = Statechart<never>
 
-/** Type-checks a statechart and erases its context type, so that the registry can store all kinds together. */
-export function defineStatechart<Context>(chart: Statechart<Context>): AnyStatechart {
-  return chart as unknown as AnyStatechart
+/**
+ * Type-checks a statechart and erases its types, so that the registry can store all kinds together. `kind` selects the
+ * events and the input. The config may name only the keys of `guards`, `updates`, `instructions` and `delays`.
+ *
+ * It takes two calls, because TypeScript infers no type argument in a call that states one.
+ */
+export function defineStatechart<Context>() {
+  return <
+    Kind extends string,
+    GuardName extends string,
+    UpdateName extends string,
+    InstructionName extends string,
+    DelayName extends string = never,
+  >(
+    chart: Pick<AnyStatechart, 'name' | 'sinceFold' | 'retain'> & {
+      readonly kind: Kind
+      readonly initialContext: (input: NoInfer<InputOf<Kind>>, at: Stamp, self: Address) => Context
+      readonly config: NoInfer<
+        StateConfig<{
+          event: EventOf<Kind>['type']
+          guard: GuardName
+          action: UpdateName | InstructionName
+          delay: DelayName
+        }>
+      >
+      readonly guards: Readonly<Record<GuardName, Guard<Context>>>
+      readonly updates: Readonly<Record<UpdateName, Update<Context>>>
+      readonly instructions: Readonly<Record<InstructionName, Instruct<Context>>>
+      readonly delays?: Readonly<Record<DelayName, (context: Context) => number>>
+    },
+  ): AnyStatechart => chart as unknown as AnyStatechart
 }

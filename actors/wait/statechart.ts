@@ -1,5 +1,4 @@
 import { groupAddress, jobAddress } from '../vocabulary/addresses.ts'
-import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
 import type { GroupOutcome, GroupPlan } from '../vocabulary/group-plan.ts'
 import type { GroupOrder, GroupStatus, Upstream } from '../vocabulary/group-order.ts'
 import { emit, type Instruction, send } from '../vocabulary/instruction.ts'
@@ -8,7 +7,7 @@ import { defineStatechart, type On } from '../vocabulary/statechart.ts'
 
 export interface WaitInput extends GroupOrder {
   readonly job: string
-  readonly kind: string
+  readonly kind: 'apply' | 'retry' | 'rollback'
   readonly plan: GroupPlan
 }
 
@@ -43,7 +42,9 @@ type WaitEvent =
       readonly outcome: GroupOutcome
     }
   | { readonly type: 'STOP'; readonly job: string; readonly reason: string }
-  | { readonly type: 'START' | 'DISMISS'; readonly job: string }
+  | { readonly type: 'START'; readonly job: string }
+  | { readonly type: 'DISMISS'; readonly job: string }
+  | { readonly type: 'SKIP' }
 
 type Status = On<WaitEvent, 'GROUP_STATUS'>
 type Ended = On<WaitEvent, 'UPSTREAM_ENDED'>
@@ -51,17 +52,26 @@ type Ended = On<WaitEvent, 'UPSTREAM_ENDED'>
 const ON_STATUS = [
   { guard: 'isBadStatus', target: 'ended', actions: 'reportBadStatus' },
   { actions: 'noteStatus' },
-]
+] as const
+
+declare module '../vocabulary/instruction.ts' {
+  interface Events {
+    readonly wait: WaitEvent
+  }
+  interface Inputs {
+    readonly wait: WaitInput
+  }
+}
 
 /**
  * Holds back one group of a job until its upstream groups have run the change for the soak time. The job keeps the
  * group's lock meanwhile, so a group has at most one wait.
  */
-export const waitStatechart = defineStatechart<WaitContext>({
+export const waitStatechart = defineStatechart<WaitContext>()({
   kind: 'wait',
   name: 'wait@1',
   sinceFold: 15,
-  initialContext: input => ({ finished: [], ready: [], soakedMs: 0, ...(input as unknown as WaitInput) }),
+  initialContext: input => ({ finished: [], ready: [], soakedMs: 0, ...input }),
   config: {
     initial: 'checking',
     on: {
@@ -156,7 +166,7 @@ export const waitStatechart = defineStatechart<WaitContext>({
     announceSoak: ({ job, group, soakMs }) => emit('rollout.soaking', { group, job, soakMs }),
     reportDue: ({ job, group }) => send(jobAddress(job), { type: 'GROUP_DUE', group }),
     startRollout: ({ job, group, kind, plan }) =>
-      send(groupAddress(group), { type: 'ROLL', job, kind, plan: plan as unknown as CborValue }),
+      send(groupAddress(group), { type: 'ROLL', job, kind, plan }),
     reportStop: (context, { reason }: On<WaitEvent, 'STOP'>) => stopped(context, reason),
     reportBadStatus: (context, status: Status) => stopped(context, problemOf(context, status) ?? ''),
     reportFailure: (context, { group, outcome }: Ended) =>

@@ -23,12 +23,13 @@ function statechartOfMachine(
   machine: StateConfig,
   defaults: PolicyDefinition['defaults'] = {},
 ): AnyStatechart {
-  return defineStatechart<PolicyContext>({
+  return defineStatechart<PolicyContext>()({
     kind: 'policy-run',
     name,
     retain: POLICY_RUNS_KEPT_MAX,
     initialContext: input => input as unknown as PolicyContext,
-    config: machine,
+    // `check-machine.ts` validates the names of a policy.
+    config: machine as never,
     guards: policyGuards,
     updates: {
       observe,

@@ -65,3 +65,15 @@ export type PolicyEvent =
   | { readonly type: 'RESUME' }
   | { readonly type: 'PROMOTE' }
   | { readonly type: 'ABORT' }
+
+declare module '../../actors/vocabulary/instruction.ts' {
+  interface Events {
+    readonly 'policy-run': PolicyEvent
+  }
+  interface Inputs {
+    readonly 'policy-run': Pick<
+      PolicyContext,
+      'group' | 'revision' | 'steers' | 'options' | 'counts' | 'programs' | 'offers'
+    >
+  }
+}

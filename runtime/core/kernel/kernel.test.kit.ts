@@ -22,7 +22,7 @@ interface TextEvent {
 }
 
 /** A test actor that counts, relays messages, spawns children, queues effects and throws on request. */
-export const tallyStatechart = defineStatechart<Tally>({
+export const tallyStatechart = defineStatechart<Tally>()({
   kind: 'tally',
   name: 'tally@1',
   retain: 2,
@@ -83,7 +83,7 @@ export const tallyStatechart = defineStatechart<Tally>({
 })
 
 /** A test actor with a one-minute deadline that events can cancel or restart. */
-const ovenStatechart = defineStatechart<{ readonly done: number; readonly minutes: number }>({
+const ovenStatechart = defineStatechart<{ readonly done: number; readonly minutes: number }>()({
   kind: 'oven',
   name: 'oven@1',
   initialContext: input => ({ done: 0, minutes: Number(input ?? 1) }),

@@ -20,7 +20,7 @@ interface Seen {
 }
 
 function statechart(config: Statechart<Seen>['config'], more: Partial<Statechart<Seen>> = {}) {
-  return defineStatechart<Seen>({
+  return defineStatechart<Seen>()({
     kind: 'thing',
     name: 'thing@1',
     config,

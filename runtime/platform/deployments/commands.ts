@@ -1,6 +1,7 @@
 import type { StackContext, StackEvent } from '../../../actors/stack/context.ts'
 import { addressNamed } from '../../../actors/vocabulary/address.ts'
 import { CLUSTER, jobAddress, stackAddress } from '../../../actors/vocabulary/addresses.ts'
+import type { LogPart } from '../../../actors/job/context.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { type ActorEvent, send, type Instruction, spawn } from '../../../actors/vocabulary/instruction.ts'
@@ -55,7 +56,7 @@ export function stackFactsCommand(applyDeclare: CommandHandler): CommandHandler 
     return {
       ...(audit && { audit }),
       instructions: [
-        ...logged.map(job => send(jobAddress(job), { type: 'LOGGED', part })),
+        ...logged.map(job => send(jobAddress(job), { type: 'LOGGED', part: part as LogPart })),
         ...(outputs?.instructions ?? []),
         ...events.map(event => send(stackAddress(path), event as unknown as ActorEvent)),
       ],

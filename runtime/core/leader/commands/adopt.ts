@@ -1,7 +1,6 @@
 import type { ReportedRevision } from '../../../../actors/group/context.ts'
 import type { JobInput } from '../../../../actors/job/context.ts'
 import { CLUSTER, groupAddress } from '../../../../actors/vocabulary/addresses.ts'
-import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
 import { send } from '../../../../actors/vocabulary/instruction.ts'
 import type { Generation, Revision } from '../../../../actors/vocabulary/revision.ts'
 import { contextOf } from '../../kernel/actor-record.ts'
@@ -54,7 +53,7 @@ export const adoptCommand: CommandHandler = (view, input) => {
     reply: true,
     instructions: [
       send(address, { type: 'SHOWN', shown, highest }),
-      send(address, { type: 'ROLLBACK', job: '', to: to as unknown as CborValue, outcome: 'rolled-back' }),
+      send(address, { type: 'ROLLBACK', job: '', to, outcome: 'rolled-back' }),
       ...acceptJob(view, job),
     ],
   }

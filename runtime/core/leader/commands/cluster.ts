@@ -1,8 +1,8 @@
-import type { AccessMode } from '../../../../actors/cluster/statechart.ts'
+import type { AccessMode, ClaimRole } from '../../../../actors/cluster/statechart.ts'
 import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { CLUSTER } from '../../../../actors/vocabulary/addresses.ts'
 import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
-import { emit, spawn, send } from '../../../../actors/vocabulary/instruction.ts'
+import { emit, type InputOf, spawn, send } from '../../../../actors/vocabulary/instruction.ts'
 import { type Address, configSetAddress, kindOf } from '../../../../actors/vocabulary/address.ts'
 import { accessOf } from '../../governance/access.ts'
 import { effectDoneCommand, timerDueCommand } from '../../kernel/fold.ts'
@@ -25,9 +25,9 @@ export const bootstrapCommand: CommandHandler = (view, input, _, { foldVersion }
   if (view.get(CLUSTER) !== undefined) return { instructions: [] }
   const audit: Audit = { action: 'cluster.bootstrap', resource: CLUSTER, detail: {} }
   // The first claim precedes the cluster actor, which records claims.
-  const event = { type: 'BEGAN', ...accessIn(input, foldVersion) }
+  const event = { type: 'BEGAN', ...accessIn(input, foldVersion) } as const
   const started = foldVersion < SINCE.takeOver ? [] : [send(CLUSTER, event)]
-  return { audit, instructions: [spawn(CLUSTER, input.body), ...started] }
+  return { audit, instructions: [spawn(CLUSTER, input.body as unknown as InputOf<'cluster'>), ...started] }
 }
 
 /**
@@ -39,7 +39,7 @@ export const claimCommand: CommandHandler = (view, input, _, { timeline, epoch, 
   if (foldVersion < SINCE.freezeStopsDeadlines) return { instructions: [claimed] }
   const instructions = [claimed, send(CLUSTER, { type: 'CLAIMED' })]
   if (foldVersion < SINCE.takeOver) return { instructions }
-  const { role } = input.body as { readonly role?: string }
+  const { role } = input.body as { readonly role?: ClaimRole }
   const mode = accessIn(input, foldVersion)
   instructions.push(send(CLUSTER, { type: 'BEGAN', ...(role === undefined ? {} : { role }), ...mode }))
   const isChanged =
@@ -113,7 +113,7 @@ export const timerCommand: CommandHandler = (view, input, at, position) => {
     : timerDueCommand(view, input, at, position)
 }
 
-function clusterEventCommand(action: string, type: string): CommandHandler {
+function clusterEventCommand(action: string, type: 'FREEZE' | 'THAW'): CommandHandler {
   return (_, input) => ({
     audit: { action, resource: CLUSTER, detail: {} },
     // A repeated freeze is a no-op, not an error.

@@ -33,8 +33,8 @@ export interface SetChange {
   readonly base: number
   /** Null deletes the path. */
   readonly declare: {
-    readonly digest: string
-    readonly versions: string
+    readonly digest: Digest
+    readonly versions: Digest
     readonly keys: number
     readonly sizeBytes: number
     readonly labels: Readonly<Record<string, string>>

@@ -6,7 +6,6 @@ import {
   lockAddress,
   policyAddress,
 } from '../../../../actors/vocabulary/addresses.ts'
-import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
 import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
 import { type Instruction, spawn, type Stamp, send } from '../../../../actors/vocabulary/instruction.ts'
 import { firstOf } from '../../../lib/ports/first-of.ts'
@@ -157,7 +156,7 @@ export function acceptJob(view: StateView, job: JobInput): Instruction[] {
     ...job.locks
       .filter(resource => view.get(lockAddress(resource)) === undefined)
       .map(resource => spawn(lockAddress(resource), { resource })),
-    spawn(jobAddress(job.id), { ...job, plan: job.plan && unpackPlan(job.plan) } as unknown as CborValue),
+    spawn(jobAddress(job.id), { ...job, plan: job.plan && unpackPlan(job.plan) }),
   ]
 }
 

@@ -4,11 +4,11 @@ import {
   policyRunAddress,
   rolloutAddress,
 } from '../../../../actors/vocabulary/addresses.ts'
-import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { RestoredContent } from '../../../../actors/vocabulary/group-plan.ts'
 import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
 import { type Stamp, send } from '../../../../actors/vocabulary/instruction.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
-import type { JobInput } from '../../../../actors/job/context.ts'
+import type { CancelMode, JobInput } from '../../../../actors/job/context.ts'
 import { type ActorRecord, contextAt, contextOf, isDone, isIn, valueOf } from '../../kernel/actor-record.ts'
 import type { Audit, CommandHandler, CommandResult } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -26,7 +26,7 @@ import { waitOf, stopWaits } from './waits.ts'
 export const controlCommand: CommandHandler = (view, input, at, position) => {
   const { group, action, seen, wave } = input.body as {
     group: string
-    action: string
+    action: 'pause' | 'resume' | 'promote' | 'abort'
     seen?: number
     wave?: number
   }
@@ -73,7 +73,7 @@ export const controlCommand: CommandHandler = (view, input, at, position) => {
   }
   return {
     audit,
-    instructions: [send(run, { type: action.toUpperCase(), expectsReply: true })],
+    instructions: [send(run, { type: action.toUpperCase() as Uppercase<typeof action>, expectsReply: true })],
     whenAccepted,
   }
 }
@@ -161,14 +161,14 @@ export const rollbackCommand: CommandHandler = (view, input, _, position) => {
   }
 }
 
-function contentOf(content: NonNullable<GroupContext['committed']>): CborValue {
+function contentOf(content: NonNullable<GroupContext['committed']>): RestoredContent {
   const { revision, digest, sizeBytes, sets, pins, adopted } = content
   const optional = { ...variantFields(content), ...(adopted && { adopted }) }
-  return { revision, digest, sizeBytes, sets, pins, ...optional } as unknown as CborValue
+  return { revision, digest, sizeBytes, sets, pins, ...optional }
 }
 
 export const cancelCommand: CommandHandler = (view, input, _, position) => {
-  const { job, mode } = input.body as { job: string; mode: string }
+  const { job, mode } = input.body as { job: string; mode: CancelMode }
   const audit: Audit = { action: 'job.cancel', resource: jobAddress(job), detail: { mode } }
   const settled = replayedResult(view, input, position)
   if (settled !== undefined) return settled

@@ -132,7 +132,7 @@ function startUpgrade(view: StateView, plan: UpgradePlan): Instruction {
 function control(
   view: StateView,
   record: ActorRecord<'upgrade'>,
-  action: UpgradeAction,
+  action: Exclude<UpgradeAction, 'start' | 'retry'>,
   by: string,
   text: StoredText,
 ): Instruction {
@@ -145,7 +145,7 @@ function control(
   // The policy is already paused, but would resume automatically.
   if (action === 'pause' && !acceptsEvent(view, record, 'PAUSE'))
     return send(record.address, { type: 'HOLD', reason: `paused by ${by}` })
-  return send(policyRunOf(contextOf(record)), { type: action.toUpperCase() })
+  return send(policyRunOf(contextOf(record)), { type: action.toUpperCase() as Uppercase<typeof action> })
 }
 
 function acceptsEvent(view: StateView, record: ActorRecord<'upgrade'>, event: string): boolean {

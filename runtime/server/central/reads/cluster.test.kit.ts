@@ -175,7 +175,7 @@ export class TestCluster {
       onFailure: 'keep',
       locks: input.kind === 'rollback' ? [] : input.groups.map(group => `group/${group}`),
     }
-    const instructions: Instruction[] = [spawn(jobAddress(id), job as unknown as CborValue)]
+    const instructions: Instruction[] = [spawn(jobAddress(id), job)]
     const audit = { action: 'apply', resource: jobAddress(id), detail: {} }
     await this.leader.do({ instructions, blobs, audit })
     return id
