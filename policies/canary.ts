@@ -14,6 +14,7 @@ import {
 } from './kit/option-schemas.ts'
 import {
   ABORT,
+  allOf,
   checkFailed,
   rollBackIfInconclusive,
   PAUSE,
@@ -117,7 +118,7 @@ export const canary: PolicyDefinition = {
           tooManyFailed,
           checkFailed,
           {
-            guard: { type: 'and', params: { guards: [verdict('passed'), 'offered-baked'] } },
+            guard: allOf(verdict('passed'), 'offered-baked'),
             target: 'passed',
           },
           { guard: verdict('passed'), target: 'rebaking' },

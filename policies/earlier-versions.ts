@@ -13,15 +13,16 @@ import {
   tooManyFailed,
   verdict,
 } from './kit/shared-transitions.ts'
-import type { PolicyDefinition } from './vocabulary/policy-definition.ts'
+import type { PolicyDefinition, PolicyNames } from './vocabulary/policy-definition.ts'
 
-type States = Readonly<Record<string, StateConfig>>
+type State = StateConfig<PolicyNames>
+type States = Readonly<Record<string, State>>
 
 /** Derives a version with different states. `changed` replaces fields of a state, and null removes the state. */
 function withStates(
   policy: PolicyDefinition,
   version: number,
-  changed: Readonly<Record<string, StateConfig | null>>,
+  changed: Readonly<Record<string, State | null>>,
 ): PolicyDefinition {
   const kept = Object.entries(policy.machine.states ?? {}).filter(([name]) => changed[name] !== null)
   const states: States = Object.fromEntries(
@@ -36,7 +37,7 @@ function withTimeout(
   version: number,
   timeout: typeof progressTimeout,
 ): PolicyDefinition {
-  const states = Object.entries(policy.machine.states ?? {}).map(([name, state]): [string, StateConfig] => {
+  const states = Object.entries(policy.machine.states ?? {}).map(([name, state]): [string, State] => {
     const { always: _, ...paused } = state
     if (name === 'paused') return [name, paused]
     const after = Object.entries(state.after ?? {}).map(

@@ -28,8 +28,8 @@ import {
 import type { OptionProblem, PolicyDefinition } from './vocabulary/policy-definition.ts'
 
 const lastWave = { type: 'last-wave', params: { of: 'waves' } } as const
-const given = (name: string) => ({ type: 'option-given', params: { name } })
-const optionIs = (name: string, is: string) => ({ type: 'option-is', params: { name, is } })
+const given = (name: string) => ({ type: 'option-given', params: { name } }) as const
+const optionIs = (name: string, is: string) => ({ type: 'option-is', params: { name, is } }) as const
 /** The `silenceTimeout` value that disables it, so that `progressTimeout` applies. */
 const NO_SILENCE = '0s'
 /** Defaults of the options added in version 3 or later. */
@@ -38,7 +38,7 @@ const observes = { actions: 'observe' } as const
 const commonTransitions = { FACTS: observes, PAUSE, ABORT }
 
 /** Promotion skips every wait except one: the last wave must apply the candidate before the commit. */
-const PROMOTE = [{ guard: lastWave, target: 'recovering' }, { target: 'offering' }]
+const PROMOTE = [{ guard: lastWave, target: 'recovering' }, { target: 'offering' }] as const
 
 /** Rejects comparisons with control nodes, because the last wave leaves none. */
 function controlComparisonProblems(checks: CborValue): readonly OptionProblem[] {

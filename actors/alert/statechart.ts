@@ -63,6 +63,15 @@ export interface Delivery extends AlertContent {
 
 type Settled = On<AlertEvent, 'DELIVERED'> | On<AlertEvent, 'UNDELIVERED'>
 
+declare module '../vocabulary/instruction.ts' {
+  interface Events {
+    readonly alert: AlertEvent
+  }
+  interface Inputs {
+    readonly alert: AlertContent & { readonly targets: readonly string[] }
+  }
+}
+
 /**
  * An alert, from raise to clear. Each transition queues one effect per webhook (outbox pattern). An effect stays in
  * the state until it is delivered or abandoned. The actor stops once the alert has cleared and no effect is pending.
@@ -72,8 +81,7 @@ export const alertStatechart = defineStatechart<AlertContext & { readonly target
   name: 'alert@1',
   retain: ALERTS_KEPT_MAX,
   initialContext(input, at, self) {
-    const initial = input as unknown as AlertContent & { readonly targets: readonly string[] }
-    const { kind, subject, severity, summary, evidence, targets } = initial
+    const { kind, subject, severity, summary, evidence, targets } = input
     const id = restOf(self)
     return {
       kind,

@@ -19,6 +19,15 @@ export interface CallerContext {
 
 const nextGeneration = { target: 'asking', reenter: true, actions: ['turn', 'forgetOlder'] } as const
 
+declare module '../vocabulary/instruction.ts' {
+  interface Events {
+    readonly caller: { readonly type: 'REMEMBERED' }
+  }
+  interface Inputs {
+    readonly caller: Pick<CallerContext, 'principal'>
+  }
+}
+
 /**
  * Evicts one caller's oldest idempotency keys, so that a busy script cannot lock out other callers. Eviction drops a
  * whole generation, which costs one scan per thousands of calls and needs no timer per key.
@@ -27,7 +36,7 @@ export const callerStatechart = defineStatechart<CallerContext>()({
   kind: 'caller',
   name: 'caller@1',
   initialContext: input => ({
-    ...(input as { readonly principal: string }),
+    ...input,
     generation: 1,
     remembered: 0,
   }),

@@ -1,6 +1,6 @@
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../vocabulary/canonical/digest.ts'
-import { defineStatechart } from '../vocabulary/statechart.ts'
+import { defineStatechart, type On } from '../vocabulary/statechart.ts'
 import { creationAt, SINCE } from '../vocabulary/fold-version.ts'
 import { emit, type Stamp } from '../vocabulary/instruction.ts'
 
@@ -44,8 +44,17 @@ export interface DocumentContext {
 type Declared = Pick<DocumentContext, 'namespace' | 'labels' | 'spec'> &
   Pick<DocumentVersion, 'digest' | 'by' | 'job'>
 
-interface At {
-  readonly at: Stamp
+type DocumentEvent =
+  | ({ readonly type: 'DECLARE' } & Declared)
+  | ({ readonly type: 'DELETE' } & Pick<Declared, 'by' | 'job'>)
+
+declare module '../vocabulary/instruction.ts' {
+  interface Events {
+    readonly document: DocumentEvent
+  }
+  interface Inputs {
+    readonly document: Declared & Pick<DocumentContext, 'kind' | 'name'>
+  }
 }
 
 /** A resource without behaviour. It stores the latest declaration and the version history. */
@@ -53,8 +62,7 @@ export const documentStatechart = defineStatechart<DocumentContext>()({
   kind: 'document',
   name: DOCUMENT_STATECHART,
   initialContext(input, at) {
-    const { kind, name, namespace, labels, spec, digest, by, job } = input as unknown as Declared &
-      Pick<DocumentContext, 'kind' | 'name'>
+    const { kind, name, namespace, labels, spec, digest, by, job } = input
     const head = { version: 1, digest, deleted: false, atMs: at.wallMs, by, job, ...seqOf(kind, at) }
     return {
       kind,
@@ -83,7 +91,7 @@ export const documentStatechart = defineStatechart<DocumentContext>()({
   },
   guards: {},
   updates: {
-    advance: (context, { namespace, labels, spec, digest, by, job, at }: Declared & At) => ({
+    advance: (context, { namespace, labels, spec, digest, by, job, at }: On<DocumentEvent, 'DECLARE'>) => ({
       namespace,
       ...(context.head.deleted && namespace !== undefined && creationAt(at)),
       labels,
@@ -97,7 +105,7 @@ export const documentStatechart = defineStatechart<DocumentContext>()({
         ...seqOf(context.kind, at),
       }),
     }),
-    bury: (context, { by, job, at }: Pick<Declared, 'by' | 'job'> & At) => ({
+    bury: (context, { by, job, at }: On<DocumentEvent, 'DELETE'>) => ({
       labels: {},
       spec: {},
       ...pushVersion(context, { digest: context.head.digest, deleted: true, atMs: at.wallMs, by, job }),

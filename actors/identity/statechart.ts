@@ -5,11 +5,20 @@ export interface IdentityContext {
   readonly node: string
 }
 
+declare module '../vocabulary/instruction.ts' {
+  interface Events {
+    readonly identity: never
+  }
+  interface Inputs {
+    readonly identity: IdentityContext
+  }
+}
+
 /** A public key that authenticates a node. Removing the node deletes the identity. An unknown key has no access. */
 export const identityStatechart = defineStatechart<IdentityContext>()({
   kind: 'identity',
   name: 'identity@1',
-  initialContext: input => input as unknown as IdentityContext,
+  initialContext: input => input,
   config: { initial: 'known', states: { known: {} } },
   guards: {},
   updates: {},

@@ -21,6 +21,15 @@ export interface KeyContext {
   readonly by: string
 }
 
+declare module '../vocabulary/instruction.ts' {
+  interface Events {
+    readonly key: { readonly type: 'REVOKE' }
+  }
+  interface Inputs {
+    readonly key: Omit<KeyContext, 'createdAtMs'>
+  }
+}
+
 /**
  * An API key of a user or service. Expiry depends on the wall clock, so it is checked when the key is used. The root
  * key is stored in the cluster actor instead.
@@ -30,7 +39,7 @@ export const keyStatechart = defineStatechart<KeyContext>()({
   name: 'key@1',
   retain: KEYS_KEPT_MAX,
   initialContext: (input, at) => ({
-    ...(input as unknown as Omit<KeyContext, 'createdAtMs'>),
+    ...input,
     createdAtMs: at.wallMs,
   }),
   config: {

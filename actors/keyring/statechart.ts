@@ -28,6 +28,15 @@ type KeyringEvent =
 
 type Held = On<KeyringEvent, 'HELD'>
 
+declare module '../vocabulary/instruction.ts' {
+  interface Events {
+    readonly keyring: KeyringEvent
+  }
+  interface Inputs {
+    readonly keyring: Record<string, never>
+  }
+}
+
 /**
  * Rotates the gossip key in three phases. Every member can decrypt with the new key before any member encrypts with
  * it, and every member encrypts with it before the old key is removed. Each phase is a journal record, so the rotation

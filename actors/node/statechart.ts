@@ -1,7 +1,7 @@
 import type { NodeLabels } from '../vocabulary/node-labels.ts'
 import { identityAddress, subscriptionAddress } from '../vocabulary/addresses.ts'
 import { defineStatechart, type On } from '../vocabulary/statechart.ts'
-import { type ActorEvent, emit, type Instruction, spawn, send } from '../vocabulary/instruction.ts'
+import { emit, type EventOf, type Instruction, spawn, send } from '../vocabulary/instruction.ts'
 import type { NodeReport } from '../vocabulary/report.ts'
 import { creationAt } from '../vocabulary/fold-version.ts'
 
@@ -72,13 +72,22 @@ function groupsOf({ groups }: NodeContext): string[] {
 
 const BUSY = new Set(['staging', 'staged', 'activated'])
 
+declare module '../vocabulary/instruction.ts' {
+  interface Events {
+    readonly node: NodeEvent
+  }
+  interface Inputs {
+    readonly node: Pick<NodeContext, 'name' | 'key' | 'ephemeral'>
+  }
+}
+
 /** A node, with two parallel regions: its lifecycle (join, sync, operate, react) and its journaled liveness. */
 export const nodeStatechart = defineStatechart<NodeContext>()({
   kind: 'node',
   name: 'node@1',
   retain: 1_000,
   initialContext: (input, at) => ({
-    ...(input as { readonly name: string; readonly key: string }),
+    ...input,
     labels: {},
     platform: {},
     version: '',
@@ -196,9 +205,7 @@ export const nodeStatechart = defineStatechart<NodeContext>()({
   instructions: {
     announceJoined: context => emit('node.joined', { node: context.name, groups: groupsOf(context) }),
     passReport: ({ name }, { report }: On<NodeEvent, 'REPORT'>) =>
-      report.groups.map(one =>
-        send(subscriptionAddress(one.group, name), { type: 'REPORT', report: one as never }),
-      ),
+      report.groups.map(one => send(subscriptionAddress(one.group, name), { type: 'REPORT', report: one })),
     spawnSubscription: ({ name }, { group, selected }: On<NodeEvent, 'JOIN_GROUP'>) => [
       spawn(subscriptionAddress(group, name), {
         group,
@@ -232,7 +239,7 @@ export const nodeStatechart = defineStatechart<NodeContext>()({
   },
 })
 
-function sendToSubscriptions(context: NodeContext, event: ActorEvent): Instruction[] {
+function sendToSubscriptions(context: NodeContext, event: EventOf<'sub'>): Instruction[] {
   return groupsOf(context).map(group => send(subscriptionAddress(group, context.name), event))
 }
 

@@ -28,12 +28,21 @@ export interface Notice {
 
 type NoticeEvent = { readonly type: 'DELIVERED' } | { readonly type: 'UNDELIVERED'; readonly reason: string }
 
+declare module '../vocabulary/instruction.ts' {
+  interface Events {
+    readonly notice: NoticeEvent
+  }
+  interface Inputs {
+    readonly notice: Notice
+  }
+}
+
 /** Tracks one webhook notification until it is delivered or abandoned. */
 export const noticeStatechart = defineStatechart<Notice & { readonly id: string }>()({
   kind: 'notice',
   name: 'notice@1',
   sinceFold: SINCE.notices,
-  initialContext: (input, _, self) => ({ ...(input as unknown as Notice), id: restOf(self) }),
+  initialContext: (input, _, self) => ({ ...input, id: restOf(self) }),
   config: {
     initial: 'owed',
     states: {

@@ -1,4 +1,4 @@
-import { defineStatechart } from '../vocabulary/statechart.ts'
+import { defineStatechart, type On } from '../vocabulary/statechart.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
 import { emit } from '../vocabulary/instruction.ts'
 
@@ -30,16 +30,23 @@ export interface PersonContext {
 }
 
 /** `MET` reports that a user presented a token signed by the identity provider. */
-interface PersonEvent extends Pick<
-  PersonContext,
-  'subject' | 'fits' | 'issuedAtMs' | 'restsOnMs' | 'toldAtMs'
-> {
+interface Met extends Pick<PersonContext, 'subject' | 'fits' | 'issuedAtMs' | 'restsOnMs' | 'toldAtMs'> {
   readonly type: 'MET'
 }
 
-interface Lock {
-  readonly by: string
-  readonly at: { readonly wallMs: number }
+type PersonEvent =
+  | Met
+  | { readonly type: 'RENAMED'; readonly now: string }
+  | { readonly type: 'LOCK'; readonly by: string }
+  | { readonly type: 'ALLOW' }
+
+declare module '../vocabulary/instruction.ts' {
+  interface Events {
+    readonly person: PersonEvent
+  }
+  interface Inputs {
+    readonly person: PersonContext
+  }
 }
 
 /**
@@ -50,7 +57,7 @@ export const personStatechart = defineStatechart<PersonContext>()({
   kind: 'person',
   name: 'person@1',
   sinceFold: SINCE.people,
-  initialContext: input => input as unknown as PersonContext,
+  initialContext: input => input,
   config: {
     initial: 'known',
     states: {
@@ -75,7 +82,7 @@ export const personStatechart = defineStatechart<PersonContext>()({
   delays: { kept: () => USER_RETENTION_MS },
   guards: { isTold: ({ subject }) => subject !== undefined },
   updates: {
-    note: (before, { subject, fits, issuedAtMs, ...since }: PersonEvent) => {
+    note: (before, { subject, fits, issuedAtMs, ...since }: Met) => {
       // An update can set a context field but cannot remove it.
       const restsOnMs = since.restsOnMs ?? (before.restsOnMs === undefined ? undefined : issuedAtMs)
       const toldAtMs = since.toldAtMs ?? (before.toldAtMs === undefined ? undefined : issuedAtMs)
@@ -88,8 +95,12 @@ export const personStatechart = defineStatechart<PersonContext>()({
       }
     },
     forgetRights: () => ({ fits: [] }),
-    follow: (_, { now }: { readonly now: string }) => ({ now }),
-    lock: ({ locks = 0 }, { by, at }: Lock) => ({ locks: locks + 1, lockedBy: by, lockedAtMs: at.wallMs }),
+    follow: (_, { now }: On<PersonEvent, 'RENAMED'>) => ({ now }),
+    lock: ({ locks = 0 }, { by, at }: On<PersonEvent, 'LOCK'>) => ({
+      locks: locks + 1,
+      lockedBy: by,
+      lockedAtMs: at.wallMs,
+    }),
   },
   instructions: {
     announce: ({ name }, { type }: { readonly type: string }) =>

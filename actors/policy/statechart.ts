@@ -1,5 +1,5 @@
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
-import { defineStatechart, type StateConfig } from '../vocabulary/statechart.ts'
+import { defineStatechart, type On, type StateConfig } from '../vocabulary/statechart.ts'
 import { emit } from '../vocabulary/instruction.ts'
 import { creationAt } from '../vocabulary/fold-version.ts'
 
@@ -23,6 +23,19 @@ export interface DeclaredPolicyContext {
   readonly createdSeq?: number
 }
 
+type Declared = Omit<DeclaredPolicyContext, 'atMs' | 'createdSeq'>
+
+type DeclaredPolicyEvent = ({ readonly type: 'DECLARE' } & Declared) | { readonly type: 'DELETE' }
+
+declare module '../vocabulary/instruction.ts' {
+  interface Events {
+    readonly policy: DeclaredPolicyEvent
+  }
+  interface Inputs {
+    readonly policy: Declared
+  }
+}
+
 /**
  * A declared policy: a name for a built-in statechart with its options. Running rollouts keep the definition that they
  * started with.
@@ -31,7 +44,7 @@ export const policyStatechart = defineStatechart<DeclaredPolicyContext>()({
   kind: 'policy',
   name: 'policy@1',
   initialContext: (input, at) => ({
-    ...(input as unknown as DeclaredPolicyContext),
+    ...input,
     atMs: at.wallMs,
     ...creationAt(at),
   }),
@@ -50,15 +63,7 @@ export const policyStatechart = defineStatechart<DeclaredPolicyContext>()({
   },
   guards: {},
   updates: {
-    replace: (
-      _,
-      event: Pick<
-        DeclaredPolicyContext,
-        'namespace' | 'uses' | 'with' | 'machine' | 'unverified' | 'bounded' | 'digest' | 'by'
-      > & {
-        readonly at: { readonly wallMs: number }
-      },
-    ) => ({
+    replace: (_, event: On<DeclaredPolicyEvent, 'DECLARE'>) => ({
       namespace: event.namespace,
       uses: event.uses,
       with: event.with,

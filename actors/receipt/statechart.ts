@@ -13,11 +13,20 @@ export interface ReceiptContext {
 
 const receiptBase = {
   kind: 'request',
-  initialContext: (input: unknown) => input as ReceiptContext,
+  initialContext: (input: ReceiptContext) => input,
   guards: {},
   updates: {},
   instructions: {},
 } as const
+
+declare module '../vocabulary/instruction.ts' {
+  interface Events {
+    readonly request: never
+  }
+  interface Inputs {
+    readonly request: ReceiptContext
+  }
+}
 
 /** Receipts from before fold version 3. Each has its own expiry timer. */
 export const timedReceiptStatechart = defineStatechart<ReceiptContext>()({

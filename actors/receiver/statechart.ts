@@ -49,6 +49,15 @@ type ReceiverEvent =
   | { readonly type: 'DELIVERED' }
   | { readonly type: 'UNDELIVERED'; readonly reason: string }
 
+declare module '../vocabulary/instruction.ts' {
+  interface Events {
+    readonly receiver: ReceiverEvent
+  }
+  interface Inputs {
+    readonly receiver: null
+  }
+}
+
 /** Tracks the notifications sent to one receiver. Only one is in flight at a time, so they arrive in order. */
 export const receiverStatechart = defineStatechart<ReceiverContext>()({
   kind: 'receiver',

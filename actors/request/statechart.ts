@@ -1,7 +1,7 @@
 import { type Address, addressOf } from '../vocabulary/address.ts'
 import type { Digest } from '../vocabulary/canonical/digest.ts'
-import { defineStatechart } from '../vocabulary/statechart.ts'
-import { emit, type Instruction, spawn, type Stamp } from '../vocabulary/instruction.ts'
+import { defineStatechart, type On, type Stamped } from '../vocabulary/statechart.ts'
+import { emit, type InputOf, type Instruction, spawn } from '../vocabulary/instruction.ts'
 import { storedText } from '../vocabulary/stored-text.ts'
 
 /** Maximum number of closed change requests that stay readable. Older ones remain only in the journal. */
@@ -51,16 +51,15 @@ export interface RequestContext extends Wording {
 interface Attributed {
   readonly by: string
   readonly reason?: string | null
-  readonly at: { readonly wallMs: number }
 }
 
 /** `instead` lists the same user's earlier principals, whose approvals this one replaces. */
-type Approved = Pick<Approval, 'digest'> & { readonly instead: readonly string[] }
+type Approved = Pick<Approval, 'digest'> & { readonly instead: readonly string[]; readonly isEnough: boolean }
 /**
  * `isAsWritten` means that the sender submits without editing. The content may still differ, because central seals
  * values with the newest key.
  */
-type EditEvent = Attributed & Wording & { readonly title?: string; readonly isAsWritten?: true }
+type Edited = Wording & { readonly title?: string; readonly isAsWritten?: true }
 
 const announce = (as: string) => ({ type: 'announce', params: { as } }) as const
 const SUBMIT = { target: 'pending-review', actions: ['rewrite', 'answer'] } as const
@@ -74,8 +73,7 @@ const OPEN = {
 } as const
 
 /** An event that can notify webhooks. Each webhook lists the events that it subscribes to. */
-interface NotifyingEvent extends Omit<Attributed, 'at'> {
-  readonly at: Stamp
+interface Notifying extends Attributed {
   readonly notify?: readonly {
     readonly namespace: string
     readonly target: string
@@ -87,12 +85,12 @@ interface NotifyingEvent extends Omit<Attributed, 'at'> {
 
 function noticesOf(
   context: RequestContext,
-  { notify = [], isCrowded = false, by, at }: NotifyingEvent,
+  { notify = [], isCrowded = false, by, at }: Notifying & Stamped,
   as: string,
 ): Instruction[] {
   const { id, title, authors, reason, base, approvals, needed } = context
   const payload = {
-    event: as,
+    event: as as InputOf<'notice'>['event'],
     request: id,
     title,
     author: authors[0] ?? '',
@@ -123,6 +121,23 @@ function noticesOf(
     })
 }
 
+type RequestEvent = Notifying &
+  (
+    | ({ readonly type: 'EDIT' | 'SUBMIT' } & Edited)
+    | ({ readonly type: 'APPROVE' | 'ADD_APPROVAL' } & Approved)
+    | { readonly type: 'PUBLISH' | 'FORCE'; readonly job: string }
+    | { readonly type: 'REJECT' | 'WITHDRAW' | 'MOVED' }
+  )
+
+declare module '../vocabulary/instruction.ts' {
+  interface Events {
+    readonly proposal: RequestEvent
+  }
+  interface Inputs {
+    readonly proposal: Wording & Pick<RequestContext, 'id' | 'title'> & Pick<Attributed, 'by'>
+  }
+}
+
 /**
  * A change request, which needs approvals before it is published. Each approval applies to one plan, and any change to
  * the plan revokes all approvals.
@@ -132,8 +147,7 @@ export const requestStatechart = defineStatechart<RequestContext>()({
   name: 'proposal@1',
   retain: REQUESTS_KEPT_MAX,
   initialContext(input, at) {
-    const { by, ...initial } = input as unknown as Omit<EditEvent, 'at'> &
-      Pick<RequestContext, 'id' | 'title'>
+    const { by, ...initial } = input
     const { wallMs } = at
     const empty = { approvals: [], reason: null, job: null, createdAtMs: wallMs, changedAtMs: wallMs }
     return { ...initial, authors: [by], ...empty }
@@ -182,13 +196,24 @@ export const requestStatechart = defineStatechart<RequestContext>()({
   },
   guards: {
     needsNobody: ({ needed }) => needed === 0,
-    isFlawed: (_, { plan }: EditEvent) => plan === null,
-    isEnough: (_, { isEnough }: { readonly isEnough: boolean }) => isEnough,
+    isFlawed: (_, { plan }: On<RequestEvent, 'EDIT' | 'SUBMIT'>) => plan === null,
+    isEnough: (_, { isEnough }: Approved) => isEnough,
   },
   updates: {
     rewrite(
       { authors, ...before },
-      { content, base, affects, plan, needed, problems, title, by, at, ...how }: EditEvent,
+      {
+        content,
+        base,
+        affects,
+        plan,
+        needed,
+        problems,
+        title,
+        by,
+        at,
+        ...how
+      }: On<RequestEvent, 'EDIT' | 'SUBMIT'>,
     ) {
       const isAsWritten = how.isAsWritten === true || content === before.content
       return {
@@ -205,13 +230,13 @@ export const requestStatechart = defineStatechart<RequestContext>()({
         changedAtMs: at.wallMs,
       }
     },
-    approve({ approvals }, { by, digest, at, instead }: Attributed & Approved) {
+    approve({ approvals }, { by, digest, at, instead }: On<RequestEvent, 'APPROVE' | 'ADD_APPROVAL'>) {
       const others = approvals.filter(one => !instead.includes(one.by))
       return { approvals: [...others, { by, digest, atMs: at.wallMs }], changedAtMs: at.wallMs }
     },
     dropApprovals: () => ({ approvals: [] }),
-    note: (_, { reason, at }: Attributed) => ({ reason: reason ?? null, changedAtMs: at.wallMs }),
-    noteJob: (_, { job, reason, at }: Attributed & { readonly job: string }) => ({
+    note: (_, { reason, at }: Attributed & Stamped) => ({ reason: reason ?? null, changedAtMs: at.wallMs }),
+    noteJob: (_, { job, reason, at }: On<RequestEvent, 'PUBLISH' | 'FORCE'>) => ({
       job,
       reason: reason ?? null,
       changedAtMs: at.wallMs,
@@ -219,7 +244,7 @@ export const requestStatechart = defineStatechart<RequestContext>()({
   },
   instructions: {
     answer: ({ id }) => ({ do: 'reply', body: { request: id } }),
-    announce: (context, event: NotifyingEvent, { as }: { readonly as: string }) => {
+    announce: (context, event: Notifying & Stamped, { as }: { readonly as: string }) => {
       const { id, title, authors, job } = context
       const announced = emit(`request.${as}`, { request: id, title, author: authors[0] ?? '', job })
       return [announced, ...noticesOf(context, event, as)]

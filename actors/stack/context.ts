@@ -234,6 +234,15 @@ export type StackEvent =
   /** `job` limits the abort to that job's operation. `isGentle` lets a running apply finish. */
   | { readonly type: 'ABORT'; readonly by: string; readonly job?: string; readonly isGentle?: boolean }
 
+declare module '../vocabulary/instruction.ts' {
+  interface Events {
+    readonly stack: StackEvent
+  }
+  interface Inputs {
+    readonly stack: { readonly path: string; readonly order: Order }
+  }
+}
+
 export function totalOf({ add, change, replace, destroy }: ChangeCounts): number {
   return add + change + replace + destroy
 }

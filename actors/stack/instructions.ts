@@ -1,6 +1,6 @@
 // What a deployment reports to its jobs, its upgrade and the event stream.
 
-import { addressNamed } from '../vocabulary/address.ts'
+import { documentAddress } from '../vocabulary/address.ts'
 import { jobAddress, turnAddress } from '../vocabulary/addresses.ts'
 import type { On } from '../vocabulary/statechart.ts'
 import { isOnlyCommitted } from '../vocabulary/delivery.ts'
@@ -38,7 +38,7 @@ export const stackInstructions = {
   tellSucceeded: ({ path, order }: Context, { outputs }: Partial<Event<'DONE'>>) =>
     reportOutcome(path, order, 'succeeded', null, { rollout: outputs?.job ?? null }),
   deleteDocument: ({ path, order, job }: Context): readonly Instruction[] => [
-    send(addressNamed('deployment', path), { type: 'DELETE', by: order?.by ?? 'system', job }),
+    send(documentAddress('deployment', path), { type: 'DELETE', by: order?.by ?? 'system', job }),
     { do: 'stop', address: turnAddress(path) },
   ],
   announceIdle: (context: Context) => announce(context, context.trouble?.is ?? healthyStatus(context)),

@@ -29,7 +29,6 @@ const SEALED_KEPT_MAX = 128
 
 type Context = StackContext
 type Event<Type extends StackEvent['type']> = On<StackEvent, Type>
-type Promotion = { readonly by: string }
 
 const NO_OUTPUTS = { keys: [], layered: [], job: null }
 
@@ -55,8 +54,7 @@ const ON_FAILURE = [
 export const stackStatechart = defineStatechart<Context>()({
   kind: 'stack',
   name: 'stack@1',
-  initialContext(input) {
-    const { path, order } = input as unknown as { readonly path: string; readonly order: Order }
+  initialContext({ path, order }) {
     const [job = ''] = order.jobs
     return {
       path,
@@ -271,7 +269,7 @@ export const stackStatechart = defineStatechart<Context>()({
       task: task && { ...task, abortedBy: task.abortedBy ?? storedText(at).newerOperation(order.by) },
     }),
     notePlan: (_, { plan }: Event<'PLANNED'>) => ({ plan, task: null }),
-    noteApproval: ({ plan }, { by }: Promotion) => ({
+    noteApproval: ({ plan }, { by }: Event<'APPROVE' | 'PROMOTE'>) => ({
       plan: plan && { ...plan, approvals: [...new Set([...plan.approvals, by])] },
     }),
     ...driftCheckUpdates,

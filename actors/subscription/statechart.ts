@@ -43,6 +43,15 @@ type SubscriptionInput = Pick<SubscriptionContext, 'group' | 'node' | 'via'> & {
 
 const INITIAL_STATUS: CountedNode = { offline: false, active: null, digest: null, progress: null }
 
+declare module '../vocabulary/instruction.ts' {
+  interface Events {
+    readonly sub: SubscriptionEvent
+  }
+  interface Inputs {
+    readonly sub: SubscriptionInput
+  }
+}
+
 /**
  * One node's membership in one group, with its agent's last report. It converts reports and liveness events into
  * status changes, which the group and its rollouts count.
@@ -52,8 +61,8 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
   name: 'sub@1',
   initialContext: (input, at) => ({
     ...INITIAL_STATUS,
-    ...(input as unknown as SubscriptionInput),
-    told: { ...INITIAL_STATUS, offline: (input as unknown as SubscriptionInput).offline ?? false },
+    ...input,
+    told: { ...INITIAL_STATUS, offline: input.offline ?? false },
     activation: 0,
     fallback: null,
     processes: 0,

@@ -1,5 +1,5 @@
 import type { NodeLabels } from '../vocabulary/node-labels.ts'
-import { defineStatechart } from '../vocabulary/statechart.ts'
+import { defineStatechart, type On } from '../vocabulary/statechart.ts'
 import { emit } from '../vocabulary/instruction.ts'
 
 /** Maximum number of nodes that can join with one token. */
@@ -28,8 +28,20 @@ export interface TokenContext {
   readonly keySerial?: string
 }
 
-interface Redeem {
-  readonly key: string
+type TokenEvent =
+  | { readonly type: 'REDEEM'; readonly key: string }
+  | { readonly type: 'RELEASE'; readonly keys: readonly string[] }
+  | { readonly type: 'REVOKE' }
+
+type Redeem = On<TokenEvent, 'REDEEM'>
+
+declare module '../vocabulary/instruction.ts' {
+  interface Events {
+    readonly token: TokenEvent
+  }
+  interface Inputs {
+    readonly token: Omit<TokenContext, 'redeemedBy' | 'createdAtMs'>
+  }
 }
 
 /**
@@ -41,7 +53,7 @@ export const tokenStatechart = defineStatechart<TokenContext>()({
   name: 'token@1',
   retain: 1_000,
   initialContext: (input, at) => ({
-    ...(input as unknown as Omit<TokenContext, 'redeemedBy' | 'createdAtMs'>),
+    ...input,
     redeemedBy: [],
     createdAtMs: at.wallMs,
   }),
@@ -76,7 +88,7 @@ export const tokenStatechart = defineStatechart<TokenContext>()({
   },
   updates: {
     count: ({ redeemedBy }, event: Redeem) => ({ redeemedBy: [...redeemedBy, event.key] }),
-    release: ({ redeemedBy }, { keys }: { readonly keys: readonly string[] }) => ({
+    release: ({ redeemedBy }, { keys }: On<TokenEvent, 'RELEASE'>) => ({
       redeemedBy: redeemedBy.filter(key => !keys.includes(key)),
     }),
   },

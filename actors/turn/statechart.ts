@@ -1,4 +1,4 @@
-import { defineStatechart } from '../vocabulary/statechart.ts'
+import { defineStatechart, type On } from '../vocabulary/statechart.ts'
 import { emit } from '../vocabulary/instruction.ts'
 import type { OfferPin } from '../vocabulary/offer-pin.ts'
 
@@ -33,6 +33,20 @@ interface Ended {
 const endedAs = (outcome: Ended['outcome']) => ({ type: 'endedAs', params: { outcome } }) as const
 const announce = (what: string) => ({ type: 'announce', params: { what } }) as const
 
+type TurnEvent =
+  | ({ readonly type: 'ENDED' } & Ended)
+  | { readonly type: 'GO_BACK'; readonly job: string }
+  | { readonly type: 'STRAND'; readonly reason: string }
+
+declare module '../vocabulary/instruction.ts' {
+  interface Events {
+    readonly turn: TurnEvent
+  }
+  interface Inputs {
+    readonly turn: Omit<TurnContext, 'failure'>
+  }
+}
+
 /**
  * One deployment's part in an offer upgrade. The actor is created in the record that starts the operation, and
  * receives the outcome in the record that finishes it. A crash therefore cannot repeat an operation or lose a failure.
@@ -40,8 +54,7 @@ const announce = (what: string) => ({ type: 'announce', params: { what } }) as c
 export const turnStatechart = defineStatechart<TurnContext>()({
   kind: 'turn',
   name: 'turn@1',
-  initialContext(input) {
-    const initial = input as unknown as Omit<TurnContext, 'failure'>
+  initialContext(initial) {
     return { ...initial, reason: truncateReason(initial.reason), failure: null }
   },
   config: {
@@ -92,8 +105,8 @@ export const turnStatechart = defineStatechart<TurnContext>()({
       isOwn(context, event) && event.outcome === outcome,
   },
   updates: {
-    noteJob: (_, { job }: { readonly job: string }) => ({ job, reason: null }),
-    noteReason: (_, { reason }: Pick<Ended, 'reason'>) => ({ reason: truncateReason(reason) }),
+    noteJob: (_, { job }: On<TurnEvent, 'GO_BACK'>) => ({ job, reason: null }),
+    noteReason: (_, { reason }: On<TurnEvent, 'ENDED' | 'STRAND'>) => ({ reason: truncateReason(reason) }),
     noteFailure: ({ job }, { reason }: Ended) => ({
       failure: { reason: truncateReason(reason) ?? '', job: job ?? '' },
     }),

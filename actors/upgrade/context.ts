@@ -62,5 +62,15 @@ export type UpgradeEvent =
   | { readonly type: 'UNDO'; readonly reason: string; readonly by: string; readonly isWhole: boolean }
   // The policy's intents.
   | ({ readonly type: 'OFFER' } & Offer)
-  | { readonly type: 'HOLD' | 'ROLL_BACK'; readonly reason: string }
+  | { readonly type: 'HOLD'; readonly reason: string }
+  | { readonly type: 'ROLL_BACK'; readonly reason: string }
   | { readonly type: 'CONTINUE' | 'COMMIT' }
+
+declare module '../vocabulary/instruction.ts' {
+  interface Events {
+    readonly upgrade: UpgradeEvent
+  }
+  interface Inputs {
+    readonly upgrade: UpgradePlan
+  }
+}

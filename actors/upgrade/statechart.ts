@@ -23,7 +23,7 @@ const announce = (what: string) => ({ type: 'announce', params: { what } }) as c
 export const upgradeStatechart = defineStatechart<Context>()({
   kind: 'upgrade',
   name: 'upgrade@1',
-  initialContext: (input, at) => initialUpgradeContext(input as unknown as UpgradePlan, 1, at),
+  initialContext: (input, at) => initialUpgradeContext(input, 1, at),
   config: {
     initial: 'rolling',
     states: {
@@ -107,7 +107,7 @@ export const upgradeStatechart = defineStatechart<Context>()({
     }),
     noteTally: (_, { tally }: Event<'COUNTED'>) => ({ tally }),
     forgetTally: () => ({ tally: null, hold: null }),
-    noteHold: (_, { reason }: { readonly reason: string }) => ({ hold: reason }),
+    noteHold: (_, { reason }: Event<'HOLD'>) => ({ hold: reason }),
     noteContinue: () => ({ hold: null }),
     passOver: ({ wave }, { at }: Event<'PASS_OVER'>) => ({
       passedOver: { wave: wave?.wave ?? 0, seq: at.seq },

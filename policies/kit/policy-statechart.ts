@@ -27,8 +27,8 @@ function statechartOfMachine(
     kind: 'policy-run',
     name,
     retain: POLICY_RUNS_KEPT_MAX,
-    initialContext: input => input as unknown as PolicyContext,
-    // `check-machine.ts` validates the names of a policy.
+    initialContext: input => input,
+    // `check-machine.ts` validates the names in a custom policy.
     config: machine as never,
     guards: policyGuards,
     updates: {

@@ -1,46 +1,63 @@
-import type { StateConfig, TransitionConfig } from '../../actors/vocabulary/statechart.ts'
+import type {
+  NamedRef,
+  StateConfig,
+  TransitionConfig,
+  Transitions,
+} from '../../actors/vocabulary/statechart.ts'
 import type { ChecksVerdict } from '../vocabulary/context.ts'
+import type { PolicyNames } from '../vocabulary/policy-definition.ts'
 import { ON_TIMEOUT } from './option-schemas.ts'
 
 /** Transitions that policies share. */
 
-export const PAUSE: TransitionConfig = {
+type Transition = TransitionConfig<PolicyNames>
+
+export const PAUSE: Transition = {
   target: 'paused',
   actions: { type: 'pause', params: { reason: 'paused by an admin' } },
 }
 
-export const ABORT: TransitionConfig = {
+export const ABORT: Transition = {
   target: 'undone',
   actions: { type: 'rollback', params: { reason: 'aborted' } },
 }
 
-export const tooManyFailed: TransitionConfig = {
+export const tooManyFailed: Transition = {
   guard: 'too-many-failed',
   target: 'undone',
   actions: { type: 'rollback', params: { reason: 'rejected' } },
 }
 
-export const verdict = (is: ChecksVerdict) => ({ type: 'verdict-is', params: { is } })
+export const allOf = (...guards: NamedRef<PolicyNames['guard']>[]) =>
+  ({ type: 'and', params: { guards } }) as const
 
-export const checkFailed: TransitionConfig = {
+export const verdict = (is: ChecksVerdict) => ({ type: 'verdict-is', params: { is } }) as const
+
+export const checkFailed: Transition = {
   guard: verdict('failed'),
   target: 'undone',
   actions: { type: 'rollback', params: { reason: 'check-failed' } },
 }
 
-export const rollBackIfInconclusive: TransitionConfig = {
+export const rollBackIfInconclusive: Transition = {
   guard: { type: 'option-is', params: { name: 'onInconclusive', is: 'rollback' } },
   target: 'undone',
   actions: { type: 'rollback', params: { reason: 'inconclusive' } },
 }
 
-const whenOption = (is: string) => ({ type: 'option-is', params: { name: 'onTimeout', is } })
-const pauses = { target: 'paused', actions: { type: 'pause', params: { reason: 'progress-timeout' } } }
-const rollsBack = { target: 'undone', actions: { type: 'rollback', params: { reason: 'progress-timeout' } } }
+const whenOption = (is: string) => ({ type: 'option-is', params: { name: 'onTimeout', is } }) as const
+const pauses = {
+  target: 'paused',
+  actions: { type: 'pause', params: { reason: 'progress-timeout' } },
+} as const
+const rollsBack = {
+  target: 'undone',
+  actions: { type: 'rollback', params: { reason: 'progress-timeout' } },
+} as const
 
 const HUNG = 'progress-timeout: a connected process did not acknowledge the change'
 
-type Delayed = NonNullable<StateConfig['after']>[string]
+type Delayed = Transitions<PolicyNames>
 
 /**
  * The timeout transitions, selected by the `onTimeout` option. By default, a rejection or a hung process rolls the
@@ -55,22 +72,17 @@ export const progressTimeout: Delayed = [
 ]
 
 /** A rejection has the same result whether it arrives before or after the timeout. */
-export const rejectedAfterTimeout: TransitionConfig = {
-  guard: {
-    type: 'and',
-    params: {
-      guards: [
-        { type: 'paused-for', params: { reason: 'progress-timeout' } },
-        whenOption(ON_TIMEOUT),
-        'any-rejected',
-      ],
-    },
-  },
+export const rejectedAfterTimeout: Transition = {
+  guard: allOf(
+    { type: 'paused-for', params: { reason: 'progress-timeout' } },
+    whenOption(ON_TIMEOUT),
+    'any-rejected',
+  ),
   ...rollsBack,
 }
 
 /** Returns the state in which a wave waits, after the bake time, for processes that restarted or started late. */
-export function rebaking(target: string, PROMOTE: NonNullable<StateConfig['always']>): StateConfig {
+export function rebaking(target: string, PROMOTE: Transitions<PolicyNames>): StateConfig<PolicyNames> {
   return {
     description: 'a process has not yet been up for the whole bake',
     always: [tooManyFailed, { guard: 'offered-baked', target }],

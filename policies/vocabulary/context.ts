@@ -8,7 +8,7 @@ export interface PolicyContext {
   readonly group: string
   readonly revision: Revision
   /** The offer upgrade that executes the intents. Absent if the rollout of `group` does. */
-  readonly steers?: Address
+  readonly steers?: Address<'upgrade'>
   /** Options with defaults applied. Durations stay as written. */
   readonly options: Readonly<Record<string, CborValue>>
   readonly counts: Counts

@@ -2,7 +2,13 @@ import { policyRunAddress, rolloutAddress } from '../../actors/vocabulary/addres
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Reach } from '../../actors/vocabulary/cohort.ts'
 import { durationMs, isDuration } from '../../actors/vocabulary/duration.ts'
-import { emit, type Instruction, type Stamp, send } from '../../actors/vocabulary/instruction.ts'
+import {
+  emit,
+  type EventOf,
+  type Instruction,
+  type Stamp,
+  send,
+} from '../../actors/vocabulary/instruction.ts'
 import type { PolicyContext } from './context.ts'
 
 type TriggerEvent = { readonly expectsReply?: boolean; readonly at: Stamp }
@@ -114,7 +120,7 @@ function wavesOf({ options }: PolicyContext, to: OfferTo): number {
 
 function toRollout(
   { group, revision, steers: upgrade }: PolicyContext,
-  event: Parameters<typeof send>[1],
+  event: EventOf<'rollout'>,
 ): Instruction {
   return send(upgrade ?? rolloutAddress(group, revision), event)
 }

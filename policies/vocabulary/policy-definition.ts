@@ -1,5 +1,25 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { StateConfig } from '../../actors/vocabulary/statechart.ts'
+import type { PolicyEvent } from './context.ts'
+import type { policyGuards } from './guards.ts'
+import type { policyIntents } from './intents.ts'
+
+/** The names that a built-in policy may use. `check-machine.ts` validates those of a custom policy. */
+export interface PolicyNames {
+  readonly event: PolicyEvent['type']
+  readonly guard: keyof typeof policyGuards
+  readonly action: keyof typeof policyIntents | 'forget' | 'mark-progress' | 'listen' | 'observe'
+  /** `calendar`, or the name of a duration option. */
+  readonly delay:
+    | 'calendar'
+    | 'bake'
+    | 'bakeTimeout'
+    | 'checkEvery'
+    | 'progressTimeout'
+    | 'settleTimeout'
+    | 'silenceTimeout'
+    | 'stageTimeout'
+}
 
 /**
  * A policy: a statechart that uses the documented guards and actions (`guards.ts`, `intents.ts`), with the JSON Schema
@@ -13,7 +33,7 @@ export interface PolicyDefinition {
   /** JSON Schema (2020-12) of `spec.with`. */
   readonly options: Readonly<Record<string, CborValue>>
   readonly defaults: Readonly<Record<string, CborValue>>
-  readonly machine: StateConfig
+  readonly machine: StateConfig<PolicyNames>
   /**
    * The earlier version and defaults that plan digests use for this policy. Approvals are bound to the digest, so they
    * stay valid when a release only improves how the same policy runs.

@@ -4,6 +4,8 @@ import test from 'ava'
 import { groupAddress, lockAddress } from '../../../actors/vocabulary/addresses.ts'
 import { send, spawn } from '../../../actors/vocabulary/instruction.ts'
 import { defineStatechart } from '../../../actors/vocabulary/statechart.ts'
+import { allOf } from '../../../policies/kit/shared-transitions.ts'
+import type { PolicyDefinition } from '../../../policies/vocabulary/policy-definition.ts'
 
 test('send accepts only the events of the addressed kind', t => {
   const group = groupAddress('web')
@@ -55,4 +57,21 @@ test('a statechart names only its own events, guards, actions and delays', t => 
   define({ ...lock, delays, config: { after: { leese: {} } } })
   // @ts-expect-error: delay in a statechart without delays
   define({ ...lock, config: { after: { lease: {} } } })
+})
+
+test('a built-in policy names only the vocabulary', t => {
+  const machines: PolicyDefinition['machine'][] = [
+    { on: { FACTS: { guard: 'no-nodes', actions: 'observe' } }, after: { bake: 'baked' } },
+    // @ts-expect-error: misspelled event type
+    { on: { FACT: {} } },
+    // @ts-expect-error: misspelled guard
+    { always: { guard: 'no-node' } },
+    // @ts-expect-error: misspelled operand
+    { always: { guard: allOf('no-nodes', 'any-reject') } },
+    // @ts-expect-error: misspelled action
+    { entry: 'comit' },
+    // @ts-expect-error: misspelled delay
+    { after: { progresTimeout: {} } },
+  ]
+  t.is(machines.length, 6)
 })

@@ -23,7 +23,6 @@ import { refuseTooFar, refuseTooWide } from './job-limits.ts'
 import { isRolledBack, runningGroups } from './baseline.ts'
 import { ownerField } from '../governance/access.ts'
 import type { DeclareBody } from './commands/declare-body.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Preparation } from './preparation.ts'
 import { bundleFor } from '../../../actors/vocabulary/layering.ts'
 import { ordered } from './group-order.ts'
@@ -312,7 +311,7 @@ export function declaredPolicies(
     ...ownerField(rest),
     uses,
     with: options,
-    ...(machine === undefined ? {} : { machine: machine as unknown as CborValue }),
+    ...(machine === undefined ? {} : { machine }),
     ...(unverified === undefined ? {} : { unverified }),
     ...(bounded === undefined ? {} : { bounded }),
     digest: policyNamed(view, name, policies)?.digest ?? '',

@@ -4,7 +4,7 @@ import { CLUSTER, jobAddress, stackAddress } from '../../../actors/vocabulary/ad
 import type { LogPart } from '../../../actors/job/context.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
-import { type ActorEvent, send, type Instruction, spawn } from '../../../actors/vocabulary/instruction.ts'
+import { send, type Instruction, spawn } from '../../../actors/vocabulary/instruction.ts'
 import { COMMIT_ACTION } from '../../core/contract/deployment-states.ts'
 import { approvalsIn, isAtLeast, namespacesOf, roleIn } from '../../core/governance/namespaces.ts'
 import { personOf } from '../../core/governance/person.ts'
@@ -58,7 +58,7 @@ export function stackFactsCommand(applyDeclare: CommandHandler): CommandHandler 
       instructions: [
         ...logged.map(job => send(jobAddress(job), { type: 'LOGGED', part: part as LogPart })),
         ...(outputs?.instructions ?? []),
-        ...events.map(event => send(stackAddress(path), event as unknown as ActorEvent)),
+        ...events.map(event => send(stackAddress(path), event)),
       ],
     }
   }
@@ -157,8 +157,7 @@ function promotionOf(
 
 export function placeOrder(view: StateView, { path, order }: PlacedOrder): Instruction {
   const address = stackAddress(path)
-  const given = order as unknown as CborValue
   return view.get(address) === undefined
-    ? spawn(address, { path, order: given })
-    : send(address, { type: 'ORDER', order: given })
+    ? spawn(address, { path, order })
+    : send(address, { type: 'ORDER', order })
 }

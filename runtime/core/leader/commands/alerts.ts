@@ -1,5 +1,4 @@
 import { alertAddress, CLUSTER, receiverAddress } from '../../../../actors/vocabulary/addresses.ts'
-import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
 import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
 import { emit, type Instruction, spawn, send } from '../../../../actors/vocabulary/instruction.ts'
 import type { AlertContent, Delivery } from '../../../../actors/alert/statechart.ts'
@@ -40,7 +39,7 @@ export const alertCommand: CommandHandler = (view, input, _, { foldVersion }) =>
   const audit: Audit = { action: `alert.${body.change}`, resource: address, detail: { kind, subject } }
   const { targets, dropped } = deliverable(view, body, foldVersion)
   if (body.change === 'clear') {
-    const clear = { type: 'CLEAR', reason: body.reason, targets }
+    const clear = { type: 'CLEAR', reason: body.reason, targets } as const
     return {
       audit,
       reply: null,
@@ -50,10 +49,10 @@ export const alertCommand: CommandHandler = (view, input, _, { foldVersion }) =>
   const refused = isOpen ? undefined : checkOpenAlertLimit(view, kind, foldVersion)
   if (refused !== undefined) return refused
   const { severity, summary, evidence } = body
-  const dated = foldVersion >= SINCE.alertReceivers && { isDated: true }
+  const dated = foldVersion >= SINCE.alertReceivers && { isDated: true as const }
   const raise = isOpen
-    ? send(address, { type: 'RAISE', severity, summary, evidence: evidence as CborValue, targets, ...dated })
-    : spawn(address, { kind, subject, severity, summary, evidence, targets } as CborValue)
+    ? send(address, { type: 'RAISE', severity, summary, evidence, targets, ...dated })
+    : spawn(address, { kind, subject, severity, summary, evidence, targets })
   return { audit, reply: null, instructions: [raise, ...dropped.map(undeliveredEvent(body, foldVersion))] }
 }
 
@@ -69,7 +68,7 @@ export const receiverCommand: CommandHandler = (view, input) => {
   const isKnown = view.get(address) !== undefined
   if (isKnown === (body.change === 'add')) return { reply: null, instructions: [] }
   if (body.change === 'tell') {
-    const bulletin = body.bulletin as unknown as CborValue
+    const { bulletin } = body
     return { reply: null, instructions: [send(address, { type: 'TELL', bulletin })] }
   }
   return { reply: null, instructions: [isKnown ? { do: 'stop', address } : spawn(address, null)] }

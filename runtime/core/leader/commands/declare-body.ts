@@ -11,6 +11,7 @@ import { type Address, documentAddress } from '../../../../actors/vocabulary/add
 import { groupAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../../../actors/vocabulary/canonical/digest.ts'
+import type { StateConfig } from '../../../../actors/vocabulary/statechart.ts'
 import type { GroupPlan, ResolvedPolicy } from '../../../../actors/vocabulary/group-plan.ts'
 import { type Instruction, spawn, send } from '../../../../actors/vocabulary/instruction.ts'
 import type { Pin, Revision } from '../../../../actors/vocabulary/revision.ts'
@@ -85,7 +86,7 @@ export type PolicyChange = {
   readonly namespace?: string
   readonly uses: string
   readonly with: Readonly<Record<string, CborValue>>
-  readonly machine?: CborValue
+  readonly machine?: StateConfig
   readonly unverified?: string
   readonly bounded?: string
   readonly digest: string

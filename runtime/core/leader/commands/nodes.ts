@@ -4,10 +4,10 @@ import {
   rolloutAddress,
   subscriptionAddress,
 } from '../../../../actors/vocabulary/addresses.ts'
-import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
 import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
+import type { NodeReport } from '../../../../actors/vocabulary/report.ts'
 import { type Instruction, send } from '../../../../actors/vocabulary/instruction.ts'
-import type { NodeContext } from '../../../../actors/node/statechart.ts'
+import type { LivenessState, NodeContext } from '../../../../actors/node/statechart.ts'
 import { isAbsent, type SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
 import { bakeRulesOf } from '../../../../policies/kit/bake-options.ts'
 import { contextAt, contextOf, liveAt } from '../../kernel/actor-record.ts'
@@ -65,13 +65,13 @@ function groupsOf(view: StateView, node: string, { groups }: NodeContext): strin
 
 /** Forwards an agent's report on its groups. The node actor ignores a repeated sequence number. */
 export const reportCommand: CommandHandler = (_, input) => {
-  const { node, seq, groups } = input.body as { node: string; seq: number; groups: CborValue }
+  const { node, seq, groups } = input.body as unknown as NodeReport & { node: string }
   return { reply: null, instructions: [send(nodeAddress(node), { type: 'REPORT', report: { seq, groups } })] }
 }
 
 /** Applies the latest liveness change of each node. */
 export const livenessCommand: CommandHandler = (_, input) => {
-  const { changes } = input.body as unknown as { changes: readonly { node: string; to: string }[] }
+  const { changes } = input.body as unknown as { changes: readonly { node: string; to: LivenessState }[] }
   return {
     reply: null,
     instructions: changes.map(({ node, to }) => send(nodeAddress(node), { type: 'LIVENESS', to })),
@@ -148,7 +148,7 @@ export const removeNodeCommand: CommandHandler = (view, input, at, position) => 
 
 const baseRemoveCommand: CommandHandler = nodeEventCommand('node.remove', 'REMOVE')
 
-function nodeEventCommand(action: string, type: string): CommandHandler {
+function nodeEventCommand(action: string, type: 'DRAIN' | 'UNDRAIN' | 'REMOVE'): CommandHandler {
   return (view, input) => {
     const { node } = input.body as { node: string }
     const audit: Audit = { action, resource: nodeAddress(node), detail: {} }

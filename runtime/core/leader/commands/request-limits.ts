@@ -16,7 +16,7 @@ export function roomForRequest(
   view: StateView,
   by: string,
   foldVersion: number,
-): readonly Address[] | InputRefusal {
+): readonly Address<'proposal'>[] | InputRefusal {
   const open = view.list('proposal').filter(record => !isDone(record))
   if (foldVersion >= SINCE.limitsPerPerson && isGoverned(view)) {
     const isTheirs = sameIdentityAs(view, by)
@@ -39,7 +39,7 @@ function makeRoom(
   open: readonly ActorRecord<'proposal'>[],
   max: number,
   foldVersion: number,
-): readonly Address[] | undefined {
+): readonly Address<'proposal'>[] | undefined {
   const needed = open.length - max + 1
   if (needed <= 0) return []
   if (foldVersion < SINCE.abandonedRequestsEvicted) return undefined

@@ -1,10 +1,10 @@
 import type { Approval, RequestContext, Wording } from '../../../../actors/request/statechart.ts'
 import { addressNamed, configSetAddress } from '../../../../actors/vocabulary/address.ts'
 import { groupAddress, policyAddress, requestAddress } from '../../../../actors/vocabulary/addresses.ts'
-import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { FOLD_VERSION, SINCE } from '../../../../actors/vocabulary/fold-version.ts'
 import {
+  type EventOf,
   type Instruction,
   type InputRefusal,
   spawn,
@@ -76,7 +76,7 @@ export const requestCommand: CommandHandler = idempotent((view, input, _, positi
     const room = roomForRequest(view, by, position.foldVersion)
     if ('code' in room) return { refuse: room, audit }
     const title = body.title ?? ''
-    const created = spawn(address, { id, by, title, ...contentFields(view, wording) })
+    const created = spawn(address, { id, by, title, ...(contentFields(view, wording) as Wording) })
     const reply = { request: id }
     const { requestEvicted } = storedText({ fold: position.foldVersion })
     const withdrawn = room.map(one => send(one, { type: 'WITHDRAW', by: 'system', reason: requestEvicted }))
@@ -87,7 +87,7 @@ export const requestCommand: CommandHandler = idempotent((view, input, _, positi
     }
   }
   const event = {
-    type: step.toUpperCase(),
+    type: step.toUpperCase() as Uppercase<typeof step>,
     expectsReply: true,
     by,
     reason,
@@ -95,12 +95,13 @@ export const requestCommand: CommandHandler = idempotent((view, input, _, positi
     ...(body.title === undefined ? {} : { title: body.title }),
     ...contentFields(view, wording),
     ...(step === 'submit' && position.foldVersion >= SINCE.requestsReviewedAsWritten
-      ? { isAsWritten: true }
+      ? { isAsWritten: true as const }
       : {}),
   }
   const whenAccepted = storeReceipt(view, input, position, { request: id })
+  // `RequestStepBody` does not express that `edit` and `submit` always have a wording.
   if (step !== 'approve' || before === undefined)
-    return { audit, instructions: [send(address, event)], whenAccepted }
+    return { audit, instructions: [send(address, event as EventOf<'proposal'>)], whenAccepted }
   const digest = before.plan
   if (digest === null || (body.digest !== undefined && body.digest !== digest)) {
     const message = `request ${id} has changed since you reviewed it: konor request show ${id}`
@@ -115,7 +116,7 @@ export const requestCommand: CommandHandler = idempotent((view, input, _, positi
   // missing ones.
   const isShort =
     found !== undefined && isIn(found, 'approved') && findMissingApprovals(view, before, before.approvals)
-  const type = isShort && position.foldVersion >= SINCE.approvalsAddedLater ? 'ADD_APPROVAL' : event.type
+  const type = isShort && position.foldVersion >= SINCE.approvalsAddedLater ? 'ADD_APPROVAL' : 'APPROVE'
   return { audit, instructions: [send(address, { ...event, type, digest, isEnough, instead })], whenAccepted }
 })
 
@@ -137,7 +138,7 @@ function notificationFields(
   const notify = noticeTargets(view, paths)
   const hasRoom = view.count('notice') + notify.length <= NOTICES_WAITING_MAX
   if (notify.length === 0) return {}
-  return { notify: notify as unknown as CborValue, ...(hasRoom ? {} : { isCrowded: true }) }
+  return { notify, ...(hasRoom ? {} : { isCrowded: true }) }
 }
 
 function contentFields(view: StateView, wording: RequestStepBody['wording']) {

@@ -36,8 +36,7 @@ export const meetCommand: CommandHandler = (view, input, _, { foldVersion }) => 
   const address = personAddress(name)
   const before = hadName === name ? {} : { before: hadName }
   const audit: Audit = { action: 'person.meet', resource: address, detail: { fits: [...fits], ...before } }
-  const renamed =
-    hadName === name ? [] : [send(personAddress(hadName), { type: 'RENAMED', now: name } as const)]
+  const renamed = hadName === name ? [] : [send(personAddress(hadName), { type: 'RENAMED', now: name })]
   if (view.get(address) !== undefined)
     return { audit, reply: null, instructions: [...renamed, send(address, { type: 'MET', ...claims })] }
   const room = makeRoomForUser(view, foldVersion)

@@ -102,7 +102,7 @@ export function upgradeStepCommand(applyDeclare: CommandHandler): CommandHandler
     if ('tally' in step) {
       const address = upgradeAddress(step.offer)
       const isFresh = view.get(address)?.changedSeq === step.asOf
-      return { instructions: isFresh ? [send(address, { type: 'COUNTED', tally: { ...step.tally } })] : [] }
+      return { instructions: isFresh ? [send(address, { type: 'COUNTED', tally: step.tally })] : [] }
     }
     if ('stranded' in step)
       return { instructions: [send(turnAddress(step.path), { type: 'STRAND', reason: step.stranded })] }
@@ -115,7 +115,7 @@ export function upgradeStepCommand(applyDeclare: CommandHandler): CommandHandler
       'turn' in step
         ? [
             { do: 'stop', address: turnAddress(step.turn.path) },
-            spawn(turnAddress(step.turn.path), step.turn as unknown as CborValue),
+            spawn(turnAddress(step.turn.path), step.turn),
           ]
         : [send(turnAddress(step.path), { type: 'GO_BACK', job: step.job })]
     return { ...ordered, instructions: [...noted, ...ordered.instructions] }
@@ -123,10 +123,8 @@ export function upgradeStepCommand(applyDeclare: CommandHandler): CommandHandler
 }
 
 function startUpgrade(view: StateView, plan: UpgradePlan): Instruction {
-  const [address, given] = [upgradeAddress(plan.offer), plan as unknown as CborValue]
-  return view.get(address) === undefined
-    ? spawn(address, given)
-    : send(address, { type: 'BEGIN', plan: given })
+  const address = upgradeAddress(plan.offer)
+  return view.get(address) === undefined ? spawn(address, plan) : send(address, { type: 'BEGIN', plan })
 }
 
 function control(

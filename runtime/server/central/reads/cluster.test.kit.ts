@@ -12,7 +12,7 @@ import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-val
 import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../../../actors/vocabulary/canonical/encode-canonical.ts'
 import type { GroupPlan } from '../../../../actors/vocabulary/group-plan.ts'
-import { type Instruction, spawn, send } from '../../../../actors/vocabulary/instruction.ts'
+import { type EventOf, type Instruction, spawn, send } from '../../../../actors/vocabulary/instruction.ts'
 import type { Pins } from '../../../../actors/vocabulary/revision.ts'
 import type { ConfigSetContext } from '../../../../actors/configset/statechart.ts'
 import type { GroupReport, ProgressPhase } from '../../../../actors/vocabulary/report.ts'
@@ -120,7 +120,7 @@ export class TestCluster {
     })
   }
 
-  sendToNode(node: string, event: { readonly type: string; readonly [field: string]: CborValue }) {
+  sendToNode(node: string, event: EventOf<'node'>) {
     return this.leader.do({ instructions: [send(nodeAddress(node), event)] })
   }
 
@@ -139,7 +139,7 @@ export class TestCluster {
     }
     return this.sendToNode(node, {
       type: 'REPORT',
-      report: { seq, groups: [report] } as unknown as CborValue,
+      report: { seq, groups: [report] },
     })
   }
 
