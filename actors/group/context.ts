@@ -26,6 +26,8 @@ export interface GroupRevision extends Content {
   readonly restores?: Revision
   /** The record that started its rollout, or in which a user requested it. Absent before fold version 7. */
   readonly decidedSeq?: number
+  /** A later job ended its rollout. Nothing is known against its content, and its job may roll out again. */
+  readonly isWithdrawn?: true
 }
 
 /** A revision in any of the cluster's journal timelines. */
@@ -110,13 +112,14 @@ export interface GroupContext {
   readonly programs?: { readonly nodes: number; readonly offline: number; readonly known: number }
   /** The job that owns the current rollout. */
   readonly holder: string | null
-  /** The content to reissue as a new revision. Null means the committed content. */
-  readonly restoreTo: (Content & { readonly revision: Revision }) | null
+  /** The content to commit as a new revision, with its earlier number if it had one. Null means the committed content. */
+  readonly restoreTo: (Content & { readonly revision?: Revision }) | null
   /** Jobs to notify once the restored content has settled. */
   readonly waiting: readonly {
     readonly job: string
     readonly outcome: GroupOutcome
     readonly reason: string | null
+    readonly settleMs?: number
   }[]
   /** The content and record of the last rollout attempt. Later jobs with the same content share its outcome. */
   readonly attempt: {
@@ -157,7 +160,23 @@ export type GroupEvent =
   | { readonly type: 'CLAIM' }
   | { readonly type: 'WATCH'; readonly watcher: string }
   | { readonly type: 'UNWATCH'; readonly watcher: string }
-  | { readonly type: 'ROLL'; readonly job: string; readonly kind: RevisionKind; readonly plan: GroupPlan }
+  | {
+      readonly type: 'ROLL'
+      readonly job: string
+      readonly kind: RevisionKind
+      readonly plan: GroupPlan
+      readonly passesFreeze?: true
+    }
+  /** Commits a plan at once, like a rollback. */
+  | {
+      readonly type: 'RESTORE'
+      readonly job: string
+      readonly plan: GroupPlan
+      readonly outcome: GroupOutcome
+      readonly settleMs?: number
+    }
+  /** Ends this job's rollout for a later job. The job receives `GROUP_WITHDRAWN`, unless its revision has committed. */
+  | { readonly type: 'WITHDRAW'; readonly job: string; readonly reason: string }
   | {
       readonly type: 'ROLLBACK'
       readonly job: string
@@ -165,14 +184,21 @@ export type GroupEvent =
       readonly to: RestoredContent | null
       /** The outcome that the job receives when the rollback completes. */
       readonly outcome: GroupOutcome
+      readonly settleMs?: number
     }
   | { readonly type: 'REVERT'; readonly job: string; readonly revision: Revision }
-  | { readonly type: 'UNDO'; readonly reason: string }
+  /** With `job`, rolls back only that job's rollout. */
+  | { readonly type: 'UNDO'; readonly reason: string; readonly job?: string }
   | { readonly type: 'RETRY' }
   | { readonly type: 'SHOWN'; readonly highest: Revision; readonly shown: ReportedRevision }
   | { readonly type: 'DELETE' }
   | { readonly type: 'ROLLOUT_COMMITTED'; readonly revision: Revision }
-  | { readonly type: 'ROLLOUT_SETTLED'; readonly revision: Revision; readonly rejected: number }
+  | {
+      readonly type: 'ROLLOUT_SETTLED'
+      readonly revision: Revision
+      readonly rejected: number
+      readonly unanswered: number
+    }
   | { readonly type: 'ROLLOUT_TRACKED'; readonly revision: Revision; readonly rejected: number }
   | {
       readonly type: 'ROLLOUT_UNDONE'

@@ -1,13 +1,25 @@
 // Builds the messages that a group sends to its rollouts and jobs.
 import type { GroupOutcome } from '../vocabulary/group-plan.ts'
-import type { On } from '../vocabulary/statechart.ts'
+import type { On, Stamped } from '../vocabulary/statechart.ts'
+import { SINCE } from '../vocabulary/fold-version.ts'
+import { storedText } from '../vocabulary/stored-text.ts'
 import type { GroupContext, GroupEvent } from './context.ts'
-import { type EventOf, type Instruction, send } from '../vocabulary/instruction.ts'
+import type { Digest } from '../vocabulary/canonical/digest.ts'
+import { bundleDigests } from '../vocabulary/layering.ts'
+import { type EventOf, type Instruction, send, spawn } from '../vocabulary/instruction.ts'
 import { groupAddress, rolloutAddress, jobAddress } from '../vocabulary/addresses.ts'
 
 /** Rolls back the holder's rollout: the candidate's before the commit, the committed revision's after it. */
 export function undoRollout({ name, candidate, committed }: GroupContext, reason: string): Instruction {
   return send(rolloutAddress(name, candidate?.revision ?? committed?.revision ?? 0), { type: 'UNDO', reason })
+}
+
+export function withdrawRollout(
+  { name, candidate, committed }: GroupContext,
+  { reason }: On<GroupEvent, 'WITHDRAW'>,
+): Instruction {
+  const revision = candidate?.revision ?? committed?.revision ?? 0
+  return send(rolloutAddress(name, revision), { type: 'WITHDRAW', reason })
 }
 
 export function outcomeOf(reason: string): GroupOutcome {
@@ -28,6 +40,20 @@ export function endAll(
   )
 }
 
+/** Reports to the jobs that waited for restored content. A requested rollback fails if a live node did not apply it. */
+export function endRestore(
+  { name, waiting, committed }: GroupContext,
+  { rejected = 0, unanswered = 0, at }: Partial<On<GroupEvent, 'ROLLOUT_SETTLED'>> & Stamped,
+): Instruction[] {
+  const { restoreRejected, restoreUnanswered } = storedText(at)
+  const isFailed = (at.fold ?? 0) >= SINCE.rollbackNeedsEvidence && (rejected > 0 || unanswered > 0)
+  const reason = rejected > 0 ? restoreRejected(rejected) : restoreUnanswered(unanswered)
+  const ends = waiting.map(one =>
+    isFailed && one.outcome === 'committed' ? { ...one, outcome: 'failed' as const, reason } : one,
+  )
+  return endAll(name, ends, committed?.revision ?? null)
+}
+
 /**
  * Rolls back a job's committed revision, unless a user already did. A second rollback would restore the job's revision.
  */
@@ -43,5 +69,49 @@ export function revert(
     revision: committed.revision,
     outcome: 'rolled-back',
     reason: null,
+  })
+}
+
+export function spawnRollout(
+  { name, candidate, nodes, offline, programs }: GroupContext,
+  { plan, job, kind, passesFreeze }: On<GroupEvent, 'ROLL'>,
+): Instruction {
+  return spawn(rolloutAddress(name, candidate?.revision ?? 0), {
+    group: name,
+    revision: candidate?.revision ?? 0,
+    digest: plan.digest,
+    ...(plan.variants && { bundles: bundleDigests(plan) }),
+    ...(plan.firstWave && { firstWave: plan.firstWave }),
+    ...(passesFreeze && { passesFreeze }),
+    kind,
+    job,
+    policy: plan.policy,
+    nodes,
+    offline,
+    ...(programs === undefined ? {} : { programs: { ...programs } }),
+  })
+}
+
+export function spawnRestore({
+  name,
+  committed,
+  nodes,
+  offline,
+  programs,
+  waiting,
+}: GroupContext): Instruction {
+  const settleMs = waiting.findLast(one => one.settleMs !== undefined)?.settleMs
+  return spawn(rolloutAddress(name, committed?.revision ?? 0), {
+    group: name,
+    revision: committed?.revision ?? 0,
+    digest: committed?.digest ?? ('' as Digest),
+    ...(committed?.variants && { bundles: bundleDigests(committed) }),
+    ...(settleMs !== undefined && { settleMs }),
+    kind: 'restore',
+    job: committed?.job ?? '',
+    policy: null,
+    nodes,
+    offline,
+    ...(programs === undefined ? {} : { programs: { ...programs } }),
   })
 }

@@ -1,6 +1,7 @@
 import type { On } from '../vocabulary/statechart.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
-import type { Content, GroupOutcome } from '../vocabulary/group-plan.ts'
+import { outcomeOf } from './messages.ts'
+import type { Content } from '../vocabulary/group-plan.ts'
 import type { Stamp } from '../vocabulary/instruction.ts'
 import type { GroupContext, GroupEvent, GroupRevision, RevisionKind } from './context.ts'
 import { variantFields } from '../vocabulary/layering.ts'
@@ -54,14 +55,18 @@ export function commitCandidate(
   }
 }
 
+/** Detaches the candidate from its job, which learns nothing of the rollback that follows. */
+export function withdrawCandidate({ candidate }: GroupContext): Partial<GroupContext> {
+  return { candidate: candidate && { ...candidate, isWithdrawn: true }, holder: null, attempt: null }
+}
+
 /** Handles a rollback before the commit, or after it (a `strong` rollout that failed to apply). */
 export function dropCandidate(
   context: GroupContext,
   event: On<GroupEvent, 'ROLLOUT_UNDONE'>,
 ): Partial<GroupContext> {
   const undone = event.committed ? context.committed : context.candidate
-  const outcome: GroupOutcome =
-    event.reason === 'aborted' || event.reason === 'cancelled' ? 'aborted' : 'rolled-back'
+  const outcome = undone?.isWithdrawn === true ? 'aborted' : outcomeOf(event.reason)
   return {
     candidate: null,
     attempt: context.attempt && { ...context.attempt, outcome },
@@ -79,7 +84,7 @@ export function dropCandidate(
 
 /**
  * Commits earlier content as a new revision. The content is one of:
- * - the target of a requested rollback
+ * - the target of a requested rollback, or the plan of an undo
  * - the committed content, after a failed rollout
  * - after a takeover, the content that nodes run, or the committed content under a number above theirs
  */
@@ -99,7 +104,7 @@ export function restoreContent(context: GroupContext, event: { readonly at: Stam
     ...variantFields(source),
     atMs: event.at.wallMs,
     outcome: 'committed',
-    ...(kind === 'adopted' ? {} : { restores: source.revision }),
+    ...(kind === 'adopted' || source.revision === undefined ? {} : { restores: source.revision }),
     ...(source.adopted === undefined ? {} : { adopted: source.adopted }),
     ...decidedSeqField(event.at, kind === 'rollback' ? event.at.seq : source.decidedSeq),
   }
@@ -114,7 +119,7 @@ export function restoreContent(context: GroupContext, event: { readonly at: Stam
   }
 }
 
-type Source = Content & Pick<GroupRevision, 'revision' | 'decidedSeq'>
+type Source = Content & Partial<Pick<GroupRevision, 'revision' | 'decidedSeq'>>
 
 function kindOfRestored({ waiting, revisions }: GroupContext, { adopted, digest }: Source): RevisionKind {
   const isListed = revisions.some(one => one.digest === digest && one.adopted?.revision === adopted?.revision)

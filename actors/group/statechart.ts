@@ -1,9 +1,18 @@
-import { endAll, outcomeOf, revert, toJob, undoRollout } from './messages.ts'
+import {
+  endAll,
+  endRestore,
+  outcomeOf,
+  revert,
+  spawnRestore,
+  spawnRollout,
+  toJob,
+  undoRollout,
+  withdrawRollout,
+} from './messages.ts'
 import { jobAddress, policyRunAddress, rolloutAddress } from '../vocabulary/addresses.ts'
-import type { Digest } from '../vocabulary/canonical/digest.ts'
 import { defineStatechart, type On } from '../vocabulary/statechart.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
-import { emit, send, spawn } from '../vocabulary/instruction.ts'
+import { emit, send } from '../vocabulary/instruction.ts'
 import { recountNodes, recountProcessNodes, type GroupContext, type GroupEvent, specOf } from './context.ts'
 import {
   startRollout,
@@ -13,9 +22,9 @@ import {
   isAhead,
   highestAt,
   isWithinJump,
+  withdrawCandidate,
 } from './revisions.ts'
 import { storedText } from '../vocabulary/stored-text.ts'
-import { bundleDigests } from '../vocabulary/layering.ts'
 import { watcherInstructions, watcherUpdates } from './watchers.ts'
 
 /** Maximum number of deleted groups whose last revision number is retained, in case the group is recreated. */
@@ -25,6 +34,13 @@ type RollEvent = On<GroupEvent, 'ROLL'>
 type UndoneEvent = On<GroupEvent, 'ROLLOUT_UNDONE'>
 type SubEvent = On<GroupEvent, 'SUB_CHANGED'>
 type RollbackEvent = On<GroupEvent, 'ROLLBACK'>
+
+const ROLL = [{ guard: 'baseHolds', target: 'rolling', actions: 'begin' }, { actions: 'tellStale' }] as const
+const RESTORE = [
+  { guard: 'baseHolds', target: 'restoring', actions: ['awaitPlan', 'restore'] },
+  { actions: 'tellStale' },
+] as const
+const START_RESTORE = ['supersede', 'spawnRestore', 'announceCommitted', 'notifyWatchers'] as const
 
 /**
  * Tracks a group's committed and candidate revisions. The group numbers revisions, starts rollouts and restores
@@ -78,11 +94,12 @@ export const groupStatechart = defineStatechart<GroupContext>()({
         description: 'Every node that responded has applied the committed revision.',
         entry: 'notifyWatchers',
         on: {
-          ROLL: [{ guard: 'baseHolds', target: 'rolling', actions: 'begin' }, { actions: 'tellStale' }],
+          ROLL,
           ROLLBACK: [
             { guard: 'isFirst', actions: 'tellFirst' },
             { target: 'restoring', actions: ['awaitRestore', 'restore'] },
           ],
+          RESTORE,
           REISSUE: { target: 'restoring', actions: 'restore' },
           ROLLOUT_SETTLED: { guard: 'isSettledRejected', target: 'degraded', actions: 'noteDegraded' },
           ROLLOUT_TRACKED: { guard: 'isTrackedRejected', target: 'degraded', actions: 'noteDegraded' },
@@ -115,7 +132,14 @@ export const groupStatechart = defineStatechart<GroupContext>()({
             { target: 'steady', actions: ['drop', 'endUndone', 'clearHolder', 'clearWaiting', 'askTracked'] },
           ],
           ROLLBACK: { actions: ['awaitRestore', 'undoForRollback'] },
-          UNDO: { actions: 'undo' },
+          UNDO: { guard: 'concernsHolder', actions: 'undo' },
+          WITHDRAW: [
+            { guard: 'isHolderOfCandidate', actions: ['reportWithdrawn', 'withdraw', 'withdrawRollout'] },
+            { guard: 'concernsHolder', actions: 'withdrawRollout' },
+          ],
+          // The previous holder's rollout has not ended yet.
+          ROLL: { guard: 'isEarly', actions: 'tellStale' },
+          RESTORE: { actions: 'tellStale' },
           SUB_CHANGED: [
             { guard: 'isAhead', actions: ['countNodes', 'raise', 'tellRollouts', 'undoAsOvertaken'] },
             { actions: ['countNodes', 'tellRollouts'] },
@@ -133,17 +157,22 @@ export const groupStatechart = defineStatechart<GroupContext>()({
       },
       restoring: {
         description: 'A rollback committed earlier content as a new revision. Live nodes are applying it.',
-        entry: ['supersede', 'spawnRestore', 'announceCommitted', 'notifyWatchers'],
+        entry: START_RESTORE,
         exit: ['endWaiting', 'clearWaiting'],
         on: {
           ROLLOUT_SETTLED: [
             { guard: 'isTrackedRejected', target: 'degraded', actions: 'noteDegraded' },
             { guard: 'isTracked', target: 'steady' },
           ],
-          ROLL: [{ guard: 'baseHolds', target: 'rolling', actions: 'begin' }, { actions: 'tellStale' }],
+          ROLL,
           ROLLBACK: [
             { guard: 'isFirst', actions: 'tellFirst' },
             { target: 'restoring', reenter: true, actions: ['awaitRestore', 'restore'] },
+          ],
+          // Stays in the state, so that an earlier undo ends only when nodes have applied this content.
+          RESTORE: [
+            { guard: 'baseHolds', actions: ['awaitPlan', 'restore', ...START_RESTORE] },
+            { actions: 'tellStale' },
           ],
           REISSUE: { target: 'restoring', reenter: true, actions: 'restore' },
           SUB_CHANGED: [
@@ -162,11 +191,12 @@ export const groupStatechart = defineStatechart<GroupContext>()({
         entry: 'notifyWatchers',
         exit: 'clearReason',
         on: {
-          ROLL: [{ guard: 'baseHolds', target: 'rolling', actions: 'begin' }, { actions: 'tellStale' }],
+          ROLL,
           ROLLBACK: [
             { guard: 'isFirst', actions: 'tellFirst' },
             { target: 'restoring', actions: ['awaitRestore', 'restore'] },
           ],
+          RESTORE,
           REISSUE: { target: 'restoring', actions: 'restore' },
           ROLLOUT_TRACKED: { guard: 'isTrackedApplied', target: 'steady' },
           SUB_CHANGED: [
@@ -179,8 +209,15 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     },
   },
   guards: {
-    // The plan was compiled against the currently committed revision.
-    baseHolds: ({ committed }, { plan }: RollEvent) => plan.base === (committed?.revision ?? null),
+    // The plan was compiled against the committed revision, or against the one that it reissues.
+    baseHolds: ({ committed }, { plan, at }: RollEvent) =>
+      plan.base === (committed?.revision ?? null) ||
+      ((at.fold ?? 0) >= SINCE.waitsHoldNoLock && plan.base === committed?.restores),
+    isEarly: (_, { at }: RollEvent) => (at.fold ?? 0) >= SINCE.waitsHoldNoLock,
+    concernsHolder: ({ holder }, { job, at }: On<GroupEvent, 'UNDO'>) =>
+      job === undefined || job === holder || (at.fold ?? 0) < SINCE.waitsHoldNoLock,
+    isHolderOfCandidate: ({ holder, candidate }, { job }: On<GroupEvent, 'WITHDRAW'>) =>
+      job === holder && candidate !== null,
     isCandidate: ({ candidate }, { revision }: On<GroupEvent, 'ROLLOUT_COMMITTED'>) =>
       candidate?.revision === revision,
     // The rollback has no target, and the committed revision has no predecessor.
@@ -233,8 +270,13 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     commit: commitCandidate,
     drop: dropCandidate,
     restore: restoreContent,
-    awaitRestore: ({ waiting, candidate, previous }, { job, to, outcome }: RollbackEvent) => ({
-      waiting: [...waiting, { job, outcome, reason: null }],
+    withdraw: withdrawCandidate,
+    awaitPlan: ({ waiting }, { job, plan, outcome, settleMs }: On<GroupEvent, 'RESTORE'>) => ({
+      waiting: [...waiting, { job, outcome, reason: null, ...(settleMs && { settleMs }) }],
+      restoreTo: plan,
+    }),
+    awaitRestore: ({ waiting, candidate, previous }, { job, to, outcome, settleMs }: RollbackEvent) => ({
+      waiting: [...waiting, { job, outcome, reason: null, ...(settleMs && { settleMs }) }],
       // The default target is the committed revision before the commit, and the previous revision after it.
       restoreTo: to ?? (candidate === null ? previous : null),
     }),
@@ -255,32 +297,9 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     ...watcherInstructions,
     revert,
     announceDeclared: ({ name, sets, policy }) => emit('group.declared', { group: name, sets, policy }),
-    spawnRollout: ({ name, candidate, nodes, offline, programs }, { plan, job, kind }: RollEvent) =>
-      spawn(rolloutAddress(name, candidate?.revision ?? 0), {
-        group: name,
-        revision: candidate?.revision ?? 0,
-        digest: plan.digest,
-        ...(plan.variants && { bundles: bundleDigests(plan) }),
-        kind,
-        job,
-        policy: plan.policy,
-        nodes,
-        offline,
-        ...(programs === undefined ? {} : { programs: { ...programs } }),
-      }),
-    spawnRestore: ({ name, committed, nodes, offline, programs }) =>
-      spawn(rolloutAddress(name, committed?.revision ?? 0), {
-        group: name,
-        revision: committed?.revision ?? 0,
-        digest: committed?.digest ?? ('' as Digest),
-        ...(committed?.variants && { bundles: bundleDigests(committed) }),
-        kind: 'restore',
-        job: committed?.job ?? '',
-        policy: null,
-        nodes,
-        offline,
-        ...(programs === undefined ? {} : { programs: { ...programs } }),
-      }),
+    spawnRollout,
+    spawnRestore,
+    withdrawRollout,
     supersede: ({ name, superseded }) =>
       superseded === null ? [] : send(rolloutAddress(name, superseded), { type: 'SUPERSEDED' }),
     announceCommitted: ({ name, committed }) =>
@@ -307,6 +326,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     undoAsOvertaken: context => undoRollout(context, 'overtaken'),
     tellStarted: ({ name, candidate, holder }) =>
       toJob(holder, { type: 'GROUP_STARTED', group: name, revision: candidate?.revision ?? 0 }),
+    reportWithdrawn: ({ name, holder }) => toJob(holder, { type: 'GROUP_WITHDRAWN', group: name }),
     tellStale: ({ name }, { job }: RollEvent) => send(jobAddress(job), { type: 'GROUP_STALE', group: name }),
     tellPaused: ({ name, holder }, { reason }: On<GroupEvent, 'ROLLOUT_PAUSED'>) => [
       ...toJob(holder, { type: 'GROUP_PAUSED', group: name, reason }),
@@ -347,7 +367,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
       }),
       ...endAll(name, waiting, lastRevision),
     ],
-    endWaiting: ({ name, waiting, committed }) => endAll(name, waiting, committed?.revision ?? null),
+    endWaiting: endRestore,
     endEverything: ({ name, holder, candidate }) => [
       ...toJob(holder, {
         type: 'GROUP_ENDED',

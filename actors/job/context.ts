@@ -65,6 +65,22 @@ export interface KeyEdit {
   readonly remove: readonly string[]
 }
 
+/** What a job delivers of one path. */
+export interface PathScope {
+  readonly path: string
+  /** The keys that the job changes. Absent means every key. */
+  readonly keys?: readonly string[]
+  /** The entries of a whole document. The job also delivers their other keys, until another job changes those. */
+  readonly whole?: Digest
+}
+
+/** The changes that a job is responsible for. No two open jobs are responsible for different values of one key. */
+export interface JobScope {
+  readonly paths: readonly PathScope[]
+  /** The groups whose layers the job changes. */
+  readonly layers: readonly string[]
+}
+
 /** A ConfigSet version that an undo restores. */
 export interface RestoredVersion {
   readonly path: string
@@ -87,10 +103,11 @@ export interface Redeclared {
  *
  * Per state:
  *
- * - `locking`: waits for `locks[held]`. `outcomes` is empty.
+ * - `locking`: waits for `locks[held]` and for those in `lost`. `outcomes` is empty.
  * - `compiling`: holds all locks. Any `plan` comes from an earlier record and is not used.
  * - `admitting`: holds all locks, has a `plan` (except for a deletion) and waits for any freeze to end.
  * - `rolling`: at least one outcome is pending. A rollback enters this state directly, without locks or a plan.
+ * - `following`: `supersededBy` has taken over. The job holds no lock and has no outcomes.
  * - `succeeded`: every outcome is `committed` or `unchanged`.
  * - `cancelled`: canceled or superseded while waiting. If it is canceled during a rollout, its outcomes decide the
  *   final state.
@@ -120,15 +137,36 @@ export interface JobContext {
   readonly broughtBack?: readonly RestoredVersion[]
   /** The job ignores `spec.after`, because it is a rollback or a user chose to skip the wait. */
   readonly skipsWait?: true
+  /** An immediate job waits for no other job. An undo commits at once, and an urgent change rolls out in one wave. */
+  readonly immediate?: 'undo' | 'urgent'
+  readonly passesFreeze?: true
+  /** How long the nodes may take to apply restored content. */
+  readonly settleMs?: number
+  /** The job that this one undoes. */
+  readonly undoes?: string
+  /** The unfinished jobs that this one took over. They end when it ends. */
+  readonly replaces?: readonly string[]
+  /** The groups that had committed a value which this job replaces. */
+  readonly replacedIn?: readonly string[]
+  /** Set while the job delivers anything other than the changes that it declared. */
+  readonly scope?: JobScope | undefined
+  /** The last job that replaced some of this job's values. This job still delivers the others. */
+  readonly narrowedBy?: string
   /** Names of all affected groups. */
   readonly groups: readonly string[]
   /** If set, the job fails when its plan has a different digest. */
   readonly planDigest: Digest | null
   readonly onFailure: 'keep' | 'rollback-all'
-  /** Resources to lock, sorted by name. */
+  /** Resources to lock before the start, sorted by name. The job locks a group that waits when the wait ends. */
   readonly locks: readonly string[]
   /** Number of locks granted. An early release does not decrease it. */
   readonly held: number
+  /** Granted locks that an immediate job has taken. */
+  readonly lost?: readonly string[] | undefined
+  /** Other jobs may change this job's groups before it ends. */
+  readonly sharesGroups?: true
+  /** The job started under fold version 16 or later, so its waits are at `wait/GROUP/JOB`. */
+  readonly hasOwnWaits?: true | undefined
   readonly plan: JobPlan | null
   /** The groups of a wide plan after the job has finished. `plan.groups` is then empty, but the blob is complete. */
   readonly planned?: readonly string[]
@@ -137,7 +175,7 @@ export interface JobContext {
   readonly outcomes: readonly JobOutcome[]
   /** Under `rollback-all`, a group failed and the others were sent a rollback. Since fold version 7. */
   readonly isGoingBack?: true | undefined
-  /** Groups whose wait is over, and that start as soon as the cluster is not frozen. */
+  /** Groups whose wait is over and whose lock the job holds. They start as soon as the cluster is not frozen. */
   readonly due?: readonly string[] | undefined
   /** Number of recompiles because a group changed before the plan reached it. */
   readonly staleCount: number
@@ -157,10 +195,19 @@ export function plannedGroups({ plan, planned }: JobContext): readonly string[] 
 
 export type CancelMode = 'stop-after-current' | 'abort-and-observe'
 
+/** Another job replaced a value in this job's plans. */
+export interface Replan {
+  /** The groups whose candidate has the value. */
+  readonly groups: readonly string[]
+  /** What the job still delivers, if the value was its own. */
+  readonly scope?: JobScope
+}
+
 export type JobEvent =
   | { readonly type: 'ADMITTED' }
   | { readonly type: 'FROZEN' }
   | { readonly type: 'LOCK_GRANTED'; readonly resource: string; readonly token: number }
+  | { readonly type: 'LOCK_LOST'; readonly resource: string; readonly to: string }
   | {
       readonly type: 'COMPILED'
       readonly plan: JobPlan
@@ -171,13 +218,22 @@ export type JobEvent =
   | { readonly type: 'COMPILE_FAILED'; readonly code: string; readonly message: string }
   | { readonly type: 'GROUP_STARTED'; readonly group: string; readonly revision: Revision }
   | { readonly type: 'GROUP_STALE'; readonly group: string }
+  | { readonly type: 'GROUP_WITHDRAWN'; readonly group: string }
   | { readonly type: 'GROUP_WAITING'; readonly group: string }
   | { readonly type: 'GROUP_DUE'; readonly group: string }
   | { readonly type: 'GROUP_PAUSED'; readonly group: string; readonly reason: string }
   | { readonly type: 'GROUP_RESUMED'; readonly group: string }
   | ({ readonly type: 'GROUP_ENDED' } & JobOutcome)
-  /** Another job includes all of this job's changes, so this job need not run. */
+  /** Another job discards this job's changes. */
   | { readonly type: 'REPLACED'; readonly by: string }
+  /** Another job takes over this job's changes. */
+  | { readonly type: 'FOLLOW'; readonly by: string }
+  | {
+      readonly type: 'SUCCESSOR_ENDED'
+      readonly state: string
+      readonly outcomes: readonly JobOutcome[]
+    }
+  | ({ readonly type: 'REPLAN'; readonly by: string } & Replan)
   | ({ readonly type: 'STACK_ENDED' } & StackOutcome)
   | { readonly type: 'LOGGED'; readonly part: LogPart }
   | { readonly type: 'CANCEL'; readonly mode: CancelMode }
@@ -197,6 +253,13 @@ export interface JobInput extends Pick<
   | 'edits'
   | 'broughtBack'
   | 'skipsWait'
+  | 'immediate'
+  | 'passesFreeze'
+  | 'settleMs'
+  | 'undoes'
+  | 'replaces'
+  | 'replacedIn'
+  | 'scope'
   | 'groups'
   | 'planDigest'
   | 'onFailure'

@@ -1,14 +1,23 @@
-// The job's side of ordered rollouts. A `wait` actor holds back each group that comes after others.
+// Starts a job's groups. A `wait` actor holds back each group that comes after others, or that needs a new plan.
 
-import { CLUSTER, groupAddress, waitAddress } from '../vocabulary/addresses.ts'
+import { CLUSTER, jobAddress, waitAddress } from '../vocabulary/addresses.ts'
+import { SINCE } from '../vocabulary/fold-version.ts'
 import type { GroupOrder } from '../vocabulary/group-order.ts'
-import { type InputOf, type Instruction, send, spawn } from '../vocabulary/instruction.ts'
-import type { On } from '../vocabulary/statechart.ts'
+import type { GroupPlan } from '../vocabulary/group-plan.ts'
+import { type Instruction, send, spawn } from '../vocabulary/instruction.ts'
+import type { On, Stamped } from '../vocabulary/statechart.ts'
+import { storedText } from '../vocabulary/stored-text.ts'
+import { type Start, startGroup } from '../wait/start.ts'
 import { type JobContext, type JobEvent, type JobOutcome, outcomeIn, withOutcome } from './context.ts'
+import { acquire, enter, groupOfLock, lockOf, locksAtStart } from './locks.ts'
 
-type RollKind = InputOf<'wait'>['kind']
 type Ended = On<JobEvent, 'GROUP_ENDED'>
 type Waiting = On<JobEvent, 'GROUP_WAITING'>
+type Granted = On<JobEvent, 'LOCK_GRANTED'>
+type Waits = Pick<JobContext, 'id' | 'plan' | 'outcomes' | 'hasOwnWaits'>
+
+/** The stored reason of a group that waits for its lock and for a new plan. */
+const REPLANNING = 'waiting for a new plan'
 
 /** Indexes each plan's order by group. The index is derived from the plan and is not state. */
 const indexes = new WeakMap<readonly GroupOrder[], ReadonlyMap<string, GroupOrder>>()
@@ -20,27 +29,79 @@ export function orderIn({ plan }: JobContext, group: string): GroupOrder | undef
   return index.get(group)
 }
 
-/** Sends an event to the waits of the groups that have not started. */
-export function toWaits(
-  context: Pick<JobContext, 'id' | 'plan' | 'outcomes'>,
-  event: { readonly type: 'STOP'; readonly reason: string } | { readonly type: 'DISMISS' },
-): Instruction[] {
-  return unstarted(context).map(({ group }) => send(waitAddress(group), { ...event, job: context.id }))
+/** Returns the name in the address of a job's wait. */
+export function waitName({ id, hasOwnWaits }: Pick<JobContext, 'id' | 'hasOwnWaits'>, group: string): string {
+  return hasOwnWaits === true ? `${group}/${id}` : group
 }
 
-function unstarted({ plan, outcomes }: Pick<JobContext, 'plan' | 'outcomes'>): readonly GroupOrder[] {
-  return (plan?.order ?? []).filter(({ group }) => {
-    const found = outcomeIn(outcomes, group)
-    return found?.outcome === 'pending' && found.revision === null
-  })
+/** Sends an event to the waits of the groups that have not started. */
+export function toWaits(
+  context: Waits,
+  event:
+    | { readonly type: 'STOP'; readonly reason: string }
+    | { readonly type: 'DISMISS' }
+    | { readonly type: 'DISCARD_PLAN' },
+): Instruction[] {
+  const groups = context.outcomes.filter(
+    one => one.outcome === 'pending' && one.revision === null && one.reason !== null,
+  )
+  const waiting = new Set([...unstarted(context), ...groups].map(({ group }) => group))
+  return [...waiting].map(group => send(waitAddress(waitName(context, group)), { ...event, job: context.id }))
+}
+
+function unstarted({ plan, outcomes }: Waits): readonly GroupOrder[] {
+  return (plan?.order ?? []).filter(({ group }) => isUnstarted(outcomes, group))
+}
+
+function isUnstarted(outcomes: readonly JobOutcome[], group: string): boolean {
+  const found = outcomeIn(outcomes, group)
+  return found?.outcome === 'pending' && found.revision === null
 }
 
 function upstreamEnded(
-  job: string,
+  context: JobContext,
   waiting: string,
   { group, revision, outcome }: Omit<JobOutcome, 'reason'>,
 ): Instruction {
-  return send(waitAddress(waiting), { type: 'UPSTREAM_ENDED', job, group, revision, outcome })
+  const event = { type: 'UPSTREAM_ENDED', job: context.id, group, revision, outcome } as const
+  return send(waitAddress(waitName(context, waiting)), event)
+}
+
+function startOf({ id, kind, immediate, passesFreeze, settleMs }: JobContext): Start {
+  // A `deploy` or `delete-group` job has no rollouts.
+  const start = { job: id, kind: kind as Start['kind'] }
+  if (immediate === 'undo') return { ...start, restoresAs: 'committed', ...(settleMs && { settleMs }) }
+  return { ...start, ...(passesFreeze && { passesFreeze }) }
+}
+
+export function replanning(group: string): JobOutcome {
+  return { group, revision: null, outcome: 'pending', reason: REPLANNING }
+}
+
+/** Spawns a wait for the group's lock only. Without a plan, the wait compiles one when it has the lock. */
+export function waitForLock(
+  context: JobContext,
+  group: string,
+  plan: GroupPlan | null = null,
+  start: Partial<Start> = {},
+): Instruction {
+  const name = waitName(context, group)
+  return spawn(waitAddress(name), {
+    name,
+    group,
+    upstream: [],
+    soakMs: 0,
+    plan,
+    ...startOf(context),
+    ...start,
+  })
+}
+
+export const orderGuards = {
+  hasWaited: (context: JobContext, { group }: Waiting): boolean => orderIn(context, group) !== undefined,
+  locksWhenDue: (_: JobContext, { at }: Stamped): boolean => (at.fold ?? 0) >= SINCE.waitsHoldNoLock,
+  isLockOfUnstarted: ({ outcomes }: JobContext, { resource }: Granted): boolean =>
+    isUnstarted(outcomes, groupOfLock(resource)),
 }
 
 export const orderUpdates = {
@@ -52,22 +113,36 @@ export const orderUpdates = {
       reason: 'waiting for upstream',
     }),
   }),
+  markReplanning: ({ outcomes }: JobContext, { group }: Waiting): Partial<JobContext> => ({
+    outcomes: withOutcome(outcomes, replanning(group)),
+  }),
+  countStale: ({ staleCount }: JobContext): Partial<JobContext> => ({ staleCount: staleCount + 1 }),
   noteDue: ({ due = [] }: JobContext, { group }: Waiting): Partial<JobContext> => ({ due: [...due, group] }),
+  addLockedToDue: ({ due = [] }: JobContext, { resource }: Granted): Partial<JobContext> => ({
+    due: [...new Set([...due, groupOfLock(resource)])],
+  }),
   clearDue: (): Partial<JobContext> => ({ due: undefined }),
 }
 
 export const orderInstructions = {
   /** Starts the rollouts that come after no other group, and a wait for each of the rest. */
   tellRoll(context: JobContext): readonly Instruction[] {
-    const { id: job, plan: whole } = context
-    // A `deploy` or `delete-group` job has no rollouts.
-    const kind = context.kind as RollKind
-    return (whole?.groups ?? []).map(plan => {
+    const start = startOf(context)
+    return (context.plan?.groups ?? []).map(plan => {
       const order = orderIn(context, plan.group)
-      return order === undefined
-        ? send(groupAddress(plan.group), { type: 'ROLL', job, kind, plan })
-        : spawn(waitAddress(plan.group), { ...order, job, kind, plan })
+      if (order === undefined)
+        return locksAtStart(context, plan.group)
+          ? startGroup(start, plan)
+          : waitForLock(context, plan.group, plan)
+      const name = waitName(context, plan.group)
+      return spawn(waitAddress(name), { ...order, ...start, plan, ...(context.hasOwnWaits && { name }) })
     })
+  },
+  replanGroup: (context: JobContext, { group }: Waiting): Instruction =>
+    waitForLock(context, group, null, context.isGoingBack === true ? { restoresAs: 'rolled-back' } : {}),
+  failStaleGroup: ({ id }: JobContext, { group, at }: Waiting): Instruction => {
+    const reason = storedText(at).groupKeptChanging
+    return send(jobAddress(id), { type: 'GROUP_ENDED', group, revision: null, outcome: 'failed', reason })
   },
   /** An upstream group that is not part of the job counts as unchanged. */
   tellFinishedUpstream: (context: JobContext, { group }: Waiting): readonly Instruction[] =>
@@ -77,18 +152,21 @@ export const orderInstructions = {
           outcomeIn(context.outcomes, one.group) ?? { ...one, revision: null, outcome: 'unchanged' as const },
       )
       .filter(({ outcome }) => outcome !== 'pending')
-      .map(one => upstreamEnded(context.id, group, one)),
+      .map(one => upstreamEnded(context, group, one)),
   tellDownstream: (context: JobContext, ended: Ended): readonly Instruction[] =>
     unstarted(context)
       .filter(({ upstream }) => upstream.some(({ group }) => group === ended.group))
-      .map(({ group }) => upstreamEnded(context.id, group, ended)),
-  /** One admission serves all groups that become due before it arrives. */
-  enterOnce: ({ id, due = [] }: JobContext): readonly Instruction[] =>
-    due.length === 1 ? [send(CLUSTER, { type: 'ENTER', job: id })] : [],
+      .map(({ group }) => upstreamEnded(context, group, ended)),
+  lockDueGroup: (context: JobContext, { group }: Waiting): Instruction => acquire(context, lockOf(group)),
+  /** One admission serves all groups that become due before it arrives. A rollback must not wait for that one. */
+  enterOnce: (context: JobContext): readonly Instruction[] =>
+    context.due?.length === 1 || context.isGoingBack === true ? [enter(context)] : [],
   withdrawIfDue: ({ id, due }: JobContext): readonly Instruction[] =>
     due === undefined ? [] : [send(CLUSTER, { type: 'WITHDRAW', job: id })],
-  startDue: ({ id, due = [] }: JobContext): readonly Instruction[] =>
-    due.map(group => send(waitAddress(group), { type: 'START', job: id })),
+  startDue: (context: JobContext): readonly Instruction[] =>
+    (context.due ?? []).map(group =>
+      send(waitAddress(waitName(context, group)), { type: 'START', job: context.id }),
+    ),
   cancelWaits: (context: JobContext): readonly Instruction[] =>
     toWaits(context, { type: 'STOP', reason: 'cancelled' }),
   dismissWaits: (context: JobContext): readonly Instruction[] => toWaits(context, { type: 'DISMISS' }),

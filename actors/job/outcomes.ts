@@ -57,8 +57,8 @@ export function failureOf(outcomes: readonly JobOutcome[], text: StoredText): st
     .join(', ')
 }
 
-export function rollBackPending(outcomes: readonly JobOutcome[], reason: string): Instruction[] {
+export function rollBackPending(job: string, outcomes: readonly JobOutcome[], reason: string): Instruction[] {
   return outcomes
     .filter(({ outcome }) => outcome === 'pending')
-    .map(({ group }) => send(groupAddress(group), { type: 'UNDO', reason }))
+    .map(({ group }) => send(groupAddress(group), { type: 'UNDO', reason, job }))
 }

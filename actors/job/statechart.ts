@@ -1,10 +1,18 @@
 import { configSetAddress } from '../vocabulary/address.ts'
-import { CLUSTER, groupAddress, lockAddress, stackAddress } from '../vocabulary/addresses.ts'
+import { groupAddress, stackAddress } from '../vocabulary/addresses.ts'
 import { defineStatechart, type On, type Stamped } from '../vocabulary/statechart.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
-import { emit, type Stamp, send } from '../vocabulary/instruction.ts'
-import { isFailure, type JobContext, type JobEvent, type JobInput, tallyOf, withOutcome } from './context.ts'
-import { orderInstructions, orderIn, orderUpdates, toWaits } from './order.ts'
+import { emit, type Instruction, type Stamp, send } from '../vocabulary/instruction.ts'
+import {
+  isFailure,
+  type JobContext,
+  type JobEvent,
+  type JobInput,
+  type JobOutcome,
+  tallyOf,
+  withOutcome,
+} from './context.ts'
+import { orderGuards, orderInstructions, orderUpdates, replanning, toWaits, waitForLock } from './order.ts'
 import {
   allStacks,
   compactWidePlan,
@@ -15,7 +23,9 @@ import {
   unchangedGroups,
   withoutGroups,
 } from './outcomes.ts'
-import { mayRelease, release } from './early-release.ts'
+import { lockGuards, lockInstructions, lockUpdates } from './locks.ts'
+import { yieldingGuards, yieldingInstructions, yieldingUpdates } from './yielding.ts'
+import { jobConfig } from './config.ts'
 import { storedText } from '../vocabulary/stored-text.ts'
 
 /** Maximum number of finished jobs that stay readable. Older ones remain only in the journal. */
@@ -51,122 +61,20 @@ export const jobStatechart = defineStatechart<Context>()({
       finishedAtMs: null,
     }
   },
-  config: {
-    initial: 'accepted',
-    on: { STACK_ENDED: { actions: 'noteStack' }, LOGGED: { actions: 'noteLog' } },
-    states: {
-      accepted: {
-        entry: 'announceAccepted',
-        always: [
-          { guard: 'isControl', target: 'rolling', actions: ['noteRollback', 'tellRollback'] },
-          { guard: 'isOnlyDeploying', target: 'deploying' },
-          { guard: 'isNothingToDo', target: 'succeeded' },
-          { target: 'locking' },
-        ],
-      },
-      locking: {
-        entry: 'askForLock',
-        on: {
-          LOCK_GRANTED: [
-            { guard: 'isLastLock', target: 'compiling', actions: 'noteLock' },
-            { actions: ['noteLock', 'askForLock'] },
-          ],
-          CANCEL: { target: 'cancelled', actions: 'acknowledge' },
-          REPLACED: { target: 'cancelled', actions: 'noteReplaced' },
-        },
-      },
-      compiling: {
-        always: [
-          { guard: 'isDeletion', target: 'admitting' },
-          { guard: 'isPlanOfThisRecord', target: 'admitting' },
-        ],
-        entry: ['clearReason', 'askForPlan'],
-        on: {
-          COMPILED: [
-            { guard: 'isAnotherPlan', target: 'failed', actions: ['notePlan', 'notePlanMoved'] },
-            { target: 'admitting', actions: ['notePlan', 'declareAgain'] },
-          ],
-          COMPILE_FAILED: { target: 'failed', actions: 'noteError' },
-          CANCEL: { target: 'cancelled', actions: 'acknowledge' },
-          REPLACED: { target: 'cancelled', actions: 'noteReplaced' },
-        },
-      },
-      admitting: {
-        description: 'Waiting for the freeze check, the last step before staging.',
-        entry: 'enter',
-        on: {
-          ADMITTED: [
-            { guard: 'isDeletion', target: 'succeeded', actions: 'deleteGroups' },
-            { guard: 'isPlanOfThisRecord', target: 'rolling', actions: ['noteRolling', 'tellRoll'] },
-            { target: 'compiling', description: 'The plan expired during the freeze.' },
-          ],
-          FROZEN: { actions: 'noteFrozen' },
-          CANCEL: { target: 'cancelled', actions: ['withdraw', 'acknowledge'] },
-          REPLACED: { target: 'cancelled', actions: ['withdraw', 'noteReplaced'] },
-        },
-      },
-      rolling: {
-        initial: 'running',
-        exit: ['withdrawIfDue', 'clearDue'],
-        always: [
-          { guard: 'areStacksLeft', target: 'deploying', actions: 'releaseLocks' },
-          { guard: 'allCommitted', target: 'succeeded' },
-          { guard: 'allEnded', target: 'failed', actions: 'noteFailure' },
-        ],
-        on: {
-          GROUP_STARTED: [
-            { guard: 'hasWaited', actions: 'noteOutcome' },
-            { actions: ['noteOutcome', 'releaseEnded'] },
-          ],
-          GROUP_WAITING: { actions: ['noteWaiting', 'tellFinishedUpstream', 'releaseEnded'] },
-          GROUP_DUE: { actions: ['noteDue', 'enterOnce'] },
-          ADMITTED: { actions: ['startDue', 'clearDue'] },
-          GROUP_ENDED: [
-            {
-              guard: 'takesSiblingsDown',
-              actions: ['noteEnd', 'tellDownstream', 'undoSiblings', 'reopenSiblings'],
-            },
-            // The group settled in the same record in which a sibling failed, before it received the rollback.
-            { guard: 'comesTooLate', actions: 'rollBackToo' },
-            { actions: ['noteEnd', 'tellDownstream', 'releaseGroup'] },
-          ],
-          GROUP_STALE: [
-            { guard: 'isStaleTooOften', target: 'failed', actions: ['dismissWaits', 'noteStaleFailure'] },
-            { target: 'compiling', actions: ['dismissWaits', 'noteStale'] },
-          ],
-          CANCEL: [
-            { guard: 'isAbort', actions: ['cancelWaits', 'undoAll', 'abortStacks', 'acknowledge'] },
-            { actions: ['cancelWaits', 'acknowledge'] },
-          ],
-        },
-        states: {
-          running: { on: { GROUP_PAUSED: { target: 'paused', actions: 'notePaused' } } },
-          paused: { exit: 'clearReason', on: { GROUP_RESUMED: 'running' } },
-        },
-      },
-      deploying: {
-        description: 'Waiting for the results of its deployment operations.',
-        always: [
-          { guard: 'isAllDeployed', target: 'succeeded' },
-          { guard: 'isAllCancelled', target: 'cancelled', actions: 'noteStackFailure' },
-          { guard: 'haveStacksEnded', target: 'failed', actions: 'noteStackFailure' },
-        ],
-        on: { CANCEL: { actions: ['abortStacks', 'acknowledge'] } },
-      },
-      succeeded: { type: 'final', entry: finalActions('succeeded') },
-      failed: { type: 'final', entry: finalActions('failed') },
-      cancelled: { type: 'final', entry: ['abortStacks', ...finalActions('cancelled')] },
-    },
-  },
+  config: jobConfig,
   guards: {
+    ...lockGuards,
+    ...orderGuards,
+    ...yieldingGuards,
     isControl: ({ kind }) => kind === 'rollback',
-    isNothingToDo: ({ locks }) => locks.length === 0,
-    isOnlyDeploying: ({ locks, stacks }) => locks.length === 0 && stacks !== undefined,
+    isNothingToDo: hasNoRollout,
+    isOnlyDeploying: context => hasNoRollout(context) && context.stacks !== undefined,
+    waitsForThaw: ({ immediate, passesFreeze }) => immediate !== undefined && passesFreeze !== true,
+    hasStacks: ({ stacks }) => stacks !== undefined,
     areStacksLeft: ({ stacks, outcomes }) => stacks !== undefined && tallyOf(outcomes).pending === 0,
     haveStacksEnded: context => openStacks(context).length === 0,
     isAllDeployed: context => allStacks(context, 'succeeded') && tallyOf(context.outcomes).failed === 0,
     isAllCancelled: context => allStacks(context, 'cancelled') && context.outcomes.length === 0,
-    isLastLock: ({ held, locks }) => held + 1 >= locks.length,
     isDeletion: ({ kind }) => kind === 'delete-group',
     isPlanOfThisRecord: ({ plan, planSeq }, { at }: On<JobEvent, 'LOCK_GRANTED'>) =>
       plan !== null && planSeq === at.seq,
@@ -183,19 +91,17 @@ export const jobStatechart = defineStatechart<Context>()({
       outcome === 'committed' &&
       reason === null &&
       tallyOf(outcomes).failed > 0,
-    hasWaited: (context, { group }: On<JobEvent, 'GROUP_STARTED'>) => orderIn(context, group) !== undefined,
     isStaleTooOften: ({ staleCount }) => staleCount >= STALE_MAX,
+    mayReplanGroup: (context, event: Stamped) =>
+      orderGuards.locksWhenDue(context, event) && context.staleCount < STALE_MAX + context.groups.length,
     isAbort: (_, { mode }: On<JobEvent, 'CANCEL'>) => mode === 'abort-and-observe',
   },
   updates: {
+    ...lockUpdates,
     ...orderUpdates,
+    ...yieldingUpdates,
     noteFrozen: () => ({ reason: 'the cluster is frozen' }),
-    noteLock: ({ held }) => ({ held: held + 1 }),
     clearReason: () => ({ reason: null }),
-    noteReplaced: (_, { by }: On<JobEvent, 'REPLACED'>) => ({
-      supersededBy: by,
-      reason: `superseded by job ${by}`,
-    }),
     notePlan: (_, { plan, shared, at }: On<JobEvent, 'COMPILED'>) => ({
       plan: withoutGroups(plan, shared),
       planSeq: at.seq,
@@ -210,7 +116,9 @@ export const jobStatechart = defineStatechart<Context>()({
       reason: message,
       error: { code, message },
     }),
-    noteRolling: ({ plan, outcomes, groups }) => ({
+    noteRolling: ({ plan, outcomes, groups }, { at }: Stamped) => ({
+      ...((at.fold ?? 0) >= SINCE.waitsHoldNoLock && { hasOwnWaits: true as const }),
+      ...((at.fold ?? 0) >= SINCE.waitsHoldNoLock && plan?.order && { sharesGroups: true as const }),
       outcomes: [
         ...outcomes,
         ...(plan?.groups ?? []).map(({ group }) => pending(group)),
@@ -225,11 +133,12 @@ export const jobStatechart = defineStatechart<Context>()({
     noteEnd: ({ outcomes }, { group, revision, outcome, reason }: On<JobEvent, 'GROUP_ENDED'>) => ({
       outcomes: withOutcome(outcomes, { group, revision, outcome, reason }),
     }),
-    reopenSiblings: ({ outcomes }, { group, at }: On<JobEvent, 'GROUP_ENDED'>) => ({
+    reopenSiblings: ({ outcomes, sharesGroups }, { group, at }: On<JobEvent, 'GROUP_ENDED'>) => ({
       ...((at.fold ?? 0) < SINCE.siblingsRollBackOnce ? {} : { isGoingBack: true as const }),
-      outcomes: outcomes.map(one =>
-        one.group !== group && one.outcome === 'committed' ? { ...one, outcome: 'pending' as const } : one,
-      ),
+      outcomes: outcomes.map(one => {
+        if (one.group === group || one.outcome !== 'committed') return one
+        return sharesGroups === true ? replanning(one.group) : { ...one, outcome: 'pending' as const }
+      }),
     }),
     noteStale: ({ staleCount }) => ({
       staleCount: staleCount + 1,
@@ -256,32 +165,16 @@ export const jobStatechart = defineStatechart<Context>()({
     },
     noteFinished: (context, { at }: { readonly at: Stamp }) => ({
       finishedAtMs: at.wallMs,
+      ...(context.scope && { scope: undefined }),
       ...compactWidePlan(context, at),
     }),
   },
   instructions: {
+    ...lockInstructions,
     ...orderInstructions,
+    ...yieldingInstructions,
     announceAccepted: ({ id, kind, by }) => emit('job.accepted', { job: id, kind, by }),
     acknowledge: () => ({ do: 'reply', body: null }),
-    enter: ({ id }) => send(CLUSTER, { type: 'ENTER', job: id }),
-    withdraw: ({ id }) => send(CLUSTER, { type: 'WITHDRAW', job: id }),
-    askForLock: ({ id, locks, held }) => {
-      const resource = locks[held]
-      return resource === undefined ? [] : send(lockAddress(resource), { type: 'ACQUIRE', job: id })
-    },
-    releaseLocks: ({ id, locks, held }) =>
-      // Include the next lock, because the job may still be in its queue.
-      locks.slice(0, held + 1).map(resource => send(lockAddress(resource), { type: 'RELEASE', job: id })),
-    // Release early, so that other jobs need not wait for the slowest group. Until all groups have started, this job
-    // may have to replan all of them.
-    releaseGroup: (context, { group, at }: On<JobEvent, 'GROUP_ENDED'>) =>
-      mayRelease(context, at) ? release(context, group) : [],
-    releaseEnded: (context, { at }: On<JobEvent, 'GROUP_STARTED'>) =>
-      mayRelease(context, at)
-        ? context.outcomes
-            .filter(({ outcome }) => outcome !== 'pending')
-            .flatMap(({ group }) => release(context, group))
-        : [],
     askForPlan: ({ id, kind, plan, planSeq }, { at }: On<JobEvent, 'LOCK_GRANTED'>) =>
       kind === 'delete-group' || (plan !== null && planSeq === at.seq)
         ? []
@@ -290,25 +183,34 @@ export const jobStatechart = defineStatechart<Context>()({
       redeclared.map(({ path, declare }) =>
         send(configSetAddress(path), { type: 'DECLARE', ...declare, by, job: id }),
       ),
-    tellRollback: ({ id, groups, restore }) =>
+    tellRollback: ({ id, groups, restore, settleMs }) =>
       groups.map(group =>
-        send(groupAddress(group), { type: 'ROLLBACK', job: id, to: restore ?? null, outcome: 'committed' }),
+        send(groupAddress(group), {
+          type: 'ROLLBACK',
+          job: id,
+          to: restore ?? null,
+          outcome: 'committed',
+          ...(settleMs && { settleMs }),
+        }),
       ),
-    undoAll: ({ outcomes }) => rollBackPending(outcomes, 'cancelled'),
-    undoSiblings: ({ id, outcomes, plan }, { group, at }: On<JobEvent, 'GROUP_ENDED'>) => [
-      ...toWaits({ id, outcomes, plan }, { type: 'STOP', reason: 'sibling-failed' }),
-      ...rollBackPending(
-        outcomes.filter(one => one.group !== group),
-        'sibling-failed',
-      ),
-      ...outcomes
-        .filter(one => one.group !== group && one.outcome === 'committed')
-        .map(({ group: sibling, revision }) =>
-          (at.fold ?? 0) < SINCE.siblingsKeepManualRollback
-            ? send(groupAddress(sibling), { type: 'ROLLBACK', job: id, to: null, outcome: 'rolled-back' })
-            : send(groupAddress(sibling), { type: 'REVERT', job: id, revision: revision ?? 0 }),
-        ),
-    ],
+    undoAll: ({ id, outcomes }) => rollBackPending(id, outcomes, 'cancelled'),
+    undoSiblings(context, { group, at }: On<JobEvent, 'GROUP_ENDED'>) {
+      const { id } = context
+      const siblings = context.outcomes.filter(one => one.group !== group)
+      const revert = ({ group: sibling, revision }: JobOutcome): Instruction => {
+        // Other jobs may have changed the group since, so only this job's keys can be restored.
+        if (context.sharesGroups === true)
+          return waitForLock(context, sibling, null, { restoresAs: 'rolled-back' })
+        return (at.fold ?? 0) < SINCE.siblingsKeepManualRollback
+          ? send(groupAddress(sibling), { type: 'ROLLBACK', job: id, to: null, outcome: 'rolled-back' })
+          : send(groupAddress(sibling), { type: 'REVERT', job: id, revision: revision ?? 0 })
+      }
+      return [
+        ...toWaits(context, { type: 'STOP', reason: 'sibling-failed' }),
+        ...rollBackPending(id, siblings, 'sibling-failed'),
+        ...siblings.filter(({ outcome }) => outcome === 'committed').map(revert),
+      ]
+    },
     rollBackToo: ({ id }, { group }: On<JobEvent, 'GROUP_ENDED'>) =>
       send(groupAddress(group), { type: 'ROLLBACK', job: id, to: null, outcome: 'rolled-back' }),
     abortStacks: (context, { mode }: Partial<On<JobEvent, 'CANCEL'>>) =>
@@ -338,6 +240,7 @@ export const jobStatechart = defineStatechart<Context>()({
   },
 })
 
-function finalActions(state: string) {
-  return ['noteFinished', 'releaseLocks', { type: 'announceEnded', params: { state } }] as const
+/** A job locks no group at its start if every group waits for upstream groups. */
+function hasNoRollout({ locks, plan }: JobContext): boolean {
+  return locks.length === 0 && plan?.order === undefined
 }

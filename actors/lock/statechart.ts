@@ -9,14 +9,17 @@ export interface LockContext {
   readonly sinceMs: number
   /** Fencing token. It increases with every grant. */
   readonly token: number
-  /** Waiting jobs, in FIFO order. */
+  /** Waiting jobs, in grant order. */
   readonly queue: readonly string[]
+  /** The holder and waiting jobs that are immediate. Absent if there are none. */
+  readonly immediate?: readonly string[] | undefined
 }
 
 type LockEvent =
-  | { readonly type: 'ACQUIRE'; readonly job: string }
+  | { readonly type: 'ACQUIRE'; readonly job: string; readonly immediate?: 'undo' | 'urgent' }
   | { readonly type: 'RELEASE'; readonly job: string }
 
+type Acquire = On<LockEvent, 'ACQUIRE'>
 type ByJob = On<LockEvent, 'ACQUIRE' | 'RELEASE'>
 
 declare module '../vocabulary/instruction.ts' {
@@ -28,7 +31,11 @@ declare module '../vocabulary/instruction.ts' {
   }
 }
 
-/** A fair lock on one resource, with a fencing token. Jobs acquire multiple locks in name order. */
+/**
+ * A lock on one resource, with a fencing token. Jobs acquire multiple locks in name order, and wait in FIFO order. An
+ * immediate job takes the lock from its holder, which gets it back first. An urgent job waits only for other immediate
+ * jobs.
+ */
 export const lockStatechart = defineStatechart<LockContext>()({
   kind: 'lock',
   name: 'lock@1',
@@ -42,14 +49,18 @@ export const lockStatechart = defineStatechart<LockContext>()({
   config: {
     initial: 'free',
     states: {
-      free: { on: { ACQUIRE: { target: 'held', actions: ['hold', 'grant'] } } },
+      free: { on: { ACQUIRE: { target: 'held', actions: ['addImmediate', 'hold', 'grant'] } } },
       held: {
         on: {
-          ACQUIRE: { actions: 'enqueue' },
+          ACQUIRE: [
+            { guard: 'isHolder', actions: 'grant' },
+            { guard: 'preempts', actions: ['revoke', 'addImmediate', 'requeueHolder', 'hold', 'grant'] },
+            { guard: 'isNew', actions: ['enqueue', 'addImmediate'] },
+          ],
           RELEASE: [
-            { guard: 'isHolderWithQueue', actions: ['passOn', 'grant'] },
-            { guard: 'isHolder', target: 'free', actions: 'free' },
-            { actions: 'leaveQueue' },
+            { guard: 'isHolderWithQueue', actions: ['removeImmediate', 'passOn', 'grant'] },
+            { guard: 'isHolder', target: 'free', actions: ['removeImmediate', 'free'] },
+            { actions: ['removeImmediate', 'leaveQueue'] },
           ],
         },
       },
@@ -58,10 +69,27 @@ export const lockStatechart = defineStatechart<LockContext>()({
   guards: {
     isHolder: ({ holder }, event: ByJob) => event.job === holder,
     isHolderWithQueue: ({ holder, queue }, event: ByJob) => event.job === holder && queue.length > 0,
+    isNew: ({ queue }, event: ByJob) => !queue.includes(event.job),
+    preempts: ({ holder, immediate = [] }, event: Acquire) =>
+      event.immediate === 'undo' || (event.immediate === 'urgent' && !immediate.includes(holder ?? '')),
   },
   updates: {
     hold: ({ token }, event: ByJob) => ({ holder: event.job, sinceMs: event.at.timeMs, token: token + 1 }),
-    enqueue: ({ queue }, event: ByJob) => ({ queue: [...queue, event.job] }),
+    enqueue({ queue, immediate = [] }, event: Acquire) {
+      const place = event.immediate ? queue.findLastIndex(job => immediate.includes(job)) + 1 : queue.length
+      return { queue: queue.toSpliced(place, 0, event.job) }
+    },
+    requeueHolder: ({ holder, queue }, event: ByJob) => ({
+      queue: [...(holder === null ? [] : [holder]), ...queue.filter(job => job !== event.job)],
+    }),
+    addImmediate: ({ immediate = [] }, event: Acquire) =>
+      event.immediate === undefined || immediate.includes(event.job)
+        ? {}
+        : { immediate: [...immediate, event.job] },
+    removeImmediate({ immediate }, event: ByJob) {
+      const others = immediate?.filter(job => job !== event.job)
+      return others === undefined ? {} : { immediate: others.length === 0 ? undefined : others }
+    },
     leaveQueue: ({ queue }, event: ByJob) => ({ queue: queue.filter(job => job !== event.job) }),
     passOn: ({ queue, token }, event: ByJob) => ({
       holder: queue[0] ?? null,
@@ -72,6 +100,8 @@ export const lockStatechart = defineStatechart<LockContext>()({
     free: () => ({ holder: null }),
   },
   instructions: {
+    revoke: ({ holder, resource }, event: ByJob) =>
+      holder === null ? [] : send(jobAddress(holder), { type: 'LOCK_LOST', resource, to: event.job }),
     grant: ({ holder, resource, token }) =>
       holder === null ? [] : send(jobAddress(holder), { type: 'LOCK_GRANTED', resource, token }),
   },

@@ -35,6 +35,12 @@ export interface RolloutContext {
    * over.
    */
   readonly ran?: true
+  /** As in `GroupPlan`. */
+  readonly firstWave?: readonly string[] | 'all'
+  /** The rollout is urgent, and a freeze does not hold it. */
+  readonly passesFreeze?: true
+  /** How long restored content may take to settle, if it differs from the default. */
+  readonly settleMs?: number
 }
 
 export type RolloutEvent =
@@ -56,13 +62,24 @@ export type RolloutEvent =
   | { readonly type: 'CONTINUE' }
   | { readonly type: 'FINISH' }
   | { readonly type: 'UNDO'; readonly reason: string }
+  /** Ends the rollout for a later job: a candidate is rolled back, and a committed revision stays. */
+  | { readonly type: 'WITHDRAW'; readonly reason: string }
   | { readonly type: 'SUPERSEDED' }
   /** Requests that the last `ROLLOUT_TRACKED` report be sent again. */
   | { readonly type: 'RECALL' }
 
 export interface RolloutInput extends Pick<
   RolloutContext,
-  'group' | 'revision' | 'digest' | 'bundles' | 'kind' | 'job' | 'policy'
+  | 'group'
+  | 'revision'
+  | 'digest'
+  | 'bundles'
+  | 'kind'
+  | 'job'
+  | 'policy'
+  | 'firstWave'
+  | 'passesFreeze'
+  | 'settleMs'
 > {
   readonly nodes: number
   readonly offline: number

@@ -1,7 +1,7 @@
 import { groupAddress, policyRunAddress, rolloutAddress } from '../vocabulary/addresses.ts'
 import { defineStatechart, type On } from '../vocabulary/statechart.ts'
 import { type Cohort, isOffered, isShort } from '../vocabulary/cohort.ts'
-import { NO_COUNTS, phaseFor, recount, recountProcesses } from '../vocabulary/counts.ts'
+import { type Counts, NO_COUNTS, phaseFor, recount, recountProcesses } from '../vocabulary/counts.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
 import { emit, type Instruction, type Stamp, send, spawn } from '../vocabulary/instruction.ts'
 import type { RolloutContext, RolloutEvent } from './context.ts'
@@ -65,6 +65,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
           CONTINUE: { actions: ['noteContinue', 'tellResumed'] },
           ROLL_BACK: { target: 'undone', actions: 'noteReason' },
           UNDO: { target: 'undone', actions: ['noteReason', 'stopPolicyRun'] },
+          WITHDRAW: { target: 'undone', actions: ['noteReason', 'stopPolicyRun'] },
         },
       },
       committed: {
@@ -75,6 +76,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
           ACTIVATE: { actions: 'noteActivate' },
           ROLL_BACK: { target: 'undone', actions: 'noteReason' },
           UNDO: { target: 'undone', actions: ['noteReason', 'stopPolicyRun'] },
+          WITHDRAW: { target: 'tracked', actions: 'stopPolicyRun' },
           FINISH: 'tracked',
         },
       },
@@ -96,16 +98,10 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
       superseded: { type: 'final' },
     },
   },
-  delays: { settle: () => RESTORE_SETTLE_MS },
+  delays: { settle: ({ settleMs = 0 }) => Math.max(settleMs, RESTORE_SETTLE_MS) },
   guards: {
     isRestored: ({ policy }) => policy === null,
-    everyLiveNodeAnswered: ({ counts }) =>
-      counts.applied -
-        counts.appliedOffline +
-        counts.rejected -
-        counts.rejectedOffline +
-        (counts.missing ?? 0) >=
-      counts.nodes - counts.offline,
+    everyLiveNodeAnswered: ({ counts }) => unansweredOf(counts) <= 0,
     // A new node's name is known before its labels.
     choosesByLabel: ({ cohort }) =>
       cohort !== undefined &&
@@ -141,7 +137,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
         wave,
         of,
         ...(control === undefined ? {} : { control }),
-        members: context.cohort === undefined ? [] : context.cohort.members,
+        members: context.cohort === undefined ? firstMembers(context) : context.cohort.members,
         controls: [],
         wanted: 0,
         counts: null,
@@ -237,7 +233,12 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
     tellCommitted: ({ group, revision }) =>
       send(groupAddress(group), { type: 'ROLLOUT_COMMITTED', revision }),
     tellSettled: ({ group, revision, counts }) =>
-      send(groupAddress(group), { type: 'ROLLOUT_SETTLED', revision, rejected: counts.rejected }),
+      send(groupAddress(group), {
+        type: 'ROLLOUT_SETTLED',
+        revision,
+        rejected: counts.rejected,
+        unanswered: unansweredOf(counts),
+      }),
     tellTracked: ({ group, revision, counts }) =>
       send(groupAddress(group), { type: 'ROLLOUT_TRACKED', revision, rejected: counts.rejected }),
     tellPaused: ({ group, reason }) =>
@@ -255,6 +256,16 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
       }),
   },
 })
+
+/** Counts the live nodes that have neither applied nor rejected the revision. A node without its process cannot. */
+function unansweredOf(counts: Counts): number {
+  const { nodes, offline, applied, appliedOffline, rejected, rejectedOffline, missing = 0 } = counts
+  return nodes - offline - (applied - appliedOffline) - (rejected - rejectedOffline) - missing
+}
+
+function firstMembers({ firstWave = [] }: RolloutContext): Cohort['members'] {
+  return firstWave === 'all' ? null : firstWave
+}
 
 function firstOffered({ offeredAtMs }: RolloutContext, { fold = 0, wallMs }: Stamp): Partial<RolloutContext> {
   return offeredAtMs !== undefined || fold < SINCE.timeOfFirstOffer ? {} : { offeredAtMs: wallMs }

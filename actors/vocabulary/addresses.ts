@@ -12,7 +12,8 @@ export const rolloutAddress = (group: string, revision: Revision): Address<'roll
   addressOf('rollout', group, revision)
 export const policyRunAddress = (group: string, revision: Revision): Address<'policy-run'> =>
   addressOf('policy-run', group, revision)
-export const waitAddress = (group: string): Address<'wait'> => addressOf('wait', group)
+/** `name` is `GROUP/JOB`, or `GROUP` for a job that started before fold version 16. */
+export const waitAddress = (name: string): Address<'wait'> => addressOf('wait', name)
 export const policyAddress = (name: string): Address<'policy'> => addressOf('policy', name)
 export const subscriptionAddress = (group: string, node: string): Address<'sub'> =>
   addressOf('sub', group, node)

@@ -5,7 +5,7 @@ import { KonorError } from './errors/konor-error.ts'
  * change that could fold the same records to different bytes. Each record stores its fold version and always replays
  * under it. The tests replay a golden journal for every version.
  */
-export const FOLD_VERSION = 15
+export const FOLD_VERSION = 16
 
 /**
  * Maps each behaviour change to the first fold version that has it. Code that preserves old behaviour compares against
@@ -136,6 +136,12 @@ export const SINCE = {
   siblingsKeepManualRollback: 15,
   /** A node's rejection reason that a rollout truncates ends with an ellipsis. */
   truncationIsMarked: 15,
+
+  // Version 16: replaced jobs, immediate jobs and partial pins (ADR 53).
+  /** A job holds no lock on a group that waits for upstream groups, and replans single groups. */
+  waitsHoldNoLock: 16,
+  /** A requested rollback fails unless every live node applies the restored content. */
+  rollbackNeedsEvidence: 16,
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

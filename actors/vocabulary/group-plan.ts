@@ -43,6 +43,8 @@ export interface GroupPlan extends Content {
   /** The committed revision at compile time. If it changes, the plan is stale. */
   readonly base: Revision | null
   readonly policy: ResolvedPolicy
+  /** The nodes that run a value which this plan replaces, sorted. The first wave includes them. */
+  readonly firstWave?: readonly string[] | 'all'
 }
 
 export type GroupOutcome = 'pending' | 'committed' | 'rolled-back' | 'aborted' | 'unchanged' | 'failed'

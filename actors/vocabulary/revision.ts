@@ -7,6 +7,16 @@ export type Revision = number
 export interface Pin {
   readonly version: number
   readonly digest: Digest
+  /**
+   * Later versions whose changes the group received ahead of others. `digest` then identifies entries that no version
+   * declares.
+   */
+  readonly plus?: readonly number[]
+}
+
+/** Whether a pin has the changes of a version. */
+export function includesVersion(pin: Pin | undefined, version: number): boolean {
+  return pin !== undefined && (pin.version >= version || pin.plus?.includes(version) === true)
 }
 
 /** The pins of a revision, by path. */

@@ -4,13 +4,14 @@
 import { SINCE } from './fold-version.ts'
 
 const CURRENT = {
-  committedRejected: (nodes: number) =>
-    `${nodes} ${nodes === 1 ? 'node' : 'nodes'} rejected the committed revision`,
+  committedRejected: (nodes: number) => `${countNodes(nodes)} rejected the committed revision`,
   firstRevisionFailed: (reason: string) =>
     `the first revision failed (${reason}), and no earlier revision exists to roll back to`,
   noEarlierRevision: 'no earlier revision exists to roll back to',
   outcomeWithReason: (outcome: string, reason: string) =>
     reason === outcome ? outcome : `${outcome} (${reason})`,
+  restoreRejected: (nodes: number) => `${countNodes(nodes)} rejected the restored values`,
+  restoreUnanswered: (nodes: number) => `${countNodes(nodes)} did not apply the restored values in time`,
   planChanged: 'the plan changed',
   planDigestDiffers: 'the plan no longer has the digest that was approved',
   groupKeptChanging: 'the group changed during every attempt to plan the job',
@@ -31,9 +32,14 @@ const CURRENT = {
   upgradeUndone: (by: string) => `rolled back by ${by}`,
 }
 
+function countNodes(nodes: number): string {
+  return `${nodes} ${nodes === 1 ? 'node' : 'nodes'}`
+}
+
 export type StoredText = typeof CURRENT
 
 const BEFORE_VERSION_14: StoredText = {
+  ...CURRENT,
   committedRejected: nodes => `${nodes} ${nodes === 1 ? 'node' : 'nodes'} rejected what is committed`,
   firstRevisionFailed: reason =>
     `the first revision was undone (${reason}) and there is nothing before it to go back to`,

@@ -2,13 +2,15 @@ import { groupAddress, jobAddress } from '../vocabulary/addresses.ts'
 import type { GroupOutcome, GroupPlan } from '../vocabulary/group-plan.ts'
 import type { GroupOrder, GroupStatus, Upstream } from '../vocabulary/group-order.ts'
 import { emit, type Instruction, send } from '../vocabulary/instruction.ts'
-import type { Revision } from '../vocabulary/revision.ts'
+import { includesVersion, type Revision } from '../vocabulary/revision.ts'
+import { type Start, startGroup } from './start.ts'
 import { defineStatechart, type On } from '../vocabulary/statechart.ts'
 
-export interface WaitInput extends GroupOrder {
-  readonly job: string
-  readonly kind: 'apply' | 'retry' | 'rollback'
-  readonly plan: GroupPlan
+export interface WaitInput extends GroupOrder, Start {
+  /** The name in the wait's address. Absent before fold version 16, when the job kept the group's lock. */
+  readonly name?: string
+  /** Null if the group needs a new plan. */
+  readonly plan: GroupPlan | null
 }
 
 export interface WaitContext extends WaitInput {
@@ -26,6 +28,8 @@ export interface WaitContext extends WaitInput {
  */
 const SLICES = 20
 const SLICE_MS_MIN = 1_000
+
+export const ROLLED_BACK_WHILE_WAITING = 'the group was rolled back while the change waited'
 
 /** Returns the length of the soak's current slice. */
 export function sliceMs({ soakMs, soakedMs }: WaitContext): number {
@@ -45,6 +49,12 @@ type WaitEvent =
   | { readonly type: 'START'; readonly job: string }
   | { readonly type: 'DISMISS'; readonly job: string }
   | { readonly type: 'SKIP' }
+  | { readonly type: 'DISCARD_PLAN'; readonly job: string }
+  /** The job lost the group's lock. */
+  | { readonly type: 'DEFER'; readonly job: string }
+  /** `plan` is null if the job has nothing left to change in the group. */
+  | { readonly type: 'PLANNED'; readonly plan: GroupPlan | null }
+  | { readonly type: 'PLAN_FAILED'; readonly reason: string }
 
 type Status = On<WaitEvent, 'GROUP_STATUS'>
 type Ended = On<WaitEvent, 'UPSTREAM_ENDED'>
@@ -64,8 +74,8 @@ declare module '../vocabulary/instruction.ts' {
 }
 
 /**
- * Holds back one group of a job until its upstream groups have run the change for the soak time. The job keeps the
- * group's lock meanwhile, so a group has at most one wait.
+ * Holds back one group of a job until its upstream groups have run the change for the soak time. The job then locks
+ * the group. If other jobs changed the group meanwhile, the wait compiles a new plan.
  */
 export const waitStatechart = defineStatechart<WaitContext>()({
   kind: 'wait',
@@ -77,11 +87,13 @@ export const waitStatechart = defineStatechart<WaitContext>()({
     on: {
       STOP: { guard: 'isOwnJob', target: '.ended', actions: 'reportStop' },
       DISMISS: { guard: 'isOwnJob', target: '.ended' },
+      DISCARD_PLAN: { guard: 'isOwnJob', actions: 'discardPlan' },
     },
     states: {
       checking: {
         description: "Verifying that the plan starts from the group's committed revision.",
         entry: 'watchOwnGroup',
+        always: { guard: 'hasNoPlan', target: 'due' },
         on: {
           GROUP_STATUS: [
             { guard: 'isBadStatus', target: 'ended', actions: 'reportStale' },
@@ -114,12 +126,25 @@ export const waitStatechart = defineStatechart<WaitContext>()({
         on: { GROUP_STATUS: ON_STATUS, SKIP: { target: 'due' } },
       },
       due: {
-        description: 'Waiting for the freeze check.',
+        description: "Waiting for the group's lock and for the freeze check.",
         entry: 'reportDue',
         on: {
           UPSTREAM_ENDED: { guard: 'hasFailed', target: 'ended', actions: 'reportFailure' },
           GROUP_STATUS: ON_STATUS,
-          START: { guard: 'isOwnJob', target: 'ended', actions: 'startRollout' },
+          START: [
+            { guard: 'hasNoPlan', target: 'planning' },
+            { guard: 'isOwnJob', target: 'ended', actions: 'startRollout' },
+          ],
+        },
+      },
+      planning: {
+        entry: 'requestPlan',
+        on: {
+          UPSTREAM_ENDED: { guard: 'hasFailed', target: 'ended', actions: 'reportFailure' },
+          GROUP_STATUS: ON_STATUS,
+          DEFER: 'due',
+          PLANNED: { target: 'ended', actions: ['setPlan', 'startRollout'] },
+          PLAN_FAILED: { target: 'ended', actions: 'reportStop' },
         },
       },
       ended: { type: 'final', entry: 'unwatch' },
@@ -128,6 +153,7 @@ export const waitStatechart = defineStatechart<WaitContext>()({
   delays: { slice: sliceMs },
   guards: {
     isOwnJob: ({ job }, event: On<WaitEvent, 'STOP'>) => event.job === job,
+    hasNoPlan: ({ plan }) => plan === null,
     isBadStatus: (context, status: Status) => problemOf(context, status) !== undefined,
     hasFailed: ({ job }, event: Ended) =>
       event.job === job && event.outcome !== 'committed' && event.outcome !== 'unchanged',
@@ -143,21 +169,32 @@ export const waitStatechart = defineStatechart<WaitContext>()({
         [group, outcome === 'committed' ? revision : null],
       ],
     }),
-    noteStatus({ group, plan, ready }, status: Status) {
-      if (status.group === group) return { plan: { ...plan, base: status.revision } }
+    discardPlan: () => ({ plan: null }),
+    setPlan: (_, { plan }: On<WaitEvent, 'PLANNED'>) => ({ plan }),
+    noteStatus({ name, group, plan, ready }, status: Status) {
+      if (status.group === group) {
+        const isValid = plan !== null && (name === undefined || plan.base === status.revision)
+        return { plan: isValid ? { ...plan, base: status.revision } : null }
+      }
       return status.state !== 'settled' || ready.includes(status.group)
         ? {}
         : { ready: [...ready, status.group] }
     },
   },
   instructions: {
-    watchOwnGroup: ({ group }) => send(groupAddress(group), { type: 'WATCH', watcher: group }),
-    watchUpstream: ({ group }, event: Ended) =>
-      send(groupAddress(event.group), { type: 'WATCH', watcher: group }),
-    unwatch: ({ group, finished }) =>
-      [group, ...finished.map(([name]) => name)].map(name =>
-        send(groupAddress(name), { type: 'UNWATCH', watcher: group }),
+    watchOwnGroup: ({ group, name = group }) => send(groupAddress(group), { type: 'WATCH', watcher: name }),
+    watchUpstream: ({ group, name = group }, event: Ended) =>
+      send(groupAddress(event.group), { type: 'WATCH', watcher: name }),
+    unwatch: ({ group, name = group, finished }) =>
+      [group, ...finished.map(([one]) => one)].map(one =>
+        send(groupAddress(one), { type: 'UNWATCH', watcher: name }),
       ),
+    requestPlan: ({ job, group, restoresAs }, { at }: On<WaitEvent, 'START'>) => ({
+      do: 'effect',
+      key: `wait/${group}/${job}#plan.${at.seq}`,
+      kind: 'replan',
+      data: { job, group, isRevert: restoresAs === 'rolled-back' },
+    }),
     reportStale: ({ job, group }) => send(jobAddress(job), { type: 'GROUP_STALE', group }),
     reportWaiting: ({ job, group, upstream }) => [
       send(jobAddress(job), { type: 'GROUP_WAITING', group }),
@@ -165,8 +202,12 @@ export const waitStatechart = defineStatechart<WaitContext>()({
     ],
     announceSoak: ({ job, group, soakMs }) => emit('rollout.soaking', { group, job, soakMs }),
     reportDue: ({ job, group }) => send(jobAddress(job), { type: 'GROUP_DUE', group }),
-    startRollout: ({ job, group, kind, plan }) =>
-      send(groupAddress(group), { type: 'ROLL', job, kind, plan }),
+    startRollout(context) {
+      const { job, group, plan, restoresAs } = context
+      if (plan !== null) return startGroup(context, plan)
+      const outcome = restoresAs === 'rolled-back' ? restoresAs : 'unchanged'
+      return send(jobAddress(job), { type: 'GROUP_ENDED', group, revision: null, outcome, reason: null })
+    },
     reportStop: (context, { reason }: On<WaitEvent, 'STOP'>) => stopped(context, reason),
     reportBadStatus: (context, status: Status) => stopped(context, problemOf(context, status) ?? ''),
     reportFailure: (context, { group, outcome }: Ended) =>
@@ -179,14 +220,17 @@ export const waitStatechart = defineStatechart<WaitContext>()({
 
 /** Returns why a watched group's status ends the wait, or undefined if the wait continues. */
 function problemOf(
-  { group, plan, upstream, finished }: WaitContext,
+  { name, group, plan, upstream, finished }: WaitContext,
   status: GroupStatus,
 ): string | undefined {
+  if (status.group === group && name !== undefined)
+    return status.state === 'deleted' ? 'group-deleted' : undefined
+  // A wait that keeps the lock sees only rollbacks, and immediate jobs that discard its plan.
   if (status.group === group)
-    return isSameBase(plan, status) ? undefined : 'the group was rolled back while the change waited'
+    return plan === null || isSameBase(plan, status) ? undefined : ROLLED_BACK_WHILE_WAITING
   const subject = `upstream group ${status.group}`
   if (status.state === 'deleted') return `${subject} was deleted`
-  const committed = finished.find(([name]) => name === status.group)?.[1] ?? 0
+  const committed = finished.find(([one]) => one === status.group)?.[1] ?? 0
   if (status.restores !== null && status.restores < committed) return `${subject} rolled back the change`
   if (status.state === 'degraded') return `${subject} is degraded`
   // The rollout in progress may be the one that delivers the missing version.
@@ -203,7 +247,7 @@ function isSameBase({ base }: GroupPlan, { revision, restores }: GroupStatus): b
 }
 
 function isMet({ path, version, digest }: Upstream['needs'][number], { pins }: GroupStatus): boolean {
-  return (pins[path]?.version ?? 0) >= version || pins[path]?.digest === digest
+  return includesVersion(pins[path], version) || pins[path]?.digest === digest
 }
 
 function stopped({ job, group }: WaitContext, reason: string): readonly Instruction[] {

@@ -29,7 +29,15 @@ export const heldSchema = object(
 )
 export interface HeldView extends Infer<typeof heldSchema> {}
 
-const pin = object({ version: integer, digest })
+const pin = object(
+  { version: integer, digest },
+  {
+    plus: {
+      ...array(integer),
+      description: 'later versions whose changes the group received ahead of others',
+    },
+  },
+)
 
 export const revisionSchema = object(
   { revision: integer, digest, at: time, pins: mapOf(pin) },

@@ -86,6 +86,12 @@ export const jobSchema = object(
       'What the job changed, in one line of at most 200 characters. It contains no values and names only resources that the caller may see. Responses to writes omit it. The wording may change.',
     ),
     supersededBy: text('the ID of the job that replaced this one'),
+    urgent: flag('true if the job passes order, soak, windows and waves'),
+    undoes: text('the ID of the job that this one undoes'),
+    undoneBy: text('the ID of the job that undoes this one'),
+    note: text(
+      'what the state does not show: a replaced value, or an undone value that some node still runs',
+    ),
     finishedAt: time,
     message: text('the change message'),
     traceId: text('W3C trace id'),

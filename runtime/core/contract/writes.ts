@@ -28,6 +28,8 @@ export interface DeclarationWrites {
     options?: Pick<ApplyOptions, 'prune'>,
   ): Promise<DryRunView>
   changeEntries(change: EntryChange, caller: Caller): Promise<JobView>
+  /** Returns what `changeEntries` would change now, or throws the same errors. Writes nothing. */
+  previewEntries(change: EntryChange, caller: Caller): Promise<DiffView>
   /** Sets keys of several distinct paths in one job. */
   importEntries(changes: readonly ImportedEntries[], caller: Caller): Promise<JobView>
   /**
@@ -39,7 +41,7 @@ export interface DeclarationWrites {
     name: string,
     ifMatchVersion: number | undefined,
     caller: Caller,
-    options?: { readonly force?: boolean },
+    options?: { readonly force?: boolean; readonly urgent?: boolean },
   ): Promise<JobView>
 }
 
@@ -99,6 +101,13 @@ export interface RolloutWrites {
   rollback(group: string, toRevision: number | undefined, caller: Caller, seen?: number): Promise<JobView>
   cancelJob(id: string, mode: 'stop-after-current' | 'abort-and-observe', caller: Caller): Promise<JobView>
   retryJob(id: string, caller: Caller): Promise<JobView>
+  /**
+   * Restores the keys and layers that a job changed, at once. A repeat returns the earlier undo. Throws
+   * `KONOR_ENGINE_UNDO_CONFLICT` if a later job changed one of them.
+   */
+  undoJob(id: string, caller: Caller): Promise<JobView>
+  /** Returns what `undoJob` would change now, or throws the same errors. Writes nothing. */
+  previewUndo(id: string, caller: Caller): Promise<DiffView>
 }
 
 /** `apply` creates and updates deployments, and `remove` deletes them. */
@@ -146,7 +155,7 @@ export interface RequestWrites {
   /** With a `breakGlass` reason, an admin publishes without approvals. */
   publishRequest(
     id: string,
-    options: { readonly reason?: string; readonly breakGlass?: string },
+    options: { readonly reason?: string; readonly breakGlass?: string; readonly urgent?: boolean },
     caller: Caller,
   ): Promise<RequestView>
   /** Returns what publishing it now would change. */
@@ -254,6 +263,8 @@ export interface ApplyOptions {
   readonly onFailure?: 'keep' | 'rollback-all'
   /** Rolls back the rollouts in progress in the job's groups instead of waiting for them. */
   readonly supersede?: boolean
+  /** Passes order, soak, windows and waves. Needs a message, and the right to control each group. */
+  readonly urgent?: boolean
   readonly prune?: PruneOptions
 }
 
@@ -278,6 +289,7 @@ export interface EntryChange {
   readonly from?: number
   /** As in `ApplyOptions`. */
   readonly supersede?: boolean
+  readonly urgent?: boolean
   /**
    * Restores version `from`, or else the previous version. Publishers need no approvals for this unless the Namespace
    * requires them.

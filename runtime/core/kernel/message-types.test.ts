@@ -9,12 +9,12 @@ import type { PolicyDefinition } from '../../../policies/vocabulary/policy-defin
 
 test('send accepts only the events of the addressed kind', t => {
   const group = groupAddress('web')
-  const event = { type: 'ROLLOUT_SETTLED', revision: 1, rejected: 0 } as const
+  const event = { type: 'ROLLOUT_SETTLED', revision: 1, rejected: 0, unanswered: 0 } as const
   t.deepEqual(send(group, event), { do: 'tell', to: group, event })
   // @ts-expect-error: misspelled event type
   send(group, { type: 'ROLLOUT_RESUME' })
   // @ts-expect-error: misspelled field
-  send(group, { type: 'ROLLOUT_SETTLED', revision: 1, rejections: 0 })
+  send(group, { type: 'ROLLOUT_SETTLED', revision: 1, rejections: 0, unanswered: 0 })
   // @ts-expect-error: misspelled optional field
   send(group, { type: 'RETRY', expectReply: true })
   // @ts-expect-error: event of another kind

@@ -1,22 +1,30 @@
-import type { ConfigSetContext } from '../../../actors/configset/statechart.ts'
-import { type JobContext, outcomeIn } from '../../../actors/job/context.ts'
+import type { ConfigSetContext, VersionEntry } from '../../../actors/configset/statechart.ts'
+import type { JobContext } from '../../../actors/job/context.ts'
 import { configSetAddress } from '../../../actors/vocabulary/address.ts'
 import { jobAddress } from '../../../actors/vocabulary/addresses.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { Pin } from '../../../actors/vocabulary/revision.ts'
+import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { includesVersion, type Pin } from '../../../actors/vocabulary/revision.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { canonicalForm, mapInBlob } from '../manifest/canonical-entries.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
-import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../planner/observed.ts'
+import { NO_ENTRIES_DIGEST } from '../planner/observed.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
 import { pinnedEntries } from './committed-values.ts'
 import { groupNamed, groupsLayering } from './state-queries.ts'
 import type { Preparation } from './preparation.ts'
-import { withEdit } from '../manifest/edit-entries.ts'
+import { changedKeys, withEdit } from '../manifest/edit-entries.ts'
 import type { EntryChange } from '../contract/writes.ts'
-import { waitOf } from './commands/waits.ts'
-import { contextAt, liveContextAt } from '../kernel/actor-record.ts'
+import { jobsInGroup } from './commands/waits.ts'
+import { contextAt, contextOf, isIn, liveAt } from '../kernel/actor-record.ts'
+import {
+  changeOfJob,
+  entriesOfVersion,
+  includesUnnamed,
+  jobsChanging,
+  mayStillDeliver,
+  names,
+  withValuesOf,
+} from './job-scope.ts'
 
 /*
  * The baseline of a ConfigSet is the set of entries that a per-key edit starts from. It can differ from the head,
@@ -56,8 +64,6 @@ interface BaselineOptions {
   readonly among?: readonly string[]
   /** Excludes the edits of `rolling` jobs, or of all `open` jobs. */
   readonly without?: 'rolling' | 'open' | undefined
-  /** Excludes the edits of later versions. */
-  readonly upTo?: number
   /** The edit that will be applied. The groups may disagree about the keys that it overwrites. */
   readonly edit?: Pick<EntryChange, 'set' | 'remove'>
 }
@@ -69,28 +75,28 @@ interface BaselineOptions {
 export function baselineOf(
   preparation: Preparation,
   path: string,
-  { among, without, upTo = Infinity, edit }: BaselineOptions,
+  { among, without, edit }: BaselineOptions,
 ): Entries | undefined {
   const { view } = preparation
   const set = setAt(view, path)
   // If no group runs the path yet, nothing can have been rolled back.
   const running = set === undefined ? [] : runningGroups(view, path, among)
-  if (set === undefined || running.every(({ pin }) => pin.version === set.head.version)) return undefined
-  // Groups with the same version and the same pending changes share one result.
+  if (set === undefined || running.every(({ pin }) => isHead(pin, set.head))) return undefined
+  const head = entriesOfVersion(preparation, set.head)
+  const open = without === 'open' ? [] : jobsChanging(view, path)
+  // Groups with the same entries and the same pending changes share one result.
   const entriesByKey = new Map<string, Entries>()
   for (const { group, pin } of running) {
-    const undone =
-      without === 'rolling' ? (groupNamed(view, group)?.holder ?? waitOf(view, group)?.job) : undefined
-    const pending = set.versions.filter(
-      ({ version, job }) =>
-        without !== 'open' &&
-        job !== undone &&
-        version > pin.version &&
-        version <= upTo &&
-        mayStillDeliver(view, job, group),
+    const undone = without === 'rolling' ? jobsInGroup(view, group) : []
+    const pending = open.filter(job => !undone.includes(job.id) && mayStillDeliver(view, job, group))
+    const key = [pin.digest, ...pending.map(({ id }) => id)].join()
+    if (entriesByKey.has(key)) continue
+    const changes = pending.map(job => changeOfJob(preparation, job, path))
+    const committed = pinnedEntries(preparation, pin)
+    const abandoned = [...changedKeys(committed, head)].filter(
+      one => !changes.some(change => names(change, one) || includesUnnamed(change, head, one)),
     )
-    const key = [pin.version, ...pending.map(({ version }) => version)].join()
-    if (!entriesByKey.has(key)) entriesByKey.set(key, entriesAfter(preparation, path, pin, pending))
+    entriesByKey.set(key, withValuesOf(head, committed, abandoned))
   }
   const found = [...entriesByKey.values()]
   const edited = (entries: Entries): Entries =>
@@ -100,50 +106,43 @@ export function baselineOf(
   return found[0]
 }
 
+/** Returns the result of `baselineOf`, or undefined for the head if the groups have different baselines. */
+export function agreedBaseline(baseline: () => Entries | undefined): Entries | undefined {
+  try {
+    return baseline()
+  } catch (thrown) {
+    if (isKonorError(thrown, 'KONOR_ENGINE_VERSIONS_DIFFER')) return undefined
+    throw thrown
+  }
+}
+
 /** Returns the entries of every version of a path that a group runs or may still receive. */
 export function liveVersions({ view, blob }: Preparation, path: string): readonly Entries[] {
   const running = runningGroups(view, path)
   const pending = (setAt(view, path)?.versions ?? []).filter(
-    ({ deleted, job }) =>
-      !deleted &&
-      jobNamed(view, job) !== undefined &&
-      running.some(({ group }) => mayStillDeliver(view, job, group)),
+    ({ deleted, job }) => !deleted && running.some(({ group }) => isUnderWay(view, job, group)),
   )
   const digests = new Set([...running.map(({ pin }) => pin.digest), ...pending.map(({ digest }) => digest)])
   digests.delete(NO_ENTRIES_DIGEST)
   return [...digests].map(digest => mapInBlob(blob(digest)))
 }
 
-/** Applies the pending changes to the entries that a group runs. */
-function entriesAfter(
-  preparation: Preparation,
-  path: string,
-  pin: Pin,
-  pending: ConfigSetContext['versions'],
-): Entries {
-  return pending.reduceRight(
-    (before, version) => {
-      if (version.deleted) return NO_ENTRIES
-      const after = pinnedEntries(preparation, version)
-      const edit = jobNamed(preparation.view, version.job)?.edits?.find(one => one.path === path)
-      return edit === undefined ? after : withEdit(before, pick(after, edit.set), edit.remove)
-    },
-    pinnedEntries(preparation, pin),
-  )
+/** Whether a pin has the entries of the head. */
+function isHead(pin: Pin, head: VersionEntry): boolean {
+  return pin.digest === (head.deleted ? NO_ENTRIES_DIGEST : head.digest)
 }
 
-/**
- * Returns whether a job may still deliver its change to a group: it has finished neither overall nor for that group.
- */
-function mayStillDeliver(view: StateView, job: string, group: string): boolean {
-  const found = jobNamed(view, job)
-  if (found === undefined) return false
-  const revisions = groupNamed(view, group)?.revisions ?? []
-  const isOver =
-    revisions.some(one => one.job === job && one.kind !== 'restore' && one.outcome !== 'pending') ||
-    // A job that shares another job's outcome has no revision of its own.
-    (outcomeIn(found.outcomes, group)?.outcome ?? 'pending') !== 'pending'
-  return !isOver
+/** Returns the open job that delivers a job's changes: that job, or the one that took it over. */
+export function successorOf(view: StateView, id: string): JobContext | undefined {
+  let record = liveAt(view, jobAddress(id))
+  while (record !== undefined && isIn(record, 'following'))
+    record = liveAt(view, jobAddress(contextOf(record).supersededBy ?? ''))
+  return record && contextOf(record)
+}
+
+function isUnderWay(view: StateView, id: string, group: string): boolean {
+  const job = successorOf(view, id)
+  return job !== undefined && mayStillDeliver(view, job, group)
 }
 
 /**
@@ -151,28 +150,33 @@ function mayStillDeliver(view: StateView, job: string, group: string): boolean {
  */
 export function isRolledBack(view: StateView, path: string, newest: Pin): boolean {
   const later = setAt(view, path)?.versions.filter(({ version }) => version > newest.version) ?? []
-  return later.some(
-    ({ job }) => jobNamed(view, job)?.groups.some(group => mayStillDeliver(view, job, group)) !== true,
-  )
+  return later.some(({ job: id }) => {
+    const job = successorOf(view, id)
+    return job?.groups.some(group => mayStillDeliver(view, job, group)) !== true
+  })
 }
 
-/** Returns the open job that may still deliver a path's head to a group. */
+/** Returns the newest open job that may still deliver a change of a path to a group. */
 export function jobDeliveringHead(view: StateView, path: string, group: string): string | undefined {
   const head = setAt(view, path)?.head
-  const wait = waitOf(view, group)
-  // A retry delivers a version that another job declared.
-  if (head !== undefined && wait?.plan.pins[path]?.version === head.version) return wait.job
-  const job = head?.job
-  const isComing = job !== undefined && jobNamed(view, job)?.groups.includes(group) === true
-  return isComing && mayStillDeliver(view, job, group) ? job : undefined
+  const coming = jobsChanging(view, path).filter(
+    job => job.groups.includes(group) && mayStillDeliver(view, job, group),
+  )
+  if (head === undefined || coming.length === 0) return undefined
+  const own = successorOf(view, head.job)
+  if (coming.some(({ id }) => id === own?.id)) return own?.id
+  // A retry delivers a version that another job declared. So does a job that an immediate one has passed.
+  const isPassed = includesVersion(groupNamed(view, group)?.committed?.pins[path], head.version)
+  return coming.findLast(({ kind }) => isPassed || kind === 'retry')?.id
 }
 
-/** Returns the groups that run an older version of a path and will not receive its head. */
+/** Returns the groups that run other entries than a path's head, and will not receive it. */
 export function groupsBehindHead(view: StateView, path: string): readonly string[] {
   const head = setAt(view, path)?.head
   if (head === undefined) return []
   return runningGroups(view, path)
-    .filter(({ group, pin }) => pin.version !== head.version && !mayStillDeliver(view, head.job, group))
+    .filter(({ group, pin }) => !isHead(pin, head) && !isUnderWay(view, head.job, group))
+    .filter(({ group, pin }) => pin.plus === undefined || jobDeliveringHead(view, path, group) === undefined)
     .map(({ group }) => group)
 }
 
@@ -190,20 +194,6 @@ export function entriesAt({ view, blob }: Preparation, path: string, version: nu
 
 function setAt(view: StateView, path: string): ConfigSetContext | undefined {
   return contextAt(view, configSetAddress(path))
-}
-
-/** Returns the job only if it is still open. */
-function jobNamed(view: StateView, id: string): JobContext | undefined {
-  return liveContextAt(view, jobAddress(id))
-}
-
-function pick(entries: Entries, keys: readonly string[]): Readonly<Record<string, CborValue>> {
-  const picked = Object.create(null) as Record<string, CborValue>
-  for (const key of keys) {
-    const value = Object.hasOwn(entries, key) ? entries[key] : undefined
-    if (value !== undefined) picked[key] = value
-  }
-  return picked
 }
 
 function versionsDiffer(path: string, running: readonly RunningGroup[]): KonorError {
@@ -235,9 +225,9 @@ export function pathsHeld(
 ): readonly PathHeld[] {
   if (committed === null) return []
   return sets.toSorted().flatMap(path => {
-    const head = setAt(view, path)?.head.version
-    const pinned = committed.pins[path]?.version ?? null
-    if (head === undefined || pinned === head || candidate?.pins[path]?.version === head) return []
-    return [{ path, pinned, head }]
+    const head = setAt(view, path)?.head
+    const pins = [committed.pins[path], candidate?.pins[path]]
+    if (head === undefined || pins.some(pin => pin !== undefined && isHead(pin, head))) return []
+    return [{ path, pinned: pins[0]?.version ?? null, head: head.version }]
   })
 }

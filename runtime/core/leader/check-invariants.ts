@@ -1,7 +1,12 @@
 import type { LockContext } from '../../../actors/lock/statechart.ts'
 import type { RolloutContext } from '../../../actors/rollout/context.ts'
 import type { SubscriptionContext } from '../../../actors/subscription/statechart.ts'
-import { groupAddress, lockAddress, rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
+import {
+  groupAddress,
+  jobAddress,
+  lockAddress,
+  rolloutAddress,
+} from '../../../actors/vocabulary/addresses.ts'
 import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import { type ActorRecord, contextOf, isDone, isIn } from '../kernel/actor-record.ts'
 import type { Input, Output } from '../kernel/input.ts'
@@ -235,16 +240,23 @@ function grantOrderOf({ holder, queue }: LockContext): readonly string[] {
   return holder === null ? queue : [holder, ...queue]
 }
 
+function isRolling(state: KernelState, job: string): boolean {
+  const record = state.get(jobAddress(job))
+  return record !== undefined && isIn(record, 'rolling') && contextOf(record).sharesGroups === true
+}
+
 function checkLocks(state: KernelState, history: InvariantHistory['locks']): void {
   for (const record of state.list('lock')) {
     const lock = contextOf(record)
     const { holder, resource, queue } = lock
     const line = grantOrderOf(lock)
     const before = history.get(resource) ?? []
-    const stayed = before.filter(job => line.includes(job))
+    const regular = line.filter(job => lock.immediate?.includes(job) !== true)
+    // A job that released the lock to wait for upstream groups may queue again in the same record.
+    const stayed = before.filter(job => regular.includes(job) && !isRolling(state, job))
     assertInvariant(
       9,
-      stayed.every((job, index) => line[index] === job),
+      stayed.every((job, index) => regular.filter(one => !isRolling(state, one))[index] === job),
       `${resource}: a job overtook the waiting jobs`,
     )
     history.set(resource, line)
@@ -270,8 +282,9 @@ function checkLocks(state: KernelState, history: InvariantHistory['locks']): voi
     assertInvariant(9, owner === holder, `${holder} rolls out to ${name}, which ${owner} holds`)
   }
   for (const record of state.list('job')) {
-    const { id, kind, locks, outcomes, onFailure } = contextOf(record)
-    if (kind === 'rollback' || !HOLDING.some(name => isIn(record, name))) continue
+    const { id, kind, locks, outcomes, onFailure, sharesGroups } = contextOf(record)
+    // The check above covers the candidates of a job that shares its groups.
+    if (kind === 'rollback' || sharesGroups === true || !HOLDING.some(name => isIn(record, name))) continue
     const isReleasing = state.position.foldVersion >= SINCE.groupsReleasedEarly && onFailure === 'keep'
     const ended =
       isReleasing && isIn(record, 'rolling') ? outcomes.filter(one => one.outcome !== 'pending') : []

@@ -24,8 +24,11 @@ import { isRolledBack, runningGroups } from './baseline.ts'
 import { ownerField } from '../governance/access.ts'
 import type { DeclareBody } from './commands/declare-body.ts'
 import type { Preparation } from './preparation.ts'
-import { bundleFor } from '../../../actors/vocabulary/layering.ts'
+import { bundleFor, type Layered } from '../../../actors/vocabulary/layering.ts'
 import { ordered } from './group-order.ts'
+import { type Delivery, PartialPins } from './partial-pins.ts'
+import { eventualPolicy, urgentPolicy } from './immediate-jobs.ts'
+import { needsImmediateRevision, withFirstWave } from './replacing-plans.ts'
 
 /** A job's plan, ready for an input: the part that the state retains, and the blobs that must be durable with it. */
 export interface CompiledJob {
@@ -52,8 +55,14 @@ export interface CompileRequest {
   readonly redeclared?: readonly string[]
   /** If no group's bundle changes, the groups commit under `eventual` instead of their own policies. */
   readonly skipsPolicyIfSame?: boolean
-  /** Versions to pin instead of the heads. */
-  readonly heads?: Observed['heads']
+  /** The keys that the plan may deliver. Without it, every touched path is pinned at its head. */
+  readonly delivery?: Delivery
+  /** Replaces the pins that `delivery` would choose. */
+  readonly pinFor?: (pins: PartialPins) => Desired['pinFor']
+  /** The layers to plan in place of the declared ones. */
+  readonly layersOf?: (group: string) => Layered | undefined
+  /** Groups whose candidate the job ends. An undo succeeds only when their nodes have left it. */
+  readonly withdrawn?: ReadonlySet<string>
   /** The plan ignores `spec.after`. */
   readonly skipsWait?: boolean | undefined
   /** The group to retry. */
@@ -68,6 +77,66 @@ export interface CompileRequest {
 /** Compiles a job against the state in `preparation`. Throws `BlobsNeeded` for blobs that are not in memory. */
 export function compileJob(preparation: Preparation, request: CompileRequest): CompiledJob {
   const { view } = preparation
+  const declared = request.documents.filter(document => document.kind === 'Group')
+  const sets = request.documents.flatMap(one => (one.kind === 'ConfigSet' ? [one.entries] : []))
+  const pins = request.delivery && new PartialPins(preparation, request.delivery, sets)
+  const unordered = compileUnordered(preparation, request, pins)
+  const { order, ...compiled } =
+    request.skipsWait === true ? { ...unordered, order: [] } : ordered(preparation, declared, unordered)
+  refuseTooWide(view, declared, compiled.groupPlans)
+  const planBytes = encodePlan(compiled.plan)
+  const before = new Map(compiled.groupPlans.flatMap(plan => predecessorsOf(view, plan)))
+  const planBlob = { digest: digestOfBytes(planBytes), bytes: planBytes }
+  const { job } = request.delivery ?? {}
+  const waiting = new Set(order.map(({ group }) => group))
+  const groups = compiled.groupPlans.map(plan =>
+    job && pins
+      ? withFirstWave(view, plan, [job, ...pins.coalescedIn(plan.group)], waiting.has(plan.group))
+      : plan,
+  )
+  return {
+    compiled,
+    plan: { digest: compiled.plan.digest, blob: planBlob.digest, groups, ...(order.length > 0 && { order }) },
+    blobs: [
+      ...compiled.bundles.map(({ digest, bytes }) => ({ digest, bytes, ...deltaHint(before.get(digest)) })),
+      ...(pins?.blobs ?? []),
+      planBlob,
+    ],
+  }
+}
+
+function compileUnordered(preparation: Preparation, request: CompileRequest, pins?: PartialPins): Compiled {
+  const { view } = preparation
+  const { documents, touched, removed, relayered, planned, redeclared, retry, delivery } = request
+  const immediate = delivery?.job.immediate
+  const observed = observedFor(view, request)
+  const desired: Desired = {
+    documents,
+    touched,
+    removed,
+    relayered,
+    planned,
+    redeclared,
+    pinFor: pins && (request.pinFor?.(pins) ?? pins.pinFor),
+    needsRevision: immediate && needsImmediateRevision(view, request),
+  }
+  const needed = retry === undefined ? digestsNeeded(desired, observed) : digestsOfGroup(retry, observed)
+  const stored = entriesIn(preparation, needed)
+  const entriesOf = (digest: Digest): Entries => pins?.entriesOf(digest) ?? stored(digest)
+  const regular =
+    retry === undefined
+      ? compilePlan(desired, observed, entriesOf)
+      : planRetry(retry, observed, entriesOf, touched, desired.pinFor)
+  // Waves and bakes for a bundle that every node already runs would only delay the next change.
+  if (request.skipsPolicyIfSame === true && keepsEveryBundle(regular))
+    return compilePlan({ ...desired, policyFor: () => eventualPolicy() }, observed, entriesOf)
+  if (immediate !== 'undo') refuseTooFar(view, regular.groupPlans)
+  return immediate === 'urgent'
+    ? compilePlan({ ...desired, policyFor: urgentPolicy }, observed, entriesOf)
+    : regular
+}
+
+function observedFor(view: StateView, request: CompileRequest): Observed {
   const paths = new Set([...request.touched, ...request.removed])
   for (const document of request.documents) if (document.kind === 'ConfigSet') paths.add(document.path)
   const declared = request.documents.filter(document => document.kind === 'Group')
@@ -80,40 +149,29 @@ export function compileJob(preparation: Preparation, request: CompileRequest): C
     groups.add(document.name)
     policies.add(document.policy)
   }
-  const current = within(observe(view, { paths, listed, groups, policies }, upcoming), request.only)
-  const observed = { ...current, heads: { ...current.heads, ...request.heads } }
-  const { documents, touched, removed, relayered, planned, redeclared, retry } = request
-  const desired: Desired = { documents, touched, removed, relayered, planned, redeclared }
-  const needed = retry === undefined ? digestsNeeded(desired, observed) : digestsOfGroup(retry, observed)
-  const entriesOf = entriesIn(preparation, needed)
-  const regular =
-    retry === undefined
-      ? compilePlan(desired, observed, entriesOf)
-      : planRetry(retry, observed, entriesOf, touched)
-  const unordered =
-    request.skipsPolicyIfSame === true && keepsEveryBundle(regular)
-      ? compilePlan(desired, underEventual(observed), entriesOf)
-      : regular
-  const { order, ...compiled } =
-    request.skipsWait === true ? { ...unordered, order: [] } : ordered(preparation, declared, unordered)
-  refuseTooFar(view, compiled.groupPlans)
-  refuseTooWide(view, declared, compiled.groupPlans)
-  const planBytes = encodePlan(compiled.plan)
-  const before = new Map(compiled.groupPlans.flatMap(plan => predecessorsOf(view, plan)))
-  const planBlob = { digest: digestOfBytes(planBytes), bytes: planBytes }
-  return {
-    compiled,
-    plan: {
-      digest: compiled.plan.digest,
-      blob: planBlob.digest,
-      groups: compiled.groupPlans,
-      ...(order.length > 0 && { order }),
-    },
-    blobs: [
-      ...compiled.bundles.map(({ digest, bytes }) => ({ digest, bytes, ...deltaHint(before.get(digest)) })),
-      planBlob,
-    ],
-  }
+  // With `only`, the other groups of the paths would be discarded.
+  const [named, unnamed] =
+    request.only === undefined ? [paths, listed] : [new Set<string>(), new Set([...paths, ...listed])]
+  const observed = observe(view, { paths: named, listed: unnamed, groups, policies }, upcoming)
+  return withLayers(observed, request)
+}
+
+/**
+ * An immediate job delivers no change of layers but its own. It plans from the running layers, because a touched path
+ * would otherwise move to its declared position.
+ */
+function withLayers(
+  observed: Observed,
+  { delivery, documents, relayered, layersOf }: CompileRequest,
+): Observed {
+  if (delivery?.job.immediate === undefined && layersOf === undefined) return observed
+  const declared = new Set(documents.flatMap(one => (one.kind === 'Group' ? one.name : [])))
+  const groups = Object.entries(observed.groups).map(([name, group]) => {
+    const isOwn = relayered.includes(name) || declared.has(name)
+    const { sets, layering } = layersOf?.(name) ?? (isOwn ? group : (group.committed ?? group))
+    return [name, { ...group, sets, layering }] as const
+  })
+  return { ...observed, groups: Object.fromEntries(groups) }
 }
 
 /**
@@ -158,23 +216,6 @@ function predecessorsOf(view: StateView, plan: GroupPlan): readonly (readonly [D
 
 function keepsEveryBundle({ plan }: Compiled): boolean {
   return plan.groups.every(({ base, generation }) => base?.digest === generation.digest)
-}
-
-/** Waves and bakes for a bundle that every node already runs would only delay the next change. */
-function underEventual(observed: Observed): Observed {
-  const eventual = resolvePolicy({ name: 'eventual', uses: 'eventual', with: {} })
-  if (eventual === undefined) throw new TypeError('the policy eventual is not built in')
-  const groups = Object.entries(observed.groups).map(
-    ([name, group]) => [name, { ...group, policy: eventual.name }] as const,
-  )
-  return { ...observed, groups: Object.fromEntries(groups), policies: { eventual } }
-}
-
-function within(observed: Observed, only: readonly string[] | undefined): Observed {
-  if (only === undefined) return observed
-  const held = new Set(only)
-  const groups = Object.fromEntries(Object.entries(observed.groups).filter(([name]) => held.has(name)))
-  return { ...observed, groups }
 }
 
 /** Returns a lookup of entries by digest. Throws `BlobsNeeded` with all digests that are not in memory. */

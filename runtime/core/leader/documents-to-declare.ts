@@ -1,7 +1,7 @@
 import type { ManifestDocument } from '../manifest/manifest-document.ts'
 import { refuseInvalidFlags } from './refuse-invalid-flags.ts'
 import type { SealEntriesOptions } from '../governance/seal-entries.ts'
-import { SEAL_ACTION, ROLLBACK_ACTION } from './commands/declare-body.ts'
+import { SEAL_ACTION, ROLLBACK_ACTION, UNDO_ACTION } from './commands/declare-body.ts'
 import type { Preparation, JobRequest } from './preparation.ts'
 import type { PathRequest } from './edited-set.ts'
 import { sealedDocuments } from './documents-to-changes.ts'
@@ -10,6 +10,7 @@ import { sealedDocuments } from './documents-to-changes.ts'
 const MODES: Readonly<Record<string, SealEntriesOptions['sealed']>> = {
   [SEAL_ACTION]: 'renew',
   [ROLLBACK_ACTION]: 'keep',
+  [UNDO_ACTION]: 'keep',
 }
 
 /** Mutates and seals the documents. Throws if they add an invalid flag. */

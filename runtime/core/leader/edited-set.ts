@@ -1,4 +1,3 @@
-import { ROLLBACK_ACTION } from './commands/declare-body.ts'
 import type { RestoredVersion, KeyEdit, JobInput } from '../../../actors/job/context.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { ConfigSetDocument, Entries, Labels } from '../manifest/manifest-document.ts'
@@ -6,11 +5,9 @@ import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import type { Seals } from '../../lib/sealing/seals.ts'
 import type { EntryChange } from '../contract/writes.ts'
 import { declaredSet } from './documents-to-changes.ts'
-import { entriesAt, baselineOf } from './baseline.ts'
-import type { Preparation, JobRequest } from './preparation.ts'
+import { agreedBaseline, entriesAt, baselineOf } from './baseline.ts'
+import type { Preparation } from './preparation.ts'
 import { withEdit } from '../manifest/edit-entries.ts'
-import type { StateView } from '../kernel/kernel-state.ts'
-import { isRollback } from './stopped-changes.ts'
 
 /** A path that a caller changes by keys or by version instead of with a document. */
 export interface PathRequest {
@@ -27,9 +24,11 @@ export function editedSet(preparation: Preparation, change: EntryChange): Config
   const head = declaredSet(preparation, path)
   // A superseded rollout can end in this same record. The job then starts without recompiling.
   const without = change.supersede === true ? 'rolling' : undefined
+  const baseline = (): Entries | undefined => baselineOf(preparation, path, { without, edit: change })
+  // An urgent edit delivers only its own keys, so groups may disagree about the others.
   const before =
     from === undefined
-      ? (baselineOf(preparation, path, { without, edit: change }) ?? head.entries)
+      ? ((change.urgent === true ? agreedBaseline(baseline) : baseline()) ?? head.entries)
       : entriesAt(preparation, path, from)
   const entries = withEdit(before, set, remove)
   refuseUnknown(path, entries, seal, 'set a value for it')
@@ -68,17 +67,9 @@ function refuseUnknown(path: string, entries: Entries, keys: readonly string[], 
   })
 }
 
-/** Returns the job fields that record the keys and versions that the caller named, and whether they are a rollback. */
-export function namedIn(
-  view: StateView,
-  { action }: JobRequest,
-  pathRequests: readonly PathRequest[],
-): Pick<JobInput, 'edits' | 'broughtBack' | 'skipsWait'> {
+/** Returns the job fields that record the keys and versions that the caller named. */
+export function namedIn(pathRequests: readonly PathRequest[]): Pick<JobInput, 'edits' | 'broughtBack'> {
   const edits = pathRequests.flatMap(({ edit }) => edit ?? [])
   const broughtBack = pathRequests.flatMap(one => one.broughtBack ?? [])
-  return {
-    ...(edits.length === 0 ? {} : { edits }),
-    ...(broughtBack.length === 0 ? {} : { broughtBack }),
-    ...(action === ROLLBACK_ACTION && isRollback(view, broughtBack) && { skipsWait: true as const }),
-  }
+  return { ...(edits.length === 0 ? {} : { edits }), ...(broughtBack.length === 0 ? {} : { broughtBack }) }
 }

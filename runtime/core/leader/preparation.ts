@@ -52,6 +52,8 @@ export interface JobRequest {
   readonly options: ApplyOptions
   /** As in `CompileRequest`. */
   readonly skipsPolicyIfSame?: true
+  /** The job that this one undoes. */
+  readonly undoes?: string
   /** The origin of the ConfigSet version that a promotion declares. */
   readonly promotedFrom?: Origin
 }

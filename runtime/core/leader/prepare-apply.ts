@@ -2,7 +2,7 @@ import type { JobInput, JobKind } from '../../../actors/job/context.ts'
 import { addressNamed } from '../../../actors/vocabulary/address.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { traceIdOf } from '../../../actors/vocabulary/trace-id.ts'
-import type { ApplyOptions, EntryChange } from '../contract/writes.ts'
+import type { EntryChange } from '../contract/writes.ts'
 import { isPerson } from '../governance/person.ts'
 import { hiddenFrom } from '../governance/reader.ts'
 import { refuseSchemaViolations, schemaFor } from '../governance/schemas.ts'
@@ -13,7 +13,9 @@ import type { Compiled } from '../planner/planning.ts'
 import { documentsToDeclare } from './documents-to-declare.ts'
 import { addedReferences, refuseHidden } from './added-references.ts'
 import { baselineOf, groupsBehindHead, liveVersions } from './baseline.ts'
-import { type CompiledJob, compileJob, declaredPolicies, headOf } from './compile-job.ts'
+import { type CompiledJob, declaredPolicies, headOf } from './compile-job.ts'
+import { intentOf, planJob } from './plan-job.ts'
+import { lockOf } from '../../../actors/job/locks.ts'
 import {
   changeOf,
   declaredDocument,
@@ -28,7 +30,6 @@ import {
   versionOfKey,
 } from './documents-to-changes.ts'
 import { documentAt, editedSet, type PathRequest, pathRequestOf, namedIn } from './edited-set.ts'
-import { groupNamed } from './state-queries.ts'
 import { adoptedGroups } from './own-history.ts'
 import {
   type AddedReference,
@@ -44,7 +45,6 @@ import { pathsToRedeclare } from './redeclare.ts'
 import { refuseFailedChecks } from '../manifest/deferred-checks.ts'
 import type { Preparation, Prepared, PreparedOrder, JobRequest } from './preparation.ts'
 import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
-import { isSameLayering } from '../../../actors/vocabulary/layering.ts'
 import { refuseBadOrder } from './group-order.ts'
 import { prunedSets } from './pruned-sets.ts'
 import { declareInput } from './input-of.ts'
@@ -84,20 +84,16 @@ export function prepareApply(
   const adopted = adoptedGroups(preparation.view, declared, edits.length > 0)
   // Reapplying a manifest must not reintroduce a rejected version, but setting a key again is an explicit retry.
   const retry = [...new Set(pathRequests.flatMap(({ path }) => groupsBehindHead(preparation.view, path)))]
-  const redeclared = pathsToRedeclare(
-    preparation.view,
-    declared,
-    pathRequests,
-    request.options.supersede === true,
-  )
+  const pruned = prunedSets(preparation.view, request, declared)
+  const removed = pruned.map(({ path }) => path)
+  const intent = intentOf(preparation, request, declared, { pathRequests, removed })
+  const redeclared = pathsToRedeclare(preparation.view, intent, request.options.supersede === true)
   const { changes, blobs, unchanged, isRepeat } = newVersions(preparation, request, declared, redeclared)
   const documents = retry.length > 0 ? declared : declared.filter(document => !unchanged.has(document))
   const plain = documentChanges(preparation.view, declared)
   const planned = plannedDocuments(preparation.view, plain, declared)
-  const named = namedIn(preparation.view, request, pathRequests)
-  const pruned = prunedSets(preparation.view, request, declared)
-  const removed = pruned.map(({ path }) => path)
-  const compiled = compileJob(preparation, {
+  const skipsPolicyIfSame = request.skipsPolicyIfSame === true
+  const compile = {
     documents,
     touched: [],
     removed,
@@ -105,17 +101,19 @@ export function prepareApply(
     planned,
     adopted,
     redeclared,
-    skipsPolicyIfSame: request.skipsPolicyIfSame === true,
-    skipsWait: named.skipsWait,
-  })
-  refuseMovedPlan(compiled, request.options)
+    skipsPolicyIfSame,
+  }
+  const { compiled, job, body } = planJob(preparation, request, intent, compile)
+  refuseMovedPlan(compiled, request, regular => prepareApply(preparation, regular, given, pathRequests))
   const input = declareInput(request, {
+    ...body,
     job: jobOf(request, orders.length > 0 && orders.length === given.length ? 'deploy' : 'apply', compiled, {
       touched: [...documents.flatMap(one => (one.kind === 'ConfigSet' ? one.path : [])), ...removed],
       ...(orders.length > 0 && { stacks: orders.map(({ path }) => path) }),
-      relayered: relayeredBy(preparation, documents),
+      relayered: intent.layers,
       ...(planned.length === 0 ? {} : { documents: planned }),
-      ...named,
+      ...namedIn(pathRequests),
+      ...job,
     }),
     sets: [...withOrigin(preparation, request, changes), ...pruned],
     groups: declaredGroups(documents),
@@ -231,7 +229,7 @@ export function prepareEntries(
     return prepareApply(preparation, request, [named])
   refuseMovedVersion(change, declaredSet(preparation, path))
   // Throws if the groups would end up with different baselines, before their rollouts are rolled back.
-  if (request.options.supersede === true && from === undefined)
+  if (request.options.supersede === true && request.options.urgent !== true && from === undefined)
     baselineOf(preparation, path, { without: 'open', edit: change })
   // A rollback to a named version restores that whole version.
   const whole = isRollback === true && from !== undefined ? { broughtBack: { path, version: from } } : {}
@@ -262,9 +260,16 @@ export function prepareDeleteSet(
   }
   for (const hook of preparation.registry.applyHooks) hook.validateSetDeletion?.(preparation, path)
   if (ifVersion !== undefined && ifVersion !== head.version) throw moved(path, ifVersion, head.version)
-  const compiled = compileJob(preparation, { documents: [], touched: [], removed: [path], relayered: [] })
+  const removal = { documents: [], touched: [], removed: [path], relayered: [] }
+  const { compiled, job, body } = planJob(
+    preparation,
+    request,
+    intentOf(preparation, request, [], removal),
+    removal,
+  )
   const input = declareInput(request, {
-    job: jobOf(request, 'apply', compiled, { touched: [path], relayered: [] }),
+    ...body,
+    job: jobOf(request, 'apply', compiled, { touched: [path], relayered: [], ...job }),
     sets: [{ path, base: head.version, declare: null }],
     ...(force ? {} : { onlyUnused: true }),
   })
@@ -305,13 +310,15 @@ export function jobOf(
   { id, caller, options }: JobRequest,
   kind: JobKind,
   compiled: CompiledJob | undefined,
-  moved: Pick<
-    JobInput,
-    'touched' | 'relayered' | 'documents' | 'edits' | 'broughtBack' | 'stacks' | 'skipsWait'
-  >,
+  moved: Pick<JobInput, 'touched' | 'relayered'> & Partial<JobInput>,
 ): JobInput {
   const plan = compiled?.compiled.plan
   const groups = [...(plan?.groups ?? []).map(({ group }) => group), ...(plan?.unchanged ?? [])].sort()
+  // An immediate job would interrupt the holder of an unchanged group for nothing.
+  const unlocked = new Set([
+    ...(compiled?.plan.order ?? []).map(({ group }) => group),
+    ...(moved.immediate === undefined ? [] : (plan?.unchanged ?? [])),
+  ])
   return {
     id,
     kind,
@@ -320,24 +327,23 @@ export function jobOf(
     ...(caller.message === undefined ? {} : { message: caller.message }),
     ...moved,
     groups,
-    planDigest: options.planDigest ?? null,
+    planDigest: moved.immediate === undefined ? (options.planDigest ?? null) : null,
     onFailure: options.onFailure ?? 'keep',
-    locks: groups.map(group => `group/${group}`),
+    locks: groups.filter(group => !unlocked.has(group)).map(lockOf),
     plan: compiled === undefined ? null : packPlan(compiled.plan),
     restore: null,
   }
 }
 
-function relayeredBy({ view }: Preparation, documents: readonly ManifestDocument[]): string[] {
-  return documents.flatMap(document => {
-    if (document.kind !== 'Group') return []
-    const before = groupNamed(view, document.name)
-    return before !== undefined && isSameLayering(before, document) ? [] : [document.name]
-  })
-}
-
-function refuseMovedPlan({ plan }: CompiledJob, { planDigest }: ApplyOptions): void {
+/** An urgent job also accepts the digest of the same change at its regular pace, which is what reviewers saw. */
+function refuseMovedPlan(
+  { plan }: CompiledJob,
+  request: JobRequest,
+  prepare: (request: JobRequest) => unknown,
+): void {
+  const { planDigest, urgent } = request.options
   if (planDigest === undefined || planDigest === plan.digest) return
+  if (urgent === true) return void prepare({ ...request, options: { ...request.options, urgent: false } })
   throw new KonorError('KONOR_ENGINE_PLAN_MOVED', `the plan is now ${plan.digest}, not ${planDigest}`, {
     details: { expected: planDigest, found: plan.digest },
   })

@@ -2,8 +2,13 @@ import type { JobInput } from '../../../actors/job/context.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
-import { entriesAt, jobDeliveringHead, pathsHeld } from './baseline.ts'
-import { type CompiledJob, compileJob } from './compile-job.ts'
+import { jobDeliveringHead, pathsHeld } from './baseline.ts'
+import { type CompiledJob, compileJob, type CompileRequest } from './compile-job.ts'
+import { pinnedEntries } from './committed-values.ts'
+import { type Change, changeOfJob, jobsChanging, mayStillDeliver, names, pathScopesOf } from './job-scope.ts'
+import type { Delivery } from './partial-pins.ts'
+import { changedKeys } from '../manifest/edit-entries.ts'
+import { NO_ENTRIES } from '../planner/observed.ts'
 import { declaredSet } from './documents-to-changes.ts'
 import { documentAt } from './edited-set.ts'
 import { blockerAt } from './blockers.ts'
@@ -28,16 +33,19 @@ export function prepareRetry(
   const found = existingGroup(preparation.view, group)
   const held = pathsHeld(preparation.view, found).map(({ path }) => path)
   const isUnderWay = found.holder !== null && held.length === 0
-  const compiled = isUnderWay ? undefined : compiledRetry(preparation, group, skipsWait)
+  // During a rollout, retry only the held paths. The candidate may still be rejected and must not be retried.
+  const touched = found.holder === null ? found.sets : held
+  const changes = new Map(held.map(path => [path, heldChange(preparation, found, path)]))
+  const delivery: Delivery = {
+    job: { id: request.id, createdSeq: Infinity },
+    changeOf: path => changes.get(path),
+    coalesces: () => false,
+  }
+  const compiled = isUnderWay ? undefined : compiledRetry(preparation, { retry: group, skipsWait, delivery })
+  const scope = { paths: pathScopesOf(changes), layers: [] }
   const job: JobInput = {
-    // During a rollout, retry only the held paths. The candidate may still be rejected and must not be retried.
-    ...jobOf(request, 'retry', compiled, {
-      touched: found.holder === null ? found.sets : held,
-      relayered: [],
-      ...(skipsWait && { skipsWait }),
-    }),
+    ...jobOf(request, 'retry', compiled, { touched, relayered: [], scope, ...(skipsWait && { skipsWait }) }),
     groups: [group],
-    locks: compiled === undefined ? [] : [`group/${group}`],
   }
   const body: DeclareBody = {
     job,
@@ -51,16 +59,23 @@ export function prepareRetry(
   return { input: inputOf(request.caller, 'declare', body), blobs: compiled?.blobs ?? [] }
 }
 
-function compiledRetry(preparation: Preparation, group: string, skipsWait?: true): CompiledJob | undefined {
+/** Returns the keys in which a held path's head differs from what the group runs, and which no open job delivers. */
+function heldChange(preparation: Preparation, { name, committed }: GroupContext, path: string): Change {
+  const { view } = preparation
+  const pin = committed?.pins[path]
+  const differing = changedKeys(
+    pin ? pinnedEntries(preparation, pin) : NO_ENTRIES,
+    declaredSet(preparation, path).entries,
+  )
+  const coming = jobsChanging(view, path)
+    .filter(job => job.kind !== 'retry' && mayStillDeliver(view, job, name))
+    .map(job => changeOfJob(preparation, job, path))
+  return { keys: new Set([...differing].filter(key => !coming.some(change => names(change, key)))) }
+}
+
+function compiledRetry(preparation: Preparation, request: Partial<CompileRequest>): CompiledJob | undefined {
   try {
-    return compileJob(preparation, {
-      documents: [],
-      touched: [],
-      removed: [],
-      relayered: [],
-      retry: group,
-      skipsWait,
-    })
+    return compileJob(preparation, { documents: [], touched: [], removed: [], relayered: [], ...request })
   } catch (thrown) {
     // No path is held, so the retry only clears quarantines.
     if (isKonorError(thrown, 'KONOR_PLAN_NOTHING_HELD')) return undefined
@@ -93,9 +108,10 @@ export function prepareKeep(
       },
     )
   const kept = versionsToKeep(view, group)
-  const documents = kept.map(({ path, version }) =>
-    documentAt(path, declaredSet(preparation, path).labels, entriesAt(preparation, path, version)),
-  )
+  const documents = kept.flatMap(({ path }) => {
+    const pin = group.committed?.pins[path]
+    return pin ? documentAt(path, declaredSet(preparation, path).labels, pinnedEntries(preparation, pin)) : []
+  })
   const pathRequests = kept.map(broughtBack => ({ path: broughtBack.path, broughtBack }))
   return prepareApply(preparation, { ...request, skipsPolicyIfSame: true }, documents, pathRequests)
 }

@@ -1,12 +1,9 @@
 import { type Calendar, calendarAt } from '../../lib/calendar/calendar-at.ts'
 import type { GroupRevision } from '../../../actors/group/context.ts'
-import { jobAddress, nodeAddress, rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
+import { nodeAddress, rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
 import { contextOf, isDone, isIn, contextAt } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
-import type { JobContext } from '../../../actors/job/context.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { ManifestDocument } from '../manifest/manifest-document.ts'
 import type { RolloutContext } from '../../../actors/rollout/context.ts'
 import type { CohortSelection } from '../../../actors/vocabulary/cohort.ts'
 import {
@@ -20,13 +17,8 @@ import {
 import { chooseNodes } from '../../../policies/kit/choose-nodes.ts'
 import { groupNamed } from './state-queries.ts'
 import type { StepExecutor } from './step-runner.ts'
-import { compileJob, type CompiledJob, sharedOutcomes, type CompileRequest } from './compile-job.ts'
-import { changeOf, declaredSet } from './documents-to-changes.ts'
-import { packPlan } from './commands/declare-body.ts'
-import { baselineOf } from './baseline.ts'
-import type { Preparation } from './preparation.ts'
 import { bundleFor } from '../../../actors/vocabulary/layering.ts'
-import { ownVersions } from './queued-order.ts'
+import { compileStep, replanStep } from './compile-steps.ts'
 
 /**
  * Evaluates a policy's calendar. Time zone rules vary between machines and over time, so they stay outside the fold,
@@ -49,14 +41,15 @@ const calendarStep: StepExecutor = {
 }
 
 /**
- * Returns the start time of the previous rollout. Rollbacks do not count. Neither do changes that reached no node, or
- * a stream of superseding changes would starve.
+ * Returns the start time of the previous rollout. Rollbacks do not count. Neither do changes that reached no node or
+ * were withdrawn, or a stream of superseding changes would starve.
  */
 function lastRollout(view: StateView, group: string, revision: number): number | null {
   const before = groupNamed(view, group)?.revisions.find(
     one =>
       one.revision < revision &&
       (one.kind === 'apply' || one.kind === 'retry') &&
+      one.isWithdrawn !== true &&
       wasOffered(view, group, one),
   )
   if (before === undefined) return null
@@ -68,87 +61,6 @@ function lastRollout(view: StateView, group: string, revision: number): number |
 function wasOffered(view: StateView, group: string, { revision }: GroupRevision): boolean {
   const rollout = view.get(rolloutAddress(group, revision))
   return rollout === undefined || contextOf(rollout).stage
-}
-
-/**
- * Compiles a job that had to wait for its locks. It uses the state at fold time, so it includes heads that advanced
- * meanwhile.
- */
-const compileStep: StepExecutor = {
-  class: 'pure',
-  perform: effect =>
-    Promise.resolve(preparation => {
-      const { job: id } = effect.data as { readonly job: string }
-      const record = preparation.view.get(jobAddress(id))
-      if (record === undefined)
-        return {
-          event: {
-            type: 'COMPILE_FAILED',
-            code: 'KONOR_ENGINE_NOT_FOUND',
-            message: 'the job no longer exists',
-          },
-        }
-      const job = contextOf(record)
-      const { heads, carriesOrdered } = ownVersions(preparation, job)
-      const edits = (job.edits ?? []).filter(({ path }) => !Object.hasOwn(heads, path))
-      const rebased = rebaseEdits(preparation, { ...job, edits })
-      const request = {
-        documents: rebased.map(({ document }) => document),
-        touched: job.touched,
-        removed: [],
-        relayered: job.relayered,
-        planned: job.documents,
-        only: job.groups,
-        heads,
-        skipsWait: job.skipsWait === true && !carriesOrdered,
-      }
-      const [group] = job.groups
-      const { plan, blobs } =
-        job.kind === 'retry' && group !== undefined
-          ? compileRetry(preparation, request, group)
-          : compileJob(preparation, request)
-      const shared = sharedOutcomes(preparation.view, plan, job)
-      return {
-        event: {
-          type: 'COMPILED',
-          plan: packPlan(plan) as unknown as CborValue,
-          shared: shared as unknown as CborValue,
-          ...(rebased.length === 0
-            ? {}
-            : { redeclared: rebased.map(({ redeclared }) => redeclared) as never }),
-        },
-        blobs: [...blobs, ...rebased.flatMap(one => one.blobs)],
-      }
-    }),
-  failed: (_, cause) => ({
-    type: 'COMPILE_FAILED',
-    code: isKonorError(cause) ? cause.code : 'KONOR_KERNEL_INPUT_FAULTED',
-    message: cause instanceof Error ? cause.message : String(cause),
-  }),
-}
-
-/** The job that a retry waited for may have released all held paths. The plan is then empty. */
-function compileRetry(preparation: Preparation, request: CompileRequest, group: string): CompiledJob {
-  try {
-    return compileJob(preparation, { ...request, retry: group })
-  } catch (thrown) {
-    if (!isKonorError(thrown, 'KONOR_PLAN_NOTHING_HELD')) throw thrown
-    return compileJob(preparation, { documents: [], touched: [], removed: [], relayered: [] })
-  }
-}
-
-/** Rebases queued edits on the current baseline, if the change that they were declared on has been rolled back. */
-function rebaseEdits(preparation: Preparation, { edits = [], groups }: JobContext) {
-  return edits.flatMap(({ path }) => {
-    const entries = baselineOf(preparation, path, { among: groups })
-    const head = declaredSet(preparation, path)
-    if (entries === undefined) return []
-    const changed = changeOf(path, head, entries, head.labels)
-    if (changed === undefined || changed.change.declare === null) return []
-    const origin = { file: 'request', line: 1 }
-    const document: ManifestDocument = { kind: 'ConfigSet', path, labels: head.labels, entries, origin }
-    return [{ document, redeclared: { path, declare: changed.change.declare }, blobs: changed.blobs }]
-  })
 }
 
 /**
@@ -220,4 +132,9 @@ export function chooseFor(
 }
 
 /** Steps that read only the state and the clock. */
-export const pureSteps = { compile: compileStep, cohort: cohortStep, calendar: calendarStep } as const
+export const pureSteps = {
+  compile: compileStep,
+  replan: replanStep,
+  cohort: cohortStep,
+  calendar: calendarStep,
+} as const

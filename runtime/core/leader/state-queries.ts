@@ -1,5 +1,6 @@
 import type { GroupContext } from '../../../actors/group/context.ts'
 import type { DeclaredPolicyContext } from '../../../actors/policy/statechart.ts'
+import type { RolloutContext } from '../../../actors/rollout/context.ts'
 import type { OfferSpec } from '../../../actors/stack/offer.ts'
 import { CLUSTER, groupAddress, policyAddress } from '../../../actors/vocabulary/addresses.ts'
 import { referencedPolicies } from '../../../policies/resolve-policy.ts'
@@ -40,6 +41,14 @@ export function usersOfPolicies(
 /** Returns the current freeze, or null. */
 export function freezeOf(view: StateView): Freeze | null {
   return contextAt(view, CLUSTER)?.frozen ?? null
+}
+
+/** Returns whether a freeze holds a rollout. */
+export function isFrozenFor(
+  view: StateView,
+  rollout: Pick<RolloutContext, 'passesFreeze'> | undefined,
+): boolean {
+  return freezeOf(view) !== null && rollout?.passesFreeze !== true
 }
 
 type Indexed = Pick<StateView, 'listUnder'>

@@ -6,16 +6,18 @@ import { isDone } from '../kernel/actor-record.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
 import { orderIn } from '../../../actors/job/order.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
-import { groupNamed, groupsLayering } from './state-queries.ts'
+import { groupNamed } from './state-queries.ts'
 import type { Compiled } from '../planner/planning.ts'
 import type { Upstream } from '../../../actors/vocabulary/group-order.ts'
 import { contextOf, contextAt } from '../kernel/actor-record.ts'
-import { type RestoredVersion, type JobContext, outcomeIn } from '../../../actors/job/context.ts'
+import { type JobContext, outcomeIn } from '../../../actors/job/context.ts'
 import type { Preparation } from './preparation.ts'
 import { jobAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { GroupPlan } from '../../../actors/vocabulary/group-plan.ts'
 import { configSetAddress } from '../../../actors/vocabulary/address.ts'
 import { entriesAt } from './baseline.ts'
+import { needsOf } from '../planner/order.ts'
+import { includesVersion } from '../../../actors/vocabulary/revision.ts'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 
 /** Returns the job that declared this version, if it was stopped before it reached the group. */
@@ -50,7 +52,7 @@ export function stoppedNeeds(
     (contextAt(view, configSetAddress(path))?.versions ?? [])
       .filter(
         ({ version, deleted }) =>
-          !deleted && version > (running[path]?.version ?? 0) && version <= pin.version,
+          !deleted && !includesVersion(running[path], version) && includesVersion(pin, version),
       )
       .flatMap(({ version, job: id }) => {
         const job = stoppedJob(view, id, group)
@@ -133,32 +135,7 @@ function upstreamParts(job: JobContext, group: string): readonly Upstream[] {
     const pins = planIn(job, name)?.pins ?? {}
     return {
       group: name,
-      needs: job.touched.flatMap(path => (pins[path] === undefined ? [] : [{ path, ...pins[path] }])),
+      needs: job.touched.flatMap(path => (pins[path] === undefined ? [] : needsOf(path, pins[path]))),
     }
   })
-}
-
-/**
- * Returns whether restoring these versions is a rollback. A version that was stopped before an ordered group is
- * new to that group, so restoring it must pass the upstream groups like any other change. So must a path whose
- * layer was added, removed or moved to other nodes by a stopped job, because a change of the path delivers that too.
- */
-export function isRollback(view: StateView, restored: readonly RestoredVersion[]): boolean {
-  return restored.every(({ path, version }) =>
-    groupsLayering(view, path).every(group => {
-      const { name, after, revisions, committed } = group
-      if (after === undefined) return true
-      const [declared, running] = [group, committed ?? group].map(one =>
-        digestOf(layerFacts(one)[path] ?? null),
-      )
-      if (declared !== running && undeliveredRelayerings(view, name).length > 0) return false
-      const ran = revisions.flatMap(({ outcome, pins }) =>
-        outcome === 'committed' ? (pins[path]?.version ?? []) : [],
-      )
-      if (ran.includes(version)) return true
-      // The group may be younger than the version.
-      const job = contextAt(view, configSetAddress(path))?.versions.find(one => one.version === version)?.job
-      return ran.length > 0 && ran.every(one => one > version) && stoppedJob(view, job, name) === undefined
-    }),
-  )
 }

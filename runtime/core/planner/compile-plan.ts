@@ -54,9 +54,10 @@ export function compilePlan(desired: Desired, observed: Observed, entriesOf: Ent
   const moves: GroupMove[] = []
   const unchanged: string[] = []
   for (const name of affectedGroups(declared, observed, heads)) {
-    const move = moveOf(name, declared.get(name), observedIn(observed, name), heads, policies)
-    if (isSettled(move)) unchanged.push(name)
-    else moves.push(move)
+    const move = moveOf(name, declared.get(name), observedIn(observed, name), { ...desired, heads, policies })
+    const isChanged = !isSettled(move)
+    if (desired.needsRevision?.(name, move, isChanged) ?? isChanged) moves.push(move)
+    else unchanged.push(name)
   }
   return finishPlan({
     kind: 'apply',
@@ -79,12 +80,16 @@ function policiesAfter(desired: Desired, observed: Observed): Map<string, Resolv
   return policies
 }
 
+interface MoveRules extends Pick<Desired, 'pinFor' | 'policyFor'> {
+  readonly heads: DeclaredHeads
+  readonly policies: ReadonlyMap<string, ResolvedPolicy>
+}
+
 function moveOf(
   group: string,
   declared: DeclaredGroup | undefined,
   observed: ObservedGroup | undefined,
-  heads: DeclaredHeads,
-  policies: ReadonlyMap<string, ResolvedPolicy>,
+  { heads, policies, pinFor, policyFor }: MoveRules,
 ): GroupMove {
   const committed = observed?.committed ?? null
   const advanced = advancePins({
@@ -96,9 +101,10 @@ function moveOf(
     touched: heads.touched,
     headOf: heads.headOf,
     baseVersionOf: heads.baseVersionOf,
+    pinFor,
   })
   const policy = policyRef(group, declared?.policy ?? observed?.policy ?? '', policies)
-  return { ...advanced, group, observed, policy }
+  return { ...advanced, group, observed, policy: policyFor?.(policy) ?? policy }
 }
 
 /** Returns whether the group has already committed this vector. */
@@ -117,6 +123,7 @@ export function planRetry(
   observed: Observed,
   entriesOf: EntriesOf,
   paths: readonly string[] = [],
+  pinFor?: Desired['pinFor'],
 ): Compiled {
   const found = observedGroup(group, observed)
   const { sets, committed } = found
@@ -132,6 +139,7 @@ export function planRetry(
     touched: new Set(isAll ? sets : paths),
     headOf: path => observed.heads[path],
     baseVersionOf: path => observed.heads[path],
+    pinFor,
   })
   if (committed !== null && committed.isAdopted !== true && sameVector(advanced, committed)) {
     const message = `Group ${group} has no held path to retry: it already runs the latest version of each path`
@@ -162,7 +170,7 @@ function policyRef(
   throw new KonorError('KONOR_PLAN_POLICY_UNKNOWN', message, { details: { group, policy: name } })
 }
 
-interface PinAdvance {
+interface PinAdvance extends Pick<Desired, 'pinFor'> {
   readonly group: string
   /** The declared ConfigSets after this job. */
   readonly declared: readonly string[]
@@ -185,7 +193,7 @@ interface AdvancedPins extends PinVector {
 /**
  * Computes a group's vector after a job. The invariant is that a job changes only the paths that it names.
  *
- * - A touched path is pinned at its head. Other pins stay, even behind their heads (`held`), so that an unrelated edit
+ * - A touched path is pinned at its head, or at the part of it that `pinFor` allows. Other pins stay, even behind their heads (`held`), so that an unrelated edit
  *   does not reintroduce a rolled-back value.
  * - A job that changes the ConfigSet list applies exactly that list and order. A new ConfigSet is pinned at its head,
  *   or
@@ -193,12 +201,14 @@ interface AdvancedPins extends PinVector {
  * - Any other job keeps the running list and order, even if a rollback made them differ from the declaration.
  */
 function advancePins(advance: PinAdvance): AdvancedPins {
-  const { declared, relayered, current, touched } = advance
+  const { declared, relayered, current, touched, pinFor = (_, __, ___, head) => head } = advance
   const sets = relayered ? declared : presentOrder(advance)
   const pins: Record<string, Pin> = {}
   for (const path of sets) {
-    const pinned = touched.has(path) ? undefined : current.pins[path]
-    pins[path] = pinned ?? newPin(advance, path)
+    const running = current.pins[path]
+    if (running === undefined) pins[path] = newPin(advance, path)
+    else if (!touched.has(path)) pins[path] = running
+    else pins[path] = pinFor(advance.group, path, running, newPin(advance, path))
   }
   const involved = [...new Set([...declared, ...current.sets])].sort(compareText)
   const isFree = (path: string): boolean =>
@@ -264,6 +274,6 @@ function sameVector(left: PinVector, right: PinVector): boolean {
   return left.sets.every(path => {
     const a = left.pins[path]
     const b = right.pins[path]
-    return a?.version === b?.version && a?.digest === b?.digest
+    return a?.version === b?.version && a?.digest === b?.digest && a?.plus?.join() === b?.plus?.join()
   })
 }

@@ -2,7 +2,7 @@ import type { JobDocument } from '../../../actors/job/context.ts'
 import { type Digest, digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { ResolvedPolicy } from '../../../actors/vocabulary/group-plan.ts'
-import type { Pins, Revision } from '../../../actors/vocabulary/revision.ts'
+import type { Pin, Pins, Revision } from '../../../actors/vocabulary/revision.ts'
 import type { Entries, ManifestDocument } from '../manifest/manifest-document.ts'
 import type { Layered, Layering } from '../../../actors/vocabulary/layering.ts'
 
@@ -70,6 +70,12 @@ export interface Desired {
   readonly planned?: readonly JobDocument[] | undefined
   /** Paths among `documents` that get a new version even if their content equals the head. */
   readonly redeclared?: readonly string[] | undefined
+  /** Returns the pin that a group gets in place of a touched path's head. By default, it gets the head. */
+  readonly pinFor?: ((group: string, path: string, running: Pin, head: Pin) => Pin) | undefined
+  /** Returns the policy to use in place of a group's own. */
+  readonly policyFor?: ((own: ResolvedPolicy) => ResolvedPolicy) | undefined
+  /** Decides whether an affected group gets a revision. By default, it gets one if its vector changes. */
+  readonly needsRevision?: ((group: string, vector: PinVector, isChanged: boolean) => boolean) | undefined
 }
 
 /** Returns a version's entries by digest. Undefined means that they are not loaded, which fails the plan. */

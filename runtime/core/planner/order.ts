@@ -2,7 +2,7 @@ import type { Layered } from '../../../actors/vocabulary/layering.ts'
 import { durationMs } from '../../../actors/vocabulary/duration.ts'
 import type { After, GroupOrder, Upstream } from '../../../actors/vocabulary/group-order.ts'
 import type { GroupPlan } from '../../../actors/vocabulary/group-plan.ts'
-import type { Pins } from '../../../actors/vocabulary/revision.ts'
+import { includesVersion, type Pin, type Pins } from '../../../actors/vocabulary/revision.ts'
 import { upstreamOf } from '../kinds/group/order.ts'
 import { type Plan, sealPlan } from './plan.ts'
 
@@ -36,8 +36,8 @@ export function orderOf(
     const { after, pins: running } = groupNamed(group) ?? {}
     const received = Object.entries(pins)
       .filter(([path, { digest }]) => running?.[path]?.digest !== digest)
-      .map(([path, pin]) => ({ path, ...pin }))
-      .sort((a, b) => (a.path < b.path ? -1 : 1))
+      .sort(([a], [b]) => (a < b ? -1 : 1))
+      .flatMap(([path, pin]) => needsOf(path, pin, running?.[path]))
     const upstream = upstreamOf(group, name => groupNamed(name)?.after?.groups ?? []).flatMap(
       (name): Upstream[] => {
         const { sets = [] } = groupNamed(name) ?? {}
@@ -53,6 +53,13 @@ export function orderOf(
     const soakMs = running === undefined ? 0 : durationMs(after?.soak ?? '0s')
     return upstream.length === 0 ? [] : [{ group, upstream, soakMs }]
   })
+}
+
+/** Returns the versions that a group with this pin runs. Those of a partial pin that it already ran are omitted. */
+export function needsOf(path: string, { version, digest, plus }: Pin, running?: Pin): Upstream['needs'] {
+  const versions =
+    plus === undefined ? [version] : [version, ...plus].filter(one => !includesVersion(running, one))
+  return versions.map(one => ({ path, version: one, digest }))
 }
 
 /** Returns the plan with the order in its steps, so that its digest covers the order. */

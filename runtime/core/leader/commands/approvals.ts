@@ -17,7 +17,13 @@ import type { NamespaceSpec } from '../../governance/vocabulary.ts'
 import { contextAt, liveContexts } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { groupNamed, groupsLayering, pathsOf, usersOfPolicies } from '../state-queries.ts'
-import { changesPolicy, type DeclareBody, type PlacedOrder, ROLLBACK_ACTION } from './declare-body.ts'
+import {
+  changesPolicy,
+  type DeclareBody,
+  type PlacedOrder,
+  ROLLBACK_ACTION,
+  UNDO_ACTION,
+} from './declare-body.ts'
 import { changesWhatRuns, wasPublished } from './group-changes.ts'
 import { nodesIn } from './in-use.ts'
 import { checkPaths } from './role-checks.ts'
@@ -98,8 +104,9 @@ function isExempt(view: StateView, person: Person): boolean {
 export function checkApprovals(view: StateView, person: Person, body: DeclareBody): Refused {
   if (isExempt(view, person) || body.request !== undefined) return undefined
   const isRollback =
-    body.action === ROLLBACK_ACTION &&
-    body.sets.every(({ path, declare }) => declare !== null && wasPublished(view, path, declare.digest))
+    body.action === UNDO_ACTION ||
+    (body.action === ROLLBACK_ACTION &&
+      body.sets.every(({ path, declare }) => declare !== null && wasPublished(view, path, declare.digest)))
   const how = howToProceed(body)
   return (
     firstOf([...affectedBy(view, body)], ([path, subject]) => {

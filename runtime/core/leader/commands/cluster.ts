@@ -3,10 +3,17 @@ import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { CLUSTER } from '../../../../actors/vocabulary/addresses.ts'
 import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
 import { emit, type InputOf, spawn, send } from '../../../../actors/vocabulary/instruction.ts'
-import { type Address, configSetAddress, kindOf } from '../../../../actors/vocabulary/address.ts'
+import {
+  type Address,
+  addressOf,
+  configSetAddress,
+  kindOf,
+  restOf,
+} from '../../../../actors/vocabulary/address.ts'
 import { accessOf } from '../../governance/access.ts'
 import { effectDoneCommand, timerDueCommand } from '../../kernel/fold.ts'
 import type { Audit, Input, CommandHandler } from '../../kernel/input.ts'
+import { contextAt } from '../../kernel/actor-record.ts'
 import { freezeOf } from '../state-queries.ts'
 import type { Redeclared } from '../../../../actors/job/context.ts'
 import { storeReceipt, idempotent } from './idempotency.ts'
@@ -108,7 +115,8 @@ export const thawCommand: CommandHandler = (view, input, at, position) => {
 export const timerCommand: CommandHandler = (view, input, at, position) => {
   const { address, timer } = input.body as { readonly address: Address; readonly timer: string }
   const isHeldUp = kindOf(address) === POLICY_RUN && !timer.startsWith(CHECK_TIMER_PREFIX)
-  return isHeldUp && freezeOf(view)?.sinceMs !== undefined
+  const passes = contextAt(view, addressOf('rollout', restOf(address)))?.passesFreeze === true
+  return isHeldUp && !passes && freezeOf(view)?.sinceMs !== undefined
     ? { instructions: [] }
     : timerDueCommand(view, input, at, position)
 }

@@ -4,6 +4,7 @@ import {
   type JobContext,
   type JobInput,
   type JobPlan,
+  type Replan,
   WIDE_PLAN_GROUPS,
 } from '../../../../actors/job/context.ts'
 import type { Order } from '../../../../actors/stack/context.ts'
@@ -49,6 +50,9 @@ export const PROMOTE_ACTION = 'config.promote'
 
 /** The action of a declaration that restores an earlier version of a path. */
 export const ROLLBACK_ACTION = 'config.rollback'
+
+/** The action of a declaration that restores the keys and layers that one job changed. */
+export const UNDO_ACTION = 'job.undo'
 
 /** The action that compiles a change request for review. It is never recorded. */
 export const DRAFT_ACTION = 'request.draft'
@@ -128,6 +132,10 @@ export interface DeclareBody {
   readonly onlyUnused?: true
   /** Rolls back the rollouts in progress in the job's groups. If omitted, the job queues. */
   readonly supersede?: true
+  /** The unfinished jobs whose changes this job undoes entirely. */
+  readonly undone?: readonly string[]
+  /** The unfinished jobs that continue without the values that this job replaces. */
+  readonly replans?: readonly (Replan & { readonly job: string })[]
   /** The change request that this job publishes, and why. `force` is the admin's reason for bypassing approvals. */
   readonly request?: { readonly id: string; readonly reason?: string; readonly force?: string }
 }
@@ -174,7 +182,7 @@ type Row = readonly [
   sizeBytes: number,
   policy: number,
   layers: readonly number[],
-  varying?: Pick<GroupPlan, 'layering' | 'variants'>,
+  varying?: Pick<GroupPlan, 'layering' | 'variants' | 'firstWave'>,
 ]
 
 interface Packed {
@@ -199,10 +207,18 @@ export function packPlan(plan: JobPlan): RecordedPlan {
   const rows = plan.groups.map(({ group, base, digest, sizeBytes, policy, sets, pins, ...rest }): Row => {
     const places = sets.map(path => {
       const pin = required(pins[path])
-      return layers.intern(`${pin.version} ${path}`, [path, pin])
+      return layers.intern(`${pin.version} ${pin.digest} ${pin.plus?.join()} ${path}`, [path, pin])
     })
-    const row = [group, base, digest, sizeBytes, policies.intern(policy.name, policy), places] as const
-    return rest.layering === undefined ? row : [...row, variantFields(rest)]
+    const row = [
+      group,
+      base,
+      digest,
+      sizeBytes,
+      policies.intern(`${policy.name} ${policy.digest}`, policy),
+      places,
+    ] as const
+    const varying = { ...variantFields(rest), ...(rest.firstWave && { firstWave: rest.firstWave }) }
+    return Object.keys(varying).length === 0 ? row : [...row, varying]
   })
   return { ...plan, groups: [], packed: { policies: policies.items, layers: layers.items, rows } }
 }
@@ -251,17 +267,24 @@ function required<Item>(item: Item | undefined): Item {
 export function replacedJobs(view: StateView, { job, sets }: DeclareBody): readonly ActorRecord<'job'>[] {
   const declared = new Set(sets.map(({ path }) => path))
   if (declared.size === 0) return []
-  return view.list('job').filter(record => {
-    if (isDone(record) || isIn(record, 'rolling')) return false
-    const waiting = contextOf(record)
-    const { kind, touched, relayered, documents = [], stacks } = waiting
-    if (stacks !== undefined) return false
-    if (kind !== 'apply' || touched.length === 0 || relayered.length + documents.length > 0) return false
-    return touched.every(path => declared.has(path) && isOverwritten(path, waiting, job))
-  })
+  return view
+    .list('job')
+    .filter(record => !isDone(record) && !isIn(record, 'rolling') && !isIn(record, 'following'))
+    .filter(record => isOverwrittenBy(contextOf(record), job, declared))
 }
 
-function isOverwritten(path: string, before: JobContext, after: JobInput): boolean {
+export function isOverwrittenBy(
+  waiting: JobContext,
+  job: Pick<JobInput, 'edits'>,
+  declared: ReadonlySet<string>,
+): boolean {
+  const { kind, touched, relayered, documents = [], stacks, replaces } = waiting
+  if (stacks !== undefined || replaces !== undefined) return false
+  if (kind !== 'apply' || touched.length === 0 || relayered.length + documents.length > 0) return false
+  return touched.every(path => declared.has(path) && isOverwritten(path, waiting, job))
+}
+
+function isOverwritten(path: string, before: JobContext, after: Pick<JobInput, 'edits'>): boolean {
   const keys = editedKeys(after, path)
   // A full document determines every key.
   if (keys === undefined) return true

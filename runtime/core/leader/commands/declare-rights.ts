@@ -17,6 +17,7 @@ import {
   replacedJobs,
   ROLLBACK_ACTION,
   SEAL_ACTION,
+  UNDO_ACTION,
 } from './declare-body.ts'
 import { checkGroup } from './group-rights.ts'
 import { checkSelectsMachines } from './machine-rights.ts'
@@ -27,7 +28,7 @@ import { changesWhatRuns, hasSameLayers, wasPublished } from './group-changes.ts
 import { checkNewOwner, checkPolicy, checkOwnedDocument } from './owner-rights.ts'
 import { checkReferences } from './reference-rights.ts'
 import type { FoldHooks } from './command.ts'
-import { waitOf } from './waits.ts'
+import { jobsInGroup } from './waits.ts'
 
 export function checkDeclared(
   hooks: readonly FoldHooks[],
@@ -45,29 +46,47 @@ export function checkDeclared(
     body.supersede === true && foldVersion >= SINCE.supersedeEndsWaitingJobs
       ? othersQueuedJobGroups(view, person, body)
       : []
+  // An urgent change skips what `promote` and `skip-wait` skip.
+  const hurried = body.job?.immediate === 'urgent' ? body.job.groups : []
   // Resealing changes no approved value.
   if (action === SEAL_ACTION) return operatorsOnly(view, person)
   return (
+    (action === UNDO_ACTION ? checkUndo(view, person, body.job.undoes ?? '') : undefined) ??
     checkReferences(view, person, body.references ?? []) ??
     firstOf(sets, ({ path, declare }) => {
       const namespaces = namespacesOf(view, path)
       if (namespaces.length === 0) return undefined
       // The command checks the whole change request, part of which may already be applied.
       if (request !== undefined) return undefined
+      if (action === UNDO_ACTION) return checkRestore(view, person, path)
       if (declare === null) return requireRole(namespaces, person, 'admin', path)
       if (action === ROLLBACK_ACTION && wasPublished(view, path, declare.digest))
-        return (
-          requireRole(namespaces, person, 'publisher', path) ??
-          (rollbackNeedsApproval(namespaces) ? needsRequest(namespaces, path) : undefined)
-        )
+        return checkRestore(view, person, path)
       return requireRole(namespaces, person, 'editor', path) ?? needsRequest(namespaces, path)
     }) ??
     firstOf(groups, group => checkGroupChange(view, person, group, foldVersion)) ??
     firstOf(policies, policy => checkPolicy(view, person, policy)) ??
-    firstOf([...retry, ...superseded, ...replaced], group => checkGroup(view, person, group)) ??
+    firstOf([...retry, ...superseded, ...replaced, ...hurried], group => checkGroup(view, person, group)) ??
     firstOf(documents, change => checkDocument(hooks, view, person, change)) ??
     firstOf(hooks, hook => hook.authorizeDeclaration?.(view, person, body)) ??
     checkApprovals(view, person, body)
+  )
+}
+
+function checkRestore(view: StateView, person: Person, path: string): InputRefusal | undefined {
+  const namespaces = namespacesOf(view, path)
+  return (
+    checkPaths(view, person, [path]) ??
+    (rollbackNeedsApproval(namespaces) ? needsRequest(namespaces, path) : undefined)
+  )
+}
+
+/** Undoing a job needs the right to roll back each path and each group's layers that it changed. */
+export function checkUndo(view: StateView, person: Person, id: string): InputRefusal | undefined {
+  const { touched = [], relayered = [] } = contextAt(view, jobAddress(id)) ?? {}
+  return (
+    firstOf(touched, path => checkRestore(view, person, path)) ??
+    firstOf(relayered, group => checkGroup(view, person, group))
   )
 }
 
@@ -125,12 +144,12 @@ function checkGroupChange(
 
 /** Returns the groups that are rolling out another user's change, or in which such a change is waiting. */
 function othersRollouts(view: StateView, person: Person, groups: readonly string[]): readonly string[] {
-  return groups.filter(name => {
-    const holder = groupNamed(view, name)?.holder ?? waitOf(view, name)?.job
-    if (holder === undefined) return false
-    const job = contextAt(view, jobAddress(holder))
-    return job === undefined || personOf(view, job.by).identity !== person.identity
-  })
+  return groups.filter(name =>
+    jobsInGroup(view, name).some(id => {
+      const job = contextAt(view, jobAddress(id))
+      return job === undefined || personOf(view, job.by).identity !== person.identity
+    }),
+  )
 }
 
 /** Returns the groups of other users' queued jobs that this job would supersede. */

@@ -1,4 +1,5 @@
 import type { JobInput } from '../../../../actors/job/context.ts'
+import { lockOf } from '../../../../actors/job/locks.ts'
 import { addressNamed, configSetAddress, documentAddress } from '../../../../actors/vocabulary/address.ts'
 import {
   groupAddress,
@@ -60,7 +61,8 @@ export function declareCommand(hooks: readonly FoldHooks[]): CommandHandler {
       checkUnused(view, body, audit, position.foldVersion) ??
       refuseOwningNamespace(view, documents, audit) ??
       admit(hooks, view, input.by, body, audit) ??
-      checkOpenJobLimit(view, audit)
+      // A full queue never blocks an undo.
+      (body.job.immediate === 'undo' ? undefined : checkOpenJobLimit(view, audit))
     if (refused !== undefined) return refused
     const moves = movesOf(view, body.groups)
     const moveRefusal = whyNotSelect(view, body, moves) ?? whyNotMove(view, moves)
@@ -84,7 +86,8 @@ export function declareCommand(hooks: readonly FoldHooks[]): CommandHandler {
           ? cancelSuperseded(view, body)
           : []),
         ...(body.supersede === true ? rollBackSuperseded(view, body.job) : []),
-        ...overtakeWaits(view, input.by, body),
+        ...overtakeWaits(view, input.by, body, position.foldVersion),
+        ...stopReplaced(body),
         ...updateOpenRequests(view, body, input.by),
         ...acceptJob(view, body.job),
         ...hooks.flatMap(hook => hook.afterJob?.(view, body) ?? []),
@@ -123,6 +126,9 @@ function auditOf(view: StateView, body: DeclareBody): Audit {
         })),
       }),
       ...(body.request === undefined ? {} : { request: body.request }),
+      ...(body.job.immediate === 'urgent' && { urgent: true }),
+      ...(body.job.undoes && { undoes: body.job.undoes }),
+      ...(body.job.replaces && { replaces: body.job.replaces }),
     },
   }
 }
@@ -143,6 +149,19 @@ function cancelSuperseded(view: StateView, body: DeclareBody): Instruction[] {
   return replacedJobs(view, body).map(({ address }) => send(address, { type: 'REPLACED', by: body.job.id }))
 }
 
+/** Stops the unfinished jobs' values that this job replaces. */
+function stopReplaced({
+  job: { id: by, replaces = [] },
+  undone = [],
+  replans = [],
+}: DeclareBody): Instruction[] {
+  return [
+    ...replaces.map(job => send(jobAddress(job), { type: 'FOLLOW', by })),
+    ...undone.map(job => send(jobAddress(job), { type: 'REPLACED', by })),
+    ...replans.map(({ job, ...replan }) => send(jobAddress(job), { type: 'REPLAN', by, ...replan })),
+  ]
+}
+
 /** Rolls back the rollouts in progress, so that the job does not wait for them. */
 function rollBackSuperseded(view: StateView, { id, groups }: JobInput): Instruction[] {
   return rollingGroups(view, groups).map(name =>
@@ -152,8 +171,9 @@ function rollBackSuperseded(view: StateView, { id, groups }: JobInput): Instruct
 
 /** Spawns a job and any missing locks that it will request. */
 export function acceptJob(view: StateView, job: JobInput): Instruction[] {
+  // A job with a plan may lock any of its groups later.
   return [
-    ...job.locks
+    ...(job.plan ? job.groups.map(lockOf) : job.locks)
       .filter(resource => view.get(lockAddress(resource)) === undefined)
       .map(resource => spawn(lockAddress(resource), { resource })),
     spawn(jobAddress(job.id), { ...job, plan: job.plan && unpackPlan(job.plan) }),

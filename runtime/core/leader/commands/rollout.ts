@@ -17,6 +17,7 @@ import { rollbackTarget } from './group-rights.ts'
 import { storeReceipt, replayedResult } from './idempotency.ts'
 import { notFound, refuse } from './refusals.ts'
 import { variantFields } from '../../../../actors/vocabulary/layering.ts'
+import { ROLLED_BACK_WHILE_WAITING } from '../../../../actors/wait/statechart.ts'
 import { waitOf, stopWaits } from './waits.ts'
 
 /**
@@ -40,7 +41,8 @@ export const controlCommand: CommandHandler = (view, input, at, position) => {
   const revision = candidate?.revision ?? committed?.revision
   const moved = checkSeenRevision(record, seen, audit)
   if (moved !== undefined) return moved
-  const wait = waitOf(view, group)
+  // A rollout in progress comes before the changes that wait behind it.
+  const wait = isIn(record, 'rolling') ? undefined : waitOf(view, group)
   if (wait !== undefined) {
     const reply = { job: wait.job }
     const instructions = [
@@ -150,12 +152,19 @@ export const rollbackCommand: CommandHandler = (view, input, _, position) => {
   // The open job limit never blocks a rollback, except in older records.
   const full = position.foldVersion < SINCE.rollbackAlwaysFits ? checkOpenJobLimit(view, audit) : undefined
   if (full !== undefined) return full
+  // A waiting change was tested on top of the content that this rollback removes.
+  const changesCommitted =
+    to === null
+      ? contextOf(record).candidate === null
+      : target?.digest !== contextOf(record).committed?.digest
+  const stopsWaits = position.foldVersion >= SINCE.waitsHoldNoLock && changesCommitted
   const restore = to === null || target === undefined ? null : contentOf(target)
   return {
     audit,
     reply: { job: job.id },
     instructions: [
       ...storeReceipt(view, input, position, { job: job.id }),
+      ...(stopsWaits ? stopWaits(view, [group], ROLLED_BACK_WHILE_WAITING) : []),
       ...acceptJob(view, { ...job, restore }),
     ],
   }

@@ -1,8 +1,10 @@
 // Commands for a group whose change waits for upstream groups.
-import type { StateView } from '../../kernel/kernel-state.ts'
+import type { ActorIndex, StateView } from '../../kernel/kernel-state.ts'
 import type { WaitContext } from '../../../../actors/wait/statechart.ts'
-import { contextAt, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
-import { waitAddress, groupAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { type ActorRecord, contextAt, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
+import type { Address } from '../../../../actors/vocabulary/address.ts'
+import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
+import { waitAddress, groupAddress, jobAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { CommandHandler, Audit } from '../../kernel/input.ts'
 import { replayedResult, storeReceipt } from './idempotency.ts'
 import { groupNamed } from '../state-queries.ts'
@@ -12,12 +14,45 @@ import type { DeclareBody } from './declare-body.ts'
 import { checkGroup } from './group-rights.ts'
 import { personOf } from '../../governance/person.ts'
 
-/** Returns the wait that holds back a change to this group, if there is one. */
-export function waitOf(view: StateView, group: string): WaitContext | undefined {
-  return contextAt(view, waitAddress(group))
+/** Indexes the waits at `wait/GROUP/JOB`. */
+const BY_GROUP: ActorIndex<'wait'> = {
+  kind: 'wait',
+  keysOf(record) {
+    const { group, name = group } = contextOf(record)
+    return name === group ? [] : [group]
+  },
 }
 
-/** Starts the rollout of a waiting change now. A freeze still applies. */
+/** Returns the waits of the changes that have not started in this group, oldest first. */
+export function waitRecordsOf(view: StateView, group: string): readonly ActorRecord<'wait'>[] {
+  const older = view.get(waitAddress(group))
+  const seqOf = (record: ActorRecord<'wait'>): number =>
+    contextAt(view, jobAddress(contextOf(record).job))?.createdSeq ?? 0
+  return [...(older ? [older] : []), ...view.listUnder(BY_GROUP, group)].sort((a, b) => seqOf(a) - seqOf(b))
+}
+
+export function waitsOf(view: StateView, group: string): readonly WaitContext[] {
+  return waitRecordsOf(view, group).map(contextOf)
+}
+
+/** Returns the oldest change that waits for this group's upstream groups, or else for its lock. */
+export function waitOf(view: StateView, group: string): WaitContext | undefined {
+  const records = waitRecordsOf(view, group)
+  const record = records.find(one => isIn(one, 'waiting') || isIn(one, 'soaking')) ?? records[0]
+  return record && contextOf(record)
+}
+
+/** Returns the jobs that are rolling out to a group or wait before it. */
+export function jobsInGroup(view: StateView, group: string): readonly string[] {
+  const holder = groupNamed(view, group)?.holder ?? null
+  return [...(holder === null ? [] : [holder]), ...waitsOf(view, group).map(({ job }) => job)]
+}
+
+function addressOfWait({ group, name = group }: WaitContext): Address<'wait'> {
+  return waitAddress(name)
+}
+
+/** Starts the rollout of the oldest waiting change now. A freeze still applies. */
 export const skipWaitCommand: CommandHandler = (view, input, _, position) => {
   const { group } = input.body as { group: string }
   const wait = waitOf(view, group)
@@ -34,34 +69,38 @@ export const skipWaitCommand: CommandHandler = (view, input, _, position) => {
   return {
     audit,
     reply,
-    instructions: [...storeReceipt(view, input, position, reply), send(waitAddress(group), { type: 'SKIP' })],
+    instructions: [
+      ...storeReceipt(view, input, position, reply),
+      send(addressOfWait(wait), { type: 'SKIP' }),
+    ],
   }
 }
 
-/** Stops the changes that wait before these groups, which releases the groups' locks. */
+/** Stops the changes that wait before these groups. A rollback under `rollback-all` continues. */
 export function stopWaits(
   view: StateView,
   groups: readonly string[],
   reason: string,
 ): readonly Instruction[] {
-  return groups.flatMap(group => {
-    const wait = waitOf(view, group)
-    return wait === undefined ? [] : [send(waitAddress(group), { type: 'STOP', job: wait.job, reason })]
-  })
+  return groups
+    .flatMap(group => waitsOf(view, group))
+    .filter(({ restoresAs }) => restoresAs === undefined)
+    .map(wait => send(addressOfWait(wait), { type: 'STOP', job: wait.job, reason }))
 }
 
 /**
- * Stops the ordered changes that would delay a superseding job or a rollback by a soak. A rollback stops a waiting
- * change of the same path, and cancels a queued change of only its paths. It ends any other change only if its author
- * could also abort that change.
+ * Stops the changes that wait in the groups of a superseding job. Before fold version 16, a rollback also ended the
+ * ordered jobs that would have delayed it.
  */
 export function overtakeWaits(
   view: StateView,
   by: string,
   { job, supersede }: DeclareBody,
+  foldVersion: number,
 ): readonly Instruction[] {
   const reason = `superseded by job ${job.id}`
   if (supersede === true) return stopWaits(view, job.groups, reason)
+  if (foldVersion >= SINCE.waitsHoldNoLock) return []
   if (job.skipsWait !== true && job.broughtBack === undefined) return []
   const groups = new Set(job.groups)
   return view.list('job').flatMap(record => {

@@ -19,7 +19,7 @@ import { bakeRulesOf } from '../../../../policies/kit/bake-options.ts'
 import { POLICY_CHAIN_MAX } from '../../../../policies/resolve-policy.ts'
 import { durationMs } from '../../../../actors/vocabulary/duration.ts'
 import { candidateFor, type SentCandidate } from '../../../core/leader/candidate-for.ts'
-import { freezeOf } from '../../../core/leader/state-queries.ts'
+import { isFrozenFor } from '../../../core/leader/state-queries.ts'
 import { type ActorRecord, contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
 import type { Position, StateView } from '../../../core/kernel/kernel-state.ts'
 import { boundTo } from '../../../core/leader/commands/machine-rights.ts'
@@ -121,7 +121,7 @@ export function groupDesiredStateOf(view: StateView, group: string): GroupDesire
     applyTimeoutMs: applyTimeoutOf(view, context),
     processes: context.processes,
     cohort: rollout?.cohort,
-    isHeld: rollout !== undefined && (rollout.paused || freezeOf(view) !== null),
+    isHeld: rollout !== undefined && (rollout.paused || isFrozenFor(view, rollout)),
     varying: new Map(
       [context.committed, ...context.revisions].flatMap(one =>
         one?.variants === undefined ? [] : [[one.revision, one]],

@@ -8,7 +8,12 @@ import {
   kindOf,
   restOf,
 } from '../../../../actors/vocabulary/address.ts'
-import { groupAddress, policyAddress, stackAddress } from '../../../../actors/vocabulary/addresses.ts'
+import {
+  groupAddress,
+  jobAddress,
+  policyAddress,
+  stackAddress,
+} from '../../../../actors/vocabulary/addresses.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { ChangedKeys, KeyChanges } from './changed-keys.ts'
@@ -47,6 +52,8 @@ export interface JobSources {
 export async function changesOfJob(sources: JobSources, job: JobContext): Promise<readonly JobChange[]> {
   const { view } = sources
   if (job.kind === 'rollback') return groupChanges(job.groups, group => rollbackText(view, job, group))
+  if (job.undoes !== undefined && job.touched.length + job.relayered.length === 0)
+    return [{ address: jobAddress(job.undoes), text: () => `nothing left to undo of job ${job.undoes}` }]
   if (job.kind === 'retry') return groupChanges(job.groups, group => `retried the rollout of ${group}`)
   if (job.kind === 'delete-group') return groupChanges(job.groups, group => `deleted group ${group}`)
   const { touched, relayered, edits = [], stacks = [], documents = [] } = job
@@ -97,7 +104,7 @@ async function configText({ view, keys }: JobSources, job: JobContext, path: str
   if (!job.touched.includes(path)) return 'no changes'
   const edit = job.edits?.find(one => one.path === path)
   const named = edit && keysText({ set: edit.set, removed: edit.remove })
-  if (named) return named
+  if (named) return job.undoes === undefined ? named : `undo: ${named}`
   const versions = contextAt(view, configSetAddress(path))?.versions ?? []
   const after = versions.find(one => one.job === job.id)
   if (after === undefined) return 'applied'

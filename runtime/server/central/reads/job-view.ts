@@ -5,7 +5,6 @@ import {
   jobAddress,
   policyRunAddress,
   rolloutAddress,
-  waitAddress,
 } from '../../../../actors/vocabulary/addresses.ts'
 import type { GroupOutcome, JobState, JobView, StepView } from '../../../core/contract/views.ts'
 import { awaitsUser } from '../../../core/leader/awaits-user.ts'
@@ -19,13 +18,18 @@ import { indexText } from './record-index.ts'
 import { frozenJob, waitsFor } from './waits-for.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
 import type { ModuleStep } from '../../../core/leader/module.ts'
-import { waitReason } from './wait-view.ts'
+import { holderBefore, waitReason, waitRecordOf } from './wait-view.ts'
+import { jobNote } from './job-note.ts'
+import { successorOf } from '../../../core/leader/baseline.ts'
+import { undoOf } from '../../../core/leader/prepare-undo.ts'
 
 const STATES: Readonly<Record<string, JobState>> = {
   accepted: 'accepted',
+  thawing: 'queued',
   admitting: 'queued',
   locking: 'queued',
   compiling: 'running',
+  following: 'running',
   succeeded: 'succeeded',
   failed: 'failed',
   cancelled: 'cancelled',
@@ -33,11 +37,9 @@ const STATES: Readonly<Record<string, JobState>> = {
 
 /** A job as readers get it. */
 export function jobView(at: PositionedState, record: ActorRecord<'job'>): JobView {
-  const {
-    view,
-    position: { timeline },
-  } = at
+  const { view } = at
   const job = contextOf(record)
+  if (isIn(record, 'following')) return followerView(at, job)
   const state = jobStateOf(at, record)
   const frozen = state === 'paused' ? undefined : frozenJob(view, job)
   const wait = queueWait(view, record)
@@ -51,7 +53,6 @@ export function jobView(at: PositionedState, record: ActorRecord<'job'>): JobVie
     ...(reason === undefined ? {} : { reason }),
     ...(needsAction ? { needsPerson: true as const } : {}),
     ...(wait?.blockedBy && { blockedBy: wait.blockedBy }),
-    ...supersededBy(job),
     plan: {
       digest: job.plan?.digest ?? null,
       steps: [...stepViews(view, job, state), ...orders.map(({ step }) => step)],
@@ -60,6 +61,45 @@ export function jobView(at: PositionedState, record: ActorRecord<'job'>): JobVie
       one.outcome === 'pending' && frozen !== undefined ? { reason: frozen, ...one } : one,
     ),
     ...(orders.length > 0 && { deployments: orders.map(({ outcome }) => outcome) }),
+    ...ownFields(at, job),
+  }
+}
+
+/** A replaced job shows the progress of the job that took it over, in its own groups. */
+function followerView(at: PositionedState, job: JobContext): JobView {
+  const record = at.view.get(jobAddress(successorOf(at.view, job.id)?.id ?? ''))
+  const { groups = [], plan, needsPerson: needsAction } = record === undefined ? {} : jobView(at, record)
+  const own = new Set(job.groups.map(groupAddress) as string[])
+  const orders = moduleSteps(at, job)
+  return {
+    id: job.id,
+    kind: job.kind,
+    state: 'running',
+    reason: job.reason ?? '',
+    ...(needsAction && { needsPerson: needsAction }),
+    plan: {
+      digest: job.plan?.digest ?? null,
+      steps: [
+        ...(plan?.steps ?? []).filter(({ target }) => own.has(target)),
+        ...orders.map(({ step }) => step),
+      ],
+    },
+    groups: groups.filter(({ group }) => own.has(groupAddress(group))),
+    ...(orders.length > 0 && { deployments: orders.map(({ outcome }) => outcome) }),
+    ...ownFields(at, job),
+  }
+}
+
+/** The fields that do not depend on the job's progress. */
+function ownFields({ view, position: { timeline } }: PositionedState, job: JobContext) {
+  const undoneBy = undoOf(view, job.id)?.id
+  const note = jobNote(view, job)
+  return {
+    ...supersededBy(job),
+    ...(job.immediate === 'urgent' && { urgent: true as const }),
+    ...(job.undoes !== undefined && { undoes: job.undoes }),
+    ...(undoneBy !== undefined && { undoneBy }),
+    ...(note !== undefined && { note }),
     createdAt: isoTime(job.createdAtMs),
     ...(job.finishedAtMs === null ? {} : { finishedAt: isoTime(job.finishedAtMs) }),
     by: job.by,
@@ -96,14 +136,14 @@ export function jobStateOf(at: PositionedState, record: ActorRecord<'job'>): Job
 function ownReason(at: PositionedState, record: ActorRecord, job: JobContext): string | undefined {
   if (isIn(record, 'deploying')) return ordersText(at, job)
   if (!isIn(record, 'rolling')) return job.reason ?? undefined
-  return haltText(job, haltedGroups(at.view, job)) ?? soakText(at.view, job)
+  return haltText(job, haltedGroups(at.view, job)) ?? waitingText(at.view, job)
 }
 
-/** Describes the first soak in progress. A group that waits for an upstream rollout needs no explanation. */
-function soakText(view: StateView, { id, plan }: JobContext): string | undefined {
-  const first = plan?.order?.find(({ group }) => {
-    const wait = view.get(waitAddress(group))
-    return wait !== undefined && isIn(wait, 'soaking') && contextOf(wait).job === id
+/** Describes the first soak or queue. A group that waits for an upstream rollout needs no explanation. */
+function waitingText(view: StateView, { id, outcomes }: JobContext): string | undefined {
+  const first = outcomes.find(({ group, outcome, revision }) => {
+    const wait = outcome === 'pending' && revision === null ? waitRecordOf(view, id, group) : undefined
+    return wait !== undefined && (isIn(wait, 'soaking') || holderBefore(view, wait) !== undefined)
   })
   return first && `${first.group} is next: the change is ${waitReason(view, id, first.group)}`
 }
@@ -118,10 +158,15 @@ function needsPerson(at: PositionedState, record: ActorRecord<'job'>): boolean {
   if (isIn(record, 'rolling')) {
     // A group that waits for an upstream rollout cannot progress on its own either.
     const open = job.outcomes.filter(({ group, outcome }) => {
-      const wait = view.get(waitAddress(group))
+      const wait = waitRecordOf(view, job.id, group)
       return outcome === 'pending' && (wait === undefined || !isIn(wait, 'waiting'))
     })
-    return open.length > 0 && haltedGroups(view, job).length === open.length
+    const behindHalted = open.filter(({ group }) => {
+      const wait = waitRecordOf(view, job.id, group)
+      const holder = wait && holderBefore(view, wait)
+      return holder !== undefined && haltedGroup(view, holder, group) !== undefined
+    })
+    return open.length > 0 && haltedGroups(view, job).length + behindHalted.length === open.length
   }
   const ahead = isIn(record, 'locking') ? holderOf(view, job) : undefined
   const holder = ahead === undefined ? undefined : view.get(jobAddress(ahead))

@@ -132,7 +132,9 @@ export function versionOutcomes(
   return [...names].flatMap(group => {
     const reported = jobOutcomes.get(group)
     const revisions = groupNamed(view, group)?.revisions ?? []
-    const having = revisions.filter(({ pins }) => pins[path]?.version === version)
+    const having = revisions.filter(
+      ({ pins }) => pins[path]?.version === version || pins[path]?.plus?.includes(version),
+    )
     const one = having.find(({ outcome }) => outcome === 'committed') ?? having[0]
     if (one === undefined) {
       // The job's revision has another version of this path, or none.

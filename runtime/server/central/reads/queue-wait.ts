@@ -22,8 +22,8 @@ interface QueueWait {
 }
 
 /** Returns the job that holds the next lock that this job needs. */
-export function holderOf(view: StateView, { locks, held }: JobContext): string | undefined {
-  const resource = locks[held]
+export function holderOf(view: StateView, { locks, held, lost }: JobContext): string | undefined {
+  const resource = lost?.[0] ?? locks[held]
   return resource === undefined ? undefined : (contextAt(view, lockAddress(resource))?.holder ?? undefined)
 }
 
@@ -63,7 +63,7 @@ interface LockWait {
 
 function lockAwaited(view: StateView, record: ActorRecord<'job'>): LockWait | undefined {
   const job = contextOf(record)
-  const resource = job.locks[job.held]
+  const resource = job.lost?.[0] ?? job.locks[job.held]
   if (!isIn(record, 'locking') || resource === undefined) return undefined
   const holder = holderOf(view, job)
   return { resource, holder: holder === undefined ? undefined : view.get(jobAddress(holder)) }

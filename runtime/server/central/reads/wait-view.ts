@@ -2,14 +2,16 @@ import { sliceMs } from '../../../../actors/wait/statechart.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { TimeReference } from './rollout-view.ts'
 import type { WaitView } from '../../../core/contract/group-views.ts'
-import { waitAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { lockOf } from '../../../../actors/job/locks.ts'
+import { waitOf } from '../../../core/leader/commands/waits.ts'
+import { lockAddress, waitAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
-import { contextOf, type ActorRecord, isIn } from '../../../core/kernel/actor-record.ts'
+import { contextAt, contextOf, type ActorRecord, isIn } from '../../../core/kernel/actor-record.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 
-/** Returns the change that waits for a group's upstream groups, if there is one. */
+/** Returns the oldest change that waits for a group's upstream groups, if there is one. */
 export function waitView(view: StateView, group: string, now: TimeReference): WaitView | undefined {
-  const record = view.get(waitAddress(group))
+  const record = waitRecordOf(view, waitOf(view, group)?.job, group)
   if (record === undefined) return undefined
   const [deadline] = Object.values(record.deadlines)
   const wait = contextOf(record)
@@ -20,13 +22,32 @@ export function waitView(view: StateView, group: string, now: TimeReference): Wa
 
 /** Describes what a job's change to a group waits for. Returns undefined if it does not wait for upstream groups. */
 export function waitReason(view: StateView, job: string, group: string): string | undefined {
-  const record = view.get(waitAddress(group))
-  return record !== undefined && contextOf(record).job === job ? waitText(view, record) : undefined
+  const record = waitRecordOf(view, job, group)
+  return record && waitText(view, record)
+}
+
+export function waitRecordOf(
+  view: StateView,
+  job: string | undefined,
+  group: string,
+): ActorRecord<'wait'> | undefined {
+  const record = view.get(waitAddress(`${group}/${job}`)) ?? view.get(waitAddress(group))
+  return record !== undefined && contextOf(record).job === job ? record : undefined
+}
+
+/** Returns the other job that holds the lock which a wait needs now. */
+export function holderBefore(view: StateView, record: ActorRecord<'wait'>): string | undefined {
+  const { job, group } = contextOf(record)
+  const holder = isIn(record, 'due') ? contextAt(view, lockAddress(lockOf(group)))?.holder : undefined
+  return holder === job ? undefined : (holder ?? undefined)
 }
 
 function waitText(view: StateView, record: ActorRecord<'wait'>): string {
   const { group, upstream, ready } = contextOf(record)
+  const holder = holderBefore(view, record)
+  if (holder !== undefined) return `waiting for job ${holder} to finish in ${group}`
   if (isIn(record, 'due')) return 'waiting for the freeze to end'
+  if (isIn(record, 'planning')) return 'starting'
   const all = upstream.map(one => one.group)
   if (isIn(record, 'waiting'))
     return `waiting for ${all.filter(name => !ready.includes(name)).join(', ')} to run the change`

@@ -7,7 +7,7 @@ import type { GroupContext } from '../../../../actors/group/context.ts'
 import type { JobContext } from '../../../../actors/job/context.ts'
 import { CLUSTER, groupAddress, jobAddress, rolloutAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { offeredOffline } from '../../../../actors/vocabulary/counts.ts'
-import { freezeOf } from '../../../core/leader/state-queries.ts'
+import { freezeOf, isFrozenFor } from '../../../core/leader/state-queries.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
 import { rolloutBlockers } from './rollout-blockers.ts'
@@ -105,16 +105,18 @@ function freezeText(view: StateView): string | undefined {
  */
 export function frozenGroup(view: StateView, { name, candidate }: GroupContext): string | undefined {
   const text = freezeText(view)
-  if (text === undefined || candidate !== null) return text
+  if (text === undefined) return undefined
+  if (candidate !== null)
+    return isFrozenFor(view, contextAt(view, rolloutAddress(name, candidate.revision))) ? text : undefined
   const waiting = contextAt(view, CLUSTER)?.waiting ?? []
   const job = waiting.find(id => contextAt(view, jobAddress(id))?.groups.includes(name))
   return job === undefined ? undefined : `job ${job} is waiting: ${text}`
 }
 
 /** Describes the freeze if it blocks the job's admission or one of its candidates. */
-export function frozenJob(view: StateView, { id, outcomes }: JobContext): string | undefined {
+export function frozenJob(view: StateView, { id, outcomes, passesFreeze }: JobContext): string | undefined {
   const text = freezeText(view)
-  if (text === undefined) return undefined
+  if (text === undefined || passesFreeze === true) return undefined
   const awaitsAdmission = contextAt(view, CLUSTER)?.waiting.includes(id) === true
   const isHeld = outcomes.some(
     ({ group, outcome }) =>

@@ -1,6 +1,6 @@
 import { addressNamed } from '../../../../actors/vocabulary/address.ts'
 import { refuseUndeclaredChecks } from '../../../monitoring/checks/named-checks.ts'
-import type { ControlWrites, ImportedEntries } from '../../../core/contract/writes.ts'
+import type { ControlWrites, EntryChange, ImportedEntries } from '../../../core/contract/writes.ts'
 import { declaredGroups } from '../../../core/leader/documents-to-changes.ts'
 import { idempotencyOf, inputOf } from '../../../core/leader/input-of.ts'
 import {
@@ -29,7 +29,7 @@ import {
   withWarnings,
 } from './warnings.ts'
 import { jobRequest, submitJob, type WritesContext } from './writes-context.ts'
-import { type CheckSources, previewWrites } from './preview-writes.ts'
+import { type CheckSources, previewingCaller, previewJob, previewWrites } from './preview-writes.ts'
 import { withAttachedFiles } from './read-ahead.ts'
 import type { Preparation, Prepared, JobRequest } from '../../../core/leader/preparation.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
@@ -38,7 +38,14 @@ import type { JobView } from '../../../core/contract/job-views.ts'
 
 type DeclarationWrites = Pick<
   ControlWrites,
-  'apply' | 'checkPolicies' | 'dryRun' | 'preview' | 'changeEntries' | 'importEntries' | 'remove'
+  | 'apply'
+  | 'checkPolicies'
+  | 'dryRun'
+  | 'preview'
+  | 'changeEntries'
+  | 'previewEntries'
+  | 'importEntries'
+  | 'remove'
 >
 
 /** Writes and previews for manifests, single keys and deletions. */
@@ -81,26 +88,22 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
     },
     checkPolicies: async sources =>
       checkDocuments(policiesAmong(await documentsOf(sources)), yieldToEventLoop),
+    previewEntries: (change, caller) => {
+      const { submission, prepare } = entriesJob(context, change, previewingCaller(caller))
+      return previewJob(context, submission, prepare)
+    },
     async changeEntries(change, caller) {
-      refuseInvalidEntries(change.set)
-      const { supersede = false, isRollback } = change
-      const action = isRollback === true ? ROLLBACK_ACTION : 'config.change'
-      const submission = jobRequest(context, caller, action, { supersede })
+      const { submission, prepare } = entriesJob(context, change, caller)
       let prepared: PreparedApply | undefined
-      const job = await submitJob(context, submission, preparation => {
-        const isUndo = isRollback === true && change.from === undefined
-        const from = isUndo ? { from: versionBefore(preparation.view, change.path) } : {}
-        prepared = prepareEntries(preparation, submission, { ...change, ...from })
-        return prepared
-      })
+      const job = await submitJob(context, submission, preparation => (prepared = prepare(preparation)))
       return withWarnings(job, [
         ...layerWarnings(prepared?.from, readerOf(leader.view, caller.principal)),
         ...(await plainSecretsLeft(leader, [{ path: change.path, entries: change.set }])),
       ])
     },
     importEntries: (changes, caller) => importEntries(context, changes, caller),
-    async remove(kind, name, ifMatchVersion, caller, { force = false } = {}) {
-      const submission = jobRequest(context, caller, `${kind}.delete`)
+    async remove(kind, name, ifMatchVersion, caller, { force = false, urgent = false } = {}) {
+      const submission = jobRequest(context, caller, `${kind}.delete`, { urgent })
       return submitJob(
         context,
         submission,
@@ -108,6 +111,19 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
       )
     },
   }
+}
+
+function entriesJob(context: WritesContext, change: EntryChange, caller: Caller) {
+  refuseInvalidEntries(change.set)
+  const { supersede = false, urgent = false, isRollback } = change
+  const action = isRollback === true ? ROLLBACK_ACTION : 'config.change'
+  const submission = jobRequest(context, caller, action, { supersede, urgent })
+  const prepare = (preparation: Preparation): PreparedApply => {
+    const isUndo = isRollback === true && change.from === undefined
+    const from = isUndo ? { from: versionBefore(preparation.view, change.path) } : {}
+    return prepareEntries(preparation, submission, { ...change, ...from })
+  }
+  return { submission, prepare }
 }
 
 async function importEntries(

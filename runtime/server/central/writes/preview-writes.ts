@@ -2,7 +2,7 @@ import { addressNamed } from '../../../../actors/vocabulary/address.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import type { ApplyOptions, ControlWrites } from '../../../core/contract/writes.ts'
-import type { DryRunView } from '../../../core/contract/views.ts'
+import type { DiffView, DryRunView } from '../../../core/contract/views.ts'
 import type { SealingLeader } from '../../../core/leader/leader.ts'
 import { type PreparedApply, prepareApply } from '../../../core/leader/prepare-apply.ts'
 import type { DeclareBody } from '../../../core/leader/commands/declare-body.ts'
@@ -16,7 +16,7 @@ import { previewOf, withBlobs } from './preview.ts'
 import { policyWarnings } from './refuse-refuted.ts'
 import { rulesChanged, existingValueWarnings, withPlainSecrets, moduleWarnings } from './warnings.ts'
 import { dryRunJob, jobRequest, type WritesContext } from './writes-context.ts'
-import type { Preparation } from '../../../core/leader/preparation.ts'
+import type { JobRequest, Preparation } from '../../../core/leader/preparation.ts'
 
 /** Parses manifests and runs the checks that an apply by this caller runs before preparation. */
 export type CheckSources = (
@@ -33,13 +33,7 @@ export function previewWrites(
 ): Pick<ControlWrites, 'dryRun' | 'preview'> {
   const { leader } = context
   const preparing = (documents: readonly ManifestDocument[], caller: Caller, options: ApplyOptions = {}) => {
-    // Omits the idempotency key, because the real apply may follow with that key.
-    const submission = jobRequest(
-      context,
-      { principal: caller.principal, scopes: caller.scopes },
-      'apply',
-      options,
-    )
+    const submission = jobRequest(context, previewingCaller(caller), 'apply', options)
     const prepare = (preparation: Preparation): Previewed => {
       const prepared = prepareApply(preparation, submission, documents)
       return { ...prepared, preview: prepared.from && previewOf(preparation, documents, prepared.from) }
@@ -67,6 +61,28 @@ export function previewWrites(
       return completePreview(context, caller, documents, made)
     },
   }
+}
+
+/** Omits the idempotency key, because the real write may follow with that key. An urgent preview needs no message. */
+export function previewingCaller({ principal, scopes }: Caller): Caller {
+  return { principal, scopes, message: 'preview' }
+}
+
+/** Returns the diff of a job that has no manifests. Throws what the job would throw. */
+export async function previewJob<Made extends PreparedApply>(
+  context: WritesContext,
+  submission: JobRequest,
+  prepare: (preparation: Preparation) => Made,
+  warningsOf: (made: Made) => readonly string[] = () => [],
+): Promise<DiffView> {
+  const made = await dryRunJob(context, submission, preparation => {
+    const prepared = prepare(preparation)
+    return { ...prepared, preview: prepared.from && previewOf(preparation, [], prepared.from) }
+  })
+  if (made.preview === undefined) throw viewDenied('some of the affected resources')
+  const reader = readerOf(context.leader.view, submission.caller.principal)
+  const warnings = [...warningsOf(made), ...layerWarnings(made.from, reader)]
+  return withPlainSecrets({ ...made.preview.diff, ...(warnings.length > 0 && { warnings }) })
 }
 
 /** The fold denies every input from a read-only key, so this checks read access instead. */

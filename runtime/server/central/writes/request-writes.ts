@@ -3,6 +3,7 @@ import { requestAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { isKonorError, KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import { stepBlockers } from '../../../core/leader/blockers.ts'
+import { refuseUnexplainedUrgency } from '../../../core/leader/immediate-jobs.ts'
 import { inputOf } from '../../../core/leader/input-of.ts'
 import { pathRequestOf } from '../../../core/leader/edited-set.ts'
 import { prepareApply } from '../../../core/leader/prepare-apply.ts'
@@ -79,9 +80,9 @@ export function requestWrites(context: WritesContext): RequestWrites {
         throw thrown
       })
     },
-    async publishRequest(id, { reason: why, breakGlass: force }, caller) {
+    async publishRequest(id, { reason: why, breakGlass: force, urgent = false }, caller) {
       const action = force === undefined ? 'request.publish' : 'request.break-glass'
-      const submission = jobRequest(context, caller, action)
+      const submission = jobRequest(context, caller, action, { urgent })
       const read = await readStored(context, id)
       try {
         await submitJob(context, submission, preparation =>
@@ -211,8 +212,9 @@ function preparePublish(
     return {
       input: inputOf(submission.caller, 'declare', { ...NOTHING, job: { id: submission.id }, request }),
     }
+  refuseUnexplainedUrgency(submission)
   const { plan } = context
-  const options = isForced || plan === null ? {} : { planDigest: plan }
+  const options = { ...submission.options, ...(!isForced && plan !== null && { planDigest: plan }) }
   const compile = (): Prepared => {
     const content = contentOf(preparation, found)
     const documents = documentsOf(preparation, read, content)

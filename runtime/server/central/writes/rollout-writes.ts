@@ -5,7 +5,12 @@ import { idempotencyOf, inputOf } from '../../../core/leader/input-of.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 import { plainJob } from '../../../core/leader/prepare-apply.ts'
 import { prepareKeep, prepareRetry } from '../../../core/leader/prepare-held.ts'
-import { ROLLBACK_ACTION } from '../../../core/leader/commands/declare-body.ts'
+import { ROLLBACK_ACTION, UNDO_ACTION } from '../../../core/leader/commands/declare-body.ts'
+import { policyNamed } from '../../../core/leader/compile-job.ts'
+import { settleField } from '../../../core/leader/immediate-jobs.ts'
+import { prepareUndo, undoOf } from '../../../core/leader/prepare-undo.ts'
+import { previewingCaller, previewJob } from './preview-writes.ts'
+import { withWarnings } from './warnings.ts'
 import { contextOf } from '../../../core/kernel/actor-record.ts'
 import { groupRecord } from '../reads/group-reads.ts'
 import { stateText } from '../reads/lookup.ts'
@@ -56,7 +61,8 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
       }),
     async rollback(group, toRevision, caller, seen) {
       const submission = jobRequest(context, caller, 'rollout.rollback')
-      const job = plainJob(submission, 'rollback', [group], [])
+      const policy = policyNamed(leader.view, groupNamed(leader.view, group)?.policy ?? '')
+      const job = { ...plainJob(submission, 'rollback', [group], []), ...settleField(policy ? [policy] : []) }
       const body = {
         job,
         group,
@@ -71,6 +77,16 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
       })
     },
     cancelJob: (...args) => cancelJob(context, ...args),
+    undoJob: (id, caller) => undoJob(context, id, caller),
+    previewUndo(id, caller) {
+      const submission = { ...jobRequest(context, previewingCaller(caller), UNDO_ACTION), undoes: id }
+      return previewJob(
+        context,
+        submission,
+        preparation => prepareUndo(preparation, submission),
+        made => made.warnings,
+      )
+    },
     async retryJob(id, caller) {
       for (const module of context.modules) {
         const retried = module.retryJob?.(context, id, caller)
@@ -80,6 +96,24 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
       return submitJob(context, submission, preparation => prepareRetryOf(preparation, submission, id))
     },
   }
+}
+
+/** A repeat that has nothing left to undo returns the earlier undo, which may still be running or have failed. */
+async function undoJob(context: WritesContext, id: string, caller: Caller): Promise<JobView> {
+  const submission = { ...jobRequest(context, caller, UNDO_ACTION), undoes: id }
+  let warnings: readonly string[] = []
+  let earlier: string | undefined
+  const job = await submitJob(context, submission, preparation => {
+    const prepared = prepareUndo(preparation, submission)
+    warnings = prepared.warnings
+    earlier = prepared.isEmpty ? undoOf(preparation.view, id)?.id : undefined
+    if (earlier === undefined) return prepared
+    throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', `job ${earlier} has already undone job ${id}`)
+  }).catch((thrown: unknown) => {
+    if (earlier === undefined) throw thrown
+    return context.reads.job(earlier)
+  })
+  return withWarnings(job, warnings)
 }
 
 async function cancelJob(

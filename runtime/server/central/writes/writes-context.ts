@@ -4,7 +4,7 @@ import type { DiffView, JobView } from '../../../core/contract/views.ts'
 import { idempotencyOf, inputOf } from '../../../core/leader/input-of.ts'
 import type { Recorded, SealingLeader } from '../../../core/leader/leader.ts'
 import { type Idempotency, receiptOf } from '../../../core/leader/commands/idempotency.ts'
-import { contextOf, contextAt } from '../../../core/kernel/actor-record.ts'
+import { contextOf } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { ReadManifests } from '../../../core/manifest/parse-manifests.ts'
 import type { CommandName } from '../../../core/leader/commands/commands.ts'
@@ -15,8 +15,7 @@ import type { Preparation, Prepared, JobRequest, PreparedOrder } from '../../../
 import type { ControlWrites } from '../../../core/contract/writes.ts'
 import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
 import { authorizeCommand } from '../../../core/leader/commands/authorize.ts'
-import { withWarnings } from './warnings.ts'
-import { jobAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { ROLLBACK_ACTION, UNDO_ACTION } from '../../../core/leader/commands/declare-body.ts'
 
 /** The part of a module that takes part in writes. */
 export interface WriteHooks {
@@ -70,23 +69,10 @@ export async function submitJob(
   const denied = deniedJob(submission)
   const { body } = await leader.submit(
     preparation => denied ?? repeated(preparation, submission) ?? prepare(preparation),
-    submission.action === 'rollout.rollback',
+    ['rollout.rollback', ROLLBACK_ACTION, UNDO_ACTION].includes(submission.action),
   )
   const { job } = body as { readonly job: string }
-  return withWarnings(reads.job(job), overtakenWarnings(leader.view, job))
-}
-
-/** Names the ordered jobs that a rollback ended. Their changes were accepted, and no job delivers them now. */
-function overtakenWarnings(view: StateView, id: string): readonly string[] {
-  const job = contextAt(view, jobAddress(id))
-  if (job?.skipsWait === undefined && job?.broughtBack === undefined) return []
-  const ended = `superseded by job ${id}`
-  return view.list('job').flatMap(record => {
-    const other = contextOf(record)
-    const isStopped = other.outcomes.some(({ reason }) => reason === ended)
-    if (other.reason !== ended && !isStopped) return []
-    return `job ${other.id} was ${isStopped ? 'stopped' : 'cancelled'}, so that this job does not wait for its soak. To roll out its other changes, run konor rollout retry GROUP for each group in konor job show ${other.id}, upstream groups first`
-  })
+  return reads.job(job)
 }
 
 /** Like `submitJob`, but writes nothing. Returns the result of `prepare` if the input would be accepted. */

@@ -1,0 +1,92 @@
+// The job's side of group locks and of the freeze barrier.
+import { CLUSTER, jobAddress, lockAddress } from '../vocabulary/addresses.ts'
+import { SINCE } from '../vocabulary/fold-version.ts'
+import { type Instruction, type Stamp, send } from '../vocabulary/instruction.ts'
+import type { On } from '../vocabulary/statechart.ts'
+import { type JobContext, type JobEvent, tallyOf } from './context.ts'
+
+type Granted = On<JobEvent, 'LOCK_GRANTED'>
+type Ended = On<JobEvent, 'GROUP_ENDED'>
+
+export function lockOf(group: string): string {
+  return `group/${group}`
+}
+
+export function groupOfLock(resource: string): string {
+  return resource.slice(lockOf('').length)
+}
+
+/** Caches each job's locks as a set. They never change, and the job checks one whenever a group finishes. */
+const lockSets = new WeakMap<readonly string[], ReadonlySet<string>>()
+
+export function locksAtStart({ locks }: Pick<JobContext, 'locks'>, group: string): boolean {
+  const all = lockSets.get(locks) ?? new Set(locks)
+  lockSets.set(locks, all)
+  return all.has(lockOf(group))
+}
+
+/** A rollback under `rollback-all` is immediate, like any undo. */
+export function acquire({ id, immediate, isGoingBack }: JobContext, resource: string): Instruction {
+  const pace = isGoingBack === true ? 'undo' : immediate
+  return send(lockAddress(resource), { type: 'ACQUIRE', job: id, ...(pace && { immediate: pace }) })
+}
+
+export function release(context: JobContext, group: string): readonly Instruction[] {
+  return context.hasOwnWaits === true || locksAtStart(context, group)
+    ? [send(lockAddress(lockOf(group)), { type: 'RELEASE', job: context.id })]
+    : []
+}
+
+/** Until all groups have started, an older job may have to replan all of them. */
+function mayRelease({ onFailure, outcomes, sharesGroups }: JobContext, { fold = 0 }: Stamp): boolean {
+  const isIndependent = onFailure === 'keep' || sharesGroups === true
+  return fold >= SINCE.groupsReleasedEarly && isIndependent && tallyOf(outcomes).unstarted === 0
+}
+
+export function enter({ id, passesFreeze, isGoingBack, sharesGroups }: JobContext): Instruction {
+  return passesFreeze === true || (isGoingBack === true && sharesGroups === true)
+    ? send(jobAddress(id), { type: 'ADMITTED' })
+    : send(CLUSTER, { type: 'ENTER', job: id })
+}
+
+export const lockGuards = {
+  hasAllLocks: ({ held, locks, lost }: JobContext): boolean => held >= locks.length && lost === undefined,
+  isLostLock: ({ lost = [] }: JobContext, { resource }: Granted): boolean => lost.includes(resource),
+}
+
+export const lockUpdates = {
+  noteLock: ({ held }: JobContext): Partial<JobContext> => ({ held: held + 1 }),
+  addLostLock: ({ lost = [] }: JobContext, { resource }: On<JobEvent, 'LOCK_LOST'>): Partial<JobContext> => ({
+    lost: [...lost, resource],
+  }),
+  removeLostLock({ lost = [] }: JobContext, { resource }: Granted): Partial<JobContext> {
+    const others = lost.filter(one => one !== resource)
+    return { lost: others.length === 0 ? undefined : others }
+  },
+}
+
+export const lockInstructions = {
+  enter,
+  withdraw: ({ id }: JobContext): Instruction => send(CLUSTER, { type: 'WITHDRAW', job: id }),
+  askForLock(context: JobContext): readonly Instruction[] {
+    const resource = context.locks[context.held]
+    return resource === undefined ? [] : [acquire(context, resource)]
+  },
+  releaseLocks(context: JobContext): readonly Instruction[] {
+    const { id, locks, held, groups, hasOwnWaits } = context
+    // Include the next lock, because the job may still be in its queue.
+    const resources = hasOwnWaits === true ? groups.map(lockOf) : locks.slice(0, held + 1)
+    return resources.map(resource => send(lockAddress(resource), { type: 'RELEASE', job: id }))
+  },
+  // Release early, so that other jobs need not wait for the slowest group.
+  releaseGroup: (context: JobContext, { group, at }: Ended): readonly Instruction[] =>
+    mayRelease(context, at) ? release(context, group) : [],
+  releaseEnded: (context: JobContext, { at }: Ended): readonly Instruction[] =>
+    mayRelease(context, at)
+      ? context.outcomes
+          .filter(({ outcome }) => outcome !== 'pending')
+          .flatMap(({ group }) => release(context, group))
+      : [],
+  releaseWaiting: (context: JobContext, { group }: On<JobEvent, 'GROUP_WAITING'>): readonly Instruction[] =>
+    context.hasOwnWaits === true && locksAtStart(context, group) ? release(context, group) : [],
+}

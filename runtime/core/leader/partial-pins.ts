@@ -1,0 +1,154 @@
+/*
+ * A path's head has the changes of every accepted job, but a group may receive only some of them. For example:
+ *
+ *     version  edit            job                 staging   production
+ *     1        pool=1 flag=on  committed           1         1
+ *     2        pool=2          soaking in staging  2         1
+ *     3        flag=off        urgent              3         1 plus 3: pool=1 flag=off
+ *
+ * Production gets a partial pin: its own entries with the keys of job 3. When job 2 arrives, it reaches the head.
+ */
+import type { JobContext } from '../../../actors/job/context.ts'
+import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
+import type { Pin } from '../../../actors/vocabulary/revision.ts'
+import type { Blob } from '../../journal/journal.ts'
+import { canonicalForm } from '../manifest/canonical-entries.ts'
+import { changedKeys } from '../manifest/edit-entries.ts'
+import type { Entries } from '../manifest/manifest-document.ts'
+import { pinnedEntries } from './committed-values.ts'
+import { declaredSet, versionOfKey } from './documents-to-changes.ts'
+import {
+  type Change,
+  changeOfJob,
+  includesUnnamed,
+  jobsChanging,
+  mayStillDeliver,
+  names,
+  versionOfJob,
+  versionsAt,
+  withValuesOf,
+} from './job-scope.ts'
+import type { Preparation } from './preparation.ts'
+
+/** What the job that is being compiled may deliver. */
+export interface Delivery {
+  readonly job: Pick<JobContext, 'id' | 'createdSeq' | 'immediate' | 'replaces' | 'replacedIn'>
+  changeOf(path: string): Change | undefined
+  /** Whether a group may also receive the changes of queued jobs, which then need no rollout of their own. */
+  coalesces(group: string): boolean
+  /** Open jobs that this job ends in the same record. */
+  readonly ended?: ReadonlySet<string>
+}
+
+/** Chooses the pins of one plan, and collects the entries of those that are partial. */
+export class PartialPins {
+  readonly #preparation: Preparation
+  readonly #delivery: Delivery
+  readonly #entries: Map<Digest, Entries>
+  readonly #blobs = new Map<Digest, Blob>()
+  readonly #pins = new Map<string, Pin>()
+  readonly #others = new Map<string, readonly JobContext[]>()
+  readonly #coalesced = new Map<string, JobContext[]>()
+
+  /** @param declared The entries of the heads that are not stored yet. */
+  constructor(preparation: Preparation, delivery: Delivery, declared: readonly Entries[]) {
+    this.#preparation = preparation
+    this.#delivery = delivery
+    this.#entries = new Map(declared.map(entries => [canonicalForm(entries).digest, entries]))
+  }
+
+  get blobs(): readonly Blob[] {
+    return [...this.#blobs.values()]
+  }
+
+  entriesOf(digest: Digest): Entries | undefined {
+    return this.#entries.get(digest)
+  }
+
+  /** Returns the other jobs whose changes the plan delivers to a group. */
+  coalescedIn(group: string): readonly JobContext[] {
+    return this.#coalesced.get(group) ?? []
+  }
+
+  /** Implements `Desired.pinFor`. */
+  readonly pinFor = (group: string, path: string, running: Pin, head: Pin): Pin => {
+    const { view } = this.#preparation
+    const pending = this.#othersAt(path).filter(job => mayStillDeliver(view, job, group))
+    const coalesces = pending.length > 0 && this.#delivery.coalesces(group)
+    const joining = coalesces ? pending.filter(job => job.plan?.order === undefined) : []
+    if (joining.length > 0) this.#coalesced.set(group, [...this.coalescedIn(group), ...joining])
+    const key = JSON.stringify([path, running, coalesces, pending.map(({ id }) => id)])
+    const pin = this.#pins.get(key) ?? this.#choose(path, running, head, pending, joining)
+    this.#pins.set(key, pin)
+    return pin
+  }
+
+  #othersAt(path: string): readonly JobContext[] {
+    const { job, ended } = this.#delivery
+    const others =
+      this.#others.get(path) ??
+      jobsChanging(this.#preparation.view, path).filter(({ id }) => id !== job.id && ended?.has(id) !== true)
+    this.#others.set(path, others)
+    return others
+  }
+
+  #choose(
+    path: string,
+    running: Pin,
+    head: Pin,
+    pending: readonly JobContext[],
+    joining: readonly JobContext[],
+  ): Pin {
+    const [committed, declared] = [this.#load(running), this.#load(head)]
+    const differing = [...changedKeys(committed, declared)]
+    const mayDeliver = this.#keyTest(path, declared, pending, joining)
+    const [delivered, withheld] = [differing.filter(mayDeliver), differing.filter(key => !mayDeliver(key))]
+    if (withheld.length === 0) return head
+    if (delivered.length === 0) return running
+    const entries = withValuesOf(declared, committed, withheld)
+    const versions = [...(running.plus ?? []), ...this.#versionsOf(path, head, declared, delivered)]
+    const plus = [...new Set(versions)].filter(one => one > running.version).sort((a, b) => a - b)
+    return this.pinOf(path, entries, running, plus)
+  }
+
+  /** Returns a pin for entries that derive from a running pin. It is partial unless a version declares them. */
+  pinOf(path: string, entries: Entries, running: Pin, plus: readonly number[]): Pin {
+    const { bytes, digest } = canonicalForm(entries)
+    const newest = versionsAt(this.#preparation.view, path).find(({ version }) => version === plus.at(-1))
+    if (newest?.digest === digest && !newest.deleted) return { version: newest.version, digest }
+    this.#entries.set(digest, entries)
+    this.#blobs.set(digest, { digest, bytes, like: running.digest })
+    return { version: running.version, digest, ...(plus.length > 0 && { plus }) }
+  }
+
+  #keyTest(path: string, head: Entries, pending: readonly JobContext[], joining: readonly JobContext[]) {
+    const { job } = this.#delivery
+    const own = this.#delivery.changeOf(path) ?? { keys: new Set() }
+    if (job.immediate !== undefined) return (key: string): boolean => names(own, key)
+    const joined = new Set(joining)
+    const changeOf = (one: JobContext): Change => changeOfJob(this.#preparation, one, path)
+    const delivering = [own, ...joining.map(changeOf)]
+    const waiting = pending
+      .filter(one => !joined.has(one))
+      .map(one => ({ change: changeOf(one), isEarlier: one.createdSeq <= job.createdSeq }))
+    return (key: string): boolean => {
+      const owners = waiting.filter(({ change }) => names(change, key))
+      // Two jobs name one key only if the later one repeats the value. The value then belongs to the earlier job.
+      if (delivering.some(change => names(change, key))) return !owners.some(({ isEarlier }) => isEarlier)
+      return owners.length === 0 && delivering.some(change => includesUnnamed(change, head, key))
+    }
+  }
+
+  /** Returns the versions that last changed these keys. A removed key has none, and counts as the job's own change. */
+  #versionsOf(path: string, head: Pin, declared: Entries, keys: readonly string[]): readonly number[] {
+    const stored = declaredSet(this.#preparation, path)
+    const unstored = changedKeys(stored.entries, declared)
+    const own = versionOfJob(this.#preparation.view, this.#delivery.job.id, path)?.version ?? head.version
+    const versions = keys.map(key => (unstored.has(key) ? head.version : versionOfKey(stored, key) || own))
+    return this.#delivery.job.immediate === undefined ? versions : [...versions, own]
+  }
+
+  #load(pin: Pin): Entries {
+    return this.#entries.get(pin.digest) ?? pinnedEntries(this.#preparation, pin)
+  }
+}

@@ -1,0 +1,173 @@
+// A replaced value goes no further. This file decides what a new job does to the open jobs whose values it changes.
+
+import type { JobContext, JobScope, Replan } from '../../../actors/job/context.ts'
+import { includesVersion } from '../../../actors/vocabulary/revision.ts'
+import type { StateView } from '../kernel/kernel-state.ts'
+import { changedKeys } from '../manifest/edit-entries.ts'
+import type { Entries } from '../manifest/manifest-document.ts'
+import { waitsOf } from './commands/waits.ts'
+import { pinnedEntries } from './committed-values.ts'
+import {
+  type Change,
+  changeOfJob,
+  jobsChanging,
+  jobsRelayering,
+  layersOfJob,
+  mayStillDeliver,
+  names,
+  pathScopesOf,
+  pathsOfJob,
+  versionOfJob,
+} from './job-scope.ts'
+import type { Preparation } from './preparation.ts'
+import { groupsLayering } from './state-queries.ts'
+
+/** A new job's change of one path. */
+export interface OwnChange extends Change {
+  readonly entries: Entries
+  /** The keys that other jobs must stop delivering. */
+  readonly replaced: ReadonlySet<string>
+}
+
+export interface NewJob {
+  readonly changes: ReadonlyMap<string, OwnChange>
+  /** The groups whose layers it changes. */
+  readonly layers: readonly string[]
+  /** An immediate job must not deliver other changes, so it takes none over. */
+  readonly isImmediate: boolean
+  /** Whether the job is ended by other means. */
+  isSuperseded(job: JobContext): boolean
+}
+
+export interface Replacement {
+  /** The jobs that have nothing left to deliver, because the new job takes over or replaces all their changes. */
+  readonly ended: readonly JobContext[]
+  /** The jobs that continue with new plans, by ID. */
+  readonly replans: ReadonlyMap<string, Replan>
+  /** The new job's changes and layers, with those that it takes over. */
+  readonly changes: ReadonlyMap<string, Change>
+  readonly layers: readonly string[]
+}
+
+export function replacementFor(preparation: Preparation, own: NewJob): Replacement {
+  const changes = new Map<string, Change>(own.changes)
+  const layers = new Set(own.layers)
+  const ended: JobContext[] = []
+  const replans = new Map<string, Replan>()
+  for (const job of overlapping(preparation, own)) {
+    if (own.isImmediate || job.kind === 'retry') {
+      const scope = remainingScope(preparation, job, own)
+      const isEmpty = scope.paths.length + scope.layers.length === 0
+      if (isEmpty && (own.isImmediate || job.touched.length === 1)) ended.push(job)
+      else replans.set(job.id, { scope, groups: [] })
+      continue
+    }
+    ended.push(job)
+    for (const path of pathsOfJob(job))
+      changes.set(path, merged(changes.get(path), changeOfJob(preparation, job, path)))
+    for (const group of layersOfJob(job)) layers.add(group)
+  }
+  if (own.isImmediate || ended.length + replans.size > 0) addCarriers(preparation, own, replans)
+  for (const { id } of ended) replans.delete(id)
+  return { ended, replans, changes, layers: [...layers] }
+}
+
+/** Returns the jobs that may still deliver a value that the new job replaces, oldest first. */
+function overlapping(preparation: Preparation, own: NewJob): readonly JobContext[] {
+  const { view } = preparation
+  const byKey = [...own.changes].flatMap(([path, { replaced }]) =>
+    replaced.size === 0
+      ? []
+      : jobsChanging(view, path).filter(job => {
+          const { keys } = changeOfJob(preparation, job, path)
+          return keys === undefined || [...keys].some(key => replaced.has(key))
+        }),
+  )
+  const all = [...byKey, ...own.layers.flatMap(group => jobsRelayering(view, group))]
+  return [...new Map(all.map(job => [job.id, job])).values()]
+    .filter(job => !own.isSuperseded(job) && job.groups.some(group => mayStillDeliver(view, job, group)))
+    .sort((a, b) => a.createdSeq - b.createdSeq)
+}
+
+function merged(own: Change | undefined, taken: Change): Change {
+  if (own === undefined) return taken
+  return {
+    keys: own.keys && taken.keys && new Set([...own.keys, ...taken.keys]),
+    whole: own.whole ?? taken.whole,
+  }
+}
+
+function remainingScope(preparation: Preparation, job: JobContext, own: NewJob): JobScope {
+  const remaining = pathsOfJob(job).flatMap((path): [string, Change][] => {
+    const change = changeOfJob(preparation, job, path)
+    const { replaced, entries } = own.changes.get(path) ?? {}
+    if (replaced === undefined || entries === undefined) return [[path, change]]
+    // The keys of a change without a list are those that some group does not run yet.
+    const keys = [...(change.keys ?? undeliveredKeys(preparation, path, entries))].filter(
+      key => !replaced.has(key),
+    )
+    return keys.length === 0 ? [] : [[path, { ...change, keys: new Set(keys) }]]
+  })
+  return {
+    paths: pathScopesOf(new Map(remaining)),
+    layers: layersOfJob(job).filter(group => !own.layers.includes(group)),
+  }
+}
+
+/** Returns the keys for which some group has committed another value than these entries have. */
+export function undeliveredKeys(
+  preparation: Preparation,
+  path: string,
+  entries: Entries,
+): ReadonlySet<string> {
+  const pins = groupsLayering(preparation.view, path).flatMap(({ committed }) => committed?.pins[path] ?? [])
+  const distinct = new Map(pins.map(pin => [pin.digest, pin]))
+  return new Set(
+    [...distinct.values()].flatMap(pin => [...changedKeys(pinnedEntries(preparation, pin), entries)]),
+  )
+}
+
+/** Adds the jobs whose plans may contain a replaced value. A job also delivers the changes of those queued behind it. */
+function addCarriers(preparation: Preparation, own: NewJob, replans: Map<string, Replan>): void {
+  const { view } = preparation
+  const groupsOf = new Map<string, Set<string>>()
+  const add = (job: string, ...groups: string[]): unknown =>
+    groupsOf.set(job, new Set([...(groupsOf.get(job) ?? []), ...groups]))
+  for (const [path, change] of own.changes)
+    for (const { name, candidate, committed } of groupsLayering(view, path)) {
+      for (const wait of waitsOf(view, name)) add(wait.job)
+      const [next, running] = [candidate?.pins[path], committed?.pins[path]]
+      if (candidate === null || next === undefined) continue
+      const entries = pinnedEntries(preparation, next)
+      const moving = running && changedKeys(pinnedEntries(preparation, running), entries)
+      const outdated = [...changedKeys(entries, change.entries)].filter(key => change.replaced.has(key))
+      if (outdated.some(key => moving?.has(key) ?? true)) add(candidate.job, name)
+    }
+  for (const group of own.layers) for (const job of jobsRelayering(view, group)) add(job.id, group)
+  for (const [job, groups] of groupsOf) replans.set(job, { ...replans.get(job), groups: [...groups].sort() })
+}
+
+/** Returns the groups that have committed a value which the new job replaces. */
+export function replacedIn(
+  preparation: Preparation,
+  own: NewJob,
+  ended: readonly JobContext[],
+): readonly string[] {
+  const groups = ended.flatMap(job => [
+    ...(job.replacedIn ?? []),
+    ...[...own.changes].flatMap(([path, { replaced }]) => {
+      const isReplaced =
+        pathsOfJob(job).includes(path) &&
+        [...replaced].some(key => names(changeOfJob(preparation, job, path), key))
+      return isReplaced ? groupsWithVersionOf(preparation.view, job, path) : []
+    }),
+  ])
+  return [...new Set(groups)].sort()
+}
+
+function groupsWithVersionOf(view: StateView, job: JobContext, path: string): readonly string[] {
+  const version = versionOfJob(view, job.id, path)?.version ?? Infinity
+  return groupsLayering(view, path)
+    .filter(({ committed }) => includesVersion(committed?.pins[path], version))
+    .map(({ name }) => name)
+}
