@@ -112,7 +112,7 @@ export interface GroupContext {
   readonly programs?: { readonly nodes: number; readonly offline: number; readonly known: number }
   /** The job that owns the current rollout. */
   readonly holder: string | null
-  /** The content to commit as a new revision, with its earlier number if it had one. Null means the committed content. */
+  /** The content to commit as a new revision, with any earlier number. Null means the committed content. */
   readonly restoreTo: (Content & { readonly revision?: Revision }) | null
   /** Jobs to notify once the restored content has settled. */
   readonly waiting: readonly {
@@ -166,6 +166,7 @@ export type GroupEvent =
       readonly kind: RevisionKind
       readonly plan: GroupPlan
       readonly passesFreeze?: true
+      readonly isPaused?: true
     }
   /** Commits a plan at once, like a rollback. */
   | {

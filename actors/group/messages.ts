@@ -7,7 +7,7 @@ import type { GroupContext, GroupEvent } from './context.ts'
 import type { Digest } from '../vocabulary/canonical/digest.ts'
 import { bundleDigests } from '../vocabulary/layering.ts'
 import { type EventOf, type Instruction, send, spawn } from '../vocabulary/instruction.ts'
-import { groupAddress, rolloutAddress, jobAddress } from '../vocabulary/addresses.ts'
+import { groupAddress, policyRunAddress, rolloutAddress, jobAddress } from '../vocabulary/addresses.ts'
 
 /** Rolls back the holder's rollout: the candidate's before the commit, the committed revision's after it. */
 export function undoRollout({ name, candidate, committed }: GroupContext, reason: string): Instruction {
@@ -74,9 +74,9 @@ export function revert(
 
 export function spawnRollout(
   { name, candidate, nodes, offline, programs }: GroupContext,
-  { plan, job, kind, passesFreeze }: On<GroupEvent, 'ROLL'>,
-): Instruction {
-  return spawn(rolloutAddress(name, candidate?.revision ?? 0), {
+  { plan, job, kind, passesFreeze, isPaused }: On<GroupEvent, 'ROLL'>,
+): readonly Instruction[] {
+  const rollout = spawn(rolloutAddress(name, candidate?.revision ?? 0), {
     group: name,
     revision: candidate?.revision ?? 0,
     digest: plan.digest,
@@ -90,6 +90,10 @@ export function spawnRollout(
     offline,
     ...(programs === undefined ? {} : { programs: { ...programs } }),
   })
+  // An interruption must not resume a rollout that waited for a person.
+  return isPaused
+    ? [rollout, send(policyRunAddress(name, candidate?.revision ?? 0), { type: 'PAUSE' })]
+    : [rollout]
 }
 
 export function spawnRestore({

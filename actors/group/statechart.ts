@@ -326,7 +326,8 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     undoAsOvertaken: context => undoRollout(context, 'overtaken'),
     tellStarted: ({ name, candidate, holder }) =>
       toJob(holder, { type: 'GROUP_STARTED', group: name, revision: candidate?.revision ?? 0 }),
-    reportWithdrawn: ({ name, holder }) => toJob(holder, { type: 'GROUP_WITHDRAWN', group: name }),
+    reportWithdrawn: ({ name, holder, reason }) =>
+      toJob(holder, { type: 'GROUP_WITHDRAWN', group: name, ...(reason !== null && { isPaused: true }) }),
     tellStale: ({ name }, { job }: RollEvent) => send(jobAddress(job), { type: 'GROUP_STALE', group: name }),
     tellPaused: ({ name, holder }, { reason }: On<GroupEvent, 'ROLLOUT_PAUSED'>) => [
       ...toJob(holder, { type: 'GROUP_PAUSED', group: name, reason }),

@@ -218,7 +218,7 @@ export type JobEvent =
   | { readonly type: 'COMPILE_FAILED'; readonly code: string; readonly message: string }
   | { readonly type: 'GROUP_STARTED'; readonly group: string; readonly revision: Revision }
   | { readonly type: 'GROUP_STALE'; readonly group: string }
-  | { readonly type: 'GROUP_WITHDRAWN'; readonly group: string }
+  | { readonly type: 'GROUP_WITHDRAWN'; readonly group: string; readonly isPaused?: true }
   | { readonly type: 'GROUP_WAITING'; readonly group: string }
   | { readonly type: 'GROUP_DUE'; readonly group: string }
   | { readonly type: 'GROUP_PAUSED'; readonly group: string; readonly reason: string }

@@ -7,7 +7,7 @@ import type { GroupPlan } from '../vocabulary/group-plan.ts'
 import { type Instruction, send, spawn } from '../vocabulary/instruction.ts'
 import type { On, Stamped } from '../vocabulary/statechart.ts'
 import { storedText } from '../vocabulary/stored-text.ts'
-import { type Start, startGroup } from '../wait/start.ts'
+import { type Start, startGroup } from '../vocabulary/start-group.ts'
 import { type JobContext, type JobEvent, type JobOutcome, outcomeIn, withOutcome } from './context.ts'
 import { acquire, enter, groupOfLock, lockOf, locksAtStart } from './locks.ts'
 
@@ -138,8 +138,11 @@ export const orderInstructions = {
       return spawn(waitAddress(name), { ...order, ...start, plan, ...(context.hasOwnWaits && { name }) })
     })
   },
-  replanGroup: (context: JobContext, { group }: Waiting): Instruction =>
-    waitForLock(context, group, null, context.isGoingBack === true ? { restoresAs: 'rolled-back' } : {}),
+  replanGroup: (context: JobContext, { group, isPaused }: On<JobEvent, 'GROUP_WITHDRAWN'>): Instruction =>
+    waitForLock(context, group, null, {
+      ...(context.isGoingBack && { restoresAs: 'rolled-back' }),
+      ...(isPaused && { isPaused }),
+    }),
   failStaleGroup: ({ id }: JobContext, { group, at }: Waiting): Instruction => {
     const reason = storedText(at).groupKeptChanging
     return send(jobAddress(id), { type: 'GROUP_ENDED', group, revision: null, outcome: 'failed', reason })

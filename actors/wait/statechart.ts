@@ -3,7 +3,7 @@ import type { GroupOutcome, GroupPlan } from '../vocabulary/group-plan.ts'
 import type { GroupOrder, GroupStatus, Upstream } from '../vocabulary/group-order.ts'
 import { emit, type Instruction, send } from '../vocabulary/instruction.ts'
 import { includesVersion, type Revision } from '../vocabulary/revision.ts'
-import { type Start, startGroup } from './start.ts'
+import { type Start, startGroup } from '../vocabulary/start-group.ts'
 import { defineStatechart, type On } from '../vocabulary/statechart.ts'
 
 export interface WaitInput extends GroupOrder, Start {

@@ -23,6 +23,7 @@ import {
   jobsChanging,
   mayStillDeliver,
   names,
+  unionOf,
   withValuesOf,
 } from './job-scope.ts'
 
@@ -91,10 +92,10 @@ export function baselineOf(
     const pending = open.filter(job => !undone.includes(job.id) && mayStillDeliver(view, job, group))
     const key = [pin.digest, ...pending.map(({ id }) => id)].join()
     if (entriesByKey.has(key)) continue
-    const changes = pending.map(job => changeOfJob(preparation, job, path))
+    const coming = unionOf(pending.map(job => changeOfJob(preparation, job, path)))
     const committed = pinnedEntries(preparation, pin)
     const abandoned = [...changedKeys(committed, head)].filter(
-      one => !changes.some(change => names(change, one) || includesUnnamed(change, head, one)),
+      one => !names(coming, one) && !includesUnnamed(coming, head, one),
     )
     entriesByKey.set(key, withValuesOf(head, committed, abandoned))
   }

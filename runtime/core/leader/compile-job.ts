@@ -118,7 +118,7 @@ function compileUnordered(preparation: Preparation, request: CompileRequest, pin
     planned,
     redeclared,
     pinFor: pins && (request.pinFor?.(pins) ?? pins.pinFor),
-    needsRevision: immediate && needsImmediateRevision(view, request),
+    needsRevision: immediate && needsImmediateRevision(view, declaredBy(request), request.withdrawn),
   }
   const needed = retry === undefined ? digestsNeeded(desired, observed) : digestsOfGroup(retry, observed)
   const stored = entriesIn(preparation, needed)
@@ -160,15 +160,12 @@ function observedFor(view: StateView, request: CompileRequest): Observed {
  * An immediate job delivers no change of layers but its own. It plans from the running layers, because a touched path
  * would otherwise move to its declared position.
  */
-function withLayers(
-  observed: Observed,
-  { delivery, documents, relayered, layersOf }: CompileRequest,
-): Observed {
+function withLayers(observed: Observed, request: CompileRequest): Observed {
+  const { delivery, layersOf } = request
   if (delivery?.job.immediate === undefined && layersOf === undefined) return observed
-  const declared = new Set(documents.flatMap(one => (one.kind === 'Group' ? one.name : [])))
+  const declared = declaredBy(request)
   const groups = Object.entries(observed.groups).map(([name, group]) => {
-    const isOwn = relayered.includes(name) || declared.has(name)
-    const { sets, layering } = layersOf?.(name) ?? (isOwn ? group : (group.committed ?? group))
+    const { sets, layering } = layersOf?.(name) ?? (declared.has(name) ? group : (group.committed ?? group))
     return [name, { ...group, sets, layering }] as const
   })
   return { ...observed, groups: Object.fromEntries(groups) }
@@ -216,6 +213,10 @@ function predecessorsOf(view: StateView, plan: GroupPlan): readonly (readonly [D
 
 function keepsEveryBundle({ plan }: Compiled): boolean {
   return plan.groups.every(({ base, generation }) => base?.digest === generation.digest)
+}
+
+function declaredBy({ documents, relayered }: CompileRequest): ReadonlySet<string> {
+  return new Set([...relayered, ...documents.flatMap(one => (one.kind === 'Group' ? one.name : []))])
 }
 
 /** Returns a lookup of entries by digest. Throws `BlobsNeeded` with all digests that are not in memory. */

@@ -30,7 +30,7 @@ import type { ApplyOptions } from '../contract/writes.ts'
 import { openKernel } from './open-kernel.ts'
 import { pureSteps } from './pure-steps.ts'
 import { inputOf } from './input-of.ts'
-import { plainJob, prepareApply } from './prepare-apply.ts'
+import { plainJob, prepareApply, prepareEntries } from './prepare-apply.ts'
 import { prepareRetry } from './prepare-held.ts'
 import { startStepRunner, type StepRunner } from './step-runner.ts'
 import type { CommandName } from './commands/commands.ts'
@@ -149,6 +149,17 @@ export class TestCore {
     const request = this.request('apply', options, caller)
     const { body } = await this.leader.submit(preparation => prepareApply(preparation, request, documents))
     return (body as { job: string }).job
+  }
+
+  /** Sets keys of a path, and returns the job's ID. A job queues behind jobs that change other keys. */
+  async set(
+    set: Readonly<Record<string, CborValue>>,
+    path = '/a',
+    options: ApplyOptions = {},
+  ): Promise<string> {
+    const request = this.request('config.change', options)
+    await this.leader.submit(preparation => prepareEntries(preparation, request, { path, set, remove: [] }))
+    return request.id
   }
 
   async rollback(group: string, to: number | null = null): Promise<string> {

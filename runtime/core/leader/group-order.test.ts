@@ -232,7 +232,7 @@ test('a queued rollback does not deliver a later change', async t => {
   t.like(await pipeline.values('prod'), { pool: 1 })
 })
 
-test('an undo skips a stopped version, and overtakes waiting and queued changes', async t => {
+test('an undo skips a stopped version, and ends the unfinished changes of the version that it leaves', async t => {
   const pipeline = await Pipeline.start(t)
   await pipeline.soaking()
   await pipeline.writes.rollout('prod', 'abort', ADMIN)
@@ -244,9 +244,9 @@ test('an undo skips a stopped version, and overtakes waiting and queued changes'
   await pipeline.accept(...GROUPS)
 
   await pipeline.soaking()
-  const queued = await pipeline.set('/base', { color: 'blue' })
+  const other = await pipeline.set('/base', { color: 'blue' })
   await pipeline.set('/base', {}, { from: 1, isRollback: true })
-  t.is(pipeline.core.job(queued).state, 'cancelled')
+  t.is(pipeline.core.job(other).state, 'failed')
   for (const name of GROUPS) t.deepEqual(await pipeline.values(name), { pool: 1, color: 'red', name })
 })
 
@@ -262,7 +262,7 @@ test("a queued change of production does not deliver a later job's untested valu
   const pipeline = await Pipeline.start(t)
   await pipeline.set('/prod', { first: 1 })
   await pipeline.set('/prod', { second: 1 })
-  await pipeline.core.apply(inBoth(5))
+  await pipeline.core.apply(inBoth(5, ', name: prod, first: 1, second: 1'))
   await pipeline.accept('prod')
   t.like(await pipeline.values('prod'), { second: 1, limit: undefined })
   await pipeline.accept('prod', 'staging')

@@ -64,7 +64,7 @@ export function ranBefore(
 
 /**
  * Returns whether a change does nothing but return unfinished jobs' keys and layers to what groups ran before them, as
- * a Git revert does. A revert of a finished job is an ordinary change, because nothing shows which value is the bad one.
+ * a Git revert does. A revert of a finished job is an ordinary change, because either value may be the bad one.
  */
 export function isRevert(
   preparation: Preparation,
@@ -119,8 +119,8 @@ export function eventualPolicy(options: ResolvedPolicy['options'] = {}): Resolve
 }
 
 /**
- * Returns a policy without windows, waves or bakes. A final `strong` or `eventual` policy has none. Any other is replaced
- * by one that needs every live node, less a `failureBudget` in percent.
+ * Returns a policy without windows, waves or bakes. A final `strong` or `eventual` policy has none. Any other is
+ * replaced by one that needs every live node, less a `failureBudget` in percent.
  */
 export function urgentPolicy(own: ResolvedPolicy): ResolvedPolicy {
   const last = chainOf(own).at(-1) ?? own

@@ -90,7 +90,7 @@ export function changeOfJob(reading: Reading, job: JobContext, path: string): Ch
   }
 }
 
-/** Returns the change that a job itself declared: its edit, or the difference between its version and the one before. */
+/** Returns the change that a job itself declared: its edit, or the difference that its version made. */
 export function declaredChange(
   reading: Reading,
   job: Pick<JobContext, 'id' | 'edits'>,
@@ -107,6 +107,17 @@ export function declaredChange(
     keys: changedKeys(entriesOfVersion(reading, before), entries),
     whole: { digest: own.digest, entries },
   }
+}
+
+/** Combines changes, given oldest first. Only the newest whole document can still match the head. */
+export function unionOf(changes: readonly Change[]): Change {
+  const whole = changes.findLast(one => one.whole !== undefined)?.whole
+  const keys = new Set<string>()
+  for (const change of changes) {
+    if (change.keys === undefined) return { keys: undefined, whole }
+    for (const key of change.keys) keys.add(key)
+  }
+  return { keys, whole }
 }
 
 export function names({ keys }: Change, key: string): boolean {

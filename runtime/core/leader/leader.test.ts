@@ -108,7 +108,7 @@ test('jobs on one group queue for its lock, but a rollback does not', async t =>
   await core.join('web', 'n1')
   await core.applied('web', 1, 'n1')
   const second = await core.apply(declare('two'))
-  const third = await core.apply(declare('three'))
+  const third = await core.set({ other: 1 })
   t.is(core.job(third).state, 'locking')
   const undo = await core.rollback('web')
   t.is(core.job(second).state, 'rolling.running', 'until the restored content has settled')

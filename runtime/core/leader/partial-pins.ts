@@ -24,6 +24,7 @@ import {
   jobsChanging,
   mayStillDeliver,
   names,
+  unionOf,
   versionOfJob,
   versionsAt,
   withValuesOf,
@@ -72,6 +73,7 @@ export class PartialPins {
 
   /** Implements `Desired.pinFor`. */
   readonly pinFor = (group: string, path: string, running: Pin, head: Pin): Pin => {
+    if (running.digest === head.digest) return head
     const { view } = this.#preparation
     const pending = this.#othersAt(path).filter(job => mayStillDeliver(view, job, group))
     const coalesces = pending.length > 0 && this.#delivery.coalesces(group)
@@ -127,16 +129,15 @@ export class PartialPins {
     if (job.immediate !== undefined) return (key: string): boolean => names(own, key)
     const joined = new Set(joining)
     const changeOf = (one: JobContext): Change => changeOfJob(this.#preparation, one, path)
-    const delivering = [own, ...joining.map(changeOf)]
-    const waiting = pending
-      .filter(one => !joined.has(one))
-      .map(one => ({ change: changeOf(one), isEarlier: one.createdSeq <= job.createdSeq }))
-    return (key: string): boolean => {
-      const owners = waiting.filter(({ change }) => names(change, key))
-      // Two jobs name one key only if the later one repeats the value. The value then belongs to the earlier job.
-      if (delivering.some(change => names(change, key))) return !owners.some(({ isEarlier }) => isEarlier)
-      return owners.length === 0 && delivering.some(change => includesUnnamed(change, head, key))
-    }
+    const delivering = unionOf([own, ...joining.map(changeOf)])
+    const waiting = pending.filter(one => !joined.has(one))
+    const reserved = unionOf(waiting.map(changeOf))
+    // Two jobs name one key only if the later one repeats the value. The value then belongs to the earlier job.
+    const earlier = unionOf(waiting.filter(one => one.createdSeq <= job.createdSeq).map(changeOf))
+    return (key: string): boolean =>
+      names(delivering, key)
+        ? !names(earlier, key)
+        : !names(reserved, key) && includesUnnamed(delivering, head, key)
   }
 
   /** Returns the versions that last changed these keys. A removed key has none, and counts as the job's own change. */

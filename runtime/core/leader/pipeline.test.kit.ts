@@ -1,5 +1,8 @@
 import type { ExecutionContext } from 'ava'
-import { writesOf } from '../../server/central/writes/writes.test.kit.ts'
+import type { GroupRevision } from '../../../actors/group/context.ts'
+import { createReads } from '../../server/central/reads/create-reads.ts'
+import { checkFinalState } from './check-invariants.ts'
+import { readsOf, writesOf } from '../../server/central/writes/writes.test.kit.ts'
 import { manifests } from '../governance/central.test.kit.ts'
 import { mapInBlob } from '../manifest/canonical-entries.ts'
 import { ADMIN, TestCore } from './core.test.kit.ts'
@@ -39,9 +42,36 @@ export class Pipeline {
   }
 
   async set(path: string, set: Record<string, number | string>, more = {}): Promise<string> {
-    const { id } = await this.writes.changeEntries({ path, set, remove: [], ...more }, ADMIN)
+    const { id } = await this.writes.changeEntries(
+      { path, set, remove: [], ...more },
+      { ...ADMIN, message: 'why' },
+    )
     await this.core.quiet()
     return id
+  }
+
+  async undo(job: string): Promise<string> {
+    const { id } = await this.writes.undoJob(job, ADMIN)
+    await this.core.quiet()
+    return id
+  }
+
+  view(job: string) {
+    return createReads(readsOf(this.core)).job(job)
+  }
+
+  /** Lets every node apply every revision, until the soaks have ended. */
+  async finish(): Promise<void> {
+    for (let round = 0; round < 16; round++) {
+      await this.accept(...GROUPS, ...GROUPS)
+      await this.wait(5 * MINUTE)
+    }
+    checkFinalState(this.core.kernel.state)
+  }
+
+  /** One key's value in each group. */
+  valuesOf(key: string) {
+    return Promise.all(GROUPS.map(async name => (await this.values(name))[key]))
   }
 
   /** Each group's node applies the newest revision. */
@@ -73,8 +103,14 @@ export class Pipeline {
 
   /** The values of the group's newest revision. */
   async values(name: string) {
-    const { candidate, committed } = this.core.group(name)
-    const revision = candidate ?? committed
+    return this.#entriesOf(name, this.core.group(name).candidate ?? this.core.group(name).committed)
+  }
+
+  committed(name: string) {
+    return this.#entriesOf(name, this.core.group(name).committed)
+  }
+
+  async #entriesOf(name: string, revision: GroupRevision | null) {
     const bytes = revision && (await this.core.journal.getBlob(revision.digest))
     if (!bytes) throw new Error(`${name} has no revision`)
     return { ...mapInBlob(bytes) }

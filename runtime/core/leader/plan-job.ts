@@ -14,7 +14,16 @@ import { type CompiledJob, compileJob, type CompileRequest } from './compile-job
 import { declaredSet } from './documents-to-changes.ts'
 import type { PathRequest } from './edited-set.ts'
 import { isRevert, mayEndFreeze, ranBefore, refuseUnexplainedUrgency, settleField } from './immediate-jobs.ts'
-import { changeOfJob, entriesOfVersion, jobsChanging, names, pathScopesOf, versionsAt } from './job-scope.ts'
+import {
+  changeOfJob,
+  entriesOfVersion,
+  jobsChanging,
+  layersOfJob,
+  names,
+  pathScopesOf,
+  pathsOfJob,
+  versionsAt,
+} from './job-scope.ts'
 import type { JobRequest, Preparation } from './preparation.ts'
 import {
   type NewJob,
@@ -139,7 +148,8 @@ export function planJob(
   const immediate = isUndo ? 'undo' : intent.immediate
   const { ended, replans, changes, layers } = replacement
   // The callers of explicitly undone jobs must not see a success.
-  const [replaced, undone] = intent.immediate === 'undo' ? [[], ended] : [ended, []]
+  const undone = intent.immediate === 'undo' ? ended.filter(job => isDiscarded(preparation, job, own)) : []
+  const replaced = ended.filter(job => !undone.includes(job))
   const committedIn = replacedIn(preparation, own, replaced)
   const fields = {
     ...(immediate && { immediate, skipsWait: true as const }),
@@ -166,6 +176,16 @@ export function planJob(
       ...(replans.size > 0 && { replans: [...replans].map(([job, replan]) => ({ job, ...replan })) }),
     },
   }
+}
+
+/** An undo does not discard a job that was already delivering the restored values, such as a slow revert. */
+function isDiscarded(preparation: Preparation, job: JobContext, { changes }: NewJob): boolean {
+  const losesValue = (path: string): boolean => {
+    const change = changeOfJob(preparation, job, path)
+    const entries = changes.get(path)?.entries ?? NO_ENTRIES
+    return [...changedKeys(declaredSet(preparation, path).entries, entries)].some(key => names(change, key))
+  }
+  return layersOfJob(job).length > 0 || pathsOfJob(job).some(losesValue)
 }
 
 function newJobOf(

@@ -39,7 +39,7 @@ export function prepareRetry(
   const delivery: Delivery = {
     job: { id: request.id, createdSeq: Infinity },
     changeOf: path => changes.get(path),
-    coalesces: () => false,
+    coalesces: () => true,
   }
   const compiled = isUnderWay ? undefined : compiledRetry(preparation, { retry: group, skipsWait, delivery })
   const scope = { paths: pathScopesOf(changes), layers: [] }

@@ -80,7 +80,12 @@ export function prepareUndo(
     }))
     .filter(({ set, remove }) => Object.keys(set).length + remove.length > 0)
   const groups = relayered.flatMap(group => restoredGroup(view, job, group) ?? [])
-  const documents = [...edits.map(edit => editedSet(preparation, edit)), ...groups]
+  // A deleted ConfigSet keeps its labels.
+  const sets = edits.map(edit => ({
+    ...editedSet(preparation, edit),
+    labels: contextAt(view, configSetAddress(edit.path))?.labels ?? {},
+  }))
+  const documents = [...sets, ...groups]
   const prepared = prepareApply(preparation, request, documents, edits.map(pathRequestOf))
   return { ...prepared, warnings, isEmpty: documents.length === 0 }
 }

@@ -17,6 +17,7 @@ import {
   names,
   pathScopesOf,
   pathsOfJob,
+  unionOf,
   versionOfJob,
 } from './job-scope.ts'
 import type { Preparation } from './preparation.ts'
@@ -64,7 +65,7 @@ export function replacementFor(preparation: Preparation, own: NewJob): Replaceme
     }
     ended.push(job)
     for (const path of pathsOfJob(job))
-      changes.set(path, merged(changes.get(path), changeOfJob(preparation, job, path)))
+      changes.set(path, unionOf([changeOfJob(preparation, job, path), changes.get(path) ?? []].flat()))
     for (const group of layersOfJob(job)) layers.add(group)
   }
   if (own.isImmediate || ended.length + replans.size > 0) addCarriers(preparation, own, replans)
@@ -87,14 +88,6 @@ function overlapping(preparation: Preparation, own: NewJob): readonly JobContext
   return [...new Map(all.map(job => [job.id, job])).values()]
     .filter(job => !own.isSuperseded(job) && job.groups.some(group => mayStillDeliver(view, job, group)))
     .sort((a, b) => a.createdSeq - b.createdSeq)
-}
-
-function merged(own: Change | undefined, taken: Change): Change {
-  if (own === undefined) return taken
-  return {
-    keys: own.keys && taken.keys && new Set([...own.keys, ...taken.keys]),
-    whole: own.whole ?? taken.whole,
-  }
 }
 
 function remainingScope(preparation: Preparation, job: JobContext, own: NewJob): JobScope {
@@ -127,7 +120,7 @@ export function undeliveredKeys(
   )
 }
 
-/** Adds the jobs whose plans may contain a replaced value. A job also delivers the changes of those queued behind it. */
+/** Adds the jobs whose plans may contain a replaced value. A job also delivers the changes queued behind it. */
 function addCarriers(preparation: Preparation, own: NewJob, replans: Map<string, Replan>): void {
   const { view } = preparation
   const groupsOf = new Map<string, Set<string>>()

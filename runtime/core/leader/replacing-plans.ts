@@ -7,7 +7,6 @@ import { lockOf } from '../../../actors/job/locks.ts'
 import { contextAt, contextOf } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { Desired } from '../planner/observed.ts'
-import type { CompileRequest } from './compile-job.ts'
 import type { Delivery } from './partial-pins.ts'
 import { groupNamed } from './state-queries.ts'
 
@@ -41,12 +40,9 @@ export function withFirstWave(
 /** Implements `Desired.needsRevision` for an immediate job, which interrupts another job only where it has to. */
 export function needsImmediateRevision(
   view: StateView,
-  { withdrawn, documents, relayered }: CompileRequest,
+  declared: ReadonlySet<string>,
+  withdrawn: ReadonlySet<string> | undefined,
 ): NonNullable<Desired['needsRevision']> {
-  const declared = new Set([
-    ...relayered,
-    ...documents.flatMap(one => (one.kind === 'Group' ? one.name : [])),
-  ])
   return (name, vector, isChanged) => {
     const committed = groupNamed(view, name)?.committed
     // The job that creates a group delivers its first revision.

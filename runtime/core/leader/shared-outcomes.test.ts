@@ -1,14 +1,17 @@
 import test from 'ava'
 import { declare, TestCore } from './core.test.kit.ts'
 
+/** Adds keys, so that the job queues instead of replacing the one before. */
+const adding = (keys: string, text: string) => text.replace('greeting:', `${keys}: 1, greeting:`)
+
 test('queued jobs with the same content share one outcome', async t => {
   const core = await TestCore.start()
   await core.apply(declare('one'))
   await core.join('web', 'n1')
   await core.applied('web', 1, 'n1')
   await core.apply(declare('two'))
-  const third = await core.apply(declare('three'))
-  const fourth = await core.apply(declare('four'))
+  const third = await core.apply(adding('c', declare('two')))
+  const fourth = await core.apply(adding('c: 1, d', declare('two')))
   await core.applied('web', 2, 'n1')
   await core.quiet()
   await core.rejected('web', 3, 'n1')
@@ -38,8 +41,8 @@ spec: { sets: [/a], policy: eventual }
   await core.applied('web', 1, 'n1')
   await core.applied('api', 1, 'n2')
   const first = await core.apply(both('two'))
-  const whole = await core.apply(both('three'), { onFailure: 'rollback-all' })
-  const last = await core.apply(both('four'))
+  const whole = await core.apply(adding('c', both('two')), { onFailure: 'rollback-all' })
+  const last = await core.apply(adding('c: 1, d', both('two')))
   for (const [group, node] of [
     ['web', 'n1'],
     ['api', 'n2'],
@@ -85,7 +88,7 @@ spec: { sets: [${sets}], policy: eventual }
   await core.applied('web', 1, 'n1')
   await core.applied('api', 1, 'n2')
   await core.apply(set('/c', 'two'))
-  const other = await core.apply(set('/c', 'three'))
+  const other = await core.set({ other: 1 }, '/c')
   // /c overrides this change to /b, so group api gets the same bundle as from the other job.
   const whole = await core.apply(`${set('/a', 'two')}${set('/b', 'two')}`, { onFailure: 'rollback-all' })
   await core.applied('api', 2, 'n2')

@@ -44,7 +44,7 @@ async function secondJob(
   await core.join('web', 'n1')
   await core.applied('web', 1, 'n1')
   await core.apply(declare('two', 'eventual'))
-  await core.apply(declare('three', 'eventual'))
+  await core.set({ other: 1 })
   await core.applied('web', 2, 'n1')
   const passes = async (): Promise<boolean> => {
     for (let turn = 0; turn < 400; turn++) {

@@ -26,10 +26,10 @@ async function startWithRollout() {
 
 test('a superseded job, queued or rolling out, names the job that superseded it', async t => {
   const { core, reads, set, settle, rolling } = await startWithRollout()
-  const waiting = await set({ a: 3 })
-  const last = await set({ a: 4 }, true)
+  const waiting = await set({ b: 3 })
+  const last = await set({ b: 4 }, true)
   t.like(reads.job(waiting), { state: 'cancelled', supersededBy: last, reason: `superseded by job ${last}` })
-  t.deepEqual({ ...(await settle()) }, { a: 4, greeting: 'one' })
+  t.deepEqual({ ...(await settle()) }, { b: 4, greeting: 'one' })
   t.like(reads.job(rolling), { state: 'failed', supersededBy: last })
   t.like(reads.job(last), { state: 'succeeded', groups: [{ outcome: 'committed' }] })
   await core.stop()
@@ -39,9 +39,9 @@ test('a queued job that also changes another key is not superseded', async t => 
   const { core, reads, writes, set, settle, rolling } = await startWithRollout()
   await writes.rollout('web', 'pause', ADMIN)
   const other = await set({ b: 3 })
-  const both = await set({ a: 3, c: 1 })
-  await set({ a: 4 }, true)
-  t.deepEqual({ ...(await settle()) }, { a: 4, b: 3, c: 1, greeting: 'one' })
+  const both = await set({ d: 3, c: 1 })
+  await set({ d: 4 }, true)
+  t.deepEqual({ ...(await settle()) }, { b: 3, c: 1, d: 4, greeting: 'one' })
   t.deepEqual(
     [other, both, rolling].map(id => reads.job(id).state),
     ['succeeded', 'succeeded', 'failed'],
@@ -136,7 +136,9 @@ test('a job behind another queued job names the rollout at the front of the queu
   const { core, reads, writes, rolling } = await startWithRollout()
   await core.apply(declare('one', 'eventual', '/api', 'api'))
   await core.quiet()
-  const both = await core.apply(`${declare('two', 'eventual', '/api', 'api')}---${declare('two')}`)
+  const both = await core.apply(
+    `${declare('two', 'eventual', '/api', 'api')}---${declare('two').replace('greeting:', 'a: 2, greeting:')}`,
+  )
   const last = await writes.changeEntries({ path: '/api', set: { a: 1 }, remove: [] }, ADMIN)
   t.like(reads.job(last.id).blockedBy, { job: rolling, command: 'konor rollout abort web' })
   t.true(last.reason?.includes(`held by job ${both}, which is waiting for the lock group/web`))

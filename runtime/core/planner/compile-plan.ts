@@ -193,8 +193,8 @@ interface AdvancedPins extends PinVector {
 /**
  * Computes a group's vector after a job. The invariant is that a job changes only the paths that it names.
  *
- * - A touched path is pinned at its head, or at the part of it that `pinFor` allows. Other pins stay, even behind their heads (`held`), so that an unrelated edit
- *   does not reintroduce a rolled-back value.
+ * - A touched path is pinned at its head, or at the part of it that `pinFor` allows. Other pins stay, even behind
+ *   their heads (`held`), so that an unrelated edit does not reintroduce a rolled-back value.
  * - A job that changes the ConfigSet list applies exactly that list and order. A new ConfigSet is pinned at its head,
  *   or
  *   at the running version if the head was rolled back.

@@ -181,7 +181,13 @@ export const cancelCommand: CommandHandler = (view, input, _, position) => {
   const audit: Audit = { action: 'job.cancel', resource: jobAddress(job), detail: { mode } }
   const settled = replayedResult(view, input, position)
   if (settled !== undefined) return settled
-  if (view.get(jobAddress(job)) === undefined) return notFound('job', job, audit)
+  const record = view.get(jobAddress(job))
+  if (record === undefined) return notFound('job', job, audit)
+  if (isIn(record, 'following')) {
+    const by = contextOf(record).supersededBy
+    const message = `job ${by} has taken over the changes of job ${job}: cancel that job, or run konor job undo ${by}`
+    return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { job, supersededBy: by }, audit)
+  }
   return {
     audit,
     instructions: [send(jobAddress(job), { type: 'CANCEL', mode, expectsReply: true })],

@@ -241,7 +241,7 @@ test('an undo is not reported as a failed change, even before any node starts, b
 test('a change cancelled while queued is reported as aborted', async t => {
   const { core, writes, edit, stands: rolledBack } = await startGroup()
   await edit({ greeting: 'two' })
-  const waiting = await edit({ greeting: 'three' })
+  const waiting = await edit({ other: 'three' })
   await writes.cancelJob(waiting, 'stop-after-current', ADMIN)
   await core.applied('web', 2, 'n1')
   t.deepEqual(rolledBack(), { job: waiting, outcome: 'aborted' })

@@ -1,5 +1,6 @@
 // What a job's state does not show. A note names jobs, groups and nodes, and never a value.
 
+import type { GroupRevision } from '../../../../actors/group/context.ts'
 import type { JobContext } from '../../../../actors/job/context.ts'
 import { jobAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { contextAt, contextOf, isIn } from '../../../core/kernel/actor-record.ts'
@@ -39,15 +40,18 @@ function candidateNote(view: StateView, job: JobContext): string | undefined {
   const running = revisions.find(one => one.revision < stopped.revision && one.outcome === 'committed')
   if (running === undefined || (last?.outcome === 'committed' && last.restores !== running.revision))
     return undefined
-  const origin =
-    revisions.find(
-      one => one.outcome === 'committed' && one.digest === running.digest && one.kind !== 'restore',
-    ) ?? running
+  const origin = originOf(revisions, running)
   const remedy =
     origin.kind === 'apply' || origin.kind === 'retry'
       ? `: to undo that too, run konor job undo ${origin.job}`
       : ''
   return `this only stopped revision ${stopped.revision} of job ${stopped.job}. ${end.group} still runs the values of revision ${origin.revision}${remedy}`
+}
+
+/** Returns the revision that first had a restored revision's content. */
+function originOf(revisions: readonly GroupRevision[], one: GroupRevision): GroupRevision {
+  const source = revisions.find(({ revision }) => revision === one.restores)
+  return source === undefined ? one : originOf(revisions, source)
 }
 
 /** Rollouts do not count offline and draining nodes, so an undo can end without them. */

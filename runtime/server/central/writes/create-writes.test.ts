@@ -98,7 +98,7 @@ test('only an abort cancels a rolling job, and either mode cancels a queued job'
   await core.join('web', 'a')
   await core.applied('web', 1, 'a')
   const writes = writesOf(core)
-  const [rolling, waiting] = [await core.apply(declare('two')), await core.apply(declare('three'))]
+  const [rolling, waiting] = [await core.apply(declare('two')), await core.set({ other: 1 })]
   t.is((await writes.cancelJob(waiting, 'stop-after-current', ADMIN)).state, 'cancelled')
   const { state, warnings = [] } = await writes.cancelJob(rolling, 'stop-after-current', ADMIN)
   t.is(state, 'running')

@@ -19,6 +19,7 @@ import { refuseFirstRevisionUndo, refuseUndecryptable, undoTarget } from './undo
 import { jobRequest, submitJob, submitPlain, type WritesContext, isAuthorized } from './writes-context.ts'
 import type { Preparation, Prepared, JobRequest } from '../../../core/leader/preparation.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
+import type { DiffView } from '../../../core/contract/diff-views.ts'
 import type { JobView } from '../../../core/contract/job-views.ts'
 
 /** Controls rollouts and jobs. These writes never queue behind the rollout that they control. */
@@ -78,15 +79,7 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
     },
     cancelJob: (...args) => cancelJob(context, ...args),
     undoJob: (id, caller) => undoJob(context, id, caller),
-    previewUndo(id, caller) {
-      const submission = { ...jobRequest(context, previewingCaller(caller), UNDO_ACTION), undoes: id }
-      return previewJob(
-        context,
-        submission,
-        preparation => prepareUndo(preparation, submission),
-        made => made.warnings,
-      )
-    },
+    previewUndo: (id, caller) => previewUndo(context, id, caller),
     async retryJob(id, caller) {
       for (const module of context.modules) {
         const retried = module.retryJob?.(context, id, caller)
@@ -96,6 +89,16 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
       return submitJob(context, submission, preparation => prepareRetryOf(preparation, submission, id))
     },
   }
+}
+
+function previewUndo(context: WritesContext, id: string, caller: Caller): Promise<DiffView> {
+  const submission = { ...jobRequest(context, previewingCaller(caller), UNDO_ACTION), undoes: id }
+  return previewJob(
+    context,
+    submission,
+    preparation => prepareUndo(preparation, submission),
+    made => made.warnings,
+  )
 }
 
 /** A repeat that has nothing left to undo returns the earlier undo, which may still be running or have failed. */

@@ -1,0 +1,34 @@
+import { groupAddress } from './addresses.ts'
+import type { GroupOutcome, GroupPlan } from './group-plan.ts'
+import { type Instruction, send } from './instruction.ts'
+
+/** How a job's plan starts in a group. */
+export interface Start {
+  readonly job: string
+  readonly kind: 'apply' | 'retry'
+  readonly passesFreeze?: true
+  /** The rollout was paused when another job interrupted it. */
+  readonly isPaused?: true
+  /** The plan commits at once, and the job receives this outcome when the nodes have applied it. */
+  readonly restoresAs?: GroupOutcome
+  readonly settleMs?: number
+}
+
+export function startGroup(
+  { job, kind, passesFreeze, isPaused, restoresAs, settleMs }: Start,
+  plan: GroupPlan,
+): Instruction {
+  return send(
+    groupAddress(plan.group),
+    restoresAs === undefined
+      ? {
+          type: 'ROLL',
+          job,
+          kind,
+          plan,
+          ...(passesFreeze && { passesFreeze }),
+          ...(isPaused && { isPaused }),
+        }
+      : { type: 'RESTORE', job, plan, outcome: restoresAs, ...(settleMs && { settleMs }) },
+  )
+}
