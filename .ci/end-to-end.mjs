@@ -31,6 +31,7 @@ const TESTS = [
   ['upgrades', 'simulations/end-to-end/upgrades'],
   ['terraform', 'agent/engines/terraform/terraform'],
   ['environments', 'simulations/end-to-end/environments'],
+  ['environments', 'simulations/end-to-end/stopping'],
   ['flags', 'agent/conformance/flags/flags'],
   ['flags', 'simulations/end-to-end/flag-commands'],
   ['templates', 'simulations/end-to-end/nginx-and-postgresql'],

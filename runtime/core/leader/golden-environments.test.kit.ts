@@ -35,3 +35,38 @@ export async function recordEnvironments(core: TestCore): Promise<void> {
   await core.applied('env-staging', newest(), 'e1')
   await core.quiet()
 }
+
+/** Records a correction, an urgent change that interrupts a paused rollout, and an undo during a freeze. */
+export async function recordStops(core: TestCore): Promise<void> {
+  const writes = writesOf(core)
+  const caller = { ...ROOT, message: 'why' }
+  const set = async (set: Readonly<Record<string, number>>, urgent = false): Promise<string> => {
+    const { id } = await writes.changeEntries({ path: '/stop', set, remove: [], urgent }, caller)
+    await core.quiet()
+    return id
+  }
+  const apply = async (): Promise<void> => {
+    await core.applied('stop-staging', core.group('stop-staging').lastRevision, 's1')
+    await core.quiet()
+  }
+  const groups = [
+    'Group stop-staging { sets: [/stop], policy: eventual }',
+    'Group stop-prod { sets: [/stop], policy: eventual, after: { groups: [stop-staging], soak: 1h } }',
+  ]
+  await core.apply(manifests('ConfigSet /stop { entries: { a: 1 } }', ...groups), {}, ROOT)
+  await core.joinAs(ROOT, 'stop-staging', 's1')
+  await set({ a: 2, b: 1 })
+  await apply()
+  await set({ a: 3 })
+  await writes.rollout('stop-staging', 'pause', ROOT)
+  const urgent = await set({ c: 1 }, true)
+  await apply()
+  await writes.rollout('stop-staging', 'resume', ROOT)
+  await apply()
+  await writes.freeze(ROOT)
+  await writes.undoJob(urgent, ROOT)
+  await apply()
+  await writes.thaw(ROOT)
+  await writes.skipWait('stop-prod', ROOT, false)
+  await core.quiet()
+}

@@ -13,7 +13,7 @@ import { ADMIN, declare, SYSTEM, TestCore } from './core.test.kit.ts'
 import { recordApprovals, recordHistory, recordUsers, recordRequests } from './golden-requests.test.kit.ts'
 import { prepareApply, prepareEntries } from './prepare-apply.ts'
 import { playDeliveries } from '../../platform/deployments/controllers/played-deliveries.test.kit.ts'
-import { recordEnvironments } from './golden-environments.test.kit.ts'
+import { recordEnvironments, recordStops } from './golden-environments.test.kit.ts'
 import {
   playAdoption,
   playDriftChecks,
@@ -370,6 +370,7 @@ async function generateJournal(): Promise<string> {
   await playUpgrades(core)
   await playDeliveries(core)
   await recordEnvironments(core)
+  await recordStops(core)
   // By now, only the `leads` team may change that group.
   const labelled = { kind: 'Group', metadata: { name: 'closed', labels: { tier: 'one' } } }
   const spec = { sets: ['/closed'], policy: 'eventual' }

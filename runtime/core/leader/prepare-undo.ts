@@ -5,7 +5,6 @@ import { configSetAddress } from '../../../actors/vocabulary/address.ts'
 import { jobAddress } from '../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { isSameLayering } from '../../../actors/vocabulary/layering.ts'
-import { owningSource } from '../governance/synced.ts'
 import { contextAt, contextOf } from '../kernel/actor-record.ts'
 import type { ActorIndex, StateView } from '../kernel/kernel-state.ts'
 import { changedKeys } from '../manifest/edit-entries.ts'
@@ -70,7 +69,7 @@ export function prepareUndo(
   const created = job.relayered.filter(group => groupNamed(view, group)?.createdSeq === job.createdSeq)
   const relayered = job.relayered.filter(group => !created.includes(group))
   const paths = job.kind === 'retry' ? retriedKeys(preparation, job) : declaredKeys(preparation, job, created)
-  const warnings = remainingParts(view, job, created, paths)
+  const warnings = remainingParts(job, created)
   if (paths.length + relayered.length === 0) throw cannotUndo(job, warnings)
   const edits = paths
     .map(one => ({
@@ -221,12 +220,7 @@ function restoredGroup(view: StateView, job: JobContext, name: string): GroupDoc
   }
 }
 
-function remainingParts(
-  view: StateView,
-  job: JobContext,
-  created: readonly string[],
-  paths: readonly UndoneKeys[],
-): readonly string[] {
+function remainingParts(job: JobContext, created: readonly string[]): readonly string[] {
   const { id, documents = [], stacks = [] } = job
   return [
     ...created.map(
@@ -245,12 +239,6 @@ function remainingParts(
         ({ address }) =>
           `${address} stays as job ${id} changed it: to change it back, apply its earlier manifest`,
       ),
-    ...paths.flatMap(({ path }) => {
-      const source = owningSource(view, configSetAddress(path))
-      return source === undefined
-        ? []
-        : `source ${source.name} declares ${path}: also revert the change in Git, or a later sync declares it again`
-    }),
   ]
 }
 
