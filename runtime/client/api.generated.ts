@@ -726,6 +726,14 @@ export interface Job {
   readonly summary?: string
   /** the ID of the job that replaced this one */
   readonly supersededBy?: string
+  /** true if the job passes order, soak, windows and waves */
+  readonly urgent?: boolean
+  /** the ID of the job that this one undoes */
+  readonly undoes?: string
+  /** the ID of the job that undoes this one */
+  readonly undoneBy?: string
+  /** what the state does not show: a replaced value, or an undone value that some node still runs */
+  readonly note?: string
   /** ISO 8601, UTC */
   readonly finishedAt?: string
   /** the change message */
@@ -1078,6 +1086,11 @@ export interface PolicyVerdict {
   }>
 }
 
+export interface Preview {
+  readonly dryRun: boolean
+  readonly diff: Diff
+}
+
 export interface Problem {
   /** the page that documents the code */
   readonly type: string
@@ -1218,6 +1231,8 @@ export interface Revision {
     readonly version: number
     /** SHA-256 */
     readonly digest: string
+    /** later versions whose changes the group received ahead of others */
+    readonly plus?: ReadonlyArray<number>
   } }
   readonly outcome?: string
   readonly kind?: string
@@ -3045,12 +3060,14 @@ export interface PostApplyParameters {
   /** SHA-256 */
   readonly plan?: string | undefined
   readonly onFailure?: "keep" | "rollback-all" | undefined
-  /** abort the current rollout instead of waiting for it */
+  /** abort the current rollout instead of waiting for it, even if it changes other keys */
   readonly supersede?: boolean | undefined
   /** also delete the ConfigSets at or below this path that the manifests do not declare */
   readonly prune?: string | undefined
   /** prune even if more than half of these ConfigSets are deleted */
   readonly forcePrune?: boolean | undefined
+  /** skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group */
+  readonly urgent?: boolean | undefined
   readonly body: Manifest | ReadonlyArray<Manifest> | string | ManifestSources
 }
 
@@ -3166,6 +3183,16 @@ export interface GetJobsIdPlanParameters {
   readonly id: string
 }
 
+export interface PostJobsIdUndoParameters {
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
+  readonly index?: string | undefined
+  /** perform a linearizable read */
+  readonly fresh?: boolean | undefined
+  /** change nothing, and return the effective change in each group */
+  readonly dryRun?: boolean | undefined
+  readonly id: string
+}
+
 export interface PostJobsIdCancelParameters {
   /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
@@ -3231,10 +3258,14 @@ export interface PatchConfigPathListParameters {
   readonly index?: string | undefined
   /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** abort the current rollout instead of waiting for it */
+  /** abort the current rollout instead of waiting for it, even if it changes other keys */
   readonly supersede?: boolean | undefined
   /** the base version for the change, if groups run different versions */
   readonly from?: number | undefined
+  /** skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group */
+  readonly urgent?: boolean | undefined
+  /** change nothing, and return the effective change in each group */
+  readonly dryRun?: boolean | undefined
   /** the ConfigSet path. Slashes do not need to be encoded */
   readonly path: string
   readonly body: PatchConfigPathListBody
@@ -3247,6 +3278,8 @@ export interface DeleteConfigPathListParameters {
   readonly fresh?: boolean | undefined
   /** delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources */
   readonly force?: boolean | undefined
+  /** skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group */
+  readonly urgent?: boolean | undefined
   /** the ConfigSet path. Slashes do not need to be encoded */
   readonly path: string
 }
@@ -3272,10 +3305,12 @@ export interface PutConfigPathKeyParameters {
   readonly index?: string | undefined
   /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** abort the current rollout instead of waiting for it */
+  /** abort the current rollout instead of waiting for it, even if it changes other keys */
   readonly supersede?: boolean | undefined
   /** the base version for the change, if groups run different versions */
   readonly from?: number | undefined
+  /** skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group */
+  readonly urgent?: boolean | undefined
   /** the ConfigSet path. Slashes do not need to be encoded */
   readonly path: string
   readonly key: string
@@ -3287,10 +3322,12 @@ export interface DeleteConfigPathKeyParameters {
   readonly index?: string | undefined
   /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** abort the current rollout instead of waiting for it */
+  /** abort the current rollout instead of waiting for it, even if it changes other keys */
   readonly supersede?: boolean | undefined
   /** the base version for the change, if groups run different versions */
   readonly from?: number | undefined
+  /** skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group */
+  readonly urgent?: boolean | undefined
   /** the ConfigSet path. Slashes do not need to be encoded */
   readonly path: string
   readonly key: string
@@ -3940,6 +3977,8 @@ export interface PostRequestsIdPublishParameters {
   readonly index?: string | undefined
   /** perform a linearizable read */
   readonly fresh?: boolean | undefined
+  /** skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group */
+  readonly urgent?: boolean | undefined
   readonly id: string
   readonly body?: PostRequestsIdPublishBody
 }
@@ -4791,6 +4830,8 @@ export interface PostAdminRollbackParameters {
   readonly index?: string | undefined
   /** perform a linearizable read */
   readonly fresh?: boolean | undefined
+  /** change nothing, and return the effective change in each group */
+  readonly dryRun?: boolean | undefined
   readonly body: PostAdminRollbackBody
 }
 
@@ -4831,6 +4872,8 @@ export interface Operations {
   /** `GET /api/v1/search`: Search names, keys, values, users and jobs. Values that are sealed or look like secrets are excluded */
   getSearch(parameters?: GetSearchParameters, options?: CallOptions): Promise<GetSearchAnswer>
   /** `POST /api/v1/apply`: Apply manifests atomically. With `dryRun`, only report the result */
+  postApply(parameters: PostApplyParameters & { readonly dryRun?: false | undefined }, options?: WriteOptions): Promise<Job>
+  /** `POST /api/v1/apply`: Apply manifests atomically. With `dryRun`, only report the result */
   postApply(parameters: PostApplyParameters, options?: WriteOptions): Promise<Job | PostApplyAnswer>
   /** `GET /api/v1/fleet/diff`: Preview a takeover: compare the revisions on the nodes with restored or copied data */
   getFleetDiff(parameters?: GetFleetDiffParameters, options?: CallOptions): Promise<GetFleetDiffAnswer>
@@ -4854,6 +4897,10 @@ export interface Operations {
   getJobsId(parameters: GetJobsIdParameters, options?: CallOptions): Promise<Job>
   /** `GET /api/v1/jobs/{id}/plan`: Get the plan of a job */
   getJobsIdPlan(parameters: GetJobsIdPlanParameters, options?: CallOptions): Promise<Plan>
+  /** `POST /api/v1/jobs/{id}/undo`: Undo the values of a job at once, in its ConfigSets and on every node. Fails with 409 if a later job changed one of its keys */
+  postJobsIdUndo(parameters: PostJobsIdUndoParameters & { readonly dryRun?: false | undefined }, options?: WriteOptions): Promise<Job>
+  /** `POST /api/v1/jobs/{id}/undo`: Undo the values of a job at once, in its ConfigSets and on every node. Fails with 409 if a later job changed one of its keys */
+  postJobsIdUndo(parameters: PostJobsIdUndoParameters, options?: WriteOptions): Promise<Job | Preview>
   /** `POST /api/v1/jobs/{id}/cancel`: Cancel a queued job. The mode abort-and-observe also aborts a running job and rolls back its uncommitted changes */
   postJobsIdCancel(parameters: PostJobsIdCancelParameters, options?: WriteOptions): Promise<Job>
   /** `POST /api/v1/jobs/{id}/retry`: Retry a paused or failed job */
@@ -4865,7 +4912,9 @@ export interface Operations {
   /** `GET /api/v1/config/{path}/`: Get the head version of a ConfigSet. With `recursive`, list the ConfigSets at and below the path */
   getConfigPathList(parameters: GetConfigPathListParameters, options?: CallOptions): Promise<Path | ConfigSetPage>
   /** `PATCH /api/v1/config/{path}/`: Set and remove several keys of a ConfigSet in one job. `If-Match` takes the ConfigSet version */
-  patchConfigPathList(parameters: PatchConfigPathListParameters, options?: VersionedWriteOptions): Promise<Job>
+  patchConfigPathList(parameters: PatchConfigPathListParameters & { readonly dryRun?: false | undefined }, options?: VersionedWriteOptions): Promise<Job>
+  /** `PATCH /api/v1/config/{path}/`: Set and remove several keys of a ConfigSet in one job. `If-Match` takes the ConfigSet version */
+  patchConfigPathList(parameters: PatchConfigPathListParameters, options?: VersionedWriteOptions): Promise<Job | Preview>
   /** `DELETE /api/v1/config/{path}/`: Delete a ConfigSet that no group uses */
   deleteConfigPathList(parameters: DeleteConfigPathListParameters, options?: VersionedWriteOptions): Promise<Job>
   /** `GET /api/v1/config/{path}/{key}`: Get one key from the head version, or from `version` */
@@ -5175,7 +5224,9 @@ export interface Operations {
   /** `GET /api/v1/admin/status`: Get the cluster health and the current leader */
   getAdminStatus(parameters?: GetAdminStatusParameters, options?: CallOptions): Promise<GetAdminStatusAnswer>
   /** `POST /api/v1/admin/rollback`: Restore an earlier version of a ConfigSet as a new version, and roll it out */
-  postAdminRollback(parameters: PostAdminRollbackParameters, options?: WriteOptions): Promise<Job>
+  postAdminRollback(parameters: PostAdminRollbackParameters & { readonly dryRun?: false | undefined }, options?: VersionedWriteOptions): Promise<Job>
+  /** `POST /api/v1/admin/rollback`: Restore an earlier version of a ConfigSet as a new version, and roll it out */
+  postAdminRollback(parameters: PostAdminRollbackParameters, options?: VersionedWriteOptions): Promise<Job | Preview>
   /** `GET /api/v1/admin/audit/{namespace}`: List changes at and below a path, with their authors and old and new values, newest first */
   getAdminAuditNamespace(parameters: GetAdminAuditNamespaceParameters, options?: CallOptions): Promise<GetAdminAuditNamespaceAnswer>
   /** `GET /docs/reference/errors/{page}`: Get the documentation of an error code */
@@ -5248,6 +5299,7 @@ export const ROUTES: Readonly<Record<keyof Operations | keyof Streams, Route>> =
   getJobs: {"method":"GET","path":"/api/v1/jobs","takesIndex":true},
   getJobsId: {"method":"GET","path":"/api/v1/jobs/{id}","takesIndex":true},
   getJobsIdPlan: {"method":"GET","path":"/api/v1/jobs/{id}/plan","takesIndex":true},
+  postJobsIdUndo: {"method":"POST","path":"/api/v1/jobs/{id}/undo"},
   postJobsIdCancel: {"method":"POST","path":"/api/v1/jobs/{id}/cancel"},
   postJobsIdRetry: {"method":"POST","path":"/api/v1/jobs/{id}/retry"},
   getConfig: {"method":"GET","path":"/api/v1/config","takesIndex":true},

@@ -70,7 +70,7 @@ export interface Client extends Operations {
   /** Calls `postApply` without a dry run, so it always returns a job. */
   apply(
     manifests: ApplyParameters['body'],
-    options?: WriteOptions & Pick<ApplyParameters, 'plan' | 'onFailure' | 'supersede'>,
+    options?: WriteOptions & Pick<ApplyParameters, 'plan' | 'onFailure' | 'supersede' | 'urgent'>,
   ): Promise<Job>
   /**
    * Returns the job after it succeeds, including the rollouts of its deployments' outputs. Throws

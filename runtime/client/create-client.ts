@@ -2,7 +2,7 @@ import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Page } from '../core/contract/views.ts'
 import type { Clock } from '../lib/ports/clock.ts'
 import type { Random } from '../lib/ports/random.ts'
-import { type Event, type Job, type Operations, type Reset, ROUTES } from './api.generated.ts'
+import { type Event, type Operations, type Reset, ROUTES } from './api.generated.ts'
 import { requestOf, callRoute, type Parameters } from './call-route.ts'
 import { ClientError, toClientError } from './client-error.ts'
 import type { Client, ClientOptions, EventOptions, EventOrGap, Gap, StreamMessage } from './client.ts'
@@ -42,8 +42,8 @@ export function createClientOn(clock: Clock, random: Random, options: ClientOpti
   const api = Object.fromEntries(methods) as Operations
   return {
     ...api,
-    apply: (body, { plan, onFailure, supersede, ...write } = {}) =>
-      api.postApply({ body, plan, onFailure, supersede }, write) as Promise<Job>,
+    apply: (body, { plan, onFailure, supersede, urgent, ...write } = {}) =>
+      api.postApply({ body, plan, onFailure, supersede, urgent }, write),
     waitForJob: (job, wait) => waitForJob(api, clock, typeof job === 'string' ? job : job.id, wait),
     list: (name, ...[parameters, call]) =>
       itemsOf(requester, ROUTES[name], { ...parameters } as Parameters, call),

@@ -55,7 +55,7 @@ export function renderClient(openApi: string): string {
     "import type { CallOptions, Route, VersionedWriteOptions, WriteOptions } from './route.ts'",
     ...Object.entries(components.schemas).map(([name, schema]) => declaration(name, schema)),
     ...operations.map(one => `export interface ${parametersName(one)} ${renderMembers(parametersOf(one))}`),
-    `export interface Operations ${block(calls.map(signature))}`,
+    `export interface Operations ${block(calls.flatMap(signatures))}`,
     `export interface Lists ${block(operations.flatMap(one => listEntry(one, components.schemas)))}`,
     `export interface Streams ${block(streams.map(one => `${one.operationId}: ${parametersName(one)}`))}`,
     `export const ROUTES: Readonly<Record<keyof Operations | keyof Streams, Route>> = ${block(
@@ -92,20 +92,24 @@ function parametersOf({ operationId, parameters = [], requestBody }: Operation):
   return members
 }
 
-function signature(operation: Operation): string {
+/** A write that can also be a dry run gets an overload, so that a real write has the type `Job`. */
+function signatures(operation: Operation): string[] {
   const { operationId, method, path, summary } = operation
   const optional = parametersOf(operation).some(({ isRequired }) => isRequired) ? '' : '?'
   const write = has(operation, 'If-Match') ? 'VersionedWriteOptions' : 'WriteOptions'
   const options = method === 'GET' ? 'CallOptions' : write
-  const answer = union(
-    responsesOf(operation).flatMap(([, content]) => {
-      if (content === undefined) return 'void'
-      const schema = content[JSON_TYPE]?.schema
-      return schema === undefined ? 'string' : (schema.anyOf ?? [schema]).map(renderType)
-    }),
-  )
-  const head = `${operationId}(parameters${optional}: ${parametersName(operation)}, options?: ${options})`
-  return `${comment(`\`${method} ${path}\`: ${summary}`)}${head}: Promise<${answer}>`
+  const answers = responsesOf(operation).flatMap(([, content]) => {
+    if (content === undefined) return 'void'
+    const schema = content[JSON_TYPE]?.schema
+    return schema === undefined ? 'string' : (schema.anyOf ?? [schema]).map(renderType)
+  })
+  const signature = (only: string, answer: string): string => {
+    const head = `${operationId}(parameters${optional}: ${parametersName(operation)}${only}, options?: ${options})`
+    return `${comment(`\`${method} ${path}\`: ${summary}`)}${head}: Promise<${answer}>`
+  }
+  const general = signature('', union(answers))
+  if (!has(operation, 'dryRun') || !answers.includes('Job')) return [general]
+  return [signature(' & { readonly dryRun?: false | undefined }', 'Job'), general]
 }
 
 /** Returns the success responses, and other statuses whose JSON body is not a problem document. */

@@ -109,15 +109,16 @@ export function redactJob(current: Reader, job: JobView): JobView {
   }
 }
 
-/** The reason of a job quotes all of its groups, so it needs read access to each of them. */
-function redactOutcome(reader: Reader, job: Pick<JobView, 'reason' | 'groups'>, readsJob: boolean) {
+/** The reason and the note of a job quote all of its groups, so they need read access to each of them. */
+function redactOutcome(reader: Reader, job: Pick<JobView, 'reason' | 'note' | 'groups'>, readsJob: boolean) {
   const isOpen = ({ group, undone, revision }: JobView['groups'][number]): boolean =>
     reader.reads(rolloutAddress(group, undone ?? revision ?? 0))
   const groups = job.groups
     .filter(({ group }) => reader.sees(groupAddress(group)))
     .map(one => (readsJob && isOpen(one) ? one : withheld(one, 'reason')))
-  if (job.reason === undefined) return { groups }
-  return { groups, reason: readsJob && job.groups.every(isOpen) ? job.reason : WITHHELD }
+  const { reason, note } = job
+  const texts = { ...(reason !== undefined && { reason }), ...(note !== undefined && { note }) }
+  return { groups, ...(readsJob && job.groups.every(isOpen) ? texts : withheld(texts, 'reason', 'note')) }
 }
 
 export function redactVersion(current: Reader, version: HistoryView): HistoryView {

@@ -1,11 +1,12 @@
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { hasEnded } from '../../core/contract/job-end.ts'
-import type { JobView } from '../../core/contract/views.ts'
+import type { DiffView, JobView } from '../../core/contract/views.ts'
 import { PREFER_WAIT_SECONDS_MAX } from '../../core/contract/rest-terms.ts'
 import type { ApiContext } from './api-context.ts'
 import { readerOf } from './consistency.ts'
 import { sendProblem } from './error-handler.ts'
+import { shownDiff } from './guard-reads.ts'
 import { redactJob } from './redact.ts'
 
 /**
@@ -34,6 +35,11 @@ export async function respondWithJob(
     `job ${job.id} did not succeed (${job.state}): ${why}`,
   )
   return sendProblem(failed, request, reply, job)
+}
+
+/** Returns the body for a write with `dryRun`: the part of its diff that the caller may see. */
+export function previewResponse(context: ApiContext, request: FastifyRequest, diff: DiffView): object {
+  return { dryRun: true, diff: shownDiff(context.control, readerOf(context, request), diff) }
 }
 
 /** A closing server responds immediately. The job is durable, so the caller can query another central. */

@@ -4571,7 +4571,10 @@ type Job struct {
 
 	// NeedsPerson true if the job continues only after a resume, a promote or a thaw
 	NeedsPerson *bool `json:"needsPerson,omitempty"`
-	Plan        struct {
+
+	// Note what the state does not show: a replaced value, or an undone value that some node still runs
+	Note *string `json:"note,omitempty"`
+	Plan struct {
 		// Digest SHA-256
 		Digest *string `json:"digest"`
 		Steps  []struct {
@@ -4606,7 +4609,16 @@ type Job struct {
 	SupersededBy *string `json:"supersededBy,omitempty"`
 
 	// TraceID W3C trace id
-	TraceID  *string  `json:"traceId,omitempty"`
+	TraceID *string `json:"traceId,omitempty"`
+
+	// Undoes the ID of the job that this one undoes
+	Undoes *string `json:"undoes,omitempty"`
+
+	// UndoneBy the ID of the job that undoes this one
+	UndoneBy *string `json:"undoneBy,omitempty"`
+
+	// Urgent true if the job passes order, soak, windows and waves
+	Urgent   *bool    `json:"urgent,omitempty"`
 	Warnings []string `json:"warnings,omitempty"`
 }
 
@@ -6099,6 +6111,12 @@ type PostValidateDependenciesBody struct {
 // PostValidateDependenciesBodyDeploymentsUpgrade defines model for PostValidateDependenciesBody.Deployments.Upgrade.
 type PostValidateDependenciesBodyDeploymentsUpgrade string
 
+// Preview defines model for Preview.
+type Preview struct {
+	Diff   Diff `json:"diff"`
+	DryRun bool `json:"dryRun"`
+}
+
 // Problem defines model for Problem.
 type Problem struct {
 	// Code KONOR_AREA_WHAT
@@ -6340,8 +6358,11 @@ type Revision struct {
 	Outcome *string `json:"outcome,omitempty"`
 	Pins    map[string]struct {
 		// Digest SHA-256
-		Digest  string `json:"digest"`
-		Version int64  `json:"version"`
+		Digest string `json:"digest"`
+
+		// Plus later versions whose changes the group received ahead of others
+		Plus    []int64 `json:"plus,omitempty"`
+		Version int64   `json:"version"`
 	} `json:"pins"`
 
 	// Reason why the revision was rolled back
@@ -6963,6 +6984,12 @@ type PostAdminRollbackParams struct {
 
 	// KonorMessageBody The further lines of the reason, percent-encoded.
 	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
+
+	// IfMatch The expected `ETag`, such as `"7"`. The response is 412 if it does not match.
+	IfMatch *string `json:"If-Match,omitempty"`
+
+	// IfNoneMatch `*` requires that the resource does not exist yet.
+	IfNoneMatch *string `json:"If-None-Match,omitempty"`
 }
 
 // GetAdminStatusParams defines parameters for GetAdminStatus.
@@ -7092,7 +7119,7 @@ type PostApplyParams struct {
 	Plan      *string                   `form:"plan,omitempty" json:"plan,omitempty"`
 	OnFailure *PostApplyParamsOnFailure `form:"onFailure,omitempty" json:"onFailure,omitempty"`
 
-	// Supersede abort the current rollout instead of waiting for it
+	// Supersede abort the current rollout instead of waiting for it, even if it changes other keys
 	Supersede *bool `form:"supersede,omitempty" json:"supersede,omitempty"`
 
 	// Prune also delete the ConfigSets at or below this path that the manifests do not declare
@@ -7100,6 +7127,9 @@ type PostApplyParams struct {
 
 	// ForcePrune prune even if more than half of these ConfigSets are deleted
 	ForcePrune *bool `form:"forcePrune,omitempty" json:"forcePrune,omitempty"`
+
+	// Urgent skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group
+	Urgent *bool `form:"urgent,omitempty" json:"urgent,omitempty"`
 
 	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
@@ -7563,6 +7593,9 @@ type DeleteConfigPathListParams struct {
 	// Force delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources
 	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
+	// Urgent skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group
+	Urgent *bool `form:"urgent,omitempty" json:"urgent,omitempty"`
+
 	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
@@ -7621,11 +7654,14 @@ type PatchConfigPathListParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Supersede abort the current rollout instead of waiting for it
+	// Supersede abort the current rollout instead of waiting for it, even if it changes other keys
 	Supersede *bool `form:"supersede,omitempty" json:"supersede,omitempty"`
 
 	// From the base version for the change, if groups run different versions
 	From *int64 `form:"from,omitempty" json:"from,omitempty"`
+
+	// Urgent skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group
+	Urgent *bool `form:"urgent,omitempty" json:"urgent,omitempty"`
 
 	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
@@ -7654,11 +7690,14 @@ type DeleteConfigPathKeyParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Supersede abort the current rollout instead of waiting for it
+	// Supersede abort the current rollout instead of waiting for it, even if it changes other keys
 	Supersede *bool `form:"supersede,omitempty" json:"supersede,omitempty"`
 
 	// From the base version for the change, if groups run different versions
 	From *int64 `form:"from,omitempty" json:"from,omitempty"`
+
+	// Urgent skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group
+	Urgent *bool `form:"urgent,omitempty" json:"urgent,omitempty"`
 
 	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
@@ -7708,11 +7747,14 @@ type PutConfigPathKeyParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Supersede abort the current rollout instead of waiting for it
+	// Supersede abort the current rollout instead of waiting for it, even if it changes other keys
 	Supersede *bool `form:"supersede,omitempty" json:"supersede,omitempty"`
 
 	// From the base version for the change, if groups run different versions
 	From *int64 `form:"from,omitempty" json:"from,omitempty"`
+
+	// Urgent skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group
+	Urgent *bool `form:"urgent,omitempty" json:"urgent,omitempty"`
 
 	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
@@ -8675,6 +8717,35 @@ type PostJobsIDRetryParams struct {
 	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
+// PostJobsIDUndoParams defines parameters for PostJobsIDUndo.
+type PostJobsIDUndoParams struct {
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
+	Index *string `form:"index,omitempty" json:"index,omitempty"`
+
+	// Fresh perform a linearizable read
+	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+
+	// DryRun change nothing, and return the effective change in each group
+	DryRun *bool `form:"dryRun,omitempty" json:"dryRun,omitempty"`
+
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	Prefer *string `json:"Prefer,omitempty"`
+
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
+	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
+
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
+	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
+}
+
+// PostJobsIDUndo200JSONResponseBody defines the 200 response body for PostJobsIDUndo for application/json ContentType.
+type PostJobsIDUndo200JSONResponseBody struct {
+	union json.RawMessage
+}
+
 // GetKeysParams defines parameters for GetKeys.
 type GetKeysParams struct {
 	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
@@ -9424,6 +9495,9 @@ type PostRequestsIDPublishParams struct {
 
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+
+	// Urgent skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group
+	Urgent *bool `form:"urgent,omitempty" json:"urgent,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
@@ -11167,6 +11241,68 @@ func (t *PostGitopsSync200JSONResponseBody) UnmarshalJSON(b []byte) error {
 	return err
 }
 
+// AsJob returns the union data inside the PostJobsIDUndo200JSONResponseBody as a Job
+func (t PostJobsIDUndo200JSONResponseBody) AsJob() (Job, error) {
+	var body Job
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromJob overwrites any union data inside the PostJobsIDUndo200JSONResponseBody as the provided Job
+func (t *PostJobsIDUndo200JSONResponseBody) FromJob(v Job) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeJob performs a merge with any union data inside the PostJobsIDUndo200JSONResponseBody, using the provided Job
+func (t *PostJobsIDUndo200JSONResponseBody) MergeJob(v Job) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsPreview returns the union data inside the PostJobsIDUndo200JSONResponseBody as a Preview
+func (t PostJobsIDUndo200JSONResponseBody) AsPreview() (Preview, error) {
+	var body Preview
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromPreview overwrites any union data inside the PostJobsIDUndo200JSONResponseBody as the provided Preview
+func (t *PostJobsIDUndo200JSONResponseBody) FromPreview(v Preview) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergePreview performs a merge with any union data inside the PostJobsIDUndo200JSONResponseBody, using the provided Preview
+func (t *PostJobsIDUndo200JSONResponseBody) MergePreview(v Preview) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+func (t PostJobsIDUndo200JSONResponseBody) MarshalJSON() ([]byte, error) {
+	b, err := t.union.MarshalJSON()
+	return b, err
+}
+
+func (t *PostJobsIDUndo200JSONResponseBody) UnmarshalJSON(b []byte) error {
+	err := t.union.UnmarshalJSON(b)
+	return err
+}
+
 // AsManifest returns the union data inside the PostPlanJSONBody as a Manifest
 func (t PostPlanJSONBody) AsManifest() (Manifest, error) {
 	var body Manifest
@@ -12112,6 +12248,11 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /api/v1/jobs/{id}/retry (the `PostJobsIDRetry` operationId).
 	PostJobsIDRetry(ctx context.Context, id string, params *PostJobsIDRetryParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PostJobsIDUndo Undo the values of a job at once, in its ConfigSets and on every node. Fails with 409 if a later job changed one of its keys
+	//
+	// Corresponds with POST /api/v1/jobs/{id}/undo (the `PostJobsIDUndo` operationId).
+	PostJobsIDUndo(ctx context.Context, id string, params *PostJobsIDUndoParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetKeys List API keys, without their secrets
 	//
@@ -14764,6 +14905,21 @@ func (c *Client) PostJobsIDRetry(ctx context.Context, id string, params *PostJob
 	return c.Client.Do(req)
 }
 
+// PostJobsIDUndo Undo the values of a job at once, in its ConfigSets and on every node. Fails with 409 if a later job changed one of its keys
+//
+// Corresponds with POST /api/v1/jobs/{id}/undo (the `PostJobsIDUndo` operationId).
+func (c *Client) PostJobsIDUndo(ctx context.Context, id string, params *PostJobsIDUndoParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPostJobsIDUndoRequest(c.Server, id, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // GetKeys List API keys, without their secrets
 //
 // Corresponds with GET /api/v1/keys (the `GetKeys` operationId).
@@ -17056,6 +17212,28 @@ func NewPostAdminRollbackRequestWithBody(server string, params *PostAdminRollbac
 			req.Header.Set("Konor-Message-Body", headerParam3)
 		}
 
+		if params.IfMatch != nil {
+			var headerParam4 string
+
+			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam4)
+		}
+
+		if params.IfNoneMatch != nil {
+			var headerParam5 string
+
+			headerParam5, err = runtime.StyleParamWithOptions("simple", false, "If-None-Match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-None-Match", headerParam5)
+		}
+
 	}
 
 	return req, nil
@@ -17866,6 +18044,18 @@ func NewPostApplyRequestWithBody(server string, params *PostApplyParams, content
 		if params.ForcePrune != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "forcePrune", *params.ForcePrune, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Urgent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "urgent", *params.Urgent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -20793,6 +20983,18 @@ func NewDeleteConfigPathListRequest(server string, path string, params *DeleteCo
 
 		}
 
+		if params.Urgent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "urgent", *params.Urgent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -21131,6 +21333,18 @@ func NewPatchConfigPathListRequestWithBody(server string, path string, params *P
 
 		}
 
+		if params.Urgent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "urgent", *params.Urgent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -21298,6 +21512,18 @@ func NewDeleteConfigPathKeyRequest(server string, path string, key string, param
 		if params.From != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "from", *params.From, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Urgent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "urgent", *params.Urgent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -21614,6 +21840,18 @@ func NewPutConfigPathKeyRequestWithBody(server string, path string, key string, 
 		if params.From != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "from", *params.From, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Urgent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "urgent", *params.Urgent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -27508,6 +27746,139 @@ func NewPostJobsIDRetryRequest(server string, id string, params *PostJobsIDRetry
 	return req, nil
 }
 
+// NewPostJobsIDUndoRequest constructs an http.Request for the PostJobsIDUndo method
+func NewPostJobsIDUndoRequest(server string, id string, params *PostJobsIDUndoParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = pathSegment("simple", false, "id", id, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/api/v1/jobs/" + pathParam0 + "/undo"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Fresh != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.DryRun != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "dryRun", *params.DryRun, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		if params.Prefer != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Prefer", *params.Prefer, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Prefer", headerParam0)
+		}
+
+		if params.IdempotencyKey != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", *params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Idempotency-Key", headerParam1)
+		}
+
+		if params.KonorMessage != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message", *params.KonorMessage, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message", headerParam2)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam3 string
+
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam3)
+		}
+
+	}
+
+	return req, nil
+}
+
 // NewGetKeysRequest constructs an http.Request for the GetKeys method
 func NewGetKeysRequest(server string, params *GetKeysParams) (*http.Request, error) {
 	var err error
@@ -32207,6 +32578,18 @@ func NewPostRequestsIDPublishRequestWithBody(server string, id string, params *P
 		if params.Fresh != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Urgent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "urgent", *params.Urgent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -37414,6 +37797,13 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /api/v1/jobs/{id}/retry (the `PostJobsIDRetry` operationId).
 	PostJobsIDRetryWithResponse(ctx context.Context, id string, params *PostJobsIDRetryParams, reqEditors ...RequestEditorFn) (*PostJobsIDRetryResponse, error)
+
+	// PostJobsIDUndoWithResponse Undo the values of a job at once, in its ConfigSets and on every node. Fails with 409 if a later job changed one of its keys
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /api/v1/jobs/{id}/undo (the `PostJobsIDUndo` operationId).
+	PostJobsIDUndoWithResponse(ctx context.Context, id string, params *PostJobsIDUndoParams, reqEditors ...RequestEditorFn) (*PostJobsIDUndoResponse, error)
 
 	// GetKeysWithResponse List API keys, without their secrets
 	//
@@ -42695,6 +43085,70 @@ func (r PostJobsIDRetryResponse) Status() string {
 
 // StatusCode returns HTTPResponse.StatusCode
 func (r PostJobsIDRetryResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// PostJobsIDUndoResponse200Headers the declared response headers of an HTTP 200 response for PostJobsIDUndo
+type PostJobsIDUndoResponse200Headers struct {
+	KonorIndex        *string
+	Location          *string
+	PreferenceApplied *string
+}
+
+// PostJobsIDUndoResponse202Headers the declared response headers of an HTTP 202 response for PostJobsIDUndo
+type PostJobsIDUndoResponse202Headers struct {
+	KonorIndex        *string
+	Location          *string
+	PreferenceApplied *string
+}
+
+// PostJobsIDUndoResponse422Headers the declared response headers of an HTTP 422 response for PostJobsIDUndo
+type PostJobsIDUndoResponse422Headers struct {
+	KonorIndex        *string
+	Location          *string
+	PreferenceApplied *string
+}
+
+// PostJobsIDUndoResponseDefaultHeaders the declared response headers of an HTTP default response for PostJobsIDUndo
+type PostJobsIDUndoResponseDefaultHeaders struct {
+	KonorIndex *string
+	RetryAfter *string
+}
+
+type PostJobsIDUndoResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *PostJobsIDUndo200JSONResponseBody
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Job
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Problem
+	// ApplicationProblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationProblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *PostJobsIDUndoResponse200Headers
+	// Headers202 the parsed response headers for an HTTP 202 response
+	Headers202 *PostJobsIDUndoResponse202Headers
+	// Headers422 the parsed response headers for an HTTP 422 response
+	Headers422 *PostJobsIDUndoResponse422Headers
+	// HeadersDefault the parsed response headers for an HTTP default response
+	HeadersDefault *PostJobsIDUndoResponseDefaultHeaders
+}
+
+// Status returns HTTPResponse.Status
+func (r PostJobsIDUndoResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PostJobsIDUndoResponse) StatusCode() int {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.StatusCode
 	}
@@ -48053,6 +48507,19 @@ func (c *ClientWithResponses) PostJobsIDRetryWithResponse(ctx context.Context, i
 		return nil, err
 	}
 	return ParsePostJobsIDRetryResponse(rsp)
+}
+
+// PostJobsIDUndoWithResponse Undo the values of a job at once, in its ConfigSets and on every node. Fails with 409 if a later job changed one of its keys
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /api/v1/jobs/{id}/undo (the `PostJobsIDUndo` operationId).
+func (c *ClientWithResponses) PostJobsIDUndoWithResponse(ctx context.Context, id string, params *PostJobsIDUndoParams, reqEditors ...RequestEditorFn) (*PostJobsIDUndoResponse, error) {
+	rsp, err := c.PostJobsIDUndo(ctx, id, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePostJobsIDUndoResponse(rsp)
 }
 
 // GetKeysWithResponse List API keys, without their secrets
@@ -57659,6 +58126,145 @@ func ParsePostJobsIDRetryResponse(rsp *http.Response) (*PostJobsIDRetryResponse,
 		response.Headers422 = &headers
 	case true:
 		var headers PostJobsIDRetryResponseDefaultHeaders
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParsePostJobsIDUndoResponse parses an HTTP response from a PostJobsIDUndoWithResponse call
+func ParsePostJobsIDUndoResponse(rsp *http.Response) (*PostJobsIDUndoResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PostJobsIDUndoResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest PostJobsIDUndo200JSONResponseBody
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Job
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers PostJobsIDUndoResponse200Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Location"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.Location = &value
+		}
+		if values := rsp.Header.Values("Preference-Applied"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Preference-Applied", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.PreferenceApplied = &value
+		}
+		response.Headers200 = &headers
+	case rsp.StatusCode == 202:
+		var headers PostJobsIDUndoResponse202Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Location"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.Location = &value
+		}
+		if values := rsp.Header.Values("Preference-Applied"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Preference-Applied", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.PreferenceApplied = &value
+		}
+		response.Headers202 = &headers
+	case rsp.StatusCode == 422:
+		var headers PostJobsIDUndoResponse422Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Location"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.Location = &value
+		}
+		if values := rsp.Header.Values("Preference-Applied"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Preference-Applied", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.PreferenceApplied = &value
+		}
+		response.Headers422 = &headers
+	case true:
+		var headers PostJobsIDUndoResponseDefaultHeaders
 		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {

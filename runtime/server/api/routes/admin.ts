@@ -17,19 +17,19 @@ import {
   time,
 } from '../../../core/manifest/json-schema.ts'
 import { pathSchema } from '../../../core/manifest/schemas.ts'
-import { respondWithJob } from '../respond-with-job.ts'
 import type { ApiContext } from '../api-context.ts'
 import { guardedAudit } from '../guard-audit.ts'
-import { callerOf } from '../authenticate.ts'
 import { assertConfigPath } from '../parse-request.ts'
 import { pageRequest, sealPage, seqIn } from '../cursor.ts'
 import { requirePathAccess, guardReads } from '../guard-reads.ts'
 import { readerOf } from '../consistency.ts'
-import { jobResponses, pageQuery, addRoute } from '../schemas/route-schema.ts'
+import { requiredVersion } from '../representations.ts'
+import { dryRunQuery, jobOrPreviewResponses, pageQuery, query, addRoute } from '../schemas/route-schema.ts'
 import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { Entries } from '../../../core/manifest/manifest-document.ts'
 import { diffEntries, layerEntries } from '../../../core/planner/resolve-bundle.ts'
 import { centralsOf } from './cluster.ts'
+import { changeOrPreview } from './config.ts'
 
 /** The rest of such a URL is one path, including slashes. */
 export const ADMIN_AUDIT = '/api/v1/admin/audit/'
@@ -82,11 +82,11 @@ function statusRoute(app: FastifyInstance, context: ApiContext): void {
 }
 
 function rollbackRoute(app: FastifyInstance, context: ApiContext): void {
-  const { control } = context
   addRoute(app, 'POST', '/api/v1/admin/rollback', {
     access: 'filtered-command',
     tag,
     summary: 'Restore an earlier version of a ConfigSet as a new version, and roll it out',
+    query: query(dryRunQuery),
     body: closed(
       { namespace: { ...pathSchema, description: 'the path of the ConfigSet' } },
       {
@@ -97,13 +97,16 @@ function rollbackRoute(app: FastifyInstance, context: ApiContext): void {
         },
       },
     ),
-    answers: jobResponses,
+    answers: jobOrPreviewResponses,
+    config: { isVersioned: true },
     async handler(request, reply) {
       const { namespace: path, version: from } = request.body
       requirePathAccess(readerOf(context, request), path)
       const version = from === undefined ? {} : { from }
-      const change = { path, set: {}, remove: [], ...version, isRollback: true } as const
-      return respondWithJob(context, request, reply, await control.changeEntries(change, callerOf(request)))
+      const head = requiredVersion(request.headers)
+      const ifMatch = head === undefined ? {} : { ifMatch: { version: head } }
+      const change = { path, set: {}, remove: [], ...version, ...ifMatch, isRollback: true } as const
+      return changeOrPreview(context, request, reply, change, request.query.dryRun)
     },
   })
 }

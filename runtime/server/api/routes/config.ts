@@ -2,7 +2,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
 import type { EntryChange } from '../../../core/contract/writes.ts'
-import { respondWithJob } from '../respond-with-job.ts'
+import { previewResponse, respondWithJob } from '../respond-with-job.ts'
 import type { ApiContext } from '../api-context.ts'
 import { allRoutesHave } from '../route-facts.ts'
 import { callerOf } from '../authenticate.ts'
@@ -11,7 +11,17 @@ import { type PageQuery, pageRequest, sealCursor, sealPage } from '../cursor.ts'
 import { requiredVersion, JSON_TYPE, RAW_TYPE, sendConfiguration, YAML_TYPE } from '../representations.ts'
 import { atQuery, readsAt } from '../consistency.ts'
 import { pageOf } from '../schemas/components.ts'
-import { forceQuery, jobResponses, pageQuery, query, addRoute } from '../schemas/route-schema.ts'
+import {
+  dryRunQuery,
+  forceQuery,
+  jobOrPreviewResponses,
+  jobResponses,
+  supersedeQuery,
+  urgentQuery,
+  pageQuery,
+  query,
+  addRoute,
+} from '../schemas/route-schema.ts'
 import { MANIFEST_BYTES_MAX } from '../../../core/manifest/manifest-bounds.ts'
 import {
   anyValue,
@@ -33,15 +43,7 @@ interface OfKey {
 const tag = 'config'
 const pathParams = { path: text('the ConfigSet path. Slashes do not need to be encoded') }
 const keyParams = { ...pathParams, key: text() }
-interface FromQuery {
-  readonly from?: number
-  readonly supersede?: boolean
-}
-
-const fromQuery = {
-  supersede: { ...boolean, description: 'abort the current rollout instead of waiting for it' },
-  from: startVersion,
-}
+const editQuery = { ...supersedeQuery, from: startVersion, ...urgentQuery }
 const revealQuery = {
   reveal: {
     ...boolean,
@@ -123,7 +125,7 @@ function readPaths(app: FastifyInstance, context: ApiContext): void {
 function writeKeys(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
   const change = async (
-    request: FastifyRequest<OfKey & { Querystring: FromQuery }>,
+    request: FastifyRequest<OfKey & { Querystring: Pick<EntryChange, keyof typeof editQuery> }>,
     reply: FastifyReply,
     entries: Pick<EntryChange, 'set' | 'remove' | 'seal' | 'unseal'>,
   ): Promise<FastifyReply> => {
@@ -149,7 +151,7 @@ function writeKeys(app: FastifyInstance, context: ApiContext): void {
     access: 'command',
     tag,
     summary: 'Set one key',
-    query: query(fromQuery),
+    query: query(editQuery),
     params: keyParams,
     body,
     answers: jobResponses,
@@ -161,7 +163,7 @@ function writeKeys(app: FastifyInstance, context: ApiContext): void {
     access: 'command',
     tag,
     summary: 'Remove one key',
-    query: query(fromQuery),
+    query: query(editQuery),
     params: keyParams,
     answers: jobResponses,
     config: { isVersioned: true },
@@ -172,15 +174,15 @@ function writeKeys(app: FastifyInstance, context: ApiContext): void {
     access: 'command',
     tag,
     summary: 'Delete a ConfigSet that no group uses',
-    query: query(forceQuery),
+    query: query({ ...forceQuery, ...urgentQuery }),
     params: pathParams,
     answers: jobResponses,
     config: { isVersioned: true },
     async handler(request, reply) {
       const path = assertConfigPath(request.params.path)
       const version = requiredVersion(request.headers)
-      const { force = false } = request.query
-      const job = await control.remove('configset', path, version, callerOf(request), { force })
+      const { force = false, urgent = false } = request.query
+      const job = await control.remove('configset', path, version, callerOf(request), { force, urgent })
       return respondWithJob(context, request, reply, job)
     },
   })
@@ -205,10 +207,10 @@ function changeRoute(app: FastifyInstance, context: ApiContext): void {
     access: 'command',
     tag,
     summary: 'Set and remove several keys of a ConfigSet in one job. `If-Match` takes the ConfigSet version',
-    query: query(fromQuery),
+    query: query({ ...editQuery, ...dryRunQuery }),
     params: pathParams,
     body: closed({}, { set: mapOf(anyValue), remove: array(text()), ...sealing }),
-    answers: jobResponses,
+    answers: jobOrPreviewResponses,
     config: { isVersioned: true },
     bodyLimit: MANIFEST_BYTES_MAX,
     async handler(request, reply) {
@@ -216,15 +218,24 @@ function changeRoute(app: FastifyInstance, context: ApiContext): void {
       const version = requiredVersion(request.headers)
       const { set = {}, remove = [], ...sealed } = request.body
       const ifMatch = version === undefined ? {} : { ifMatch: { version } }
-      const change = { path, set, remove, ...sealed, ...ifMatch, ...request.query }
-      return respondWithJob(
-        context,
-        request,
-        reply,
-        await context.control.changeEntries(change, callerOf(request)),
-      )
+      const { dryRun, ...options } = request.query
+      const change = { path, set, remove, ...sealed, ...ifMatch, ...options }
+      return changeOrPreview(context, request, reply, change, dryRun)
     },
   })
+}
+
+export async function changeOrPreview(
+  context: ApiContext,
+  request: FastifyRequest,
+  reply: FastifyReply,
+  change: EntryChange,
+  isDryRun = false,
+): Promise<object> {
+  const { control } = context
+  const caller = callerOf(request)
+  if (isDryRun) return previewResponse(context, request, await control.previewEntries(change, caller))
+  return respondWithJob(context, request, reply, await control.changeEntries(change, caller))
 }
 
 export function historyRoutes(app: FastifyInstance, context: ApiContext): void {

@@ -1,7 +1,7 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { jobAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { viewDenied } from '../../../core/governance/reader.ts'
-import { respondWithJob } from '../respond-with-job.ts'
+import { previewResponse, respondWithJob } from '../respond-with-job.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
 import type { JobView } from '../../../core/contract/views.ts'
 import type { ApiContext } from '../api-context.ts'
@@ -9,7 +9,14 @@ import { callerOf } from '../authenticate.ts'
 import { pageRequest, sealPage } from '../cursor.ts'
 import { atQuery, readerOf, readsAt } from '../consistency.ts'
 import { pageOf } from '../schemas/components.ts'
-import { jobResponses, pageQuery, query, addRoute } from '../schemas/route-schema.ts'
+import {
+  dryRunQuery,
+  jobOrPreviewResponses,
+  jobResponses,
+  pageQuery,
+  query,
+  addRoute,
+} from '../schemas/route-schema.ts'
 import { closed, nullable, oneOf, ref, text } from '../../../core/manifest/json-schema.ts'
 
 interface ById {
@@ -56,7 +63,28 @@ export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
     answers: { 200: ref('Plan') },
     handler: async (request, reply) => (await readsAt(context, request, reply)).jobPlan(request.params.id),
   })
+  undoRoute(app, context)
   controlRoutes(app, context)
+}
+
+function undoRoute(app: FastifyInstance, context: ApiContext): void {
+  const { control } = context
+  addRoute(app, 'POST', '/api/v1/jobs/:id/undo', {
+    access: 'filtered-command',
+    tag,
+    summary:
+      'Undo the values of a job at once, in its ConfigSets and on every node. Fails with 409 if a later job changed one of its keys',
+    query: query(dryRunQuery),
+    params,
+    answers: jobOrPreviewResponses,
+    config: { hasNoRateLimit: true },
+    async handler(request, reply) {
+      const [id, caller] = [shownId(context, request), callerOf(request)]
+      if (request.query.dryRun === true)
+        return previewResponse(context, request, await control.previewUndo(id, caller))
+      return respondWithJob(context, request, reply, await control.undoJob(id, caller))
+    },
+  })
 }
 
 function controlRoutes(app: FastifyInstance, context: ApiContext): void {

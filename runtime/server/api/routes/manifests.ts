@@ -15,7 +15,7 @@ import { callerOf } from '../authenticate.ts'
 import { readerOf } from '../consistency.ts'
 import { requireFullAccess, shownDiff, shownPlan } from '../guard-reads.ts'
 import { acceptManifestBodies, type ManifestBody } from '../parse-request.ts'
-import { jobResponses, query, addRoute } from '../schemas/route-schema.ts'
+import { jobResponses, query, supersedeQuery, urgentQuery, addRoute } from '../schemas/route-schema.ts'
 import type { ApplyOptions } from '../../../core/contract/writes.ts'
 import { dryRunSchema } from '../../../core/contract/diff-views.ts'
 import { fleetDiffSchema } from '../../../core/contract/fleet-views.ts'
@@ -71,20 +71,22 @@ export function manifestRoutes(app: FastifyInstance, context: ApiContext): void 
       dryRun: boolean,
       plan: digest,
       onFailure: oneOf('keep', 'rollback-all'),
-      supersede: { ...boolean, description: 'abort the current rollout instead of waiting for it' },
+      ...supersedeQuery,
       ...pruneQuery,
+      ...urgentQuery,
     }),
     body,
     answers: { ...jobResponses, 200: { anyOf: [ref('Job'), dryRunSchema] } },
     config: { takesManifests: true, holdsValues: true },
     async handler(request, reply) {
-      const { dryRun, plan: planDigest, onFailure, supersede } = request.query
+      const { dryRun, plan: planDigest, onFailure, supersede, urgent } = request.query
       const { sources } = request.body
       const caller = callerOf(request)
       const options = {
         ...(planDigest === undefined ? {} : { planDigest }),
         ...(onFailure === undefined ? {} : { onFailure }),
         ...(supersede === undefined ? {} : { supersede }),
+        ...(urgent === undefined ? {} : { urgent }),
         ...pruneOptions(request.query),
       }
       if (dryRun === true) return dryRunResponse(context, request, sources, options)

@@ -28,7 +28,7 @@ import { pageRequest, sealPage } from '../cursor.ts'
 import { shownRequest, shownRequestDiff } from '../guard-reads.ts'
 import { atQuery, readerOf, readsAt } from '../consistency.ts'
 import { pageOf } from '../schemas/components.ts'
-import { pageQuery, query, addRoute } from '../schemas/route-schema.ts'
+import { pageQuery, query, urgentQuery, addRoute } from '../schemas/route-schema.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import { invalidRequest } from '../error-handler.ts'
 
@@ -220,13 +220,15 @@ function publishRoute(app: FastifyInstance, context: ApiContext): void {
     access: 'filtered-command',
     tag,
     summary: 'Publish an approved change request as a job',
+    query: query(urgentQuery),
     params,
     body: nullable(closed({}, { reason, breakGlass: force })),
     answers: { 200: ref('Request') },
     async handler(request) {
       // Authorize first, because rejecting a premature publish would reveal the state of a hidden request.
       await readVisibleRequest(context, request, request.params.id)
-      return context.control.publishRequest(request.params.id, request.body ?? {}, callerOf(request))
+      const options = { ...request.body, ...(request.query.urgent === true && { urgent: true }) }
+      return context.control.publishRequest(request.params.id, options, callerOf(request))
     },
   })
 }

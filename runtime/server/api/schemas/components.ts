@@ -1,5 +1,13 @@
 import type { Kind } from '../../../core/kinds/kind.ts'
-import { array, nullable, object, ref, type Schema, text } from '../../../core/manifest/json-schema.ts'
+import {
+  array,
+  boolean,
+  nullable,
+  object,
+  ref,
+  type Schema,
+  text,
+} from '../../../core/manifest/json-schema.ts'
 import { actorAtSchema, actorSchema } from '../../../core/contract/actor-views.ts'
 import {
   alertSchema,
@@ -40,6 +48,7 @@ const common: Readonly<Record<string, Schema>> = {
   Job: jobSchema,
   Node: nodeSchema,
   Plan: planSchema,
+  Preview: object({ dryRun: boolean, diff: ref('Diff') }),
   Problem: problemSchema,
   Rehearsal: rehearsalSchema,
   Request: requestSchema,

@@ -103,6 +103,12 @@ export const jobResponses: Readonly<Record<number, Schema>> = {
   202: ref('Job'),
 }
 
+/** The responses of a route that creates a job, or with `dryRun` only returns its diff. */
+export const jobOrPreviewResponses: Readonly<Record<number, Schema>> = {
+  ...jobResponses,
+  200: { anyOf: [ref('Job'), ref('Preview')] },
+}
+
 export const nameParam = { name: text() }
 
 const consistency: Members = {
@@ -134,6 +140,25 @@ export const forceQuery = {
     ...boolean,
     description:
       'delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources',
+  },
+}
+
+export const dryRunQuery = {
+  dryRun: { ...boolean, description: 'change nothing, and return the effective change in each group' },
+}
+
+export const urgentQuery = {
+  urgent: {
+    ...boolean,
+    description:
+      'skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group',
+  },
+}
+
+export const supersedeQuery = {
+  supersede: {
+    ...boolean,
+    description: 'abort the current rollout instead of waiting for it, even if it changes other keys',
   },
 }
 
