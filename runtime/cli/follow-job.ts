@@ -1,6 +1,7 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { advisesFlag, type DeploymentView, overriddenText } from '../core/contract/deployment-views.ts'
 import { hasEnded, isCausedBy } from '../core/contract/job-end.ts'
+import { undoCommand } from '../core/contract/stop-command.ts'
 import type { GroupOutcome, GroupView, JobView } from '../core/contract/views.ts'
 import { visibleText } from '../lib/ports/printable-text.ts'
 import { printWarnings, withInterruptHint } from './cli-io.ts'
@@ -32,9 +33,12 @@ export async function followJob(
   fine: 'success' | 'any-end' = 'success',
 ): Promise<JobView> {
   const { io } = session
-  const interruptHint = `the job continues; check it with: konor job show ${accepted.id}\nor stop it with: konor job cancel ${accepted.id} --abort`
+  const { id, kind } = accepted
+  const stop = undoCommand({ kind, job: id }) ?? `konor job cancel ${id} --abort`
+  const interruptHint = `the job continues; check it with: konor job show ${id}\nor stop it with: ${stop}`
   const job = await withInterruptHint(io, interruptHint, () => untilEnded(session, client, accepted))
   await session.print(oneOf(job, jobColumns, `job/${job.id}`))
+  printNote(io, job)
   if (job.state === 'succeeded') {
     // Even in a successful job, a process may have rejected the revision or crashed.
     for (const outcome of job.groups) if (outcome.reason !== undefined) io.note(outcomeText(outcome))
@@ -69,10 +73,7 @@ export async function followOutputs(
 ): Promise<void> {
   const { io } = session
   const reads = retryingClient(client, io, session.timeoutMs, true)
-  const found = await reads.get<JobView>(jobRoute(rollout)).catch((error: unknown) => {
-    if (error instanceof RemoteError && [403, 404].includes(error.problem.status)) return undefined
-    throw error
-  })
+  const found = await reads.get<JobView>(jobRoute(rollout)).catch(ignoreHidden)
   const what = `the outputs of ${path}`
   if (found === undefined)
     return io.note(`${what} roll out in job ${rollout}, which has expired or which you cannot read`)
@@ -114,17 +115,27 @@ function failureOf(job: JobView, lead = ''): KonorError {
   })
 }
 
-/** Lists the options after a job was stopped, or its only group rolled back. Other failures get general help. */
-function recoveryHelp({ kind, groups, plan }: JobView): { readonly help?: string } {
+/** Lists the options after a job was stopped or rolled back. Other failures get general help. */
+function recoveryHelp({ id, kind, groups, plan, supersededBy, undoneBy }: JobView): {
+  readonly help?: string
+} {
+  // The ConfigSet has the values of the later job, and not those of this one.
+  const later = undoneBy ?? supersededBy
+  if (later !== undefined) return { help: `For details, run \`konor job show ${later}\`.` }
+  const undo = undoCommand({ kind, job: id })
   if (plan.steps.some(({ after, state }) => after !== undefined && state === 'cancelled'))
     return {
-      help: 'The ConfigSet still has the stopped values. Correct them, or discard them with `konor config undo PATH`. To try again, run `konor rollout retry GROUP --wait` for each group, upstream groups first.',
+      help: `The ConfigSet still has the stopped values. Correct them, or discard them with \`${undo ?? 'konor config undo PATH'}\`. To try again, run \`konor rollout retry GROUP --wait\` for each group, upstream groups first.`,
     }
   const [only] = groups
+  if (undo !== undefined && groups.length > 1)
+    return {
+      help: `Run \`konor describe job ${id}\` to see each group's outcome. To remove the job's values from every group and ConfigSet, run \`${undo}\`.`,
+    }
   if (kind === 'rollback' || groups.length !== 1 || only?.outcome !== 'rolled-back') return {}
   const { group } = only
   return {
-    help: `The ConfigSet still has the rolled-back values. Correct them, or run \`konor rollout retry ${group}\` to try again, or \`konor rollout keep ${group}\` to discard them.`,
+    help: `The ConfigSet still has the rolled-back values. Correct them, or run \`konor rollout retry ${group}\` to try again, or \`${undo ?? `konor rollout keep ${group}`}\` to discard them.`,
   }
 }
 
@@ -138,26 +149,43 @@ export async function untilEnded(session: Session, client: Client, accepted: Job
   const printOrderNotes = createOrderNotes(io)
   if (!hasEnded(job.state)) await client.learnOthers()
   while (!hasEnded(job.state)) {
-    if (isTimedOut(job)) {
-      const defaultHint =
-        job.needsPerson === true || job.blockedBy !== undefined
-          ? job.reason
-          : [...waitingOrders(job), 'it continues in the background'].join('; ')
-      const hint = isFrozen(job) ? job.reason : hintOf(job) || defaultHint
-      throw new KonorError('KONOR_CLI_TIMED_OUT', `job ${job.id} is still ${job.state}; ${hint}`)
-    }
+    const active = await successorOf(reads, job)
+    if (isTimedOut(active)) throw timeoutOf(job, active)
     printOrderNotes(job)
-    const open = job.groups.filter(({ outcome }) => outcome === 'pending')
+    const open = active.groups.filter(({ outcome }) => outcome === 'pending')
     const groups = await Promise.all(open.map(({ group }) => reads.get<GroupView>(groupRoute(group))))
     // A group can still be rolling out an earlier job, or have finished since the job was read.
-    const rolling = groups.filter(({ rollout }) => rollout?.job === job.id)
-    await progress.show(rolling, statusLines(job, rolling))
+    const rolling = groups.filter(({ rollout }) => rollout?.job === active.id)
+    const replaced = active === job ? [] : [`job ${job.id} continues as job ${active.id}`]
+    await progress.show(rolling, [...replaced, ...statusLines(active, rolling)])
     await sleep(POLL_MS)
     job = await reads.get<JobView>(jobRoute(job.id))
     for (const { group, revision, outcome } of job.groups)
       if (outcome === 'committed') progress.commit(group, revision)
   }
   return job
+}
+
+/** A replaced job ends with its successor, so the progress is the successor's. Stops at a job that it cannot read. */
+async function successorOf(client: Pick<Client, 'get'>, job: JobView): Promise<JobView> {
+  if (job.supersededBy === undefined) return job
+  const next = await client.get<JobView>(jobRoute(job.supersededBy)).catch(ignoreHidden)
+  return next === undefined ? job : successorOf(client, next)
+}
+
+function ignoreHidden(error: unknown): undefined {
+  if (error instanceof RemoteError && [403, 404].includes(error.problem.status)) return undefined
+  throw error
+}
+
+function timeoutOf({ id, state }: JobView, active: JobView): KonorError {
+  const defaultHint =
+    active.needsPerson === true || active.blockedBy !== undefined
+      ? active.reason
+      : [...waitingOrders(active), 'it continues in the background'].join('; ')
+  const hint = isFrozen(active) ? active.reason : hintOf(active) || defaultHint
+  const as = active.id === id ? '' : ` as job ${active.id}`
+  return new KonorError('KONOR_CLI_TIMED_OUT', `job ${id} is still ${state}${as}; ${hint}`)
 }
 
 /** Prints and returns the job of a write: as accepted, or in its final state with `--wait`. */
@@ -196,8 +224,13 @@ export function refuseIfSucceeded({ id, state }: JobView): void {
   throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', `cannot stop job ${id}: it has already succeeded`)
 }
 
-/** Prints why a job is blocked and how to unblock it. Prints nothing if the job needs no action. */
+function printNote(io: Session['io'], { note }: JobView): void {
+  if (note !== undefined) io.note(`note: ${visibleText(note)}`)
+}
+
+/** Prints a job's note, and why the job is blocked and how to unblock it. */
 export function printJobStatus(io: Session['io'], job: JobView): void {
+  printNote(io, job)
   const hint = hintOf(job)
   if (job.needsPerson === true) for (const order of waitingOrders(job)) io.note(order)
   if (hint === '' && !isFrozen(job) && job.blockedBy === undefined) return

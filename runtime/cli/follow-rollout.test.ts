@@ -74,12 +74,13 @@ function setUpWith(revisions: readonly RevisionView[], ...answers: readonly Grou
 }
 
 test('prints the resume hint for a paused rollout once, and again in the timeout error', async t => {
-  const paused: GroupView = { ...steady, state: 'paused', reason: 'paused by an admin' }
-  const resumed = setUp(paused, paused, steady)
+  const candidate = { ...revision(2, 'pending'), kind: 'apply', job: 'j' }
+  const paused: GroupView = { ...steady, state: 'paused', reason: 'paused by an admin', candidate }
+  const resumed = setUp(paused, paused, { ...steady, committed: candidate })
   await resumed.follow(60_000)
   t.deepEqual(resumed.notes, [
     'paused: paused by an admin',
-    'continue with: konor rollout resume payments; or roll back with: konor rollout abort payments',
+    'continue with: konor rollout resume payments; or roll back with: konor job undo j',
   ])
   const late = setUp(paused)
   await t.throwsAsync(late.follow(-1), {

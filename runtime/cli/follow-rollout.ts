@@ -1,10 +1,11 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { GroupNodeView, GroupView, RevisionView, WaveView } from '../core/contract/views.ts'
+import { stopCommand } from '../core/contract/stop-command.ts'
 import { waveText } from '../core/contract/wave-text.ts'
 import { groupColumns } from '../core/kinds/group/columns.ts'
 import { troubleOf } from '../core/kinds/group/spread.ts'
 import { type Client, retryingClient } from './client/client.ts'
-import { heldText, rolledBackText } from './output/held-text.ts'
+import { discardCommand, heldText, rolledBackText } from './output/held-text.ts'
 import { hungProcessHelp } from './output/hung-process-help.ts'
 import { oneOf } from './output/print.ts'
 import { createTimeoutCheck } from './follow-timeout.ts'
@@ -46,7 +47,7 @@ export async function followRollout(
   for (const held of group.held) io.note(heldText(held, isStopped(group)))
   if (group.waiting !== undefined) io.note(waitText(group.name, group.waiting))
   if (group.held.some(({ job }) => job === undefined)) {
-    const discard = isStopped(group) ? 'konor config undo PATH' : `konor rollout keep ${name}`
+    const discard = discardCommand(group)
     io.note(`set a new value, or run one of: konor rollout retry ${name}, ${discard}`)
   }
   const isFollowed = (follow || watch) && rolled !== undefined
@@ -141,10 +142,10 @@ function statusLines(group: GroupView): readonly string[] {
   return [group.rollout === undefined ? progressText(group) : '', hintOf(group)].filter(line => line !== '')
 }
 
-/** Returns the commands that resume or abort a paused rollout. */
-function hintOf({ name, state }: Pick<GroupView, 'name' | 'state'>): string {
+/** Returns the commands that resume or stop a paused rollout. */
+function hintOf({ name, state, candidate }: GroupView): string {
   return state === 'paused'
-    ? `continue with: konor rollout resume ${name}; or roll back with: konor rollout abort ${name}`
+    ? `continue with: konor rollout resume ${name}; or roll back with: ${stopCommand(name, candidate)}`
     : ''
 }
 

@@ -2,7 +2,7 @@ import type { Command } from 'commander'
 
 const LISTS = ['konor get KIND']
 const REMOVALS = ['konor delete KIND NAME', 'konor config rm PATH KEY', 'konor node remove NAME']
-const UNDOS = ['konor rollout undo GROUP', 'konor config undo PATH']
+const UNDOS = ['konor job undo ID', 'konor rollout undo GROUP', 'konor config undo PATH']
 const EDITS = ['konor config set PATH KEY=VALUE', 'konor apply -f FILE']
 const LOGS = ['konor watch', 'konor get audit', 'konor config history PATH', 'konor job log ID']
 const JOINS = ['konor token create GROUP', 'konor agent --token TOKEN']

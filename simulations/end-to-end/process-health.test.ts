@@ -64,7 +64,7 @@ test('crashes before and after a kill -9 of the agent add up and roll the change
     pollUntil(String(pattern), async () =>
       pattern.test((await cluster.control.group('web')).rollout?.waitsFor ?? ''),
     )
-  await waitsFor(/shop on n1 crashed after the change .*konor rollout abort web/)
+  await waitsFor(/shop on n1 crashed after the change .*konor job undo /)
   const second = await startShop(cluster, '2')
   await waitsFor(/shop on n1 restarted once/)
   await cluster.agents[0]?.restart()

@@ -11,14 +11,14 @@ import { findHeld, refuseHeld, printHeld } from '../output/held-text.ts'
 import { printWarnings } from '../cli-io.ts'
 import { type PruneFlags, pruneQuery, addPruneOptions } from '../prune-options.ts'
 import type { CliCommand } from '../cli-command.ts'
+import { type QueueFlags, supersedeOption, urgentOption, urgentQuery } from '../queue-options.ts'
 
-interface ApplyOptions extends PruneFlags {
+interface ApplyOptions extends PruneFlags, QueueFlags {
   readonly file: readonly string[]
   readonly wait?: boolean
   readonly dryRun?: boolean
   readonly plan?: string
   readonly onFailure?: string
-  readonly supersede?: boolean
 }
 
 export function declareApply(program: CliCommand): void {
@@ -36,22 +36,22 @@ export function declareApply(program: CliCommand): void {
       '--on-failure <mode>',
       'keep | rollback-all: what happens to the other groups when one group fails',
     )
-    .option(
-      '--supersede',
-      'roll back the running rollout and replace queued changes to the same keys, instead of waiting',
-    )
+    .addOption(supersedeOption())
+    .addOption(urgentOption())
     .example('konor apply -f payments.yaml --wait', 'Apply a file and wait for the rollout')
     .example('konor apply -f manifests/ --dry-run', 'Preview the changes in a directory')
     .example('konor apply -f shop/ --prune /shop --wait', 'Also delete the ConfigSets whose files are gone')
     .example('cat group.yaml | konor apply -f -', 'Apply from standard input')
     .next('konor rollout status GROUP, or konor get jobs.')
     .run(async (session, options: ApplyOptions) => {
+      const urgent = urgentQuery(session, options)
       const client = session.client()
       const body = await manifestBody(options, session.io)
       const query = {
         plan: options.plan?.replace(/^plan\//, ''),
         onFailure: options.onFailure,
         supersede: options.supersede,
+        ...urgent,
         ...pruneQuery(options),
       }
       if (options.dryRun === true) {

@@ -20,19 +20,19 @@ import { declareConfigUndo } from './config-undo.ts'
 import { namesText } from '../output/render-diff.ts'
 import { declareConfigEnvironments } from './config-environments.ts'
 import type { CliCommand } from '../cli-command.ts'
+import { type QueueFlags, supersedeOption, urgentOption, urgentQuery } from '../queue-options.ts'
 
 interface ReadOptions {
   readonly at?: string
   readonly reveal?: boolean
 }
 
-interface WriteOptions {
+interface WriteOptions extends QueueFlags {
   readonly wait?: boolean
   readonly string?: boolean
   readonly seal?: boolean
   readonly ifVersion?: string
   readonly from?: string
-  readonly supersede?: boolean
 }
 
 export function declareConfig(program: CliCommand): void {
@@ -103,10 +103,8 @@ function declareWrites(config: CliCommand): void {
     .option('--no-seal', 'store the values as plain text, even if the keys were sealed')
     .option('--if-version <version>', 'apply only if the ConfigSet is still at this version')
     .option('--from <version>', 'base the change on this version when groups run different versions')
-    .option(
-      '--supersede',
-      'roll back the running rollout and replace queued changes to the same keys, instead of waiting',
-    )
+    .addOption(supersedeOption())
+    .addOption(urgentOption())
     .option('--wait', 'wait for the job to finish')
     .example('konor config set /teams/payments rate-limit=1000 region=eu', 'Set a number and a string')
     .example('konor config set /teams/payments --string port=8080', 'Set a string that looks like a number')
@@ -114,6 +112,10 @@ function declareWrites(config: CliCommand): void {
     .example(
       'konor config set /teams/shop db-password=@password.txt --seal',
       'Store a secret as a sealed value',
+    )
+    .example(
+      'konor config set /teams/shop checkout=false --urgent --message "checkout fails"',
+      'Deliver a value to every node at once',
     )
     .next('konor rollout status GROUP.')
     .run((session, path: string, entries: readonly string[], options: WriteOptions) => {
@@ -134,10 +136,8 @@ function declareWrites(config: CliCommand): void {
     .argument('<keys...>', 'keys to remove')
     .option('--if-version <version>', 'apply only if the ConfigSet is still at this version')
     .option('--from <version>', 'base the change on this version when groups run different versions')
-    .option(
-      '--supersede',
-      'roll back the running rollout and replace queued changes to the same keys, instead of waiting',
-    )
+    .addOption(supersedeOption())
+    .addOption(urgentOption())
     .option('--wait', 'wait for the job to finish')
     .example('konor config rm /teams/payments old-limit', 'Remove a key and roll out the removal')
     .next('konor rollout status GROUP.')
@@ -223,6 +223,7 @@ function listed(groups: readonly string[]): string {
 
 async function change(session: Session, edit: Edit, options: WriteOptions): Promise<void> {
   const { path, set, remove, seal, unseal, fromFile } = edit
+  const urgent = urgentQuery(session, options)
   const client = session.client()
   const { ifVersion, from, supersede } = options
   for (const [flag, version] of Object.entries({ '--if-version': ifVersion, '--from': from }))
@@ -238,7 +239,7 @@ async function change(session: Session, edit: Edit, options: WriteOptions): Prom
   const report = await watchEdit(session, client, edit)
   const job = await client.write<JobView>('PATCH', configRoute(path), {
     body: jsonBody({ set, remove, seal, unseal }),
-    query: { from, supersede },
+    query: { from, supersede, ...urgent },
     ...(ifVersion === undefined ? {} : { headers: { 'if-match': `"${ifVersion}"` } }),
   })
   await report(job)

@@ -46,7 +46,9 @@ export function declareFlag(program: CliCommand): void {
         `konor flag eval /shop/new-checkout --context '{"targetingKey":"user-1"}'`,
         'Evaluate a flag for one user',
       )
-      .next('konor config set PATH KEY=@FILE changes the flag.')
+      .next(
+        'konor apply -f FILE changes the flag. Add --urgent --message TEXT to switch it off at once, or undo a change with konor job undo ID.',
+      )
 }
 
 function isJsonLike(text: string): boolean {

@@ -7,7 +7,7 @@ export function declareFreeze(program: CliCommand): void {
     .command('freeze')
     .summary('pause all rollouts in the cluster')
     .description(
-      'Pause all rollouts in the cluster. No rollout reaches another node until you run `konor thaw`. Rollbacks are still allowed.',
+      'Pause all rollouts in the cluster. No rollout reaches another node until you run `konor thaw`. Undos and rollbacks, such as `konor job undo ID`, still take effect at once. So does an `--urgent` change by a user who may end the freeze.',
     )
     .example('konor freeze', 'Pause rollouts during an incident')
     .next('konor thaw.')

@@ -1,10 +1,12 @@
 import { visibleText } from '../../lib/ports/printable-text.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { JobView } from '../../core/contract/views.ts'
-import { finishWrite, refuseIfSucceeded, printJobStatus } from '../follow-job.ts'
+import type { DiffView, JobView } from '../../core/contract/views.ts'
+import { finishWrite, refuseIfSucceeded, printJobStatus, submitJob } from '../follow-job.ts'
 import { watchRetry } from '../node-responses.ts'
 import { jobColumns } from '../output/columns.ts'
 import { oneOf } from '../output/print.ts'
+import { renderDiff } from '../output/render-diff.ts'
+import { printWarnings } from '../cli-io.ts'
 import { declareJobLog } from './job-log.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { jobRoute } from '../client/routes.ts'
@@ -12,13 +14,15 @@ import { jobRoute } from '../client/routes.ts'
 export function declareJob(program: CliCommand): void {
   const job = program
     .command('job')
-    .summary('show, cancel or retry a job, or read its log')
+    .summary('show, undo, cancel or retry a job, or read its log')
     .description(
-      'Show, cancel or retry a job, or read its log. Every change runs as a job. `konor get jobs` lists the job IDs.',
+      'Show, undo, cancel or retry a job, or read its log. Every change runs as a job. `konor get jobs` lists the job IDs.',
     )
     .example('konor job show 01J…', "Show a job's state and outcomes")
+    .example('konor job undo 01J… --wait', 'Undo a bad change everywhere')
     .next('konor describe job ID.')
   declareShow(job)
+  declareUndo(job)
   declareJobLog(job)
   declareCancel(job)
   declareRetry(job)
@@ -38,7 +42,33 @@ function declareShow(job: CliCommand): void {
       if (view.state === 'failed' && view.reason !== undefined)
         session.io.note(`reason: ${visibleText(view.reason)}`)
       if (view.supersededBy !== undefined) session.io.note(`superseded by job ${view.supersededBy}`)
+      if (view.undoes !== undefined) session.io.note(`undoes job ${view.undoes}`)
+      if (view.undoneBy !== undefined) session.io.note(`undone by job ${view.undoneBy}`)
       printJobStatus(session.io, view)
+    })
+}
+
+function declareUndo(job: CliCommand): void {
+  job
+    .command('undo')
+    .summary('undo the values of a job at once, everywhere')
+    .description(
+      'Undo the values of a job, whether it is queued, running, committed or rolled back. Afterwards no node runs them and no ConfigSet declares them. The undo does not wait for group order, soak times, windows, waves or a freeze. Later changes of other keys stay. If a later job changed the same key, the command names that job and exits with code 4. Repeating the command changes nothing.',
+    )
+    .argument('<id>', 'job ID')
+    .option('--wait', 'wait for the undo to finish')
+    .option('--dry-run', 'print the effective change in each group without making it')
+    .example('konor job undo 01J… --wait --message "checkout times out"', 'Undo a change and record why')
+    .example('konor job undo 01J… --dry-run', 'Preview the undo')
+    .next('konor get jobs lists the job IDs, newest first.')
+    .run(async (session, id: string, options: { readonly wait?: boolean; readonly dryRun?: boolean }) => {
+      const route = `${jobRoute(id)}/undo`
+      if (options.dryRun !== true) return void (await submitJob(session, route, undefined, options))
+      const query = { dryRun: true }
+      const data = await session.client().write<{ readonly diff: DiffView }>('POST', route, { query })
+      await session.print({ data, names: [`job/${id}`], text: () => renderDiff(data.diff, session.io) })
+      printWarnings(session.io, data.diff)
+      session.io.note('dry run: nothing was changed')
     })
 }
 
@@ -51,7 +81,7 @@ function declareCancel(job: CliCommand): void {
     .option('--wait', 'wait for the job to finish')
     .example('konor job cancel 01J…', 'Cancel a queued job')
     .example('konor job cancel 01J… --abort', 'Cancel a job that is rolling out')
-    .next('konor job show ID.')
+    .next('The ConfigSet keeps the values of a cancelled job. To remove them too, run konor job undo ID.')
     .run(async (session, id: string, options: { readonly abort?: boolean; readonly wait?: boolean }) => {
       const client = session.client()
       const mode = options.abort === true ? 'abort-and-observe' : 'stop-after-current'

@@ -13,6 +13,7 @@ import { printWarnings } from '../cli-io.ts'
 import { typedEntries, versionIn } from '../typed-entries.ts'
 import { renderEvidence } from '../output/evidence-text.ts'
 import type { CliCommand } from '../cli-command.ts'
+import { type QueueFlags, urgentOption, urgentQuery } from '../queue-options.ts'
 import { repeated, usageError } from '../arguments.ts'
 
 interface CreateOptions {
@@ -218,7 +219,7 @@ async function digestOf(client: Client, id: string): Promise<{ readonly digest?:
   return plan.digest === null ? {} : { digest: plan.digest }
 }
 
-interface PublishFlags {
+interface PublishFlags extends Pick<QueueFlags, 'urgent'> {
   readonly reason?: string
   readonly breakGlass?: string
   readonly wait?: boolean
@@ -241,17 +242,19 @@ function declarePublish(request: CliCommand): void {
       'publish without approvals in an emergency; requires the admin role, and the reason is audited',
       emergencyReason,
     )
+    .addOption(urgentOption())
     .option('--wait', 'wait for the job to finish')
     .example('konor request publish ID --wait', 'Publish a request and wait for the rollout')
     .example('konor request publish ID --break-glass "payments are down"', 'Bypass approvals in an emergency')
     .next('konor rollout status GROUP.')
-    .run(async (session, id: string, { reason, breakGlass, wait }: PublishFlags) => {
+    .run(async (session, id: string, { reason, breakGlass, wait, ...flags }: PublishFlags) => {
+      const query = urgentQuery(session, flags)
       const client = session.client()
       const body = jsonBody({ reason, breakGlass })
       const before = breakGlass === undefined ? undefined : await client.get<RequestView>(route(id))
       if (before?.state === 'rejected')
         session.io.note(`this request was rejected${before.reason === undefined ? '' : `: ${before.reason}`}`)
-      const found = await client.write<RequestView>('POST', `${route(id)}/publish`, { body })
+      const found = await client.write<RequestView>('POST', `${route(id)}/publish`, { body, query })
       if (wait !== true || found.job === undefined) {
         await session.print(oneOf(found, columns, `request/${id}`))
         return session.io.note(`published by job/${found.job}; check it with: konor job show ${found.job}`)

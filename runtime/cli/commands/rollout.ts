@@ -69,7 +69,7 @@ function declareStatus(rollout: CliCommand): void {
     .example('konor rollout status /shop/orders-db', 'Follow a deployment and review its destructive changes')
     .example('konor rollout status offer/postgres', 'Follow the waves of an offer upgrade')
     .example('konor rollout status payments-prod --no-follow -o json', 'Print the current status as JSON')
-    .next('konor rollout undo GROUP rolls back to the previous revision.')
+    .next('konor job undo ID undoes a bad change in every group.')
     .run(async (session, group: string, options: StatusOptions) => {
       const offer = offerNamed(group)
       if (offer !== undefined) return followUpgrade(session, offer, options.follow || options.watch === true)
@@ -139,14 +139,16 @@ function declareUndo(rollout: CliCommand): void {
     .command('undo')
     .summary('roll back to an earlier revision')
     .description(
-      'Roll back to an earlier revision. The rollback is a new revision with the earlier content. As with kubectl, a second undo reverts the first. Use --to for an older revision. Do not run this after an automatic rollback: it would revert the last good change.',
+      'Roll back one group to an earlier revision. To undo a change in every group and in its ConfigSets, use `konor job undo ID` instead. During a rollout, this command only stops the candidate, and names the revision that still runs. Otherwise the rollback is a new revision with the earlier content. As with kubectl, a second undo reverts the first. Use --to for an older revision. Do not run this after an automatic rollback: it would revert the last good change.',
     )
     .argument('<group>', GROUP_OR_PATH)
     .option('--to <revision>', 'revision to restore (default: the previous revision)')
     .option('--wait', 'wait for the job to finish')
     .example('konor rollout undo payments-prod --wait', 'Roll back to the previous revision')
     .example('konor rollout undo payments-prod --to 12', 'Restore revision 12')
-    .next('The ConfigSet keeps the newer values. To discard them, run konor rollout keep GROUP.')
+    .next(
+      'The ConfigSet keeps the newer values. To discard them, run konor job undo ID with the job that set them.',
+    )
     .run(async (session, group: string, options: ControlOptions) => {
       const offer = offerNamed(group)
       if (offer !== undefined) return controlUpgrade(session, offer, 'undo', options)
@@ -189,10 +191,7 @@ function declareSkipWait(rollout: CliCommand): void {
     .option('--retry', 'roll out a change that an upstream group stopped')
     .option('--wait', 'wait for the job to finish')
     .example('konor rollout skip-wait shop-prod --wait', 'Skip the rest of the soak in staging')
-    .example(
-      'konor rollout skip-wait shop-prod --retry',
-      'Deliver an urgent fix although staging is degraded',
-    )
+    .example('konor rollout skip-wait shop-prod --retry', 'Deliver a fix although staging is degraded')
     .next('konor rollout status GROUP.')
     .run(async (session, group: string, options: ControlOptions & { readonly retry?: true }) => {
       await submitJob(session, `${groupRoute(group)}/rollout/skip-wait`, { retry: options.retry }, options)

@@ -1,4 +1,5 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { visibleText } from '../../lib/ports/printable-text.ts'
 import { retryingClient } from '../client/client.ts'
 import { unlessMissing } from '../../client/remote-error.ts'
 import { conditionOf, type ConditionState } from '../condition.ts'
@@ -74,7 +75,7 @@ export function declareWait(program: CliCommand, { resources }: ProgramParts): v
     })
 }
 
-type WaitReasons = Partial<Record<'state' | 'reason' | 'frozen' | 'waitsFor', string>> &
+type WaitReasons = Partial<Record<'state' | 'reason' | 'frozen' | 'waitsFor' | 'note', string>> &
   Pick<GroupView, 'wentBack'> &
   Pick<DeploymentView, 'delivery'> & { readonly held?: unknown }
 
@@ -83,9 +84,12 @@ type WaitReasons = Partial<Record<'state' | 'reason' | 'frozen' | 'waitsFor', st
  */
 function createReasonPrinter({ io, settings }: Session, target: string) {
   let printed = ''
+  let printedNote: string | undefined
   return (view: unknown, verdict: ConditionState): void => {
     if (settings.isOn('quiet')) return
-    const { state, reason, frozen, wentBack, waitsFor, held, delivery } = (view ?? {}) as WaitReasons
+    const { state, reason, frozen, wentBack, waitsFor, held, delivery, note } = (view ?? {}) as WaitReasons
+    if (note !== undefined && note !== printedNote) io.note(`note: ${visibleText(note)}`)
+    printedNote = note
     // A deployment's `held` is a string. A group's is a list.
     const ordered = typeof held === 'string' ? held : waitsFor && `waiting for ${waitsFor}`
     const instead = verdict === 'never' ? ' Wait with --for=committed.' : ''

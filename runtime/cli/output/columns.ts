@@ -70,7 +70,7 @@ export const appColumns: readonly Column<AppView>[] = [
 
 export const jobColumns: readonly Column<JobView>[] = [
   { title: 'ID', cell: job => job.id },
-  { title: 'KIND', cell: job => job.kind },
+  { title: 'KIND', cell: job => markUrgent(job.kind, job.urgent) },
   { title: 'STATE', cell: job => job.state },
   { title: 'GROUPS', cell: job => outcomesText(job.groups) },
   {
@@ -129,7 +129,7 @@ export const actorColumns: readonly Column<ActorView | ActorDetailView>[] = [
 export const auditColumns: readonly Column<AuditView>[] = [
   { title: 'ID', cell: record => record.id },
   { title: 'ACTOR', cell: record => record.actor },
-  { title: 'ACTION', cell: record => record.action },
+  { title: 'ACTION', cell: record => markUrgent(record.action, record.detail['urgent']) },
   { title: 'RESOURCE', cell: record => record.resource },
   { title: 'OUTCOME', cell: record => displayName(record.outcome) },
   { title: 'CODE', cell: record => record.code, wide: true },
@@ -156,6 +156,10 @@ export const entryColumns: readonly Column<EntryRow>[] = [
 /** Redacts values that look like secrets, because others may see the terminal. */
 export function redactedEntries<Row extends EntryRow>(entries: readonly Row[]): readonly Row[] {
   return entries.map(entry => ({ ...entry, isRedacted: isLikelySecret(entry.key, entry.value) }))
+}
+
+function markUrgent(text: string, urgent: unknown): string {
+  return urgent === true ? `${text} (urgent)` : text
 }
 
 /** An older central returns no summary. Neither does the response to a write. */

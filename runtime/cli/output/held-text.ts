@@ -25,9 +25,15 @@ export function rolledBackText({ job, outcome, revision, reason }: RolledBackVie
   return `the latest change (${what}) ${OUTCOME_TEXTS[outcome] ?? outcome}${why}`
 }
 
+/** Returns the command that removes a held change from its ConfigSets. */
+export function discardCommand({ name, wentBack }: GroupView): string {
+  return wentBack === undefined ? `konor rollout keep ${name}` : `konor job undo ${wentBack.job}`
+}
+
 /** A ConfigSet that was just applied but that a group does not run. */
 interface HeldPath extends HeldView {
   readonly group: string
+  readonly discard: string
 }
 
 /**
@@ -43,9 +49,11 @@ export async function findHeld(client: Client, job: JobView, body: Body): Promis
   if (holding.length === 0) return []
   const { sets } = await client.write<DiffView>('POST', '/api/v1/diff', { body })
   const declared = new Set(sets.map(({ path }) => path))
-  return holding.flatMap(({ name, held }) =>
-    held.filter(({ path }) => declared.has(path)).map(one => ({ ...one, group: name })),
-  )
+  return holding.flatMap(heldPathsOf).filter(({ path }) => declared.has(path))
+}
+
+function heldPathsOf(group: GroupView): readonly HeldPath[] {
+  return group.held.map(one => ({ ...one, group: group.name, discard: discardCommand(group) }))
 }
 
 /**
@@ -62,9 +70,7 @@ export async function finishEdit(
   const isQuiet = session.settings.isOn('quiet') && options.wait !== true
   const groups = job.groups.length > 0 || isQuiet ? [] : await client.list<GroupView>('/api/v1/groups')
   const edited = `/${path.replaceAll(/^\/+|\/+$/g, '')}`
-  const queued = groups.flatMap(({ name, held }) =>
-    held.filter(one => one.path === edited && one.job !== undefined).map(one => ({ ...one, group: name })),
-  )
+  const queued = groups.flatMap(heldPathsOf).filter(one => one.path === edited && one.job !== undefined)
   if (options.wait === true) await refuseHeld(session, client, queued)
   else printHeld(session, queued)
   await finishWrite(session, client, job, options)
@@ -76,7 +82,7 @@ export function printHeld({ io }: Pick<Session, 'io'>, held: readonly HeldPath[]
     if (job === undefined) {
       io.note(`${group}: ${heldText(one)}`)
       io.note(`  retry the rollout with: konor rollout retry ${group}`)
-      if (one.pinned !== null) io.note(`  or keep the running version with: konor rollout keep ${group}`)
+      if (one.pinned !== null) io.note(`  or discard the change with: ${one.discard}`)
     } else io.note(`${group}: version ${head} of ${path} is already queued in job ${job}`)
   }
 }

@@ -83,8 +83,9 @@ test('a paused job shows how to continue each of its paused groups', t => {
   })
   t.is(
     hintOf(job('running', 'paused')),
-    'continue with: konor rollout resume g1; or roll back with: konor rollout abort g1',
+    'continue with: konor rollout resume g1; or roll back with: konor job undo j',
   )
+  t.regex(hintOf({ ...job('paused'), kind: 'rollback' }), /konor rollout abort g0$/)
   t.is(hintOf(job('running', 'running')), '')
 })
 

@@ -1,4 +1,5 @@
 import type { GroupNodeView, GroupView, JobView, NodeView } from '../../core/contract/views.ts'
+import { undoCommand } from '../../core/contract/stop-command.ts'
 import { troubleOf } from '../../core/kinds/group/spread.ts'
 import type { Client } from '../client/client.ts'
 import { groupRoute, nodeRoute } from '../client/routes.ts'
@@ -16,17 +17,18 @@ export function isFrozen({ reason }: { readonly reason?: string | undefined }): 
 }
 
 /**
- * Returns the commands that resume or abort a job's paused groups. A deployment's reason already includes its own
+ * Returns the commands that resume or stop a job's paused groups. A deployment's reason already includes its own
  * hint.
  */
-export function hintOf({ plan: { steps } }: JobView): string {
+export function hintOf({ id, kind, plan: { steps } }: JobView): string {
   const paused = steps
     .filter(({ state, kind }) => state === 'paused' && kind !== 'deploy')
     .map(({ target }) => groupOf(target))
-  const hints = paused
     .slice(0, GROUPS_HINTED_MAX)
-    .map(name => `konor rollout resume ${name}; or roll back with: konor rollout abort ${name}`)
-  return hints.length === 0 ? '' : `continue with: ${hints.join('; ')}`
+  if (paused.length === 0) return ''
+  const forEach = (verb: string): string => paused.map(name => `konor rollout ${verb} ${name}`).join('; ')
+  const stop = undoCommand({ kind, job: id }) ?? forEach('abort')
+  return `continue with: ${forEach('resume')}; or roll back with: ${stop}`
 }
 
 /** `group/web` → `web`. */

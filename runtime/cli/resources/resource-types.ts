@@ -102,6 +102,9 @@ const jobs = defineResourceType(
     columns: jobColumns,
     nameOf: (job: JobView) => job.id,
     parts: [
+      tableOf('Note', (job: JobView) => (job.note === undefined ? [] : [job]), [
+        { title: 'TEXT', cell: job => job.note },
+      ]),
       tableOf('Steps', (job: JobView) => job.plan.steps, stepColumns),
       tableOf('Groups', (job: JobView) => job.groups, outcomeColumns),
       tableOf('Deployments', (job: JobView) => job.deployments ?? [], deploymentOutcomeColumns),

@@ -59,7 +59,7 @@ for (const verdict of ['inconclusive', 'unknown']) {
     const job = view.get(jobAddress(scenario.core.group('web').candidate?.job ?? ''))
     t.regex(
       (job && jobView(scenario.core.leader, job).reason) ?? '',
-      /run konor rollout promote web or konor rollout abort web/,
+      /run konor rollout promote web or konor job undo /,
     )
     await scenario.core.submit(ADMIN, 'control', { group: 'web', action: 'promote' })
     t.deepEqual(await scenario.passWave(2), NODES)

@@ -89,7 +89,7 @@ for (const [name, policy] of Object.entries(POLICIES))
     await report(scenario, first, { baking: true })
     await report(scenario, first, crashed)
     await scenario.wait(MINUTE)
-    t.regex(waitsFor(), /shop on . crashed after the change .*\(to roll back, run konor rollout abort web/)
+    t.regex(waitsFor(), /shop on . crashed after the change .*\(to roll back, run konor job undo \S+\./)
     t.notRegex(waitsFor(), /forget/)
     await scenario.core.submit(ADMIN, 'forget-process', { node: first, process: 'shop' })
     await scenario.wait(MINUTE / 2)
@@ -118,7 +118,7 @@ for (const [what, policy, fields] of [
   test(`the status suggests a rollback for ${what}`, async t => {
     const [scenario, first] = await rollingOut(policy)
     await report(scenario, first, { state: 'gone', ...fields })
-    t.regex(viewOf(scenario.core).rollout?.waitsFor ?? '', /has been down since .*konor rollout abort web/)
+    t.regex(viewOf(scenario.core).rollout?.waitsFor ?? '', /has been down since .*konor job undo /)
     await scenario.core.stop()
   })
 

@@ -1,5 +1,6 @@
 import type { AlertContent } from '../../../actors/alert/statechart.ts'
 import { groupAddress, policyRunAddress, rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
+import { stopCommand } from '../../core/contract/stop-command.ts'
 import { awaitsUser } from '../../core/leader/awaits-user.ts'
 import { type ActorRecord, contextOf, isDone, isIn } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
@@ -12,7 +13,7 @@ const ALERT_REASON_LENGTH_MAX = 500
 const PAUSED_BY_USER = 'paused by an admin'
 
 /** Matches the reasons of rollbacks that a user caused. These need no alert. */
-export const USER_ROLLBACK_REASON = /^(rolled-back$|superseded by job )/
+export const USER_ROLLBACK_REASON = /^(rolled-back$|(superseded|interrupted) by job )/
 
 /**
  * Derives rollout alerts from the state: a group's last change was rolled back or needs manual action, or the group is
@@ -70,7 +71,7 @@ function waitingRollout(view: StateView, record: ActorRecord<'group'>): Anomaly[
       kind: 'waiting-rollout',
       subject: rolloutAddress(name, revision),
       severity: 'warning',
-      summary: `revision ${revision} of ${name} needs manual action${because}: run ${continueCommand} or konor rollout abort ${name}`,
+      summary: `revision ${revision} of ${name} needs manual action${because}: run ${continueCommand} or ${stopCommand(name, candidate)}`,
       evidence: { group: name, revision, job, reasons: why.map(bounded) },
     },
   ]

@@ -28,7 +28,10 @@ export interface NotificationText {
 
 interface KindText {
   readonly title: string
-  /** `NAME` is a placeholder for the node, group or source. Omitted if the summary already includes the advice. */
+  /**
+   * `NAME` is a placeholder for the node, group or source, and `JOB` for the job of the change. Omitted if the summary
+   * already includes the advice.
+   */
   readonly advice?: string
 }
 
@@ -41,7 +44,7 @@ const KINDS: Readonly<Record<string, KindText>> = {
   'degraded-group': {
     title: 'group is degraded',
     advice:
-      'Run konor describe group NAME to see which nodes rejected the revision. Fix the value, or run konor rollout undo NAME.',
+      'Run konor describe group NAME to see which nodes rejected the revision. Fix the value, or run konor job undo JOB.',
   },
   'drifted-deployment': {
     title: 'deployment has drifted',
@@ -57,7 +60,8 @@ const KINDS: Readonly<Record<string, KindText>> = {
   'expiring-token': { title: 'join token is expiring' },
   'failed-rollout': {
     title: 'change was rolled back',
-    advice: 'Fix the value and apply it again. If the value was not the cause, run konor rollout retry NAME.',
+    advice:
+      'Fix the value and apply it again, or discard it with konor job undo JOB. If the value was not the cause, run konor rollout retry NAME.',
   },
   flapping: {
     title: 'node is flapping',
@@ -148,13 +152,14 @@ function eventLines({ count, summaries, changes }: AlertNotification): readonly 
 }
 
 function closingLines(
-  { event, kind, reason, raisedAtMs }: AlertNotification,
+  { event, kind, reason, raisedAtMs, changes }: AlertNotification,
   names: readonly string[],
 ): readonly string[] {
   const since = `Raised at ${new Date(raisedAtMs).toISOString().slice(0, 19).replace('T', ' ')} UTC.`
   if (event !== 'raised') return [`${since} Resolved${reason === null ? '' : `: ${reason}`}.`]
   const only = names.length === 1 ? names[0] : undefined
-  const advice = KINDS[kind]?.advice?.replaceAll('NAME', () => only ?? 'NAME')
+  const job = changes.length === 1 ? changes[0]?.job : undefined
+  const advice = KINDS[kind]?.advice?.replace('JOB', job ?? 'ID').replaceAll('NAME', () => only ?? 'NAME')
   return [...(advice === undefined ? [] : [`What to do: ${advice}`]), since]
 }
 

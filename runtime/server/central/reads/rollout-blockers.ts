@@ -4,6 +4,7 @@ import { phaseFor } from '../../../../actors/vocabulary/counts.ts'
 import type { ProcessReport } from '../../../../actors/vocabulary/report.ts'
 import type { Revision } from '../../../../actors/vocabulary/revision.ts'
 import { contextOf, isIn } from '../../../core/kernel/actor-record.ts'
+import { stopCommand } from '../../../core/contract/stop-command.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
 
@@ -33,7 +34,7 @@ export function rolloutBlockers(
     .filter(record => isIn(record, 'following'))
     .map(record => contextOf(record))
     .filter(sub => !['pending', 'rejected'].includes(phaseFor(sub, rollout)))
-    .flatMap(sub => blockersOn(sub, rollout.revision, isBakeOver))
+    .flatMap(sub => blockersOn(sub, rollout, isBakeOver))
     .toSorted((one, other) => rankOf(one) - rankOf(other))
   const [first] = blockers
   if (first === undefined) return undefined
@@ -49,9 +50,10 @@ function rankOf({ isSuspect, remedy }: Blocker): number {
 
 function blockersOn(
   { group, node, offline, known = [], rebakeMs }: SubscriptionContext,
-  candidate: Revision,
+  rollout: RolloutContext,
   isBakeOver: boolean,
 ): readonly Blocker[] {
+  const candidate = rollout.revision
   if (offline)
     return [
       { text: `node ${node} is offline`, remedy: `if it will not return, run konor node remove ${node}` },
@@ -65,7 +67,7 @@ function blockersOn(
     const restarted = `${process} on ${node} restarted ${restarts === 1 ? 'once' : `${restarts} times`}`
     const suspect = {
       isSuspect: true,
-      remedy: `to roll back, run konor rollout abort ${group}. If the change is not the cause, restart the process`,
+      remedy: `to roll back, run ${stopCommand(group, rollout)}. If the change is not the cause, restart the process`,
     }
     if (hasCrashed(one, candidate))
       return [

@@ -10,6 +10,7 @@ import { offeredOffline } from '../../../../actors/vocabulary/counts.ts'
 import { freezeOf, isFrozenFor } from '../../../core/leader/state-queries.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
+import { stopCommand } from '../../../core/contract/stop-command.ts'
 import { rolloutBlockers } from './rollout-blockers.ts'
 
 /**
@@ -29,7 +30,7 @@ export function waitsFor(
   const isBakeOver = guards.includes('offered-baked') || context.pauseReason === 'progress-timeout'
   const blockers = blockersOf(view, context, isBakeOver)
   if (need === undefined || (need.done >= need.nodes && isBakeOver)) {
-    const parts = [described(states, context), blockers].filter(part => part !== undefined)
+    const parts = [described(view, states, context), blockers].filter(part => part !== undefined)
     return parts.length === 0 ? undefined : parts.join(': ')
   }
   if (need.done >= need.nodes) return undefined
@@ -52,16 +53,21 @@ function blockersOf(
   return rollout && rolloutBlockers(view, rollout, isBakeOver)
 }
 
-function described(states: readonly StateConfig[], context: PolicyContext): string | undefined {
-  const { group, calendar, verdict, findings = [] } = context
+function described(
+  view: StateView,
+  states: readonly StateConfig[],
+  context: PolicyContext,
+): string | undefined {
+  const { group, revision, calendar, verdict, findings = [] } = context
   const stateDescription = states.find(({ description }) => description !== undefined)?.description
   if (stateDescription === undefined) return undefined
   const why = calendar?.open === false ? calendar.reason : null
   const found =
     verdict === undefined || verdict === null || findings.length === 0 ? [] : [findings.join('; ')]
-  const text = stateDescription.replaceAll(
-    /`(konor rollout [a-z]+)`/g,
-    (_, command: string) => `${command} ${group}`,
+  const text = stateDescription.replaceAll(/`(konor rollout [a-z]+)`/g, (_, command: string) =>
+    command === 'konor rollout abort'
+      ? stopCommand(group, contextAt(view, rolloutAddress(group, revision)))
+      : `${command} ${group}`,
   )
   return [text, ...(why === null ? [] : [why]), ...found].join(': ')
 }

@@ -1,0 +1,75 @@
+import test, { type ExecutionContext } from 'ava'
+import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
+import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
+import { governed, manifests } from '../core/governance/central.test.kit.ts'
+import { runKonor } from './run-konor.test.kit.ts'
+
+async function startShop(t: ExecutionContext) {
+  const { first, url, rootKey, control } = await governed(t)
+  const declared = manifests(
+    'ConfigSet /shop { entries: { pool: 10 } }',
+    'Group shop { sets: [/shop], policy: eventual }',
+  )
+  await first('POST', 'apply', declared, { prefer: 'wait=20' })
+  const home = tempDir(t)
+  const env = { KONOR_URL: url, KONOR_API_KEY: rootKey }
+  const konor = (line: string) => runKonor(home, line.split(' '), { env })
+  const set = async (entries: object, prefer = 'wait=20'): Promise<string> =>
+    (await first('PATCH', 'config/shop/', { set: entries }, { prefer })).body.id
+  const values = async () => (await control.effective('shop')).entries
+  return { first, control, konor, set, values }
+}
+
+test('job undo previews, passes a freeze, keeps other keys, and exits with 4 on a conflict', async t => {
+  const { first, konor, set, values } = await startShop(t)
+  const bad = await set({ pool: 666 })
+  const other = await set({ region: 'eu' })
+  const later = await set({ region: 'us' })
+  await first('POST', 'freeze')
+
+  t.regex((await konor(`job undo ${bad} --dry-run`)).out, /-pool: 666\n\+pool: 10\ngroup\/shop/)
+  t.deepEqual(await values(), { pool: 666, region: 'us' })
+  const undone = await konor(`job undo ${bad} --wait --message incident -o json`)
+  t.like(JSON.parse(undone.out), { state: 'succeeded', undoes: bad, message: 'incident' })
+  t.deepEqual(await values(), { pool: 10, region: 'us' })
+  t.regex((await konor(`job show ${bad}`)).err, new RegExp(`undone by job ${JSON.parse(undone.out).id}`))
+
+  const conflict = await konor(`job undo ${other}`)
+  t.is(conflict.code, 4)
+  t.true(conflict.err.includes(later), conflict.err)
+})
+
+test('--urgent needs a message, and marks the job and its audit entry', async t => {
+  const { first, konor, values } = await startShop(t)
+  await first('POST', 'freeze')
+  for (const line of ['config set /shop a=1', 'config rm /shop pool', 'apply -f none', 'request publish r']) {
+    const { code, err } = await konor(`${line} --urgent`)
+    t.is(code, 2, line)
+    t.regex(err, /--urgent requires --message/, line)
+  }
+  const urgent = await konor('config set /shop pool=5 --urgent --message incident --wait --timeout 20s')
+  t.regex(urgent.out, /apply \(urgent\) +succeeded/)
+  t.deepEqual(await values(), { pool: 5 })
+  t.regex((await konor('get audit')).out, /config\.change \(urgent\)/)
+})
+
+test('the waiter of a replaced job follows its successor, and gets its outcome and a note', async t => {
+  const { first, control, konor, set, values } = await startShop(t)
+  await first('POST', 'freeze')
+  const waiter = konor('config set /shop pool=666 --wait')
+  const { id } = await pollUntil('the job is queued', () => {
+    const [newest] = control.jobs({ limit: 1 }, {}).items
+    return newest?.state === 'queued' && newest
+  })
+  const later = await set({ pool: 12 }, 'wait=0')
+  const note = new RegExp(`^note: job ${later} replaced a value`, 'm')
+  t.regex((await konor(`job show ${id}`)).err, note)
+  await first('POST', 'thaw')
+
+  const { code, err } = await waiter
+  t.is(code, 0)
+  t.regex(err, note)
+  t.true(err.includes(`job ${id} continues as job ${later}\njob ${later} queued (frozen`), err)
+  t.regex((await konor(`wait job/${id} --for=succeeded`)).err, note)
+  t.deepEqual(await values(), { pool: 12 })
+})

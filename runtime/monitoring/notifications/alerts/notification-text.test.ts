@@ -1,0 +1,17 @@
+import test from 'ava'
+import { notificationText } from './notification-text.ts'
+
+function adviceFor(kind: string, ...jobs: readonly string[]): string | undefined {
+  const incident = { kind, severity: 'warning', fromSeq: 1, toSeq: 1, raisedAtMs: 0, count: 1 } as const
+  const changes = jobs.map(job => ({ job, by: 'key/ana', message: null }))
+  const content = { subjects: ['group/web'], summaries: [], changes, reason: null }
+  const notification = { ...incident, ...content, receiver: 'chat', event: 'raised', atMs: 0 } as const
+  return notificationText(notification, { name: 'prod' }).lines.find(line => line.startsWith('What to do'))
+}
+
+test('the advice for a bad change names the undo of its job, and does not choose among several', t => {
+  for (const kind of ['degraded-group', 'failed-rollout']) {
+    t.regex(adviceFor(kind, 'j1') ?? '', /konor job undo j1\./, kind)
+    t.regex(adviceFor(kind, 'j1', 'j2') ?? '', /konor job undo ID\./, kind)
+  }
+})
