@@ -6,6 +6,7 @@ export interface ProblemBody {
   readonly detail?: string
   readonly code?: string
   readonly errors?: readonly Fault[]
+  readonly details?: { readonly job?: string }
 }
 
 /** One validation error and its location in the request. */
@@ -20,13 +21,16 @@ export class Problem extends Error {
   readonly code: string
   readonly errors: readonly string[]
   readonly faults: readonly Fault[]
+  /** The later job that an undo conflicts with. */
+  readonly job: string | undefined
 
-  constructor(status: number, { title, detail, code = '', errors = [] }: ProblemBody) {
+  constructor(status: number, { title, detail, code = '', errors = [], details }: ProblemBody) {
     super(detail ?? title ?? 'central is unreachable')
     this.status = status
     this.code = code
     this.errors = errors.map(({ message }) => message)
     this.faults = errors
+    this.job = code === 'KONOR_ENGINE_UNDO_CONFLICT' ? details?.job : undefined
   }
 
   /** Whether central is unavailable, so that the same request may succeed later. */

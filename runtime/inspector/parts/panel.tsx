@@ -51,11 +51,20 @@ export function Loaded<Body>({ of: { data, problem, atMs }, children }: LoadedPr
 export function ProblemNotice({
   problem,
 }: {
-  readonly problem: { readonly message: string; readonly errors: readonly string[] }
+  readonly problem: {
+    readonly message: string
+    readonly errors: readonly string[]
+    readonly job?: string | undefined
+  }
 }) {
   return (
     <div class="note bad" role="alert">
       <p>{problem.message}</p>
+      {problem.job !== undefined && (
+        <p>
+          <a href={`/jobs/${problem.job}`}>View the conflicting job</a>
+        </p>
+      )}
       {problem.errors.length > 0 && (
         <ul>
           {problem.errors.map(error => (

@@ -107,7 +107,7 @@ export function Shape({ tone }: { readonly tone: Tone }) {
 
 const JOB = /(?<=\bjob )([0-9a-z]{26})\b/
 const COMMAND =
-  /\b(konor rollout [a-z]+ \/?[a-z0-9](?:[\w./-]*\w)?|konor job cancel [0-9a-z]{26}(?: --abort)?|konor thaw)/
+  /\b(konor rollout [a-z]+ \/?[a-z0-9](?:[\w./-]*\w)?|konor job (?:cancel|undo) [0-9a-z]{26}(?: --abort)?|konor thaw)/
 
 /** Shows a reason, with job IDs as links. The text can quote a process, so it never produces a button. */
 export function Reason({ text = '' }: { readonly text?: string | undefined }) {

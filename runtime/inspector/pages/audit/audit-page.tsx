@@ -4,6 +4,7 @@ import { useList } from '../../app/list.ts'
 import { navigate, useRoute, withQuery } from '../../app/route.ts'
 import { readNewestFirst } from '../../data/read-newest-first.ts'
 import { Heading, Loaded } from '../../parts/panel.tsx'
+import { Urgent } from '../jobs/job-change.tsx'
 import { JsonView } from '../../parts/json-view.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Table } from '../../parts/table.tsx'
@@ -76,9 +77,10 @@ function Entries({ items, next }: Page<AuditView>) {
           { title: 'Actor', cell: ({ actor }) => actor },
           {
             title: 'Action',
-            cell: ({ action, message }) => (
+            cell: ({ action, message, detail }) => (
               <span>
-                {action} {message !== undefined && <q class="quiet">{message}</q>}
+                {action} {detail['urgent'] === true && <Urgent />}
+                {message !== undefined && <q class="quiet">{message}</q>}
               </span>
             ),
           },

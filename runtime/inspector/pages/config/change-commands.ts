@@ -21,15 +21,17 @@ export function changeCommands(
   { set, remove }: Change,
   from?: number,
   why = '',
+  isUrgent = false,
 ): ChangeCommands {
   const pairs = pairsOf(set)
   if (pairs === undefined || [...Object.keys(set), ...remove].some(key => !isPlainKey(key))) return {}
   const removing = remove.map(quoted)
   const start = from === undefined ? [] : [`--from ${from}`]
   const reasonFlag = (flag: string): readonly string[] => (why === '' ? [] : [`${flag} ${quoted(why)}`])
+  const flags = [...start, ...(isUrgent ? ['--urgent'] : []), ...reasonFlag('--message')]
   const words = {
-    set: ['konor config set', path, ...pairs, ...start, ...reasonFlag('--message')],
-    rm: ['konor config rm', path, ...removing, ...start, ...reasonFlag('--message')],
+    set: ['konor config set', path, ...pairs, ...flags],
+    rm: ['konor config rm', path, ...removing, ...flags],
   }
   // Using both `set` and `rm` would create two jobs and two rollouts.
   const apply = remove.length === 0 ? words.set : pairs.length === 0 ? words.rm : undefined

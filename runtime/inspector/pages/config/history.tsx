@@ -1,8 +1,11 @@
 import type { GroupView, HistoryView } from '../../../core/contract/views.ts'
 import { useList } from '../../app/list.ts'
+import { navigate } from '../../app/route.ts'
 import { useResource } from '../../data/resource.ts'
+import { useBlockerAt } from '../../data/session.ts'
 import { EntryChanges } from '../../parts/diff.tsx'
 import { Loaded, Panel } from '../../parts/panel.tsx'
+import { PreviewedAction } from '../../parts/previewed-action.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Time } from '../../parts/time.tsx'
 import { pathHref, plural, groupHref } from '../../parts/format-text.ts'
@@ -17,7 +20,7 @@ export function History({ path }: { readonly path: string }) {
   const history = useList<HistoryView>(`/history${path}?changes=true`, {}, VERSIONS_MAX)
   return (
     <Panel title="History" aside={<AuditLink path={path} />}>
-      <Loaded of={history}>{({ items }) => <Versions versions={items} />}</Loaded>
+      <Loaded of={history}>{({ items }) => <Versions versions={items} restorable={path} />}</Loaded>
     </Panel>
   )
 }
@@ -86,9 +89,12 @@ function AuditLink({ path }: { readonly path: string }) {
 interface VersionsProps {
   readonly versions: readonly HistoryView[]
   readonly isOfKey?: boolean
+  /** The ConfigSet's path, if the list starts at its head and offers to restore earlier versions. */
+  readonly restorable?: string
 }
 
-function Versions({ versions, isOfKey = false }: VersionsProps) {
+function Versions({ versions, isOfKey = false, restorable }: VersionsProps) {
+  const head = versions[0]?.version ?? 0
   return (
     <ol class="plain history">
       {versions.map(({ version, by, at, job, message, changes, changed = 0, outcome, deleted, ...rest }) => (
@@ -124,9 +130,41 @@ function Versions({ versions, isOfKey = false }: VersionsProps) {
           {changes !== undefined && changed > changes.length && (
             <p class="quiet">This version also changed {plural(changed - changes.length, 'other key')}.</p>
           )}
+          {restorable !== undefined && version < head && !deleted && (
+            <Restore path={restorable} {...{ version, head }} />
+          )}
         </li>
       ))}
     </ol>
+  )
+}
+
+interface RestoreProps {
+  readonly path: string
+  readonly version: number
+  /** Central rejects the restore if the ConfigSet has changed since the user saw this version. */
+  readonly head: number
+}
+
+function Restore({ path, version, head }: RestoreProps) {
+  return (
+    <div class="actions">
+      <PreviewedAction
+        verb="restore"
+        object={`version ${version} of ${path}`}
+        isGrave
+        unless={useBlockerAt(`configset${path}`)}
+        command={`konor config undo ${path} --to ${version}`}
+        effect={`Every key returns to its value in version ${version}, so all later changes of this ConfigSet are discarded. To undo only one change, open its job.`}
+        write={{
+          method: 'POST',
+          path: '/admin/rollback',
+          body: { namespace: path, version },
+          ifMatch: String(head),
+        }}
+        done={job => navigate(`/jobs/${job.id}`)}
+      />
+    </div>
   )
 }
 

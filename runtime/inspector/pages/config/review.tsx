@@ -7,6 +7,7 @@ import { useBlockerAt } from '../../data/session.ts'
 import { Action } from '../../parts/action.tsx'
 import { EntryChanges } from '../../parts/diff.tsx'
 import { namesText, plural } from '../../parts/format-text.ts'
+import { PreviewedAction } from '../../parts/previewed-action.tsx'
 import { useReach } from '../groups/reach.ts'
 import { type Change, changeCommands } from './change-commands.ts'
 import { changesOf, type Edits } from './edits.ts'
@@ -43,6 +44,7 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
     .map(({ key }) => key)
   const [isSealing, setSealing] = useState(false)
   const [message, setMessage] = useState('')
+  const [isUrgent, setUrgent] = useState(false)
   const body = {
     set: Object.fromEntries(changes.flatMap(({ key, after }) => (after === undefined ? [] : [[key, after]]))),
     remove: changes.filter(({ op }) => op === 'removed').map(({ key }) => key),
@@ -50,7 +52,7 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
   }
   // A secret would appear in the shell history and the process list.
   const hasSecret = open.length > 0 || changes.some(({ key, after }) => after !== undefined && isSecret(key))
-  const command = hasSecret ? {} : changeCommands(set.path, body, from, message.trim())
+  const command = hasSecret ? {} : changeCommands(set.path, body, from, message.trim(), isUrgent)
   return (
     <section class="review">
       <h3>Review changes</h3>
@@ -61,23 +63,17 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
       {approvals > 0 && (
         <p>This path needs {plural(approvals, 'approval')}. Select Request to start a review.</p>
       )}
-      <MessageField message={message} setMessage={setMessage} />
+      {approvals === 0 && <UrgentChoice {...{ isUrgent, setUrgent }} />}
+      <MessageField {...{ message, setMessage }} isRequired={isUrgent} />
       <div class="actions">
-        <Action
-          verb="apply"
-          object={`${plural(changes.length, 'change')} to ${set.path}`}
-          unless={unless ?? (approvals > 0 ? 'this path requires an approved change request' : undefined)}
+        <ApplyAction
+          {...{ start, isUrgent, isSecret, done }}
+          change={body}
+          count={changes.length}
+          message={message.trim()}
           effect={reach.text}
+          unless={unless ?? (approvals > 0 ? 'this path requires an approved change request' : undefined)}
           command={command.apply}
-          act={async () => {
-            const query = from === undefined ? '' : `?from=${from}`
-            await send('PATCH', `/config${set.path}/${query}`, {
-              body,
-              ifMatch: String(set.version),
-              message: message.trim(),
-            })
-            done()
-          }}
         />
         <RequestAction
           start={start}
@@ -94,6 +90,59 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
         </button>
       </div>
     </section>
+  )
+}
+
+const URGENT_EFFECT =
+  'This change goes to all nodes at once. It does not wait for group order, soak times, windows or waves. A rejection still rolls it back.'
+
+interface ApplyActionProps extends Omit<RequestActionProps, 'title'> {
+  readonly message: string
+  readonly effect: string
+  readonly isUrgent: boolean
+  readonly isSecret: IsSecret
+}
+
+function ApplyAction({
+  start: { set, from },
+  change,
+  count,
+  message,
+  isUrgent,
+  ...action
+}: ApplyActionProps) {
+  const query = { ...(from !== undefined && { from: String(from) }), ...(isUrgent && { urgent: 'true' }) }
+  const ifMatch = String(set.version)
+  return (
+    <PreviewedAction
+      {...action}
+      verb="apply"
+      object={`${plural(count, isUrgent ? 'urgent change' : 'change')} to ${set.path}`}
+      isGrave={isUrgent}
+      unless={action.unless ?? (isUrgent && message === '' ? 'an urgent change needs a message' : undefined)}
+      effect={isUrgent ? URGENT_EFFECT : action.effect}
+      write={{ method: 'PATCH', path: `/config${set.path}/`, query, body: change, ifMatch, message }}
+    />
+  )
+}
+
+interface UrgentChoiceProps {
+  readonly isUrgent: boolean
+  readonly setUrgent: (isUrgent: boolean) => void
+}
+
+function UrgentChoice({ isUrgent, setUrgent }: UrgentChoiceProps) {
+  return (
+    <p>
+      <label>
+        <input
+          type="checkbox"
+          checked={isUrgent}
+          onChange={event => setUrgent(event.currentTarget.checked)}
+        />{' '}
+        Urgent: skip group order, soak times, windows and waves
+      </label>
+    </p>
   )
 }
 
@@ -120,9 +169,11 @@ function SealChoice({ open, isSealing, setSealing }: SealChoiceProps) {
 function MessageField({
   message,
   setMessage,
+  isRequired,
 }: {
   readonly message: string
   readonly setMessage: (text: string) => void
+  readonly isRequired: boolean
 }) {
   return (
     <label class="why">
@@ -130,7 +181,8 @@ function MessageField({
       <input
         value={message}
         maxLength={MESSAGE_LENGTH_MAX}
-        placeholder="optional, shown in the history"
+        required={isRequired}
+        placeholder={`${isRequired ? 'required' : 'optional'}, shown in the history`}
         onInput={event => setMessage(event.currentTarget.value)}
       />
     </label>

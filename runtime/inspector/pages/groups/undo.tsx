@@ -7,6 +7,7 @@ import { useResource } from '../../data/resource.ts'
 import { Action } from '../../parts/action.tsx'
 import { EntryChanges } from '../../parts/diff.tsx'
 import { Loaded } from '../../parts/panel.tsx'
+import { Reason } from '../../parts/status.tsx'
 import { plural, groupHref } from '../../parts/format-text.ts'
 
 interface UndoProps {
@@ -77,11 +78,18 @@ interface UndoPreviewProps {
 }
 
 /** Shows the changes that the undo would make on the nodes. */
-function UndoPreview({ group: { name, counts, candidate }, from, to }: UndoPreviewProps) {
+function UndoPreview({ group: { name, counts, candidate, wentBack }, from, to }: UndoPreviewProps) {
   const path = `${groupHref(name)}/diff?from=${from}&to=${to}`
   const diff = useResource<DiffView>(from === undefined || to === undefined ? undefined : path)
   return (
     <>
+      {candidate === undefined && wentBack !== undefined && (
+        <p class="note bad" role="alert">
+          <Reason
+            text={`The nodes do not run the latest change, job ${wentBack.job}. This rollback reverts an earlier change, which may be good. To discard the latest change instead, run konor job undo ${wentBack.job}.`}
+          />
+        </p>
+      )}
       <p>
         {candidate === undefined
           ? `Central creates a new revision with the content of revision ${to} and delivers it to ${plural(counts.live, 'node')} at once, without waves:`

@@ -1,5 +1,6 @@
 import type { JobView } from '../../../core/contract/views.ts'
 import { namesText } from '../../parts/format-text.ts'
+import { Status } from '../../parts/status.tsx'
 import { firstLineOf } from '../../../core/contract/change-message.ts'
 
 /** Returns the groups and deployments of a job. */
@@ -12,11 +13,23 @@ export function changeText(job: JobView): string {
   return job.summary ?? `${job.kind} ${namesText(targetsOf(job), 2)}`.trim()
 }
 
+export function Urgent() {
+  return (
+    <>
+      <Status
+        is="urgent"
+        tone="warn"
+        detail="This change skips group order, soak times, windows and waves."
+      />{' '}
+    </>
+  )
+}
+
 /** What a job changed, as a link to the job, followed by its message. */
 export function JobChange({ job }: { readonly job: JobView }) {
   return (
     <span class="reason">
-      <a href={`/jobs/${job.id}`}>{changeText(job)}</a>{' '}
+      <a href={`/jobs/${job.id}`}>{changeText(job)}</a> {job.urgent === true && <Urgent />}
       {job.message !== undefined && <q>{firstLineOf(job.message)}</q>}
     </span>
   )

@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks'
 import type { DeploymentOutcome, DeploymentView } from '../../../core/contract/deployment-views.ts'
 import type { PlanView } from '../../../core/contract/views.ts'
 import type { GroupOutcome, GroupView, JobView, StepView } from '../../../core/contract/views.ts'
+import { undoCommand } from '../../../core/contract/stop-command.ts'
 import { canKeepRunning } from '../../../core/kinds/group/held.ts'
 import type { Plan } from '../../../core/planner/plan.ts'
 import { useAll } from '../../app/list.ts'
@@ -19,11 +20,12 @@ import { addressHref, deploymentHref, namesText, groupHref } from '../../parts/f
 import { RolloutCard } from '../groups/rollout-card.tsx'
 import { RevisionChanges } from '../groups/revision-changes.tsx'
 import { NodeDetailsPanel } from '../nodes/node-details-panel.tsx'
-import { changeText, JobChange, targetsOf } from './job-change.tsx'
+import { changeText, JobChange, targetsOf, Urgent } from './job-change.tsx'
 import { JobStages } from './job-stages.tsx'
 import { JobTimeline } from './job-timeline.tsx'
 import { JobLog } from './job-log.tsx'
 import { PlanGraph } from './plan-graph.tsx'
+import { UndoJob } from './undo-job.tsx'
 import { GroupLink } from '../../parts/links.tsx'
 
 /** The end of a job ID is random, so it is enough to recognize the job. */
@@ -104,7 +106,7 @@ export function JobPage({ id }: { readonly id: string }) {
         {found => (
           <>
             <p>
-              <strong class="reason">{changeText(found)}</strong>{' '}
+              <strong class="reason">{changeText(found)}</strong> {found.urgent === true && <Urgent />}
               {found.message !== undefined && <q class="whole-message">{found.message}</q>}
             </p>
             <p>
@@ -115,6 +117,12 @@ export function JobPage({ id }: { readonly id: string }) {
                 </>
               )}
             </p>
+            <RelatedJobs job={found} />
+            {found.note !== undefined && (
+              <p class="note warn">
+                <Reason text={found.note} />
+              </p>
+            )}
             {found.reason !== undefined && (
               <p class="note warn">
                 <Reason text={found.reason} />
@@ -154,6 +162,22 @@ export function JobPage({ id }: { readonly id: string }) {
         )}
       </Loaded>
     </>
+  )
+}
+
+function RelatedJobs({ job: { undoes, undoneBy, supersededBy } }: { readonly job: JobView }) {
+  const related = {
+    Undoes: undoes,
+    'Undone by': undoneBy,
+    'Replaced by': supersededBy === undoneBy ? undefined : supersededBy,
+  }
+  return Object.entries(related).map(
+    ([relation, id]) =>
+      id !== undefined && (
+        <p key={relation}>
+          <Reason text={`${relation} job ${id}.`} />
+        </p>
+      ),
   )
 }
 
@@ -232,7 +256,7 @@ function Keep({
 }
 
 function JobActions({ job, path }: { readonly job: JobView; readonly path: string }) {
-  const { id, state, groups, deployments } = job
+  const { id, kind, state, groups, deployments } = job
   const isEnded = ENDED.has(state)
   const names = namesText(groups.map(({ group }) => group))
   const effects = [
@@ -241,6 +265,7 @@ function JobActions({ job, path }: { readonly job: JobView; readonly path: strin
   ].filter(Boolean)
   return (
     <div class="actions">
+      {undoCommand({ kind, job: id }) !== undefined && <UndoJob id={id} />}
       {isEnded &&
         groups
           .filter(({ outcome }) => outcome !== 'committed' && outcome !== 'unchanged')

@@ -6,6 +6,7 @@ import { Time } from '../../parts/time.tsx'
 import { Thaw } from './freeze.tsx'
 import { NEED_TEXTS, subjectOf } from './need-texts.ts'
 import { Held } from '../groups/config-status.tsx'
+import { UndoJob } from '../jobs/undo-job.tsx'
 import { NodeLink } from '../../parts/links.tsx'
 
 /** Number of changed keys that an item shows. Its confirmation dialog shows more. */
@@ -148,12 +149,25 @@ function Origin({ of: { revision, by, message, job, at } }: { readonly of: CaseV
   return parts.length === 0 ? null : <p class="origin">{parts.map((part, at) => [at > 0 && ' · ', part])}</p>
 }
 
+/** The items whose cause may be a bad change. */
+const UNDOABLE: ReadonlySet<NeedKind> = new Set([
+  'group-degraded',
+  'rollout-refused',
+  'rollout-waits',
+  'went-back',
+])
+
+function UndoCause({ kind, of: { job } }: CaseProps) {
+  return job !== undefined && UNDOABLE.has(kind) ? <UndoJob id={job} /> : null
+}
+
 function Buttons({ kind, of }: CaseProps) {
   const { name, verbs = [] } = of
   const { href } = subjectOf(kind, of)
   return (
     <div class="buttons">
       {kind === 'frozen' && <Thaw />}
+      <UndoCause kind={kind} of={of} />
       {verbs.map(verb => (
         <ControlButton key={verb} verb={verb} of={name} />
       ))}

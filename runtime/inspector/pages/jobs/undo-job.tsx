@@ -1,0 +1,17 @@
+import { navigate } from '../../app/route.ts'
+import { PreviewedAction } from '../../parts/previewed-action.tsx'
+
+/** The button for `konor job undo ID`. It opens the page of the undo job. */
+export function UndoJob({ id }: { readonly id: string }) {
+  return (
+    <PreviewedAction
+      verb="undo"
+      object="this change"
+      isGrave
+      command={`konor job undo ${id}`}
+      effect="Central restores the earlier values at once. It does not wait for waves, windows or a freeze. Later changes of other keys stay."
+      write={{ method: 'POST', path: `/jobs/${encodeURIComponent(id)}/undo` }}
+      done={undo => navigate(`/jobs/${undo.id}`)}
+    />
+  )
+}
