@@ -99,8 +99,10 @@ export function redactJob(current: Reader, job: JobView): JobView {
       const isOpen = isReader && reader.reads(step.target)
       return error === undefined ? step : { ...step, error: isOpen ? error : withheld(error, 'message') }
     })
+  // A note names groups and their nodes, and never quotes a value.
+  const areGroupsListed = outcome.groups.length === job.groups.length
   return {
-    ...rest,
+    ...(areGroupsListed ? rest : withheld(rest, 'note')),
     ...outcome,
     plan: { ...plan, steps },
     ...(visibleOrders && { deployments: visibleOrders }),
@@ -109,16 +111,15 @@ export function redactJob(current: Reader, job: JobView): JobView {
   }
 }
 
-/** The reason and the note of a job quote all of its groups, so they need read access to each of them. */
-function redactOutcome(reader: Reader, job: Pick<JobView, 'reason' | 'note' | 'groups'>, readsJob: boolean) {
+/** The reason of a job quotes all of its groups, so it needs read access to each of them. */
+function redactOutcome(reader: Reader, job: Pick<JobView, 'reason' | 'groups'>, readsJob: boolean) {
   const isOpen = ({ group, undone, revision }: JobView['groups'][number]): boolean =>
     reader.reads(rolloutAddress(group, undone ?? revision ?? 0))
   const groups = job.groups
     .filter(({ group }) => reader.sees(groupAddress(group)))
     .map(one => (readsJob && isOpen(one) ? one : withheld(one, 'reason')))
-  const { reason, note } = job
-  const texts = { ...(reason !== undefined && { reason }), ...(note !== undefined && { note }) }
-  return { groups, ...(readsJob && job.groups.every(isOpen) ? texts : withheld(texts, 'reason', 'note')) }
+  if (job.reason === undefined) return { groups }
+  return { groups, reason: readsJob && job.groups.every(isOpen) ? job.reason : WITHHELD }
 }
 
 export function redactVersion(current: Reader, version: HistoryView): HistoryView {

@@ -70,6 +70,15 @@ test('a dry run changes nothing, and shows neither sealed values nor hidden grou
   t.is((await first('GET', 'jobs')).body.items.length, jobs)
 })
 
+test('a user who cannot read every group of a replaced job still gets its note', async t => {
+  const { first, person } = await startShop(t)
+  const shop = await person('sam', 'shop')
+  await first('POST', 'freeze')
+  const { id } = (await shop('PUT', 'config/base/pool', { value: 666 })).body
+  const later = (await shop('PUT', 'config/base/pool', { value: 12 })).body.id
+  t.regex((await shop('GET', `jobs/${id}`)).body.note, new RegExp(`^job ${later} replaced a value`))
+})
+
 test('a restore with If-Match does not discard a version that the caller has not seen', async t => {
   const { first } = await startShop(t)
   await set(first, { pool: 666 })
