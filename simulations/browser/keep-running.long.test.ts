@@ -48,7 +48,7 @@ testInBrowser('the page of a queued job shows the command that ends its wait', a
   const cluster = await CrashCluster.start(t, { groups, nodes: 2, processesPerNode: 0 })
   const put = (body: string) => cluster.control.submit({ method: 'POST', path: '/api/v1/apply', body })
   await put(manifest('ConfigSet', { path: '/web' }, { entries: { a: 1 } }))
-  const queued = await put(manifest('ConfigSet', { path: '/web' }, { entries: { a: 2 } }))
+  const queued = await put(manifest('ConfigSet', { path: '/web' }, { entries: { a: 1, b: 2 } }))
   const person = await InspectorUser.signIn(await openBrowser(t, chromium), cluster)
   await person.goTo(`/jobs/${queued}`)
   await person.sees('to end the wait, run konor rollout abort web')

@@ -123,7 +123,10 @@ testInBrowser(
     )
 
     await person.goTo('/')
-    t.regex(await person.clickAndConfirm('Undo'), /No values change in any group[^]*rate-limit\s*0\s*100/)
+    t.regex(
+      await person.clickAndConfirm('Undo'),
+      /No committed values change in any group[^]*rate-limit\s*0\s*100/,
+    )
     await succeeds()
     t.like(await fleet.request('GET', 'config/shop/checkout/rate-limit'), { value: 100 })
     t.deepEqual(person.pageErrors, [])

@@ -87,7 +87,9 @@ function EffectiveChanges({
   return (
     <>
       <Warnings of={warnings} />
-      {!isEffective && hidden.length === 0 && <p class="note warn">No values change in any group.</p>}
+      {!isEffective && hidden.length === 0 && (
+        <p class="note warn">No committed values change in any group.</p>
+      )}
       {(isEffective ? sections.slice(0, SECTIONS_MAX) : declared).map(({ names, changes }) => (
         <section key={names[0]}>
           <h3>{namesText(names, SECTIONS_MAX)}</h3>
