@@ -327,3 +327,13 @@ test('the order is visible over REST, and only a publisher can skip it or remove
   )
   t.like(skip, { actor: 'key/bo', resource: 'group/prod', detail: { job: id } })
 })
+
+test('keeping the running version waits for no soak', async t => {
+  const pipeline = await Pipeline.start(t)
+  await pipeline.set('/base', { pool: 2 })
+  await pipeline.reject('dev')
+  await pipeline.accept('dev')
+  const { id } = await pipeline.writes.keepRunning('dev', ADMIN)
+  await pipeline.accept(...GROUPS)
+  t.is(pipeline.core.job(id).state, 'succeeded')
+})

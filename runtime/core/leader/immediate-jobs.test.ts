@@ -1,6 +1,7 @@
 import test from 'ava'
 import { manifests } from '../governance/central.test.kit.ts'
 import { twoTeams } from '../governance/two-teams.test.kit.ts'
+import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import { ADMIN } from './core.test.kit.ts'
 import { ENVIRONMENTS, GROUPS, MINUTE, Pipeline } from './pipeline.test.kit.ts'
 
@@ -72,15 +73,19 @@ test('an urgent change needs a message and the rights of each group, and waits f
   const { first, shop } = await twoTeams(t, [
     'Namespace /shop/open { approvals: 0 }',
     'ConfigSet /shop/open/app { entries: { a: 1 } }',
+    'Namespace /zoo { approvals: 0 }',
+    'ConfigSet /zoo/app { entries: { a: 1 } }',
+    'Group zoo { sets: [/zoo/app], policy: eventual }',
     'Group open { sets: [/shop/open/app], policy: eventual }',
   ])
   const route = 'config/shop/open/app/a?urgent=true'
   t.is((await first('PUT', route, { value: 2 })).body.code, 'KONOR_ENGINE_INVALID')
-  t.is((await shop.editor.ask('PUT', `${route}&message=why`, { value: 2 })).status, 403)
+  t.is((await shop.editor.ask('PUT', route, { value: 2 }, { 'konor-message': 'why' })).status, 403)
   await first('POST', 'freeze')
-  const { id, state } = (await shop.publisher.ask('PUT', `${route}&message=why`, { value: 2 })).body
+  const { id, state } = (await shop.publisher.ask('PUT', route, { value: 2 }, { 'konor-message': 'why' }))
+    .body
   t.is(state, 'queued')
   await first('POST', 'thaw')
-  t.like((await first('GET', `jobs/${id}`, undefined, { prefer: 'wait=5' })).body, { urgent: true })
-  t.is((await first('GET', 'groups/open/effective?fresh=true')).body.entries.a, 2)
+  await pollUntil('the job ends', async () => (await first('GET', `jobs/${id}`)).body.state === 'succeeded')
+  t.is((await first('GET', 'groups/open/effective')).body.entries.a, 2)
 })

@@ -42,7 +42,11 @@ function ofJob(record: ActorRecord<'job'>): Invariants {
     'going back under all or nothing': job.isGoingBack !== true || job.onFailure === 'rollback-all',
     'finished when it ended': (job.finishedAtMs !== null) === isDone(record),
     'an error when it failed': job.error === null || isIn(record, 'failed'),
-    'waits for a lock': implies('locking', held < locks.length && outcomes.length === 0),
+    'waits for a lock': implies(
+      'locking',
+      (held < locks.length || job.lost !== undefined) && outcomes.length === 0,
+    ),
+    'follows without a lock': implies('following', locks.length === 0 && job.supersededBy !== null),
     'compiles with all locks': implies('compiling', held === locks.length),
     'at the gate with a plan': implies(
       'admitting',

@@ -29,9 +29,9 @@ export class Pipeline {
     this.writes = writesOf(core)
   }
 
-  static async start(t: ExecutionContext): Promise<Pipeline> {
+  static async start(t?: ExecutionContext): Promise<Pipeline> {
     const pipeline = new Pipeline(await TestCore.start())
-    t.teardown(() => {
+    t?.teardown(() => {
       checkInvariants(pipeline.core.kernel.state)
       return pipeline.core.stop()
     })
@@ -54,6 +54,10 @@ export class Pipeline {
     const { id } = await this.writes.undoJob(job, ADMIN)
     await this.core.quiet()
     return id
+  }
+
+  async declared(path = '/base') {
+    return { ...(await createReads(readsOf(this.core)).path(path)).entries }
   }
 
   view(job: string) {

@@ -152,7 +152,8 @@ export function planJob(
   const replaced = ended.filter(job => !undone.includes(job))
   const committedIn = replacedIn(preparation, own, replaced)
   const fields = {
-    ...(immediate && { immediate, skipsWait: true as const }),
+    ...(immediate && { immediate }),
+    ...((immediate !== undefined || request.skipsWait === true) && { skipsWait: true as const }),
     ...(immediate &&
       (immediate === 'undo' || mayEndFreeze(preparation, request)) && { passesFreeze: true as const }),
     ...(request.undoes && { undoes: request.undoes }),
@@ -213,7 +214,7 @@ function newJobOf(
 
 function compileWith(
   preparation: Preparation,
-  job: Pick<JobInput, 'id' | 'immediate' | 'replaces' | 'replacedIn'>,
+  job: Pick<JobInput, 'id' | 'immediate' | 'skipsWait' | 'replaces' | 'replacedIn'>,
   { ended, replans, changes, layers }: Replacement,
   compile: CompileRequest,
   own: NewJob,
@@ -229,7 +230,7 @@ function compileWith(
     ...compile,
     touched: [...changes.keys()].filter(path => !own.changes.has(path)),
     relayered: layers.filter(group => !own.layers.includes(group)),
-    skipsWait: job.immediate !== undefined,
+    skipsWait: job.skipsWait,
     withdrawn: new Set([
       ...withdrawn,
       ...ended.flatMap(({ id, groups }) => groups.filter(name => groupNamed(view, name)?.holder === id)),

@@ -52,6 +52,7 @@ export interface JobRequest {
   readonly options: ApplyOptions
   /** As in `CompileRequest`. */
   readonly skipsPolicyIfSame?: true
+  readonly skipsWait?: true
   /** The job that this one undoes. */
   readonly undoes?: string
   /** The origin of the ConfigSet version that a promotion declares. */

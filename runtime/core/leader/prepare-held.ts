@@ -113,7 +113,12 @@ export function prepareKeep(
     return pin ? documentAt(path, declaredSet(preparation, path).labels, pinnedEntries(preparation, pin)) : []
   })
   const pathRequests = kept.map(broughtBack => ({ path: broughtBack.path, broughtBack }))
-  return prepareApply(preparation, { ...request, skipsPolicyIfSame: true }, documents, pathRequests)
+  return prepareApply(
+    preparation,
+    { ...request, skipsPolicyIfSame: true, skipsWait: true },
+    documents,
+    pathRequests,
+  )
 }
 
 function versionsToKeep(view: StateView, group: GroupContext) {

@@ -1,13 +1,7 @@
 import test from 'ava'
 import { governed, manifests } from '../governance/central.test.kit.ts'
-import { createReads } from '../../server/central/reads/create-reads.ts'
-import { readsOf } from '../../server/central/writes/writes.test.kit.ts'
 import { ADMIN } from './core.test.kit.ts'
 import { ENVIRONMENTS, GROUPS, MINUTE, Pipeline } from './pipeline.test.kit.ts'
-
-async function declared(pipeline: Pipeline, path = '/base') {
-  return { ...(await createReads(readsOf(pipeline.core)).path(path)).entries }
-}
 
 /** Each stage leaves `pool: 2` at another point. */
 const STAGES: Record<string, (pipeline: Pipeline) => Promise<unknown>> = {
@@ -28,7 +22,7 @@ for (const [stage, reach] of Object.entries(STAGES))
     await reach(pipeline)
     await pipeline.core.submit(ADMIN, 'freeze', {})
     const undo = await pipeline.undo(bad)
-    t.deepEqual(await declared(pipeline), { pool: 1, color: 'red' })
+    t.deepEqual(await pipeline.declared(), { pool: 1, color: 'red' })
     for (const name of GROUPS) t.deepEqual(await pipeline.values(name), { pool: 1, color: 'red', name })
     t.is(pipeline.view(undo).state, 'running')
     await pipeline.accept(...GROUPS)
@@ -49,7 +43,7 @@ test('an undo of a queued job cancels it, and leaves the rollout in front of it 
   t.is(pipeline.view(bad).state, 'cancelled')
   t.is(pipeline.core.group('dev').candidate?.revision, 2)
   await pipeline.finish()
-  t.deepEqual(await declared(pipeline, '/dev'), { name: 'dev', first: 1 })
+  t.deepEqual(await pipeline.declared('/dev'), { name: 'dev', first: 1 })
 })
 
 test('a later change that is soaking neither passes with an undo nor gets lost', async t => {
@@ -131,7 +125,7 @@ test('an undo restores what groups ran, and not a rejected or replaced value', a
   const last = await pipeline.set('/base', { pool: 668 })
   await pipeline.finish()
   await pipeline.undo(last)
-  t.deepEqual(await declared(pipeline), { pool: 1, color: 'blue' })
+  t.deepEqual(await pipeline.declared(), { pool: 1, color: 'blue' })
 })
 
 test('an undo restores layers and a deleted ConfigSet, and refuses a job that only created', async t => {

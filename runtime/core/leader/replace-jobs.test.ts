@@ -168,3 +168,16 @@ test('rollback-all restores only its own keys in a group that changed during the
   t.deepEqual(await pipeline.valuesOf('pool'), [1, 1, 1])
   t.deepEqual(await pipeline.values('staging'), { pool: 1, color: 'blue', name: 'other' })
 })
+
+test('a correction also replaces a rolled-back value that a manifest repeats', async t => {
+  const pipeline = await Pipeline.start(t)
+  await pipeline.set('/base', { pool: 666 })
+  await pipeline.reject('dev')
+  await pipeline.accept('dev')
+  const repeat = await pipeline.core.apply(
+    ENVIRONMENTS.replace('pool: 1, color: red', 'pool: 666, color: blue'),
+  )
+  const fix = await pipeline.set('/base', { pool: 5 })
+  t.is(pipeline.view(repeat).supersededBy, fix)
+  t.like(await pipeline.values('dev'), { pool: 5, color: 'blue' })
+})

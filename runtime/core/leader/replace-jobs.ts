@@ -7,9 +7,11 @@ import { changedKeys } from '../manifest/edit-entries.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
 import { waitsOf } from './commands/waits.ts'
 import { pinnedEntries } from './committed-values.ts'
+import { declaredSet } from './documents-to-changes.ts'
 import {
   type Change,
   changeOfJob,
+  includesUnnamed,
   jobsChanging,
   jobsRelayering,
   layersOfJob,
@@ -77,17 +79,32 @@ export function replacementFor(preparation: Preparation, own: NewJob): Replaceme
 function overlapping(preparation: Preparation, own: NewJob): readonly JobContext[] {
   const { view } = preparation
   const byKey = [...own.changes].flatMap(([path, { replaced }]) =>
-    replaced.size === 0
-      ? []
-      : jobsChanging(view, path).filter(job => {
-          const { keys } = changeOfJob(preparation, job, path)
-          return keys === undefined || [...keys].some(key => replaced.has(key))
-        }),
+    jobsDelivering(preparation, path, replaced),
   )
   const all = [...byKey, ...own.layers.flatMap(group => jobsRelayering(view, group))]
   return [...new Map(all.map(job => [job.id, job])).values()]
     .filter(job => !own.isSuperseded(job) && job.groups.some(group => mayStillDeliver(view, job, group)))
     .sort((a, b) => a.createdSeq - b.createdSeq)
+}
+
+/** Returns the open jobs that name one of these keys, or whose whole document repeats a rolled-back value of one. */
+function jobsDelivering(
+  preparation: Preparation,
+  path: string,
+  keys: ReadonlySet<string>,
+): readonly JobContext[] {
+  const open = keys.size === 0 ? [] : jobsChanging(preparation.view, path)
+  const changes = open.map(job => changeOfJob(preparation, job, path))
+  const all = unionOf(changes)
+  const head = all.whole && declaredSet(preparation, path).entries
+  const repeated = head
+    ? [...undeliveredKeys(preparation, path, head)].filter(key => keys.has(key) && !names(all, key))
+    : []
+  return open.filter((_, index) => {
+    const change = changes[index] ?? all
+    if (change.keys === undefined || [...change.keys].some(key => keys.has(key))) return true
+    return head !== undefined && repeated.some(key => includesUnnamed(change, head, key))
+  })
 }
 
 function remainingScope(preparation: Preparation, job: JobContext, own: NewJob): JobScope {
