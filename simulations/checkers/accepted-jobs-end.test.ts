@@ -24,6 +24,20 @@ test('detects a job that never ends, ends twice or is accepted twice', t => {
   for (const evidence of wrong) t.is(acceptedJobsEnd(evidenceOf(evidence)).length > 0, true)
 })
 
+test('accepts a replaced job only while its successor is paused', t => {
+  const records = journalOf([[], [audit, accepted]])
+  const judge = (successor: object) => {
+    const jobs = [
+      { id: 'j1', state: 'running', supersededBy: 'j2' },
+      { id: 'j2', ...successor },
+    ]
+    return acceptedJobsEnd(evidenceOf({ records, jobs } as never)).length
+  }
+  t.is(judge({ state: 'paused', reason: 'by an admin' }), 0)
+  t.is(judge({ state: 'running' }), 1)
+  t.is(judge({ state: 'succeeded', finishedAt: '2025-01-01T00:00:00Z' }), 1)
+})
+
 test('detects an acknowledged job that is missing from the journal', t => {
   const operation = { id: 'd1' } as AdminOperation
   const answers = [{ operation, job: 'j9' }]

@@ -1,3 +1,4 @@
+import type { JobView } from '../../runtime/core/contract/views.ts'
 import { STALE_MACHINE } from '../cluster/stale-central.ts'
 import {
   type Evidence,
@@ -29,12 +30,21 @@ function lost({ records, restores, answers }: Evidence): string[] {
     )
 }
 
+/** Returns a job or, while it follows a job that replaced it, the job whose outcome it waits for. */
+export function decidingJob(jobs: readonly JobView[], id: string): JobView | undefined {
+  const job = jobs.find(one => one.id === id)
+  const isFollowing = job?.supersededBy !== undefined && job.finishedAt === undefined
+  const next = isFollowing ? decidingJob(jobs, job.supersededBy) : undefined
+  // A job that outlives its successor is stuck.
+  return next !== undefined && next.finishedAt === undefined ? next : job
+}
+
 function badEndings({ records, jobs }: Evidence): string[] {
   const outputs = records.flatMap(one => one.outputs)
   const count = (type: string, job: string): number =>
     outputs.filter(one => one.type === type && one.data['job'] === job).length
   return [...new Set(records.flatMap(jobsIn))].flatMap(job => {
-    const { state = 'missing', reason } = jobs.find(({ id }) => id === job) ?? {}
+    const { state = 'missing', reason } = decidingJob(jobs, job) ?? {}
     const ended = count('job.ended', job)
     const isHeld = state === 'paused' && reason !== undefined
     if (count('job.accepted', job) > 1) return [`job ${job} was accepted twice`]

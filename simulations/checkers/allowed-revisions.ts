@@ -1,12 +1,13 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Sighting } from '../cluster/simulated-process.ts'
+import { immediateJobs } from './declared-jobs.ts'
 import { everWritten, type Evidence, revisionsIn, type Violation, asViolations } from './evidence.ts'
 import { variantOfNode, markerKeyOf } from '../cluster/topology.ts'
 import { selects } from '../../actors/vocabulary/node-labels.ts'
 
 /**
  * Checks guarantee 2. Every snapshot that a process sees is one complete revision that its policy had already allowed.
- * No rollout starts during a freeze.
+ * No rollout starts during a freeze, unless it is immediate.
  */
 export function allowedRevisions(evidence: Evidence): Violation[] {
   return asViolations(2, [
@@ -72,15 +73,19 @@ function forbiddenRevisions({ topology, sightings, ...evidence }: Evidence): str
     .map(sighting => `${describeSighting(sighting)}, which its policy had not allowed`)
 }
 
-/** Finds changes that start during a freeze. Running rollouts continue, and rollbacks and restores are exempt. */
+/**
+ * Finds changes that start during a freeze. Running rollouts continue. Rollbacks and restores are exempt. So are urgent
+ * changes, because every simulated admin may end a freeze.
+ */
 function startedWhileFrozen({ records }: Evidence): string[] {
+  const immediate = immediateJobs(records)
   let frozenSeq = 0
   return records.flatMap(({ record, outputs }) =>
     outputs.flatMap(({ type, data }) => {
       if (type === 'cluster.frozen') frozenSeq = record.seq
       if (type === 'cluster.thawed') frozenSeq = 0
       const isNew = (type === 'rollout.started' && data['policy'] !== '') || type === 'group.deleted'
-      if (!isNew || frozenSeq === 0) return []
+      if (!isNew || frozenSeq === 0 || immediate.has(String(data['job']))) return []
       return [`${type} of ${String(data['group'])} in record ${record.seq}, frozen since ${frozenSeq}`]
     }),
   )

@@ -1,3 +1,5 @@
+import type { GroupPlan } from '../cluster/topology.ts'
+import { immediateJobs } from './declared-jobs.ts'
 import { type Evidence, type ReadRecord, type Violation, asViolations } from './evidence.ts'
 import { reportedGroups } from './wire-history.ts'
 
@@ -8,9 +10,7 @@ import { reportedGroups } from './wire-history.ts'
  * survives a power loss.
  */
 export function quorumCommits({ topology, records, wire }: Evidence): Violation[] {
-  const using = (policy: string) =>
-    new Set(topology.groups.filter(one => one.policy.uses === policy).map(({ name }) => name))
-  const [strong, quorate] = [using('strong'), using('eventual')]
+  const immediate = immediateJobs(records)
   const members = new Members()
   /** Maps `GROUP REVISION PHASE` to the nodes that reported it. */
   const reporters = new Map<string, Set<string>>()
@@ -24,14 +24,16 @@ export function quorumCommits({ topology, records, wire }: Evidence): Violation[
           }
     const before = members.copy()
     members.apply(read)
-    return commitsIn(read).flatMap(({ group, revision }) => {
+    return commitsIn(read).flatMap(({ group, revision, job }) => {
+      const { policy } = topology.groups.find(({ name }) => name === group) ?? {}
+      const uses = policy && (immediate.has(job) ? lastOf(policy) : policy).uses
       const required = [...(before.get(group) ?? [])].filter(node => members.of(group).has(node))
-      const phases = strong.has(group) ? ['staged', 'activated', 'applied'] : ['applied']
+      const phases = uses === 'strong' ? ['staged', 'activated', 'applied'] : ['applied']
       const ready = required.filter(node =>
         phases.some(phase => reporters.get(`${group} ${revision} ${phase}`)?.has(node)),
       )
-      const least = quorate.has(group) ? Math.ceil(required.length / 3) : Math.min(1, required.length)
-      const needed = strong.has(group) ? required.length : least
+      const least = uses === 'eventual' ? Math.ceil(required.length / 3) : Math.min(1, required.length)
+      const needed = uses === 'strong' ? required.length : least
       if (ready.length >= needed) return []
       return [
         `${group} committed revision ${revision} in record ${read.record.seq} with only ${ready.length} of ${required.length} nodes`,
@@ -46,11 +48,21 @@ export function quorumCommits({ topology, records, wire }: Evidence): Violation[
   return asViolations(3, [...premature, ...notDurable])
 }
 
+/** Returns the last policy of a chain. An urgent change skips the others. */
+function lastOf(policy: GroupPlan['policy']): GroupPlan['policy'] {
+  const next = policy.with['then'] as GroupPlan['policy'] | undefined
+  return next === undefined ? policy : lastOf(next)
+}
+
 /** Returns a record's commits, except those that restore content, which need no acknowledgements. */
-function commitsIn({ outputs }: ReadRecord): { readonly group: string; readonly revision: string }[] {
+function commitsIn({ outputs }: ReadRecord): Record<'group' | 'revision' | 'job', string>[] {
   return outputs
     .filter(({ type, data }) => type === 'group.committed' && !RESTORING.has(String(data['kind'])))
-    .map(({ data }) => ({ group: String(data['group']), revision: String(data['revision']) }))
+    .map(({ data }) => ({
+      group: String(data['group']),
+      revision: String(data['revision']),
+      job: String(data['job']),
+    }))
 }
 
 const RESTORING: ReadonlySet<string> = new Set(['rollback', 'restore', 'adopted'])

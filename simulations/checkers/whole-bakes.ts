@@ -1,5 +1,6 @@
 import { durationMs } from '../../actors/vocabulary/duration.ts'
 import type { GroupPlan } from '../cluster/topology.ts'
+import { immediateJobs } from './declared-jobs.ts'
 import type { Evidence, ReadRecord, Violation } from './evidence.ts'
 import { reportedGroups } from './wire-history.ts'
 
@@ -22,14 +23,15 @@ interface Advance {
 /**
  * Guarantee 13: no wave starts and nothing commits while a process on the candidate has been up for less than the bake.
  * Without faults, the bake is the time just before the advance. A fault can delay the report of a later restart, so
- * under faults any earlier whole bake counts.
+ * under faults any earlier whole bake counts. An undo and an urgent change have no bake.
  */
 export function wholeBakes(evidence: Evidence): Violation[] {
   return advancesOf(evidence).flatMap(advance => {
     const { group, revision, bakeMs, startedMs, atMs } = advance
-    const hasFaults = evidence.spans.some(
-      ({ fromMs, toMs = Infinity }) => fromMs <= atMs && toMs >= startedMs,
-    )
+    // The permanent loss of a machine is a fault without a span.
+    const hasFaults =
+      evidence.spans.some(({ fromMs, toMs = Infinity }) => fromMs <= atMs && toMs >= startedMs) ||
+      evidence.programs.some(({ end, toMs = 0 }) => end === 'power' && toMs >= startedMs && toMs <= atMs)
     return [...uptimesOf(evidence, advance)].flatMap(([process, runs]) => {
       const counted = hasFaults ? runs : runs.filter(({ toMs }) => toMs >= atMs - REPORT_LAG_MS)
       if (counted.some(({ fromMs, toMs }) => toMs - fromMs >= bakeMs * CLOCK_TOLERANCE)) return []
@@ -41,11 +43,13 @@ export function wholeBakes(evidence: Evidence): Violation[] {
 }
 
 function advancesOf({ topology, records }: Evidence): Advance[] {
+  const immediate = immediateJobs(records)
   const starts = new Map<string, number>()
   return records.flatMap(({ outputs, atMs }, index) =>
     outputs.flatMap(({ type, data }): Advance[] => {
       const [group, revision] = [String(data['group']), Number(data['revision'])]
-      if (type === 'rollout.started') starts.set(`${group}@${revision}`, index)
+      if (type === 'rollout.started' && !immediate.has(String(data['job'])))
+        starts.set(`${group}@${revision}`, index)
       const start = starts.get(`${group}@${revision}`)
       const policy = bakingPolicy(topology.groups.find(({ name }) => name === group)?.policy)
       if (start === undefined || policy === undefined) return []

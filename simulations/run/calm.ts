@@ -2,6 +2,7 @@ import { errors } from '../../actors/vocabulary/errors/index.ts'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { GroupNodeView, GroupView } from '../../runtime/core/contract/views.ts'
 import type { Cluster } from '../cluster/cluster.ts'
+import { decidingJob } from '../checkers/accepted-jobs-end.ts'
 import { forgottenNodes, type Violation } from '../checkers/evidence.ts'
 import type { MemberRecord } from '../../runtime/network/gossip/core/member-record.ts'
 import type { MemberLife } from '../cluster/gossip-log.ts'
@@ -56,9 +57,9 @@ function endedJobs({ central }: Cluster): number {
 function unsettled(cluster: Cluster, lost: ReadonlySet<string>): string[] {
   const { control } = cluster.central
   if (control === undefined) return [`no central is the leader (${String(cluster.central.failure)})`]
-  const moving = control
-    .jobs(PAGE)
-    .items.filter(({ state }) => !ENDED.has(state))
+  const jobs = control.jobs(PAGE).items
+  const moving = jobs
+    .filter(({ id, state }) => !ENDED.has(decidingJob(jobs, id)?.state ?? state))
     .map(({ id, state }) => `job ${id} is ${state}`)
   const groups = control.groups(PAGE).items
   return [

@@ -194,7 +194,10 @@ class Simulation {
     await this.#untilAnswered(this.#request('thaw', control => control.thaw(adminCaller('calm'))))
     // A run from a journal must show which jobs wait for a user, so do not resume them.
     if (this.#plan.origin === undefined) await this.#resumeAll()
-    if (lost.size > 0 || this.#plan.operations.some(isSupervisedLoop)) this.#abortTimedOutLater()
+    // An agent that central rejected is as lost as a machine without power.
+    const hasFailedAgent = [...this.#cluster.agents.values()].some(({ failure }) => failure !== undefined)
+    if (lost.size > 0 || hasFailedAgent || this.#plan.operations.some(isSupervisedLoop))
+      this.#abortTimedOutLater()
     const first = await awaitCalm(this.#cluster, lost, this.#plan.settleTimeoutMs)
     if (first.length > 0 || this.#plan.finale === 'settle') return first
     this.#world.record('world', 'final change to every group', 'turn')
@@ -256,8 +259,7 @@ class Simulation {
   #abortTimedOutLater(): void {
     this.#world.after(STATES_MS, () => {
       const { control } = this.#cluster.central
-      const isBlocking =
-        control?.jobs({ limit: 1_000 }).items.some(({ state }) => state === 'queued') === true
+      const isBlocking = control?.jobs({ limit: 1_000 }).items.some(isBlocked) === true
       for (const { name, reason } of isBlocking ? control.groups({ limit: 100 }).items : [])
         if (reason === 'progress-timeout')
           void this.#request(name, leader => leader.rollout(name, 'abort', adminCaller('calm')))
@@ -314,6 +316,11 @@ class Simulation {
       ...violatedGuarantees(evidence, origin !== undefined),
     ]
   }
+}
+
+/** A job that has passed its upstream groups is `running` while it queues for a group behind a paused job. */
+function isBlocked({ state, needsPerson, supersededBy }: JobView): boolean {
+  return state === 'queued' || (state === 'running' && needsPerson === true && supersededBy === undefined)
 }
 
 /** Returns the value or error of a settled promise, or `'timed out'` if it is pending. */
