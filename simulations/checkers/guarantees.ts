@@ -7,12 +7,15 @@ import { conflictsWait } from './conflicts-wait.ts'
 import { effectsOnce } from './effects-once.ts'
 import type { Evidence, Violation } from './evidence.ts'
 import { freshReads } from './fresh-reads.ts'
+import { immediateUndos } from './immediate-undos.ts'
 import { quorumCommits } from './quorum-commits.ts'
 import { liveNodes } from './live-nodes.ts'
 import { oneWriter } from './one-writer.ts'
+import { replacedValues } from './replaced-values.ts'
 import { sameFold } from './same-fold.ts'
 import { wholeBakes } from './whole-bakes.ts'
 import { upstreamFirst } from './upstream-first.ts'
+import { urgentChanges } from './urgent-changes.ts'
 
 type Checker = (evidence: Evidence) => Violation[]
 
@@ -37,6 +40,9 @@ const EXTERNAL_CHECKERS: readonly Checker[] = [
   freshReads,
   wholeBakes,
   upstreamFirst,
+  replacedValues,
+  immediateUndos,
+  urgentChanges,
 ]
 
 /**

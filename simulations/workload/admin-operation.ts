@@ -1,6 +1,7 @@
 import type { Behaviour } from '../cluster/simulated-process.ts'
 import type { BulkDetail } from './bulk.ts'
 import type { ContentionDetail } from './contention.ts'
+import type { CorrectionDetail } from './corrections.ts'
 import type { OperationResult } from './admins.ts'
 
 /** An admin operation, planned before the run starts. */
@@ -27,6 +28,7 @@ export interface TargetSearch {
 export type OperationDetail =
   | ContentionDetail
   | BulkDetail
+  | CorrectionDetail
   | {
       readonly kind: 'change'
       readonly path: string
@@ -83,8 +85,11 @@ export type OperationDetail =
 export type OperationKind = OperationDetail['kind']
 
 export type OperationOf<Kind extends OperationKind> = Extract<AdminOperation, { readonly kind: Kind }>
-/** The kinds that a swarm draws. Contention and bulk are drawn separately. */
-export type DrawnOperationKind = Exclude<OperationKind, (ContentionDetail | BulkDetail)['kind']>
+/** The kinds that a swarm draws. Contention, bulk and corrections are drawn separately. */
+export type DrawnOperationKind = Exclude<
+  OperationKind,
+  (ContentionDetail | BulkDetail | CorrectionDetail)['kind']
+>
 
 /** All kinds, in the order in which a swarm draws them. Append new kinds at the end. */
 export const OPERATION_KINDS = [

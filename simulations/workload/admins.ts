@@ -127,6 +127,8 @@ export class Admins {
         return this.#freeze(operation)
       case 'revoke-token':
         return this.#revoke(operation)
+      case 'undo-job':
+        return this.#undo(operation)
       case 'race':
         return this.#races.race(operation)
       case 'twice':
@@ -218,6 +220,11 @@ export class Admins {
       (control, caller) => control.thaw(caller),
       'thaw',
     )
+  }
+
+  #undo(operation: OperationOf<'undo-job'>): Promise<unknown> {
+    const { job = 'none' } = this.answers.find(one => one.operation.id === operation.of) ?? {}
+    return this.#request(operation, (control, caller) => control.undoJob(job, caller))
   }
 
   async #revoke(operation: OperationOf<'revoke-token'>): Promise<void> {

@@ -36,6 +36,10 @@ const SENTENCES: { readonly [Kind in OperationKind]?: Sentence<Kind> } = {
     (freezeForMs > 0 ? ', and the cluster is frozen meanwhile' : ''),
   'old-write': ({ writers }) =>
     `and other admins (${writers} in total) write based on the same outdated state`,
+  'set-keys': ({ id, path, keys, urgent }) =>
+    `${urgent === true ? 'urgently ' : ''}sets ${keys.join(' and ')} in ${path} to "${id}"`,
+  'undo-job': ({ of }) => `undoes the job of ${of}`,
+  'undo-config': ({ path }) => `restores the previous version of ${path}`,
   'retry-job': () => 'retries a job',
 }
 

@@ -25,6 +25,7 @@ type SingleRequestOperation = Exclude<
       | 'contend'
       | 'old-write'
       | 'alarm'
+      | 'undo-job'
   }
 >
 
@@ -41,6 +42,16 @@ export function requestOf(operation: SingleRequestOperation): AdminRequest {
     case 'remove-key':
       return (control, caller) =>
         control.changeEntries({ path: operation.path, set: {}, remove: ['behave'] }, caller)
+    case 'set-keys':
+      return (control, caller) => {
+        const { id, path, keys, urgent } = operation
+        const change = { path, set: Object.fromEntries(keys.map(key => [key, id])), remove: [] }
+        if (urgent !== true) return control.changeEntries(change, caller)
+        return control.changeEntries({ ...change, urgent }, { ...caller, message: 'an incident' })
+      }
+    case 'undo-config':
+      return (control, caller) =>
+        control.changeEntries({ path: operation.path, set: {}, remove: [], isRollback: true }, caller)
     case 'rollback':
       return (control, caller) =>
         control.rollback(operation.group, earlier(control, operation.group, operation.back), caller)

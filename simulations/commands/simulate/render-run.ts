@@ -25,6 +25,9 @@ const GUARANTEES: readonly string[] = [
   "one team's commands never change another team's state",
   'reading values requires a role',
   'fresh reads and writes of a key are linearizable',
+  'a replaced value goes no further',
+  'an undo is immediate',
+  'an urgent change passes all waits and carries no other change',
 ]
 
 /** Maximum number of violations to print per guarantee. */
