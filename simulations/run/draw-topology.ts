@@ -9,6 +9,8 @@ const COPIES_ONE_IN = 4
 const WAVES_ONE_IN = 3
 /** On average, one in this many groups comes after an earlier group. */
 const ORDERED_ONE_IN = 3
+/** In a run with corrections, one in this many groups is not part of the pipeline. */
+const UNSTAGED_ONE_IN = 6
 /** A path that several groups may share. */
 const SHARED = '/shared'
 
@@ -17,6 +19,7 @@ export function drawTopology(random: SeededRandom, options: SimulationOptions): 
   const groups = GROUP_NAMES.slice(0, options.groups).map((name, index) => ({
     ...drawGroup(random.fork(name), name, index, options),
     ...drawOrder(random.fork(`order ${name}`), index),
+    ...(options.correctionCount > 0 && drawStage(random.fork(`stage ${name}`), name, index)),
   }))
   const nodes = Array.from({ length: options.nodes }, (_, index) =>
     drawNode(random.fork(`node ${index}`), `n${index + 1}`, groups, options.processes),
@@ -31,11 +34,18 @@ function drawOrder(random: SeededRandom, index: number): Pick<GroupPlan, 'after'
   return { after: { groups: [random.pick(GROUP_NAMES.slice(0, index))], soak: `${random.integer(6)}s` } }
 }
 
+/** Makes most groups a stage of a pipeline, in which a change of the shared path soaks long enough to be corrected. */
+function drawStage(random: SeededRandom, name: string, index: number): Partial<GroupPlan> {
+  if (random.integer(UNSTAGED_ONE_IN) === 0) return {}
+  const after = { groups: GROUP_NAMES.slice(index - 1, index), soak: `${2 + random.integer(8)}s` }
+  return { sets: [SHARED, `/${name}`], ...(index > 0 && { after }) }
+}
+
 function drawGroup(
   random: SeededRandom,
   name: string,
   index: number,
-  { haste, policies }: SimulationOptions,
+  { haste, policies, correctionCount }: SimulationOptions,
 ): GroupPlan {
   // If all policies are allowed, the draws below choose one.
   const chosen = policies.length === POLICY_CHOICES.length ? undefined : random.fork('policy').pick(policies)
@@ -46,7 +56,8 @@ function drawGroup(
     `${Math.max(1, Math.round((least + random.integer(spread)) / haste))}s`
   const common = { prepareTimeout: seconds(2, 10), applyTimeout: seconds(4, 20) }
   const waves = random.fork('waves')
-  if (isIn(['gradual', 'canary', 'constrained'], waves.integer(WAVES_ONE_IN) === 0)) {
+  const hasWaves = waves.integer(WAVES_ONE_IN) === 0 || (correctionCount > 0 && waves.integer(2) === 0)
+  if (isIn(['gradual', 'canary', 'constrained'], hasWaves)) {
     const drawn = drawWaves(waves, common, () => seconds(2, 6), seconds(20, 60))
     return { name, sets, policy: drawn.find(({ uses }) => uses === chosen) ?? waves.pick(drawn) }
   }

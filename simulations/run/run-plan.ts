@@ -4,6 +4,7 @@ import { drawFaults, type Fault } from '../faults/fault.ts'
 import type { Origin } from '../fork/start-fork.ts'
 import { drawBulk } from '../workload/bulk.ts'
 import { drawContentions } from '../workload/contention.ts'
+import { drawCorrections } from '../workload/corrections.ts'
 import type { AdminOperation } from '../workload/admin-operation.ts'
 import { drawOperations } from '../workload/draw-operations.ts'
 import { drawTopology } from './draw-topology.ts'
@@ -48,11 +49,18 @@ export function drawPlan(options: SimulationOptions): RunPlan {
   const contention = { count: options.contentionCount, withinMs: stormMs }
   const contentions = drawContentions(random.fork('contention'), topology, contention)
   const bulk = drawBulk(random.fork('bulk'), topology)
+  const series = { count: options.correctionCount, withinMs: stormMs }
+  const corrections = drawCorrections(random.fork('corrections'), topology, series)
   return {
     label,
     topology,
     faults: drawFaults(random.fork('faults'), topology, faults).filter(isIn),
-    operations: [...drawOperations(random.fork('deeds'), topology, drawn), ...contentions, ...bulk]
+    operations: [
+      ...drawOperations(random.fork('deeds'), topology, drawn),
+      ...contentions,
+      ...bulk,
+      ...corrections,
+    ]
       .filter(isIn)
       .toSorted((a, b) => a.atMs - b.atMs),
     stormMs,

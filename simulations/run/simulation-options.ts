@@ -34,6 +34,8 @@ export interface SimulationOptions {
   readonly deedCount: number
   /** Number of conflicts between admins. */
   readonly contentionCount: number
+  /** Number of writes that admins then replace, undo or overtake. With any, most groups form a pipeline. */
+  readonly correctionCount: number
   /** Gossip preset for central and agents, or `off`. */
   readonly gossip: (typeof GOSSIP_CHOICES)[number]
   /** One more in this many values is large enough to be sent in chunks. */
@@ -71,6 +73,8 @@ const KIND_SHARE = 0.5
 /** Exclusive upper bounds. */
 const CONTENTIONS_END = 6
 const RECEIVERS_END = 3
+const CORRECTIONS_ONE_IN = 3
+const CORRECTIONS_MAX = 3
 const HASTE_MAX = 6
 const FAULTS_MAX = 80
 const LARGE_CHOICES = [200, 200, 200, 3]
@@ -113,9 +117,24 @@ export function optionsOfSeed(seed: number, given: Partial<SimulationOptions> = 
     receivers: random.integer(RECEIVERS_END),
     haste: random.fraction() < 0.5 ? 1 : 2 + random.integer(HASTE_MAX - 1),
     restartsInCalm: random.fraction() < 0.5,
+    correctionCount: 0,
     only: null,
   }
-  return { ...mostlySmall(drawn, random), ...given }
+  const corrections = drawCorrectionOptions(new SeededRandom(`corrections ${seed}`))
+  return { ...mostlySmall(drawn, random), ...corrections, ...given }
+}
+
+/**
+ * Adds corrections to some runs. Half of those have no other operations and few faults, because a whole-file apply or a
+ * fault excuses much of what the checkers would otherwise report.
+ */
+function drawCorrectionOptions(random: SeededRandom): Partial<SimulationOptions> {
+  if (random.integer(CORRECTIONS_ONE_IN) > 0) return {}
+  const correctionCount = 1 + random.integer(CORRECTIONS_MAX)
+  if (random.integer(2) === 0) return { correctionCount }
+  const cluster = { nodes: 3, groups: 2 + random.integer(2), processes: 2, lost: 0 }
+  const faultCount = random.pick([0, 0, 2])
+  return { correctionCount, ...cluster, stormMs: 30_000, faultCount, deedCount: 0, contentionCount: 0 }
 }
 
 /** Scales down most runs while keeping their event density, so that rare coincidences are found sooner. */
@@ -155,6 +174,7 @@ const COUNTS: Readonly<Record<string, readonly [least: number, most: number]>> =
   faultCount: [0, 10_000],
   deedCount: [0, 10_000],
   contentionCount: [0, 1_000],
+  correctionCount: [0, 1_000],
   largeOneIn: [1, 1_000_000],
   lost: [0, 1_000],
   receivers: [0, 10],

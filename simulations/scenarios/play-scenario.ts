@@ -23,6 +23,7 @@ export async function playScenario(scenario: Scenario): Promise<SimulationResult
     deedCount: plan.operations.length,
     gossip: gossip === 'wan' ? 'off' : gossip,
     contentionCount: 0,
+    correctionCount: 0,
     centrals: 1,
     lost: plan.lost.length,
   })

@@ -17,6 +17,7 @@ const LARGE: Partial<SimulationOptions> = {
   deeds: ['change'],
   deedCount: 20,
   contentionCount: 0,
+  correctionCount: 0,
   gossip: 'off',
   receivers: 0,
   largeOneIn: 200,
