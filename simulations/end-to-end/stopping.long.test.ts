@@ -38,7 +38,7 @@ test('a bad value is undone during a freeze and a later change stays, although c
     const { code, stdout, stderr } = await cluster.konor(...args, '-o', 'json')
     t.is(code, 0, stderr)
     await central.restart()
-    await control.send('GET', '/api/v1/jobs')
+    await pollUntil('central answers', () => control.send('GET', '/api/v1/jobs'), PATIENT)
     return stdout === '' ? '' : (JSON.parse(stdout) as JobView).id
   }
   const ended = (id: string) =>

@@ -180,10 +180,15 @@ export function planJob(
 }
 
 /** An undo does not discard a job that was already delivering the restored values, such as a slow revert. */
-function isDiscarded(preparation: Preparation, job: JobContext, { changes }: NewJob): boolean {
+function isDiscarded(
+  preparation: Preparation,
+  job: JobContext,
+  { changes }: Pick<NewJob, 'changes'>,
+): boolean {
   const losesValue = (path: string): boolean => {
     const change = changeOfJob(preparation, job, path)
-    const entries = changes.get(path)?.entries ?? NO_ENTRIES
+    const entries = changes.get(path)?.entries
+    if (entries === undefined) return false
     return [...changedKeys(declaredSet(preparation, path).entries, entries)].some(key => names(change, key))
   }
   return layersOfJob(job).length > 0 || pathsOfJob(job).some(losesValue)
@@ -207,6 +212,11 @@ function newJobOf(
     changes: new Map([...intent.changes].filter(([path]) => touched.has(path))),
     layers: intent.layers,
     isImmediate: intent.immediate !== undefined,
+    stopsOrder: job =>
+      intent.immediate === 'undo' &&
+      request.undoes === undefined &&
+      job.plan?.order !== undefined &&
+      isDiscarded(preparation, job, intent),
     isSuperseded: job =>
       request.options.supersede === true && (isRolling(job) || isOverwrittenBy(job, intent, touched)),
   }

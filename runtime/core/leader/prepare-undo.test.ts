@@ -88,6 +88,27 @@ test('an undo interrupts a paused rollout and a frozen job, and both return to t
   t.deepEqual(await pipeline.valuesOf('pool'), [1, 1, 1])
 })
 
+test("restoring staging's ConfigSet stops the same job's change of production", async t => {
+  const pipeline = await Pipeline.start(t)
+  const job = await pipeline.core.apply(
+    ENVIRONMENTS.replace(/(entries: { name: (staging|prod))/g, '$1, limit: 5'),
+  )
+  await pipeline.accept('staging')
+  const { warnings } = await pipeline.writes.changeEntries(
+    { path: '/staging', set: {}, remove: [], isRollback: true },
+    ADMIN,
+  )
+  t.regex(warnings?.join() ?? '', new RegExp(`job ${job} was stopped`))
+  await pipeline.finish()
+  t.deepEqual(await pipeline.valuesOf('limit'), [undefined, undefined, undefined])
+})
+
+test("the preview of an undo lists the values that only a candidate's nodes run", async t => {
+  const pipeline = await Pipeline.start(t)
+  const { groups } = await pipeline.writes.previewUndo(await pipeline.set('/base', { pool: 2 }), ADMIN)
+  t.like(groups.find(({ group }) => group === 'dev')?.changes, [{ key: 'pool', before: 2, after: 1 }])
+})
+
 test('an undo hurries a slow revert, whose caller gets its outcome', async t => {
   const pipeline = await Pipeline.start(t)
   const bad = await pipeline.set('/base', { pool: 2 })

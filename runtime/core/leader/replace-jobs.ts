@@ -38,6 +38,8 @@ export interface NewJob {
   readonly layers: readonly string[]
   /** An immediate job must not deliver other changes, so it takes none over. */
   readonly isImmediate: boolean
+  /** Whether it rolls back part of this job. No later group may then receive the rest, as after any rollback. */
+  stopsOrder(job: JobContext): boolean
   /** Whether the job is ended by other means. */
   isSuperseded(job: JobContext): boolean
 }
@@ -61,7 +63,7 @@ export function replacementFor(preparation: Preparation, own: NewJob): Replaceme
     if (own.isImmediate || job.kind === 'retry') {
       const scope = remainingScope(preparation, job, own)
       const isEmpty = scope.paths.length + scope.layers.length === 0
-      if (isEmpty && (own.isImmediate || job.touched.length === 1)) ended.push(job)
+      if (own.stopsOrder(job) || (isEmpty && (own.isImmediate || job.touched.length === 1))) ended.push(job)
       else replans.set(job.id, { scope, groups: [] })
       continue
     }

@@ -101,5 +101,6 @@ function readOnlyOperations(writes: ControlWrites): Partial<ControlWrites> {
   const { dryRun, preview, checkPolicies, requestDiff, undoTarget, sealStatus, reveal, meet, barrier } =
     writes
   const previews = { dryRun, preview, checkPolicies, requestDiff, undoTarget, compare: writes.compare }
-  return { ...previews, sealStatus, reveal, meet, barrier }
+  const { previewEntries, previewUndo } = writes
+  return { ...previews, previewEntries, previewUndo, sealStatus, reveal, meet, barrier }
 }

@@ -11,7 +11,7 @@ import {
   prepareDeleteSet,
   prepareEntries,
 } from '../../../core/leader/prepare-apply.ts'
-import { ROLLBACK_ACTION } from '../../../core/leader/commands/declare-body.ts'
+import { type DeclareBody, ROLLBACK_ACTION } from '../../../core/leader/commands/declare-body.ts'
 import { idleSelectors, departureWarningsOf, movesOf } from '../../../core/leader/selection.ts'
 import { likelyMistakes } from '../../../core/governance/likely-mistakes.ts'
 import { readerOf, hiddenFrom } from '../../../core/governance/reader.ts'
@@ -97,6 +97,7 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
       let prepared: PreparedApply | undefined
       const job = await submitJob(context, submission, preparation => (prepared = prepare(preparation)))
       return withWarnings(job, [
+        ...stoppedWarnings(prepared),
         ...layerWarnings(prepared?.from, readerOf(leader.view, caller.principal)),
         ...(await plainSecretsLeft(leader, [{ path: change.path, entries: change.set }])),
       ])
@@ -111,6 +112,15 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
       )
     },
   }
+}
+
+/** A restored version stops the jobs that it rolls back. No job delivers their changes of other paths. */
+function stoppedWarnings(prepared: Prepared | undefined): readonly string[] {
+  const { undone = [] } = (prepared?.input.body ?? {}) as Pick<DeclareBody, 'undone'>
+  return undone.map(
+    id =>
+      `job ${id} was stopped. If it has other changes, they stay declared: run konor job undo ${id} to remove them, or konor rollout retry GROUP to roll them out`,
+  )
 }
 
 function entriesJob(context: WritesContext, change: EntryChange, caller: Caller) {

@@ -12,7 +12,7 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { ManifestDocument, ManifestSource } from '../../../core/manifest/manifest-document.ts'
 import { firstOf } from '../../../lib/ports/first-of.ts'
 import { layerWarnings } from './layer-warnings.ts'
-import { previewOf, withBlobs } from './preview.ts'
+import { jobDiffOf, previewOf, withBlobs } from './preview.ts'
 import { policyWarnings } from './refuse-refuted.ts'
 import { rulesChanged, existingValueWarnings, withPlainSecrets, moduleWarnings } from './warnings.ts'
 import { dryRunJob, jobRequest, type WritesContext } from './writes-context.ts'
@@ -77,12 +77,12 @@ export async function previewJob<Made extends PreparedApply>(
 ): Promise<DiffView> {
   const made = await dryRunJob(context, submission, preparation => {
     const prepared = prepare(preparation)
-    return { ...prepared, preview: prepared.from && previewOf(preparation, [], prepared.from) }
+    return { ...prepared, diff: prepared.from && jobDiffOf(preparation, prepared.from) }
   })
-  if (made.preview === undefined) throw viewDenied('some of the affected resources')
+  if (made.diff === undefined) throw viewDenied('some of the affected resources')
   const reader = readerOf(context.leader.view, submission.caller.principal)
   const warnings = [...warningsOf(made), ...layerWarnings(made.from, reader)]
-  return withPlainSecrets({ ...made.preview.diff, ...(warnings.length > 0 && { warnings }) })
+  return withPlainSecrets({ ...made.diff, ...(warnings.length > 0 && { warnings }) })
 }
 
 /** The fold denies every input from a read-only key, so this checks read access instead. */

@@ -32,6 +32,8 @@ import {
   plainOf,
   type PlainDocument,
 } from '../../../core/manifest/manifest-document.ts'
+import { pinnedEntries } from '../../../core/leader/committed-values.ts'
+import { diffVariants } from '../../../core/planner/resolve-variants.ts'
 import { planValue } from '../../../core/planner/plan.ts'
 import type { Compiled } from '../../../core/planner/planning.ts'
 import { diffEntries, layerEntries } from '../../../core/planner/resolve-bundle.ts'
@@ -65,6 +67,36 @@ export function previewOf(
     plan: { digest: plan.digest, plan: planValue(plan) },
     diff: diffOf(preparation, given, from),
   }
+}
+
+/** Like the diff of `previewOf`. It also lists the values that the job removes from a candidate's nodes. */
+export function jobDiffOf(preparation: Preparation, from: NonNullable<PreparedApply['from']>): DiffView {
+  const declared = new Set(
+    diffOf(preparation, [], from).sets.flatMap(({ changes }) => changes.map(({ key }) => key)),
+  )
+  const explanations = from.compiled.explanations.map(one => {
+    const candidate = groupNamed(preparation.view, one.group)?.candidate
+    if (!candidate || one.variants.length > 0) return one
+    const layers = candidate.sets.map(path => {
+      const pin = candidate.pins[path]
+      return { path, entries: pin ? pinnedEntries(preparation, pin) : {} }
+    })
+    const [common, ...variants] = diffVariants(
+      { layers, layering: candidate.layering },
+      { layers: one.after, layering: one.layering },
+    )
+    const listed = new Set(one.diff.map(({ key }) => key))
+    const withOwn = (changes: typeof one.diff) => [
+      ...one.diff,
+      ...changes.filter(({ key }) => declared.has(key) && !listed.has(key)),
+    ]
+    return {
+      ...one,
+      diff: withOwn(common.changes),
+      variants: variants.map(variant => ({ ...variant, changes: withOwn(variant.changes) })),
+    }
+  })
+  return diffOf(preparation, [], { ...from, compiled: { ...from.compiled, explanations } })
 }
 
 function diffOf(
