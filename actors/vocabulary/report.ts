@@ -50,6 +50,13 @@ export interface ProcessReport {
   readonly restarts?: number
   /** How often the process crashed on the candidate. Absent means 0. */
   readonly crashes?: number
+  /** Set while the instance reports that it is unhealthy. `said` has the reason, and `state` does not change. */
+  readonly unhealthy?: true
+  /**
+   * How often this process name crashed on the node since the agent started, on any revision. Every instance of the
+   * name has the same count. Absent means 0.
+   */
+  readonly exits?: number
   /** The paths of its managed files that were changed or deleted by hand. Absent if there are none. */
   readonly drifted?: readonly string[]
 }

@@ -19,6 +19,7 @@ import {
   withStop,
 } from './bake.ts'
 import { withCrash, withReconnect, withSurvivor } from './boot-loop-guard.ts'
+import { withLostConnection, withNewConnection } from './crash-counts.ts'
 import { change, type Draft, type InputOf, instanceKey } from './group-state.ts'
 import type { Registration } from './group-service.ts'
 import {
@@ -65,7 +66,8 @@ function onRegistered(draft: Draft, input: InputOf<'REGISTERED'>): void {
   const absences = state.registrations.has(key) ? state.absences : withoutAbsence(state.absences, process)
   const registrations = new Map(state.registrations).set(key, registration)
   const programs = withConnected(state.programs, registration, draft.now)
-  change(draft, { guard, applying, absences, registrations, programs })
+  const crashes = withNewConnection(state.crashes, registration, heldActivation !== undefined)
+  change(draft, { guard, applying, absences, registrations, programs, crashes })
   const arrival = {
     isReconnect: heldActivation === state.bake?.activation,
     isAwaited: state.programs.missed.has(process),
@@ -134,6 +136,8 @@ function onDisconnected(draft: Draft, registration: Registration): void {
     absences: withAbsence(absences, process, nowMs),
     programs: withDisconnected(programs, registration, draft.now),
   })
+  if (!hasInstance(draft.state.programs.here, process))
+    change(draft, { crashes: withLostConnection(draft.state.crashes, registration, draft.now) })
   // If another instance accepted the revision, the configuration did not cause this crash.
   const isSpared = record.active !== null && isRunByAnother(programs, registration, record.active.activation)
   if (guard !== null && !isSpared) change(draft, { guard: withCrash(guard, process, instance, nowMs) })

@@ -9,6 +9,7 @@ import {
   withBakeTime,
   withRules,
 } from './bake.ts'
+import { crashesDueAtMs, withCrashTime } from './crash-counts.ts'
 import {
   type BundleProgress,
   candidateOf,
@@ -46,6 +47,7 @@ export function stepGroup(state: GroupState, input: GroupInput, now: Now): Group
   const draft: Draft = { state, now, actions: [] }
   applyInput(draft, input)
   watchProcesses(draft, state.programs)
+  watchCrashes(draft)
   watchBake(draft, state.bake)
   reconcile(draft)
   dropUnneededBundles(draft)
@@ -54,7 +56,8 @@ export function stepGroup(state: GroupState, input: GroupInput, now: Now): Group
   if (draft.state === state) return { state, actions: draft.actions }
   const isSignificant =
     hasReportChanged(state, draft.state) || isBaking(state.bake) !== isBaking(draft.state.bake)
-  if (isSignificant || draft.state.programs !== state.programs || draft.state.bake !== state.bake)
+  const { programs, bake, crashes } = draft.state
+  if (isSignificant || programs !== state.programs || bake !== state.bake || crashes !== state.crashes)
     draft.actions.push({ do: 'report', isDetail: !isSignificant })
   if (hasServedChanged(state, draft.state)) draft.actions.push({ do: 'announce' })
   return { state: draft.state, actions: draft.actions }
@@ -74,7 +77,7 @@ export function wakeAtMs(state: GroupState): number | undefined {
   const names = member ? state.namesDueMs : Infinity
   // A write postpones every decision. Its completion is the next input, so no timer is needed until then.
   const postponed = state.writing === null ? [names, state.bake ? bakeDueAtMs(state.bake) : Infinity] : []
-  const soonest = Math.min(...deadlines, ...retries, programs, ...postponed)
+  const soonest = Math.min(...deadlines, ...retries, programs, crashesDueAtMs(state.crashes), ...postponed)
   return soonest === Infinity ? undefined : soonest
 }
 
@@ -172,6 +175,11 @@ export function watchProcesses(draft: Draft, before: ProcessTable): void {
 function expectedProcesses({ desire, programs }: GroupState): readonly string[] {
   if (desire !== null) return desire.processes ?? []
   return [...programs.missed.values()].filter(({ instance }) => instance === '').map(({ process }) => process)
+}
+
+function watchCrashes(draft: Draft): void {
+  const crashes = withCrashTime(draft.state.crashes, draft.now)
+  if (crashes !== draft.state.crashes) change(draft, { crashes })
 }
 
 /** Starts, advances or ends the bake, and schedules a write if it changed. */

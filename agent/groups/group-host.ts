@@ -254,8 +254,15 @@ export class GroupHost implements GroupService {
     cell.dispatch({ type: 'ACKNOWLEDGED', registration, acknowledgement: { ...acknowledgement, ...cleaned } })
   }
 
-  status(registration: Registration, { state, said, drifted }: ProgramStatus): void {
-    const status = { state, said: said && this.#cells.withoutSecrets(said), ...(drifted && { drifted }) }
+  status(registration: Registration, { state, said, unhealthy, drifted }: ProgramStatus): void {
+    const status = {
+      state,
+      said: said && this.#cells.withoutSecrets(said),
+      ...(unhealthy !== undefined && {
+        unhealthy: this.#cells.withoutSecrets(unhealthy) || 'no reason given',
+      }),
+      ...(drifted && { drifted }),
+    }
     this.#cells.get(registration.group)?.dispatch({ type: 'STATUS', registration, status })
   }
 

@@ -38,6 +38,8 @@ export interface ProgramStatus {
   readonly state: 'running' | 'stale' | 'failed'
   /** For the admin: a description of the status, or the instance's last output. */
   readonly said: string | undefined
+  /** Why the instance is unhealthy. Absent while it is healthy. */
+  readonly unhealthy?: string | undefined
   /** The paths of its managed files that another writer changed. Never empty. */
   readonly drifted?: readonly string[] | undefined
 }

@@ -16,6 +16,7 @@ import {
 import type { Absence, Round } from './round.ts'
 import { type Bake, storedBake } from './bake.ts'
 import type { BootLoopGuard } from './boot-loop-guard.ts'
+import type { CrashCounts } from './crash-counts.ts'
 import type { GroupAction, GroupInput, Now, WriteCause } from './group-input.ts'
 import type { Registration } from './group-service.ts'
 import { EMPTY_PROCESS_TABLE, type ProcessTable, processesToPersist } from './process-table.ts'
@@ -63,6 +64,7 @@ export interface GroupState {
   readonly registrations: ReadonlyMap<string, Registration>
   /** The status of the processes that read the group on this node. */
   readonly programs: ProcessTable
+  readonly crashes: CrashCounts
   /** When to persist the process names, in monotonic milliseconds, unless an earlier write includes them. */
   readonly namesDueMs: number
   /** Processes that disconnected without `bye` and may reconnect shortly. */
@@ -126,6 +128,7 @@ export function newGroupState(record: GroupRecord, wallMs: number): GroupState {
     superseded: null,
     registrations: new Map(),
     programs: EMPTY_PROCESS_TABLE,
+    crashes: new Map(),
     namesDueMs: Infinity,
     absences: [],
     preparing: null,

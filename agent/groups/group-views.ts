@@ -10,6 +10,7 @@ import {
 import { clipText } from '../../runtime/network/links/clip-text.ts'
 import { LINK_PROGRAMS_MAX, LINK_REASON_LENGTH_MAX } from '../../runtime/network/links/message-bounds.ts'
 import { withBakeStatus } from './bake.ts'
+import { withExits } from './crash-counts.ts'
 import type { ServedState } from './group-service.ts'
 import { candidateOf, committedOf, type GroupState } from './group-state.ts'
 import { listProcesses, rejectionReason } from './process-table.ts'
@@ -131,8 +132,8 @@ const MESSAGES_LENGTH_MAX = 16_384
  * Returns the processes to report, unhealthy ones first. If they do not all fit, one instance of each process takes
  * precedence over further healthy instances.
  */
-function processesToReport({ programs, bake }: GroupState): readonly ProcessReport[] {
-  const listed = withBakeStatus(listProcesses(programs), bake)
+function processesToReport({ programs, bake, crashes }: GroupState): readonly ProcessReport[] {
+  const listed = withExits(withBakeStatus(listProcesses(programs), bake), crashes)
   const reported =
     listed.length <= LINK_PROGRAMS_MAX ? listed : eachNameFirst(listed).slice(0, LINK_PROGRAMS_MAX)
   const withMessage = reported.filter(({ said }) => said !== undefined).length

@@ -245,18 +245,31 @@ export function listProcesses({ here, missed }: ProcessTable): readonly ProcessR
     ({ state, process }) => state === 'refused' || !hasInstance(here, process),
   )
   const listed = [...absent, ...here.values()].map(reportOf)
-  return listed.toSorted((one, other) => RANK[one.state] - RANK[other.state])
+  return listed.toSorted((one, other) => rankOf(one) - rankOf(other))
 }
 
-const RANK = { refused: 0, gone: 1, stale: 2, running: 3 } as const
+const RANK = { refused: 0, gone: 1, stale: 2, unhealthy: 3, running: 4 } as const
+
+function rankOf({ state, unhealthy }: ProcessReport): number {
+  return RANK[state === 'running' && unhealthy ? 'unhealthy' : state]
+}
 
 /** An `away` process is still reported as running. */
 function reportOf(one: ConnectedInstance | MissingProcess): ProcessReport {
   const { process, instance, revision, sinceMs } = one
   const status = 'status' in one ? one.status : undefined
-  const message = one.said ?? status?.said
+  const message = one.said ?? status?.unhealthy ?? status?.said
+  const health = status?.unhealthy !== undefined && ({ unhealthy: true } as const)
   const drift = status?.drifted && { drifted: status.drifted }
-  const report = { process, instance, revision, state: stateOf(one), sinceMs: Math.trunc(sinceMs), ...drift }
+  const report = {
+    process,
+    instance,
+    revision,
+    state: stateOf(one),
+    sinceMs: Math.trunc(sinceMs),
+    ...health,
+    ...drift,
+  }
   return message === undefined ? report : { ...report, said: message }
 }
 

@@ -70,6 +70,7 @@ export type SocketRequest =
       readonly group: string
       readonly state: ProgramStatus['state']
       readonly said: string | undefined
+      readonly unhealthy?: string
       readonly drifted?: readonly string[]
     }
   | { readonly op: 'ping' | 'bye'; readonly id: RequestId }
@@ -118,6 +119,7 @@ function requestOf(fields: Fields, id: RequestId): SocketRequest {
         group: nameOf(fields, 'group'),
         state: oneOf(fields, 'state', ['running', 'stale', 'failed']),
         said: optional(fields, 'said', reasonOf),
+        ...optional(fields, 'unhealthy', (all, name) => ({ unhealthy: reasonOf(all, name) })),
         ...optional(fields, 'drifted', driftedOf),
       }
     case 'snapshot':

@@ -50,6 +50,7 @@ const programs = fc.array(
   fc.oneof(
     fc.record(program),
     fc.record({ ...program, said: text }),
+    fc.record({ ...program, unhealthy: fc.constant(true as const), exits: count }),
     fc.record({ ...program, drifted: fc.constant(['/etc/a']) }),
   ),
   {

@@ -246,6 +246,8 @@ function decodeProgram(fields: MessageFields): ProcessReport {
     ...(fields.has('baking') ? { baking: fields.boolean('baking') } : {}),
     ...(fields.has('restarts') ? { restarts: fields.integer('restarts') } : {}),
     ...(fields.has('crashes') ? { crashes: fields.integer('crashes') } : {}),
+    ...(fields.has('unhealthy') && fields.boolean('unhealthy') ? { unhealthy: true } : {}),
+    ...(fields.has('exits') ? { exits: fields.integer('exits') } : {}),
     ...(fields.has('drifted')
       ? { drifted: fields.textList('drifted', DRIFTED_FILES_MAX, 'path', DRIFTED_PATH_LENGTH_MAX) }
       : {}),
