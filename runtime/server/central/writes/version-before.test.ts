@@ -110,3 +110,13 @@ test('an undo skips a change that was cancelled during a freeze', async t => {
   t.is(await undo(), 'A')
   await core.stop()
 })
+
+test('an undo of a ConfigSet does not restore the value of an undone job', async t => {
+  const { core, writes, set, undo } = await start()
+  await core.apply(declare('A'))
+  const bad = await set('bad')
+  await core.set({ other: 1 })
+  await writes.undoJob(bad.id, ADMIN)
+  t.is(await undo(), 'A')
+  await core.stop()
+})

@@ -4,7 +4,7 @@ import { configSetAddress } from '../../../../actors/vocabulary/address.ts'
 import { jobAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { groupsThatLayered } from '../../../core/leader/state-queries.ts'
-import { contextOf, isIn } from '../../../core/kernel/actor-record.ts'
+import { contextAt, contextOf, isIn } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { stoppedJob } from '../../../core/leader/stopped-changes.ts'
 
@@ -69,7 +69,7 @@ function isSame(one: VersionEntry, next: VersionEntry): boolean {
 /**
  * Returns a predicate for versions that an undo must skip. Either a group rejected the version or reverted to an older
  * one and has not committed it since, or no group had it before its job was cancelled or redeclared it. A version
- * that was stopped before a downstream group is skipped too.
+ * that was stopped before a downstream group is skipped too, and so is one with the values of an undone job.
  */
 function rolledBackTest(
   view: View,
@@ -87,7 +87,14 @@ function rolledBackTest(
       group => stoppedJob(view, job, group.name) !== undefined && !abandonedBy(group, path).has(version),
     )
   const newestOf = new Map(versions.toReversed().map(({ job, version }) => [job, version]))
+  // Every version between an undone job and its undo has that job's values.
+  const undone = versions.flatMap(({ version: until, job }) => {
+    const undoes = contextAt(view, jobAddress(job))?.undoes
+    const from = versions.findLast(one => one.job === undoes)?.version
+    return from === undefined ? [] : [{ from, until }]
+  })
   return ({ version, job }) => {
+    if (undone.some(({ from, until }) => version >= from && version < until)) return true
     const record = view.get(jobAddress(job))
     const isCancelled = record !== undefined && isIn(record, 'cancelled')
     if (isStopped(version, job)) return true
