@@ -49,6 +49,11 @@ export function resolvePolicy(
   return { name, chart, options, digest, ...(then === undefined ? {} : { then }) }
 }
 
+/** Returns a policy and those that follow it through `then`. */
+export function chainOf(policy: ResolvedPolicy): readonly ResolvedPolicy[] {
+  return policy.then === undefined ? [policy] : [policy, ...chainOf(policy.then)]
+}
+
 function digestInputOf(policy: PolicyDefinition, given: DeclaredPolicy['with']) {
   const { name, defaults, agreedAs } = policy
   const known = Object.entries(defaults).filter(([option]) => agreedAs?.without?.includes(option) !== true)

@@ -28,6 +28,19 @@ export interface GroupRevision extends Content {
   readonly decidedSeq?: number
   /** A later job ended its rollout. Nothing is known against its content, and its job may roll out again. */
   readonly isWithdrawn?: true
+  readonly isUrgent?: true
+  /** The group's `ranMs` at the commit. Absent before fold version 16. */
+  readonly ranBeforeMs?: number
+}
+
+/** The journal time in which a group's committed revision, or a later one, ran on some node. */
+export interface RunTime {
+  /** Excludes the current period. */
+  readonly totalMs: number
+  /** The start of the current period, or null while the revision does not run. */
+  readonly sinceMs: number | null
+  /** The record in which the last period started or ended. */
+  readonly changedSeq: number
 }
 
 /** A revision in any of the cluster's journal timelines. */
@@ -110,6 +123,16 @@ export interface GroupContext {
    * Absent until an agent reports processes.
    */
   readonly programs?: { readonly nodes: number; readonly offline: number; readonly known: number }
+  /** The number of online nodes on which each revision runs. */
+  readonly running?: Readonly<Record<Revision, number>>
+  /** Absent until a committed revision has run. */
+  readonly runTime?: RunTime
+  /** A node has gone silent for longer than `absentAfter`. */
+  readonly hadSilentNode?: true
+  /** What the group ran before it committed changes without any node. Absent once a node has applied them. */
+  readonly lastRun?: GroupRevision | undefined
+  /** Such changes were withdrawn from a returning node, and their rollout has not started again. */
+  readonly isResuming?: true | undefined
   /** The job that owns the current rollout. */
   readonly holder: string | null
   /** The content to commit as a new revision, with any earlier number. Null means the committed content. */
@@ -167,6 +190,7 @@ export type GroupEvent =
       readonly plan: GroupPlan
       readonly passesFreeze?: true
       readonly isPaused?: true
+      readonly isUrgent?: true
     }
   /** Commits a plan at once, like a rollback. */
   | {
@@ -216,7 +240,10 @@ export type GroupEvent =
       readonly node: string
       readonly before: CountedNode | null
       readonly after: CountedNode | null
+      /** The node becomes absent, or returns, after a silence. */
+      readonly isSilent?: true
     }
+  | { readonly type: 'CRASHED'; readonly node: string; readonly process: string; readonly times: number }
 
 export type GroupInput = GroupSpec & Pick<GroupContext, 'name' | 'lastRevision' | 'createdSeq'>
 

@@ -1,5 +1,7 @@
 import type { On } from '../vocabulary/statechart.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
+import { clearedLastRun, lastRunAfter } from './returning-nodes.ts'
+import { ranBeforeField, withRunTime } from './run-time.ts'
 import { outcomeOf } from './messages.ts'
 import type { Content } from '../vocabulary/group-plan.ts'
 import type { Stamp } from '../vocabulary/instruction.ts'
@@ -24,12 +26,14 @@ export function startRollout(context: GroupContext, event: On<GroupEvent, 'ROLL'
     ...variantFields(plan),
     atMs: event.at.wallMs,
     outcome: 'pending',
+    ...(event.isUrgent && { isUrgent: event.isUrgent }),
     ...decidedSeqField(event.at, event.at.seq),
   }
   return {
     lastRevision: revision,
     candidate,
     holder: job,
+    ...(context.isResuming && { isResuming: undefined }),
     restoreTo: null,
     reason: null,
     revisions: withRevision(context.revisions, candidate),
@@ -43,8 +47,14 @@ export function commitCandidate(
 ): Partial<GroupContext> {
   const { candidate } = context
   if (candidate === null) return {}
-  const committed: GroupRevision = { ...candidate, outcome: 'committed', atMs: event.at.wallMs }
-  return {
+  const committed: GroupRevision = {
+    ...candidate,
+    outcome: 'committed',
+    atMs: event.at.wallMs,
+    ...ranBeforeField(context, event.at),
+  }
+  const changes: Partial<GroupContext> = {
+    ...lastRunAfter(context, candidate),
     committed,
     previous: context.committed,
     candidate: null,
@@ -53,6 +63,7 @@ export function commitCandidate(
     revisions: withRevision(context.revisions, committed),
     attempt: context.attempt && { ...context.attempt, outcome: 'committed' },
   }
+  return withRunTime(context, changes, event.at)
 }
 
 /** Detaches the candidate from its job, which learns nothing of the rollback that follows. */
@@ -107,8 +118,11 @@ export function restoreContent(context: GroupContext, event: { readonly at: Stam
     ...(kind === 'adopted' || source.revision === undefined ? {} : { restores: source.revision }),
     ...(source.adopted === undefined ? {} : { adopted: source.adopted }),
     ...decidedSeqField(event.at, kind === 'rollback' ? event.at.seq : source.decidedSeq),
+    ...ranBeforeField(context, event.at),
   }
-  return {
+  const changes: Partial<GroupContext> = {
+    ...(context.restoreTo && clearedLastRun(context)),
+    ...(kind === 'rollback' && context.isResuming && { isResuming: undefined }),
     lastRevision: revision,
     committed,
     previous: previousAfterRestore(context, source),
@@ -117,6 +131,7 @@ export function restoreContent(context: GroupContext, event: { readonly at: Stam
     tracked: revision,
     revisions: withRevision(context.revisions, committed),
   }
+  return withRunTime(context, changes, event.at)
 }
 
 type Source = Content & Partial<Pick<GroupRevision, 'revision' | 'decidedSeq'>>

@@ -13,7 +13,7 @@ import { jobAddress, policyRunAddress, rolloutAddress } from '../vocabulary/addr
 import { defineStatechart, type On } from '../vocabulary/statechart.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
 import { emit, send } from '../vocabulary/instruction.ts'
-import { recountNodes, recountProcessNodes, type GroupContext, type GroupEvent, specOf } from './context.ts'
+import { type GroupContext, type GroupEvent, specOf } from './context.ts'
 import {
   startRollout,
   commitCandidate,
@@ -25,6 +25,8 @@ import {
   withdrawCandidate,
 } from './revisions.ts'
 import { storedText } from '../vocabulary/stored-text.ts'
+import { restoreLastRun, returnsToUntriedChange, spawnRetry } from './returning-nodes.ts'
+import { countNodes } from './count-nodes.ts'
 import { watcherInstructions, watcherUpdates } from './watchers.ts'
 
 /** Maximum number of deleted groups whose last revision number is retained, in case the group is recreated. */
@@ -40,6 +42,11 @@ const RESTORE = [
   { guard: 'baseHolds', target: 'restoring', actions: ['awaitPlan', 'restore'] },
   { actions: 'tellStale' },
 ] as const
+const RESUME = {
+  guard: 'returnsToUntriedChange',
+  target: 'restoring',
+  actions: ['countNodes', 'spawnRetry', 'restoreLastRun', 'restore'],
+} as const
 const START_RESTORE = ['supersede', 'spawnRestore', 'announceCommitted', 'notifyWatchers'] as const
 
 /**
@@ -85,9 +92,10 @@ export const groupStatechart = defineStatechart<GroupContext>()({
       SHOWN: { actions: 'noteShown' },
       REVERT: { actions: 'revert' },
       WATCH: { actions: ['addWatcher', 'answerWatcher'] },
+      CRASHED: { actions: 'notifyOfCrash' },
       UNWATCH: { actions: 'removeWatcher' },
       DELETE: { target: '.deleted', actions: ['notifyOfDeletion', 'endEverything'] },
-      SUB_CHANGED: { actions: ['countNodes', 'tellRollouts'] },
+      SUB_CHANGED: { actions: ['countNodes', 'tellRollouts', 'notifyOfRun'] },
     },
     states: {
       steady: {
@@ -105,7 +113,8 @@ export const groupStatechart = defineStatechart<GroupContext>()({
           ROLLOUT_TRACKED: { guard: 'isTrackedRejected', target: 'degraded', actions: 'noteDegraded' },
           SUB_CHANGED: [
             { guard: 'isAheadOfCommitted', target: 'restoring', actions: ['countNodes', 'raise', 'restore'] },
-            { actions: ['countNodes', 'raise', 'tellRollouts'] },
+            RESUME,
+            { actions: ['countNodes', 'raise', 'tellRollouts', 'notifyOfRun'] },
           ],
         },
       },
@@ -142,7 +151,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
           RESTORE: { actions: 'tellStale' },
           SUB_CHANGED: [
             { guard: 'isAhead', actions: ['countNodes', 'raise', 'tellRollouts', 'undoAsOvertaken'] },
-            { actions: ['countNodes', 'tellRollouts'] },
+            { actions: ['countNodes', 'tellRollouts', 'notifyOfRun'] },
           ],
         },
         states: {
@@ -182,7 +191,8 @@ export const groupStatechart = defineStatechart<GroupContext>()({
               reenter: true,
               actions: ['countNodes', 'raise', 'restore'],
             },
-            { actions: ['countNodes', 'tellRollouts'] },
+            { ...RESUME, reenter: true },
+            { actions: ['countNodes', 'tellRollouts', 'notifyOfRun'] },
           ],
         },
       },
@@ -201,7 +211,8 @@ export const groupStatechart = defineStatechart<GroupContext>()({
           ROLLOUT_TRACKED: { guard: 'isTrackedApplied', target: 'steady' },
           SUB_CHANGED: [
             { guard: 'isAheadOfCommitted', target: 'restoring', actions: ['countNodes', 'raise', 'restore'] },
-            { actions: ['countNodes', 'raise', 'tellRollouts'] },
+            RESUME,
+            { actions: ['countNodes', 'raise', 'tellRollouts', 'notifyOfRun'] },
           ],
         },
       },
@@ -249,6 +260,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     hasNothingBefore: (_, { activated }: UndoneEvent) => activated,
     // A node reports a revision above `lastRevision`, which means that central was restored from a backup.
     isAhead,
+    returnsToUntriedChange,
     isAheadOfCommitted: (context, event: SubEvent) => context.committed !== null && isAhead(context, event),
   },
   updates: {
@@ -257,10 +269,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     noteClaim: (_, { at }: On<GroupEvent, 'CLAIM'>) => ({ claimedSeq: at.seq }),
     countRekey: ({ rekeyed = 0 }) => ({ rekeyed: rekeyed + 1 }),
     countRetry: ({ retry }) => ({ retry: retry + 1 }),
-    countNodes: (context, { before, after }: SubEvent) => ({
-      ...recountNodes(context, before, after),
-      ...recountProcessNodes(context, before, after),
-    }),
+    countNodes,
     raise: (context, event: SubEvent) => (isAhead(context, event) ? { lastRevision: highestAt(event) } : {}),
     noteShown: ({ lastRevision }, { highest, shown }: On<GroupEvent, 'SHOWN'>) => ({
       shown,
@@ -271,6 +280,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     drop: dropCandidate,
     restore: restoreContent,
     withdraw: withdrawCandidate,
+    restoreLastRun,
     awaitPlan: ({ waiting }, { job, plan, outcome, settleMs }: On<GroupEvent, 'RESTORE'>) => ({
       waiting: [...waiting, { job, outcome, reason: null, ...(settleMs && { settleMs }) }],
       restoreTo: plan,
@@ -299,6 +309,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     announceDeclared: ({ name, sets, policy }) => emit('group.declared', { group: name, sets, policy }),
     spawnRollout,
     spawnRestore,
+    spawnRetry,
     withdrawRollout,
     supersede: ({ name, superseded }) =>
       superseded === null ? [] : send(rolloutAddress(name, superseded), { type: 'SUPERSEDED' }),

@@ -4,7 +4,8 @@ import { waitAddress } from '../vocabulary/addresses.ts'
 import type { GroupStatus } from '../vocabulary/group-order.ts'
 import { type Instruction, send } from '../vocabulary/instruction.ts'
 import { layersDigest } from '../vocabulary/layering.ts'
-import type { On } from '../vocabulary/statechart.ts'
+import { isRunning } from './run-time.ts'
+import type { On, Stamped } from '../vocabulary/statechart.ts'
 import type { GroupContext, GroupEvent } from './context.ts'
 
 type Watch = On<GroupEvent, 'WATCH'>
@@ -22,6 +23,15 @@ export const watcherInstructions = {
   answerWatcher: (context: GroupContext, { watcher }: Watch): readonly Instruction[] =>
     notify(context, [watcher]),
   notifyWatchers: (context: GroupContext): readonly Instruction[] => notify(context, context.watchers),
+  notifyOfRun: (context: GroupContext, { at }: Stamped): readonly Instruction[] =>
+    context.runTime?.changedSeq === at.seq ? notify(context, context.watchers) : [],
+  notifyOfCrash: (
+    { name, watchers = [] }: GroupContext,
+    { node, process, times }: On<GroupEvent, 'CRASHED'>,
+  ): readonly Instruction[] =>
+    watchers.map(watcher =>
+      send(waitAddress(watcher), { type: 'CRASHED', group: name, node, process, times }),
+    ),
   notifyOfDeletion: (context: GroupContext): readonly Instruction[] =>
     notify(context, context.watchers, 'deleted'),
 }
@@ -39,13 +49,14 @@ function notify(
     restores: committed?.restores ?? null,
     pins: committed?.pins ?? {},
     layers: committed && layersDigest(committed),
+    isRunning: isRunning(context),
   }
   const event = { type: 'GROUP_STATUS', ...status } as const
   return watchers.map(watcher => send(waitAddress(watcher), event))
 }
 
 /** Derives the state from the invariants of `GroupContext`. */
-function stateOf({ holder, reason }: GroupContext): GroupStatus['state'] {
-  if (holder !== null) return 'rolling'
+function stateOf({ holder, reason, isResuming }: GroupContext): GroupStatus['state'] {
+  if (holder !== null || isResuming === true) return 'rolling'
   return reason === null ? 'settled' : 'degraded'
 }

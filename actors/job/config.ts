@@ -32,6 +32,7 @@ export const jobConfig = {
       target: '.following',
       actions: ['withdraw', 'withdrawRollouts', 'releaseLocks', 'handOver', 'noteReplaced'],
     },
+    JOIN: { actions: 'addGroup' },
     REPLAN: { actions: ['narrowScope', 'discardPlans'] },
   },
   states: {
@@ -122,6 +123,7 @@ export const jobConfig = {
           { guard: 'comesTooLate', actions: 'rollBackToo' },
           { actions: ['noteEnd', 'tellDownstream', 'releaseGroup'] },
         ],
+        JOIN: { actions: ['addGroup', 'addOrder', 'spawnJoinedWait'] },
         LOCK_LOST: { actions: ['markInterrupted', 'yieldGroup'] },
         GROUP_WITHDRAWN: { target: '.running', actions: ['markReplanning', 'replanGroup'] },
         GROUP_STALE: [

@@ -94,7 +94,8 @@ export interface Redeclared {
 }
 
 /**
- * The state of a job. The fields from `id` to `locks` are immutable input. These invariants hold between records:
+ * The state of a job. The fields from `id` to `locks` are input, and only `scope` and `groups` change. These
+ * invariants hold between records:
  *
  * - 0 <= `held` <= `locks.length`. The job acquires locks in order, so it was granted the first `held`.
  * - `outcomes` lists each group at most once.
@@ -233,6 +234,8 @@ export type JobEvent =
       readonly state: string
       readonly outcomes: readonly JobOutcome[]
     }
+  /** A new group started without this job's change, and now waits for it. */
+  | { readonly type: 'JOIN'; readonly order: GroupOrder }
   | ({ readonly type: 'REPLAN'; readonly by: string } & Replan)
   | ({ readonly type: 'STACK_ENDED' } & StackOutcome)
   | { readonly type: 'LOGGED'; readonly part: LogPart }

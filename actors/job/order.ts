@@ -13,6 +13,7 @@ import { acquire, enter, groupOfLock, lockOf, locksAtStart } from './locks.ts'
 
 type Ended = On<JobEvent, 'GROUP_ENDED'>
 type Waiting = On<JobEvent, 'GROUP_WAITING'>
+type Join = On<JobEvent, 'JOIN'>
 type Granted = On<JobEvent, 'LOCK_GRANTED'>
 type Waits = Pick<JobContext, 'id' | 'plan' | 'outcomes' | 'hasOwnWaits'>
 
@@ -71,7 +72,7 @@ function startOf({ id, kind, immediate, passesFreeze, settleMs }: JobContext): S
   // A `deploy` or `delete-group` job has no rollouts.
   const start = { job: id, kind: kind as Start['kind'] }
   if (immediate === 'undo') return { ...start, restoresAs: 'committed', ...(settleMs && { settleMs }) }
-  return { ...start, ...(passesFreeze && { passesFreeze }) }
+  return { ...start, ...(passesFreeze && { passesFreeze }), ...(immediate && { isUrgent: true }) }
 }
 
 export function replanning(group: string): JobOutcome {
@@ -116,6 +117,14 @@ export const orderUpdates = {
   markReplanning: ({ outcomes }: JobContext, { group }: Waiting): Partial<JobContext> => ({
     outcomes: withOutcome(outcomes, replanning(group)),
   }),
+  addGroup: ({ groups }: JobContext, { order }: Join): Partial<JobContext> => ({
+    groups: [...groups, order.group].sort(),
+  }),
+  addOrder: ({ plan, outcomes }: JobContext, { order }: Join): Partial<JobContext> => ({
+    plan: plan && { ...plan, order: [...(plan.order ?? []), order] },
+    outcomes: [...outcomes, replanning(order.group)],
+    sharesGroups: true,
+  }),
   countStale: ({ staleCount }: JobContext): Partial<JobContext> => ({ staleCount: staleCount + 1 }),
   noteDue: ({ due = [] }: JobContext, { group }: Waiting): Partial<JobContext> => ({ due: [...due, group] }),
   addLockedToDue: ({ due = [] }: JobContext, { resource }: Granted): Partial<JobContext> => ({
@@ -137,6 +146,10 @@ export const orderInstructions = {
       const name = waitName(context, plan.group)
       return spawn(waitAddress(name), { ...order, ...start, plan, ...(context.hasOwnWaits && { name }) })
     })
+  },
+  spawnJoinedWait(context: JobContext, { order }: Join): Instruction {
+    const name = waitName(context, order.group)
+    return spawn(waitAddress(name), { ...order, ...startOf(context), name, plan: null })
   },
   replanGroup: (context: JobContext, { group, isPaused }: On<JobEvent, 'GROUP_WITHDRAWN'>): Instruction =>
     waitForLock(context, group, null, {

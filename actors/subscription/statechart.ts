@@ -1,6 +1,6 @@
 import { groupAddress, nodeAddress } from '../vocabulary/addresses.ts'
 import { defineStatechart, type On } from '../vocabulary/statechart.ts'
-import { outstandingOf, processPresence, type CountedNode } from '../vocabulary/counts.ts'
+import { outstandingOf, processPresence, runningRevision, type CountedNode } from '../vocabulary/counts.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
 import { emit, type Stamp, send } from '../vocabulary/instruction.ts'
 import type { GroupReport, ProcessReport } from '../vocabulary/report.ts'
@@ -21,6 +21,10 @@ export interface SubscriptionContext extends CountedNode {
   readonly forgotten?: readonly Pick<ProcessReport, 'process' | 'instance'>[] | undefined
   /** Set while the node bakes again, because a process that had not finished its bake was forgotten. */
   readonly rebakeMs?: number | undefined
+  /** The last reported number of crashes, by process name. */
+  readonly exits?: Readonly<Record<string, number>>
+  /** The node is absent because it went silent, and did not leave gracefully. */
+  readonly isSilent?: true | undefined
   /** Wall-clock time of the last change. */
   readonly sinceMs: number
 }
@@ -31,7 +35,7 @@ type SubscriptionEvent =
   | { readonly type: 'REDEEMED' }
   /** `bakeMs` is set when the process had not finished its bake. */
   | { readonly type: 'FORGET'; readonly process: string; readonly bakeMs?: number }
-  | { readonly type: 'ABSENT' }
+  | { readonly type: 'ABSENT'; readonly isSilent?: true }
   | { readonly type: 'DRAIN' }
   | { readonly type: 'UNDRAIN' }
   | { readonly type: 'REMOVE' }
@@ -40,6 +44,11 @@ type Report = On<SubscriptionEvent, 'REPORT'>
 type Forget = On<SubscriptionEvent, 'FORGET'>
 
 type SubscriptionInput = Pick<SubscriptionContext, 'group' | 'node' | 'via'> & { readonly offline?: boolean }
+
+const ON_REPORT = ['reportCrashes', 'note', 'tellChange', 'noteTold', 'tellNode'] as const
+
+/** Maximum number of process names whose crashes a subscription remembers. */
+const EXITS_KEPT_MAX = 64
 
 const INITIAL_STATUS: CountedNode = { offline: false, active: null, digest: null, progress: null }
 
@@ -73,7 +82,7 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
     on: { REDEEMED: { actions: 'noteToken' }, FORGET: { actions: 'forget' } },
     states: {
       following: {
-        entry: ['announceJoined', 'tellGroupJoined'],
+        entry: ['announceJoined', 'tellGroupJoined', 'clearSilent'],
         initial: 'waiting',
         on: {
           REPORT: [
@@ -83,9 +92,9 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
             report('applied'),
             {
               ...report('rejected'),
-              actions: ['note', 'announceRejected', 'tellChange', 'noteTold', 'tellNode'],
+              actions: ['reportCrashes', 'note', 'announceRejected', 'tellChange', 'noteTold', 'tellNode'],
             },
-            { target: '.waiting', actions: ['note', 'tellChange', 'noteTold', 'tellNode'] },
+            { target: '.waiting', actions: ON_REPORT },
           ],
           LIVENESS: { actions: ['noteLiveness', 'tellChange', 'noteTold'] },
           FORGET: [
@@ -96,7 +105,11 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
             },
             { actions: ['forget', 'tellChange', 'noteTold'] },
           ],
-          ABSENT: { guard: 'isOffline', target: 'absent', actions: ['announceAbsent', 'tellGroupLeft'] },
+          ABSENT: {
+            guard: 'isOffline',
+            target: 'absent',
+            actions: ['markSilent', 'announceAbsent', 'tellGroupLeft'],
+          },
           DRAIN: { target: 'draining', actions: 'tellGroupLeft' },
           REMOVE: { target: 'removed', actions: ['announceLeft', 'tellGroupLeft'] },
         },
@@ -112,7 +125,7 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
               'The revision is applied. A process was forgotten during the bake, so the node must bake again.',
             exit: 'endRebake',
             on: {
-              REPORT: { guard: 'isStillApplied', actions: ['note', 'tellChange', 'noteTold', 'tellNode'] },
+              REPORT: { guard: 'isStillApplied', actions: ON_REPORT },
             },
             after: { rebake: { target: 'applied', actions: ['tellChange', 'noteTold'] } },
           },
@@ -151,7 +164,7 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
     isBack: (_, { offline }: On<SubscriptionEvent, 'LIVENESS'>) => !offline,
   },
   updates: {
-    note: ({ forgotten, rebakeMs }, { report: received, at }: Report) => ({
+    note: ({ forgotten, rebakeMs, exits }, { report: received, at }: Report) => ({
       active: received.active,
       digest: received.digest,
       activation: received.activation,
@@ -161,6 +174,7 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
       sinceMs: at.wallMs,
       ...((at.fold ?? 0) < SINCE.processesDecide ? {} : processesOf(received, forgotten, at)),
       ...rebakeRequirement(rebakeMs),
+      ...exitsAfter(exits, received),
     }),
     forget: (context, { process, at }: Forget) => {
       const { known = [], forgotten = [] } = context
@@ -175,6 +189,8 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
       owes: outstandingOf({ progress, processes, programs: known }),
     }),
     noteLiveness: (_, { offline }: On<SubscriptionEvent, 'LIVENESS'>) => ({ offline }),
+    markSilent: (_, { isSilent }: On<SubscriptionEvent, 'ABSENT'>) => (isSilent ? { isSilent } : {}),
+    clearSilent: ({ isSilent }) => (isSilent ? { isSilent: undefined } : {}),
     noteToken: () => ({ via: undefined }),
     noteTold: context => ({ told: statusOf(context) }),
   },
@@ -191,10 +207,22 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
         revision: progress?.revision ?? 0,
         reason: progress?.reason ?? '',
       }),
-    tellGroupJoined: ({ group, node, told: lastSent }) =>
-      send(groupAddress(group), { type: 'SUB_CHANGED', node, before: null, after: toEventData(lastSent) }),
-    tellGroupLeft: ({ group, node, told: lastSent }) =>
-      send(groupAddress(group), { type: 'SUB_CHANGED', node, before: toEventData(lastSent), after: null }),
+    tellGroupJoined: ({ group, node, told: lastSent, isSilent }) =>
+      send(groupAddress(group), {
+        type: 'SUB_CHANGED',
+        node,
+        before: null,
+        after: toEventData(lastSent),
+        ...(isSilent && { isSilent }),
+      }),
+    tellGroupLeft: ({ group, node, told: lastSent, isSilent }) =>
+      send(groupAddress(group), {
+        type: 'SUB_CHANGED',
+        node,
+        before: toEventData(lastSent),
+        after: null,
+        ...(isSilent && { isSilent }),
+      }),
     tellChange: context => {
       const { group, node, told: lastSent } = context
       const after = statusOf(context)
@@ -207,6 +235,12 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
             after: toEventData(after),
           })
     },
+    // The agent's counter starts again when the agent restarts.
+    reportCrashes: ({ group, node, exits = {} }, { report: received }: Report) =>
+      [...exitsIn(received)].flatMap(([process, count]) => {
+        const times = count - (Object.hasOwn(exits, process) ? (exits[process] ?? 0) : 0)
+        return times > 0 ? send(groupAddress(group), { type: 'CRASHED', node, process, times }) : []
+      }),
     tellNode: ({ group, node, progress }) =>
       send(nodeAddress(node), { type: 'GROUP_PHASE', group, phase: progress?.phase ?? 'waiting' }),
   },
@@ -219,7 +253,7 @@ export function isAbsent({ state }: ProcessReport): boolean {
 
 /** Derives the process status that rollouts count from a report, excluding forgotten processes. */
 function processesOf(
-  report: Pick<GroupReport, 'progress' | 'processes' | 'programs'>,
+  report: Pick<GroupReport, 'active' | 'progress' | 'processes' | 'programs'>,
   forgotten: SubscriptionContext['forgotten'] = [],
   { fold = 0 }: Stamp,
 ): Partial<SubscriptionContext> {
@@ -231,7 +265,31 @@ function processesOf(
   const programs = processPresence(counted, fold >= SINCE.crashedProcessCounts)
   if (fold < SINCE.processHealth) return { known, programs }
   const still = report.programs?.filter(isForgotten).map(({ process, instance }) => ({ process, instance }))
-  return { known, programs, owes: outstandingOf(counted), forgotten: still?.length ? still : undefined }
+  const runs = fold >= SINCE.groupsMeasureRuns && { runs: runningRevision(counted) }
+  return {
+    known,
+    programs,
+    owes: outstandingOf(counted),
+    forgotten: still?.length ? still : undefined,
+    ...runs,
+  }
+}
+
+function exitsIn({ programs = [] }: GroupReport): ReadonlyMap<string, number> {
+  return new Map(programs.map(({ process, exits = 0 }) => [process, exits]))
+}
+
+/** A process that stopped cleanly is not listed, but its agent remembers its crashes. */
+function exitsAfter(
+  before: SubscriptionContext['exits'],
+  received: GroupReport,
+): Partial<SubscriptionContext> {
+  const listed = exitsIn(received)
+  const unlisted = Object.entries(before ?? {}).filter(([process]) => !listed.has(process))
+  const kept = [...listed, ...unlisted.sort(([a], [b]) => (a < b ? -1 : 1))].filter(([, count]) => count > 0)
+  return before === undefined && kept.length === 0
+    ? {}
+    : { exits: Object.fromEntries(kept.slice(0, EXITS_KEPT_MAX)) }
 }
 
 function rebakeRequirement(rebakeMs: number | undefined): Partial<SubscriptionContext> {
@@ -242,12 +300,20 @@ function report(phase: string) {
   return {
     guard: { type: 'isPhase', params: { phase } },
     target: `.${phase}`,
-    actions: ['note', 'tellChange', 'noteTold', 'tellNode'],
+    actions: ON_REPORT,
   } as const
 }
 
-function statusOf({ offline, active, digest, progress, programs, owes }: CountedNode): CountedNode {
-  return { offline, active, digest, progress, ...(programs && { programs }), ...(owes && { owes }) }
+function statusOf({ offline, active, digest, progress, programs, owes, runs }: CountedNode): CountedNode {
+  return {
+    offline,
+    active,
+    digest,
+    progress,
+    ...(programs && { programs }),
+    ...(owes && { owes }),
+    ...(runs && { runs }),
+  }
 }
 
 function isSame(a: CountedNode, b: CountedNode): boolean {
@@ -257,13 +323,13 @@ function isSame(a: CountedNode, b: CountedNode): boolean {
     a.digest === b.digest &&
     a.programs === b.programs &&
     a.owes === b.owes &&
+    a.runs === b.runs &&
     a.progress?.revision === b.progress?.revision &&
     a.progress?.phase === b.progress?.phase
   )
 }
 
 /** Converts a node status to event data. */
-function toEventData({ offline, active, digest, progress, programs, owes }: CountedNode) {
-  const status = { offline, active, digest, progress: progress === null ? null : { ...progress } }
-  return { ...status, ...(programs && { programs }), ...(owes && { owes }) }
+function toEventData(node: CountedNode): CountedNode {
+  return { ...statusOf(node), progress: node.progress && { ...node.progress } }
 }

@@ -56,6 +56,25 @@ export interface CountedNode {
   readonly programs?: ProcessPresence | undefined
   /** What the node's processes must still deliver for the revision in `progress`. Absent if nothing is outstanding. */
   readonly owes?: Outstanding | undefined
+  /** The revision that runs on the node, as `runningRevision` defines it. */
+  readonly runs?: Revision | undefined
+}
+
+/**
+ * Returns the active revision if it runs: a process has applied it, and every process is up and healthy. Soaks and
+ * promotions count this time. A bake needs it without interruption, which the agent measures.
+ */
+export function runningRevision({
+  active,
+  progress,
+  processes,
+  programs,
+}: Pick<GroupReport, 'active' | 'progress' | 'processes' | 'programs'>): Revision | undefined {
+  if (active === null || (progress?.revision === active && progress.phase !== 'applied')) return undefined
+  // Older agents report only a process count.
+  if (programs === undefined) return processes > 0 ? active : undefined
+  const isUp = programs.every(({ state, unhealthy }) => state === 'running' && unhealthy !== true)
+  return isUp && processes > 0 && programs.some(({ revision }) => revision === active) ? active : undefined
 }
 
 export type Outstanding = 'acknowledgement' | 'uptime'

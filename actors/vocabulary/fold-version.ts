@@ -142,6 +142,8 @@ export const SINCE = {
   waitsHoldNoLock: 16,
   /** A requested rollback fails unless every live node applies the restored content. */
   rollbackNeedsEvidence: 16,
+  /** Groups measure how long their values run, and roll a change out again if it committed while nodes were silent. */
+  groupsMeasureRuns: 16,
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

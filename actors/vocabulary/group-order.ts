@@ -6,6 +6,8 @@ export type After = {
   readonly groups: readonly string[]
   /** A duration. Defaults to zero. */
   readonly soak?: string
+  /** What happens to a change that no upstream process can run. Defaults to `warn`. */
+  readonly untested?: 'warn' | 'pause'
 }
 
 /** What one group of a plan waits for. */
@@ -14,6 +16,21 @@ export type GroupOrder = {
   /** The groups before it that the change concerns, including indirect ones. Sorted by name, and never empty. */
   readonly upstream: readonly Upstream[]
   readonly soakMs: number
+  /** Absent if no upstream group has a process. The soak is then only a timer. */
+  readonly evidence?: SoakEvidence
+  /** The changed keys that no upstream process can run, sorted. */
+  readonly untested?: readonly string[]
+  /** The group waits for a person because of `untested`. */
+  readonly isHeld?: true
+}
+
+export type SoakEvidence = {
+  /** The soak counts only time in which all of these groups run the change. */
+  readonly groups: readonly string[]
+  /** How often one process may crash during the soak. */
+  readonly maxRestarts: number
+  /** How long the evidence may be missing before the wait counts as paused. */
+  readonly pauseAfterMs: number
 }
 
 export type Upstream = {
@@ -35,4 +52,6 @@ export interface GroupStatus {
   readonly pins: Pins
   /** The `layersDigest` of the committed revision. */
   readonly layers: Digest | null
+  /** Whether the committed revision runs on some node. */
+  readonly isRunning: boolean
 }

@@ -7,6 +7,7 @@ export interface Start {
   readonly job: string
   readonly kind: 'apply' | 'retry'
   readonly passesFreeze?: true
+  readonly isUrgent?: true
   /** The rollout was paused when another job interrupted it. */
   readonly isPaused?: true
   /** The plan commits at once, and the job receives this outcome when the nodes have applied it. */
@@ -15,7 +16,7 @@ export interface Start {
 }
 
 export function startGroup(
-  { job, kind, passesFreeze, isPaused, restoresAs, settleMs }: Start,
+  { job, kind, passesFreeze, isPaused, isUrgent, restoresAs, settleMs }: Start,
   plan: GroupPlan,
 ): Instruction {
   return send(
@@ -28,6 +29,7 @@ export function startGroup(
           plan,
           ...(passesFreeze && { passesFreeze }),
           ...(isPaused && { isPaused }),
+          ...(isUrgent && { isUrgent }),
         }
       : { type: 'RESTORE', job, plan, outcome: restoresAs, ...(settleMs && { settleMs }) },
   )

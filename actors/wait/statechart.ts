@@ -4,7 +4,7 @@ import type { GroupOrder, GroupStatus, Upstream } from '../vocabulary/group-orde
 import { emit, type Instruction, send } from '../vocabulary/instruction.ts'
 import { includesVersion, type Revision } from '../vocabulary/revision.ts'
 import { type Start, startGroup } from '../vocabulary/start-group.ts'
-import { defineStatechart, type On } from '../vocabulary/statechart.ts'
+import { defineStatechart, type On, type Stamped } from '../vocabulary/statechart.ts'
 
 export interface WaitInput extends GroupOrder, Start {
   /** The name in the wait's address. Absent before fold version 16, when the job kept the group's lock. */
@@ -20,6 +20,14 @@ export interface WaitContext extends WaitInput {
   readonly ready: readonly string[]
   /** The total time of the finished slices of the soak. */
   readonly soakedMs: number
+  /** The start of the current slice, in journal time. The remaining fields are also set only with `evidence`. */
+  readonly sliceStartMs?: number
+  /** The last status of each group in `evidence`. */
+  readonly statuses?: readonly Pick<GroupStatus, 'group' | 'revision' | 'isRunning'>[]
+  /** The changed keys that those groups no longer have in effect. */
+  readonly hidden?: readonly string[]
+  /** Crashes during the soak, by `GROUP/NODE/PROCESS`. */
+  readonly crashes?: readonly (readonly [process: string, times: number])[]
 }
 
 /**
@@ -54,15 +62,36 @@ type WaitEvent =
   | { readonly type: 'DEFER'; readonly job: string }
   /** `plan` is null if the job has nothing left to change in the group. */
   | { readonly type: 'PLANNED'; readonly plan: GroupPlan | null }
+  | {
+      readonly type: 'CRASHED'
+      readonly group: string
+      readonly node: string
+      readonly process: string
+      readonly times: number
+    }
+  | { readonly type: 'KEYS_CHECKED'; readonly hidden: readonly string[] }
   | { readonly type: 'PLAN_FAILED'; readonly reason: string }
 
 type Status = On<WaitEvent, 'GROUP_STATUS'>
+type Crashed = On<WaitEvent, 'CRASHED'>
 type Ended = On<WaitEvent, 'UPSTREAM_ENDED'>
 
 const ON_STATUS = [
   { guard: 'isBadStatus', target: 'ended', actions: 'reportBadStatus' },
-  { actions: 'noteStatus' },
+  { actions: ['checkKeys', 'noteStatus', 'recordEvidence'] },
 ] as const
+
+const DURING_SOAK = {
+  GROUP_STATUS: ON_STATUS,
+  SKIP: { target: 'due' },
+  CRASHED: [
+    { guard: 'crashesTooOften', target: 'ended', actions: 'reportCrashes' },
+    { actions: 'countCrash' },
+  ],
+} as const
+
+/** Maximum number of processes whose crashes a wait counts. The most recent are retained. */
+const CRASHES_KEPT_MAX = 256
 
 declare module '../vocabulary/instruction.ts' {
   interface Events {
@@ -88,12 +117,13 @@ export const waitStatechart = defineStatechart<WaitContext>()({
       STOP: { guard: 'isOwnJob', target: '.ended', actions: 'reportStop' },
       DISMISS: { guard: 'isOwnJob', target: '.ended' },
       DISCARD_PLAN: { guard: 'isOwnJob', actions: 'discardPlan' },
+      KEYS_CHECKED: { actions: 'setHidden' },
     },
     states: {
       checking: {
         description: "Verifying that the plan starts from the group's committed revision.",
         entry: 'watchOwnGroup',
-        always: { guard: 'hasNoPlan', target: 'due' },
+        always: { guard: 'needsOnlyPlan', target: 'due' },
         on: {
           GROUP_STATUS: [
             { guard: 'isBadStatus', target: 'ended', actions: 'reportStale' },
@@ -104,6 +134,7 @@ export const waitStatechart = defineStatechart<WaitContext>()({
       waiting: {
         description: 'At least one upstream group does not run the change yet.',
         always: [
+          { guard: 'isReadyButHeld', target: 'untested' },
           { guard: 'isReadyWithoutSoak', target: 'due' },
           { guard: 'isReady', target: 'soaking', actions: 'announceSoak' },
         ],
@@ -117,12 +148,28 @@ export const waitStatechart = defineStatechart<WaitContext>()({
         },
       },
       soaking: {
+        entry: 'startSlice',
+        always: { guard: 'lacksEvidence', target: 'stalled', actions: 'endSlice' },
         after: {
           slice: [
             { guard: 'isLastSlice', target: 'due' },
             { target: 'soaking', reenter: true, actions: 'noteSlice' },
           ],
         },
+        on: DURING_SOAK,
+      },
+      stalled: {
+        description:
+          'An upstream group does not run the change, so this time does not count toward the soak.',
+        initial: 'recent',
+        always: { guard: 'hasEvidence', target: 'soaking' },
+        on: DURING_SOAK,
+        states: { recent: { after: { pause: 'paused' } }, paused: { entry: 'announceStall' } },
+      },
+      untested: {
+        description:
+          'No upstream process can run some changed keys, and the group requires a person to decide.',
+        entry: 'announceStall',
         on: { GROUP_STATUS: ON_STATUS, SKIP: { target: 'due' } },
       },
       due: {
@@ -150,10 +197,16 @@ export const waitStatechart = defineStatechart<WaitContext>()({
       ended: { type: 'final', entry: 'unwatch' },
     },
   },
-  delays: { slice: sliceMs },
+  delays: { slice: sliceMs, pause: ({ evidence }) => evidence?.pauseAfterMs ?? 0 },
   guards: {
     isOwnJob: ({ job }, event: On<WaitEvent, 'STOP'>) => event.job === job,
     hasNoPlan: ({ plan }) => plan === null,
+    needsOnlyPlan: ({ plan, upstream }) => plan === null && upstream.length === 0,
+    isReadyButHeld: ({ upstream, ready, isHeld }) => ready.length === upstream.length && isHeld === true,
+    hasEvidence,
+    lacksEvidence: context => !hasEvidence(context),
+    crashesTooOften: (context, event: Crashed) =>
+      crashesWith(context, event) > (context.evidence?.maxRestarts ?? Infinity),
     isBadStatus: (context, status: Status) => problemOf(context, status) !== undefined,
     hasFailed: ({ job }, event: Ended) =>
       event.job === job && event.outcome !== 'committed' && event.outcome !== 'unchanged',
@@ -169,6 +222,23 @@ export const waitStatechart = defineStatechart<WaitContext>()({
         [group, outcome === 'committed' ? revision : null],
       ],
     }),
+    startSlice: ({ evidence }, { at }: Stamped) => (evidence ? { sliceStartMs: at.timeMs } : {}),
+    endSlice: (context, { at }: Stamped) => ({
+      soakedMs:
+        context.soakedMs + Math.min(sliceMs(context), at.timeMs - (context.sliceStartMs ?? at.timeMs)),
+    }),
+    recordEvidence: ({ evidence, statuses = [] }, { group, revision, isRunning }: Status) =>
+      evidence?.groups.includes(group) === true
+        ? { statuses: [...statuses.filter(one => one.group !== group), { group, revision, isRunning }] }
+        : {},
+    setHidden: (_, { hidden }: On<WaitEvent, 'KEYS_CHECKED'>) => ({ hidden }),
+    countCrash(context, event: Crashed) {
+      const times = crashesWith(context, event)
+      const others = (context.crashes ?? []).filter(([process]) => process !== processOf(event))
+      return times === 0
+        ? {}
+        : { crashes: [...others, [processOf(event), times] as const].slice(-CRASHES_KEPT_MAX) }
+    },
     discardPlan: () => ({ plan: null }),
     setPlan: (_, { plan }: On<WaitEvent, 'PLANNED'>) => ({ plan }),
     noteStatus({ name, group, plan, ready }, status: Status) {
@@ -189,6 +259,23 @@ export const waitStatechart = defineStatechart<WaitContext>()({
       [group, ...finished.map(([one]) => one)].map(one =>
         send(groupAddress(one), { type: 'UNWATCH', watcher: name }),
       ),
+    // A later revision of an upstream group may hide a key of this change.
+    checkKeys: ({ job, group, evidence, statuses = [] }, status: Status) =>
+      evidence?.groups.includes(status.group) === true &&
+      !statuses.some(one => one.group === status.group && one.revision === status.revision)
+        ? {
+            do: 'effect',
+            key: `wait/${group}/${job}#keys.${status.at.seq}`,
+            kind: 'hidden-keys',
+            data: { job, group },
+          }
+        : [],
+    announceStall: ({ job, group }) => emit('rollout.stalled', { group, job }),
+    reportCrashes(context, event: Crashed) {
+      const times = crashesWith(context, event)
+      const crashes = `${event.process} on ${event.node} crashed ${times === 1 ? 'once' : `${times} times`}`
+      return stopped(context, `${crashes} during the soak in upstream group ${event.group}`)
+    },
     requestPlan: ({ job, group, restoresAs }, { at }: On<WaitEvent, 'START'>) => ({
       do: 'effect',
       key: `wait/${group}/${job}#plan.${at.seq}`,
@@ -217,6 +304,25 @@ export const waitStatechart = defineStatechart<WaitContext>()({
       ),
   },
 })
+
+/** Returns the groups in `evidence` that have no node on which their values run. */
+export function idleGroups({ statuses = [] }: WaitContext): readonly string[] {
+  return statuses.filter(({ isRunning }) => !isRunning).map(({ group }) => group)
+}
+
+function hasEvidence(context: WaitContext): boolean {
+  return idleGroups(context).length === 0 && (context.hidden ?? []).length === 0
+}
+
+function processOf({ group, node, process }: Crashed): string {
+  return `${group}/${node}/${process}`
+}
+
+/** Returns a process's crashes during the soak, including these. Crashes in other groups do not count. */
+function crashesWith({ evidence, crashes = [] }: WaitContext, event: Crashed): number {
+  if (evidence?.groups.includes(event.group) !== true) return 0
+  return event.times + (crashes.find(([process]) => process === processOf(event))?.[1] ?? 0)
+}
 
 /** Returns why a watched group's status ends the wait, or undefined if the wait continues. */
 function problemOf(

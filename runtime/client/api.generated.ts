@@ -531,6 +531,7 @@ export interface Group {
   readonly after?: {
     readonly groups: ReadonlyArray<string>
     readonly soak?: string
+    readonly untested?: "warn" | "pause"
   }
   /** the change that is waiting for the groups in `after` */
   readonly waiting?: {
@@ -696,6 +697,8 @@ export interface Job {
     readonly outcome: "pending" | "committed" | "rolled-back" | "aborted" | "unchanged" | "failed"
     /** the revision that was rolled back. `revision` is then its replacement */
     readonly undone?: number
+    /** changed keys that no process of an upstream group could run */
+    readonly untested?: ReadonlyArray<string>
     readonly reason?: string
   }>
   /** ISO 8601, UTC */

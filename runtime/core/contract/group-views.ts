@@ -157,7 +157,7 @@ export const groupSchema = object(
     overrides: array(object({ where: mapOf(text()), set: text() })),
     absentAfter: text('how long a node can be offline before rollouts stop waiting for it'),
     processes: array(text('a process that every node must run')),
-    after: object({ groups: array(text()) }, { soak: text() }),
+    after: object({ groups: array(text()) }, { soak: text(), untested: oneOf('warn', 'pause') }),
     waiting: { ...waitSchema, description: 'the change that is waiting for the groups in `after`' },
     /** `spec.nodes` and `spec.nodesOf`. */
     selector: nodeLabels,

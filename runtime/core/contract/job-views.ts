@@ -49,6 +49,10 @@ const groupOutcome = object(
       ...integer,
       description: 'the revision that was rolled back. `revision` is then its replacement',
     },
+    untested: {
+      ...array(text()),
+      description: 'changed keys that no process of an upstream group could run',
+    },
     reason: text(),
   },
 )

@@ -25,7 +25,7 @@ import { ownerField } from '../governance/access.ts'
 import type { DeclareBody } from './commands/declare-body.ts'
 import type { Preparation } from './preparation.ts'
 import { bundleFor, type Layered } from '../../../actors/vocabulary/layering.ts'
-import { ordered } from './group-order.ts'
+import { joinedOrder, ordered, upstreamAfter } from './group-order.ts'
 import { type Delivery, PartialPins } from './partial-pins.ts'
 import { eventualPolicy, urgentPolicy } from './immediate-jobs.ts'
 import { needsImmediateRevision, withFirstWave } from './replacing-plans.ts'
@@ -35,6 +35,7 @@ export interface CompiledJob {
   readonly compiled: Compiled
   readonly plan: JobPlan
   readonly blobs: readonly Blob[]
+  readonly joins: NonNullable<DeclareBody['joins']>
 }
 
 /** The input of a compilation: undeclared documents, paths whose head has already changed, or a retry. */
@@ -96,6 +97,10 @@ export function compileJob(preparation: Preparation, request: CompileRequest): C
   )
   return {
     compiled,
+    joins: [...(pins?.joins.values() ?? [])].map(one => ({
+      job: one.job.id,
+      order: joinedOrder(preparation, declared, one.group, one.job),
+    })),
     plan: { digest: compiled.plan.digest, blob: planBlob.digest, groups, ...(order.length > 0 && { order }) },
     blobs: [
       ...compiled.bundles.map(({ digest, bytes }) => ({ digest, bytes, ...deltaHint(before.get(digest)) })),
@@ -110,6 +115,7 @@ function compileUnordered(preparation: Preparation, request: CompileRequest, pin
   const { documents, touched, removed, relayered, planned, redeclared, retry, delivery } = request
   const immediate = delivery?.job.immediate
   const observed = observedFor(view, request)
+  const groups = documents.filter(document => document.kind === 'Group')
   const desired: Desired = {
     documents,
     touched,
@@ -118,6 +124,9 @@ function compileUnordered(preparation: Preparation, request: CompileRequest, pin
     planned,
     redeclared,
     pinFor: pins && (request.pinFor?.(pins) ?? pins.pinFor),
+    firstPinFor:
+      pins &&
+      ((group, path, head) => pins.firstPinFor(group, upstreamAfter(view, groups, group), path, head)),
     needsRevision: immediate && needsImmediateRevision(view, declaredBy(request), request.withdrawn),
   }
   const needed = retry === undefined ? digestsNeeded(desired, observed) : digestsOfGroup(retry, observed)

@@ -1,5 +1,8 @@
 // Applies `spec.after` while a job is prepared: validates new declarations, and orders the plan.
 
+import type { JobContext } from '../../../actors/job/context.ts'
+import { durationMs } from '../../../actors/vocabulary/duration.ts'
+import { EvidencePlanner } from './soak-evidence.ts'
 import { stoppedLayerNeeds, stoppedNeeds } from './stopped-changes.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { cycleThrough, UPSTREAM_GROUPS_MAX, upstreamOf } from '../kinds/group/order.ts'
@@ -39,7 +42,42 @@ export function ordered(
     ...stoppedNeeds(preparation, plan, compiled),
     ...stoppedLayerNeeds(preparation.view, plan, compiled, lookUp),
   ])
-  return { ...compiled, plan: withOrder(compiled.plan, order), order }
+  if (order.length === 0) return { ...compiled, order }
+  const evidence = new EvidencePlanner(preparation, compiled)
+  const complete = order.map(one => evidence.complete(one, lookUp(one.group)?.after))
+  return { ...compiled, plan: withOrder(compiled.plan, order), order: complete }
+}
+
+/** Returns the groups that come before a group once these documents are applied. */
+export function upstreamAfter(
+  view: StateView,
+  declared: readonly GroupDocument[],
+  group: string,
+): readonly string[] {
+  const lookUp = groupsAfter(view, declared)
+  return upstreamOf(group, name => lookUp(name)?.after?.groups ?? [])
+}
+
+/** Returns what a new group waits for in an open job that it joins. */
+export function joinedOrder(
+  preparation: Preparation,
+  declared: readonly GroupDocument[],
+  group: string,
+  job: JobContext,
+): GroupOrder {
+  const after = declared.find(({ name }) => name === group)?.after
+  const upstream = upstreamAfter(preparation.view, declared, group)
+    .filter(name => job.groups.includes(name))
+    .map(name => ({ group: name, needs: [] }))
+  const order = { group, upstream, soakMs: durationMs(after?.soak ?? '0s') }
+  const planner = new EvidencePlanner(preparation, { explanations: [], groupPlans: job.plan?.groups ?? [] })
+  // The job's own order knows which of its keys are untested.
+  const untested = job.plan?.order?.find(one => one.untested !== undefined)?.untested
+  return {
+    ...planner.complete(order, after),
+    ...(untested && { untested }),
+    ...(untested && after?.untested === 'pause' && { isHeld: true }),
+  }
 }
 
 /** Throws if a declared group comes after an unknown group, after itself, or after too many groups. */

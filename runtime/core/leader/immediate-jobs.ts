@@ -5,7 +5,7 @@ import { durationMs } from '../../../actors/vocabulary/duration.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { ResolvedPolicy } from '../../../actors/vocabulary/group-plan.ts'
 import { isSameLayering, type Layered } from '../../../actors/vocabulary/layering.ts'
-import { resolvePolicy } from '../../../policies/resolve-policy.ts'
+import { chainOf, resolvePolicy } from '../../../policies/resolve-policy.ts'
 import { changedKeys } from '../manifest/edit-entries.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
 import { authorizeCommand } from './commands/authorize.ts'
@@ -99,10 +99,6 @@ export function isRevert(
       [...replaced].every(key => reverted.has(`${path} ${key}`)),
     )
   )
-}
-
-function chainOf(policy: ResolvedPolicy): readonly ResolvedPolicy[] {
-  return policy.then === undefined ? [policy] : [policy, ...chainOf(policy.then)]
 }
 
 /** Returns the longest value of a timeout option in a policy chain. */

@@ -30,6 +30,7 @@ import {
   withValuesOf,
 } from './job-scope.ts'
 import type { Preparation } from './preparation.ts'
+import { groupNamed } from './state-queries.ts'
 
 /** What the job that is being compiled may deliver. */
 export interface Delivery {
@@ -43,6 +44,8 @@ export interface Delivery {
 
 /** Chooses the pins of one plan, and collects the entries of those that are partial. */
 export class PartialPins {
+  /** The open jobs that a new group must join. */
+  readonly joins = new Map<string, { readonly job: JobContext; readonly group: string }>()
   readonly #preparation: Preparation
   readonly #delivery: Delivery
   readonly #entries: Map<Digest, Entries>
@@ -83,6 +86,23 @@ export class PartialPins {
     const pin = this.#pins.get(key) ?? this.#choose(path, running, head, pending, joining)
     this.#pins.set(key, pin)
     return pin
+  }
+
+  /**
+   * Returns the pin for a group's first revision. It lacks the changes that are still on their way through `upstream`.
+   * The group must join their jobs to receive them.
+   */
+  firstPinFor(group: string, upstream: readonly string[], path: string, head: Pin): Pin {
+    const { view } = this.#preparation
+    const passing = upstream.length === 0 ? [] : this.#othersAt(path).filter(job => isPassing(job, upstream))
+    const [oldest] = passing
+      .flatMap(job => job.groups.filter(name => mayStillDeliver(view, job, name)))
+      .flatMap(name => groupNamed(view, name)?.committed?.pins[path] ?? [])
+      .sort((a, b) => a.version - b.version)
+    if (oldest === undefined) return head
+    for (const job of passing)
+      if (!job.groups.includes(group)) this.joins.set(`${job.id} ${group}`, { job, group })
+    return this.#choose(path, oldest, head, passing, [])
   }
 
   #othersAt(path: string): readonly JobContext[] {
@@ -152,4 +172,11 @@ export class PartialPins {
   #load(pin: Pin): Entries {
     return this.#entries.get(pin.digest) ?? pinnedEntries(this.#preparation, pin)
   }
+}
+
+/** A job that started before fold version 16 cannot take another group. */
+function isPassing(job: JobContext, upstream: readonly string[]): boolean {
+  const canGrow = job.outcomes.length === 0 || job.hasOwnWaits === true
+  const isRegular = job.kind === 'apply' && job.skipsWait !== true && job.isGoingBack !== true
+  return canGrow && isRegular && upstream.some(group => job.groups.includes(group))
 }

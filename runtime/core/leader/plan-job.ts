@@ -46,7 +46,7 @@ export interface JobIntent {
 export interface PlannedJob {
   readonly compiled: CompiledJob
   readonly job: Partial<JobInput>
-  readonly body: Pick<DeclareBody, 'undone' | 'replans'>
+  readonly body: Pick<DeclareBody, 'undone' | 'replans' | 'joins'>
 }
 
 /** Compares the documents with the heads. `removed` lists the paths that the job deletes. */
@@ -173,6 +173,7 @@ export function planJob(
       ...(immediate === 'undo' && settleField(compiled.plan.groups.map(({ policy }) => policy))),
     },
     body: {
+      ...(compiled.joins.length > 0 && { joins: compiled.joins }),
       ...(undone.length > 0 && { undone: undone.map(({ id }) => id) }),
       ...(replans.size > 0 && { replans: [...replans].map(([job, replan]) => ({ job, ...replan })) }),
     },

@@ -18,6 +18,7 @@ import { chooseNodes } from '../../../policies/kit/choose-nodes.ts'
 import { groupNamed } from './state-queries.ts'
 import type { StepExecutor } from './step-runner.ts'
 import { bundleFor } from '../../../actors/vocabulary/layering.ts'
+import { hiddenKeysStep } from './soak-evidence.ts'
 import { compileStep, replanStep } from './compile-steps.ts'
 
 /**
@@ -135,6 +136,7 @@ export function chooseFor(
 export const pureSteps = {
   compile: compileStep,
   replan: replanStep,
+  'hidden-keys': hiddenKeysStep,
   cohort: cohortStep,
   calendar: calendarStep,
 } as const

@@ -80,7 +80,7 @@ function policiesAfter(desired: Desired, observed: Observed): Map<string, Resolv
   return policies
 }
 
-interface MoveRules extends Pick<Desired, 'pinFor' | 'policyFor'> {
+interface MoveRules extends Pick<Desired, 'pinFor' | 'firstPinFor' | 'policyFor'> {
   readonly heads: DeclaredHeads
   readonly policies: ReadonlyMap<string, ResolvedPolicy>
 }
@@ -89,7 +89,7 @@ function moveOf(
   group: string,
   declared: DeclaredGroup | undefined,
   observed: ObservedGroup | undefined,
-  { heads, policies, pinFor, policyFor }: MoveRules,
+  { heads, policies, pinFor, firstPinFor, policyFor }: MoveRules,
 ): GroupMove {
   const committed = observed?.committed ?? null
   const advanced = advancePins({
@@ -102,6 +102,7 @@ function moveOf(
     headOf: heads.headOf,
     baseVersionOf: heads.baseVersionOf,
     pinFor,
+    firstPinFor: committed === null ? firstPinFor : undefined,
   })
   const policy = policyRef(group, declared?.policy ?? observed?.policy ?? '', policies)
   return { ...advanced, group, observed, policy: policyFor?.(policy) ?? policy }
@@ -170,7 +171,7 @@ function policyRef(
   throw new KonorError('KONOR_PLAN_POLICY_UNKNOWN', message, { details: { group, policy: name } })
 }
 
-interface PinAdvance extends Pick<Desired, 'pinFor'> {
+interface PinAdvance extends Pick<Desired, 'pinFor' | 'firstPinFor'> {
   readonly group: string
   /** The declared ConfigSets after this job. */
   readonly declared: readonly string[]
@@ -201,12 +202,13 @@ interface AdvancedPins extends PinVector {
  * - Any other job keeps the running list and order, even if a rollback made them differ from the declaration.
  */
 function advancePins(advance: PinAdvance): AdvancedPins {
-  const { declared, relayered, current, touched, pinFor = (_, __, ___, head) => head } = advance
+  const { declared, relayered, current, touched } = advance
+  const { pinFor = (_, __, ___, head) => head, firstPinFor = (_, __, head) => head } = advance
   const sets = relayered ? declared : presentOrder(advance)
   const pins: Record<string, Pin> = {}
   for (const path of sets) {
     const running = current.pins[path]
-    if (running === undefined) pins[path] = newPin(advance, path)
+    if (running === undefined) pins[path] = firstPinFor(advance.group, path, newPin(advance, path))
     else if (!touched.has(path)) pins[path] = running
     else pins[path] = pinFor(advance.group, path, running, newPin(advance, path))
   }

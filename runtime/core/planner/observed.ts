@@ -72,6 +72,8 @@ export interface Desired {
   readonly redeclared?: readonly string[] | undefined
   /** Returns the pin that a group gets in place of a touched path's head. By default, it gets the head. */
   readonly pinFor?: ((group: string, path: string, running: Pin, head: Pin) => Pin) | undefined
+  /** Like `pinFor`, for a group's first revision. */
+  readonly firstPinFor?: ((group: string, path: string, head: Pin) => Pin) | undefined
   /** Returns the policy to use in place of a group's own. */
   readonly policyFor?: ((own: ResolvedPolicy) => ResolvedPolicy) | undefined
   /** Decides whether an affected group gets a revision. By default, it gets one if its vector changes. */

@@ -87,6 +87,11 @@ export const group = defineKind<GroupView>({
               ...duration,
               description: 'how long those groups must run the change, such as `30m` (default: 0s)',
             },
+            untested: {
+              ...oneOf('warn', 'pause'),
+              description:
+                'whether a change that no upstream process can run waits for `skip-wait` (default: warn)',
+            },
           },
         ),
         description: 'the groups that must commit and run a change before this group receives it',

@@ -29,7 +29,10 @@ export const absenceCommand: CommandHandler = (view, input, _at, { foldVersion }
     reply: null,
     instructions: absent
       .filter(one => mayBeAbsent(view, one, foldVersion))
-      .map(({ group, node }) => send(subscriptionAddress(group, node), { type: 'ABSENT' })),
+      .map(({ group, node }) => {
+        const isSilent = foldVersion >= SINCE.groupsMeasureRuns && !hasLeft(view.get(nodeAddress(node)))
+        return send(subscriptionAddress(group, node), { type: 'ABSENT', ...(isSilent && { isSilent }) })
+      }),
   }
 }
 

@@ -24,7 +24,7 @@ import { declaredPolicy } from '../state-queries.ts'
 import type { Idempotency } from './idempotency.ts'
 import type { Origin } from '../../../../actors/configset/statechart.ts'
 import { type Layering, variantFields } from '../../../../actors/vocabulary/layering.ts'
-import type { After } from '../../../../actors/vocabulary/group-order.ts'
+import type { After, GroupOrder } from '../../../../actors/vocabulary/group-order.ts'
 
 /**
  * A new version of one path, as the dispatcher prepared it. `base` is the head that it was derived from, or 0 for a
@@ -136,6 +136,8 @@ export interface DeclareBody {
   readonly undone?: readonly string[]
   /** The unfinished jobs that continue without the values that this job replaces. */
   readonly replans?: readonly (Replan & { readonly job: string })[]
+  /** The unfinished jobs whose change a new group starts without, and then waits for. */
+  readonly joins?: readonly { readonly job: string; readonly order: GroupOrder }[]
   /** The change request that this job publishes, and why. `force` is the admin's reason for bypassing approvals. */
   readonly request?: { readonly id: string; readonly reason?: string; readonly force?: string }
 }

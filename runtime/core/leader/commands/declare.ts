@@ -90,6 +90,7 @@ export function declareCommand(hooks: readonly FoldHooks[]): CommandHandler {
         ...stopReplaced(body),
         ...updateOpenRequests(view, body, input.by),
         ...acceptJob(view, body.job),
+        ...(body.joins ?? []).map(({ job, order }) => send(jobAddress(job), { type: 'JOIN', order })),
         ...hooks.flatMap(hook => hook.afterJob?.(view, body) ?? []),
       ],
     }

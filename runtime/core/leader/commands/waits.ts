@@ -38,7 +38,7 @@ export function waitsOf(view: StateView, group: string): readonly WaitContext[] 
 /** Returns the oldest change that waits for this group's upstream groups, or else for its lock. */
 export function waitOf(view: StateView, group: string): WaitContext | undefined {
   const records = waitRecordsOf(view, group)
-  const record = records.find(one => isIn(one, 'waiting') || isIn(one, 'soaking')) ?? records[0]
+  const record = records.find(one => !isIn(one, 'due') && !isIn(one, 'planning')) ?? records[0]
   return record && contextOf(record)
 }
 

@@ -14,6 +14,7 @@ import type { TokenMint } from './token-mint.ts'
 import type { Preparation, Prepared, JobRequest, PreparedOrder } from '../../../core/leader/preparation.ts'
 import type { ControlWrites } from '../../../core/contract/writes.ts'
 import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
+import { CROCKFORD, timeOfId } from '../../../../actors/vocabulary/sortable-id.ts'
 import { authorizeCommand } from '../../../core/leader/commands/authorize.ts'
 import { ROLLBACK_ACTION, UNDO_ACTION } from '../../../core/leader/commands/declare-body.ts'
 
@@ -132,19 +133,12 @@ export function submitPlain<Name extends string = CommandName>(
   return leader.submit(() => ({ input: inputOf<Name>(caller, route, body) }), isControl)
 }
 
-const CROCKFORD = '0123456789abcdefghjkmnpqrstvwxyz'
-
 /**
  * Returns a lower-case ULID, which sorts by time: 48 bits of wall clock time and 80 random bits in Crockford's base
  * 32.
  */
 export function newId(clock: Clock, random: Random): string {
-  let time = Math.max(0, Math.floor(clock.wallMs()))
-  let id = ''
-  for (let index = 0; index < 10; index++) {
-    id = (CROCKFORD[time % 32] ?? '0') + id
-    time = Math.floor(time / 32)
-  }
+  let id = timeOfId(clock.wallMs())
   for (const byte of random.bytes(16)) id += CROCKFORD[byte % 32] ?? '0'
   return id
 }

@@ -1,0 +1,49 @@
+// Measures how long a group's values have run. `runningRevision` defines when they run on one node.
+
+import type { CountedNode } from '../vocabulary/counts.ts'
+import { SINCE } from '../vocabulary/fold-version.ts'
+import type { Stamp } from '../vocabulary/instruction.ts'
+import type { GroupContext, GroupRevision } from './context.ts'
+
+/** Returns the group's total run time at a journal time. */
+export function ranMs({ runTime }: Pick<GroupContext, 'runTime'>, timeMs: number): number {
+  if (runTime === undefined) return 0
+  return runTime.totalMs + (runTime.sinceMs === null ? 0 : timeMs - runTime.sinceMs)
+}
+
+export function isRunning({ runTime }: GroupContext): boolean {
+  return runTime !== undefined && runTime.sinceMs !== null
+}
+
+export function ranBeforeField(context: GroupContext, at: Stamp): Pick<GroupRevision, 'ranBeforeMs'> {
+  return (at.fold ?? 0) < SINCE.groupsMeasureRuns ? {} : { ranBeforeMs: ranMs(context, at.timeMs) }
+}
+
+/** Returns the `running` counters after one node joined, left or changed. */
+export function recountRunning(
+  { running }: GroupContext,
+  before: CountedNode | null,
+  after: CountedNode | null,
+): Pick<GroupContext, 'running'> {
+  const [was, is] = [before, after].map(one => (one === null || one.offline ? undefined : one.runs))
+  if (was === is) return {}
+  const counts = { ...running }
+  if (is !== undefined) counts[is] = (counts[is] ?? 0) + 1
+  if (was !== undefined) counts[was] = (counts[was] ?? 0) - 1
+  if (was !== undefined && counts[was] === 0) delete counts[was]
+  return { running: counts }
+}
+
+/** Adds the start or end of a period to changes of the counters or of the committed revision. */
+export function withRunTime(
+  context: GroupContext,
+  changes: Partial<GroupContext>,
+  at: Stamp,
+): Partial<GroupContext> {
+  const running = changes.running ?? context.running ?? {}
+  const committed = (changes.committed ?? context.committed)?.revision ?? Infinity
+  const runs = Object.keys(running).some(revision => Number(revision) >= committed)
+  if (runs === isRunning(context)) return changes
+  const runTime = { totalMs: ranMs(context, at.timeMs), sinceMs: runs ? at.timeMs : null, changedSeq: at.seq }
+  return { ...changes, runTime }
+}
