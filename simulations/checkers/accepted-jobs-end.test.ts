@@ -38,6 +38,15 @@ test('accepts a replaced job only while its successor is paused', t => {
   t.is(judge({ state: 'succeeded', finishedAt: '2025-01-01T00:00:00Z' }), 1)
 })
 
+test('accepts a running job that needs a user only in a fork', t => {
+  const records = journalOf([[], [audit, accepted]])
+  const judge = (isFork: boolean, needsPerson: boolean) =>
+    acceptedJobsEnd(
+      evidenceOf({ records, isFork, jobs: [{ id: 'j1', state: 'running', needsPerson } as never] }),
+    ).length
+  t.deepEqual([judge(true, true), judge(true, false), judge(false, true)], [0, 1, 1])
+})
+
 test('detects an acknowledged job that is missing from the journal', t => {
   const operation = { id: 'd1' } as AdminOperation
   const answers = [{ operation, job: 'j9' }]

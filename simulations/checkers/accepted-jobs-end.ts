@@ -12,7 +12,8 @@ import { desireIn } from './wire-history.ts'
 
 /**
  * Checks guarantee 1. An accepted job is in the journal, and either ends exactly once or is paused with a reason.
- * Central never reports a job or revision before its record is durable, or after a restore has discarded that record.
+ * In a fork, where no user acts, it may also wait for a user. Central never reports a job or revision before its record
+ * is durable, or after a restore has discarded that record.
  */
 export function acceptedJobsEnd(evidence: Evidence): Violation[] {
   return asViolations(1, [...lost(evidence), ...badEndings(evidence), ...reportedBeforeDurable(evidence)])
@@ -39,14 +40,14 @@ export function decidingJob(jobs: readonly JobView[], id: string): JobView | und
   return next !== undefined && next.finishedAt === undefined ? next : job
 }
 
-function badEndings({ records, jobs }: Evidence): string[] {
+function badEndings({ records, jobs, isFork }: Evidence): string[] {
   const outputs = records.flatMap(one => one.outputs)
   const count = (type: string, job: string): number =>
     outputs.filter(one => one.type === type && one.data['job'] === job).length
   return [...new Set(records.flatMap(jobsIn))].flatMap(job => {
-    const { state = 'missing', reason } = decidingJob(jobs, job) ?? {}
+    const { state = 'missing', reason, needsPerson } = decidingJob(jobs, job) ?? {}
     const ended = count('job.ended', job)
-    const isHeld = state === 'paused' && reason !== undefined
+    const isHeld = (state === 'paused' && reason !== undefined) || (isFork && needsPerson === true)
     if (count('job.accepted', job) > 1) return [`job ${job} was accepted twice`]
     if (ended > 1) return [`job ${job} ended ${ended} times`]
     return ended === 0 && !isHeld ? [`job ${job} never finished: it is ${state}`] : []

@@ -16,7 +16,7 @@ export function evidenceOf(given: Partial<Evidence>): Evidence {
     failures: [],
     endMs: 0,
   }
-  const journal = { records: [], restores: [], states: [], foldsFrom: undefined }
+  const journal = { records: [], restores: [], states: [], foldsFrom: undefined, isFork: false }
   return { topology: { groups: [], nodes: [] }, ...journal, ...admins, ...nodes, ...world, ...given }
 }
 

@@ -50,6 +50,8 @@ export interface Evidence {
   readonly states: readonly StateSample[]
   /** Checkpoint that a replay may start from. Undefined means the first record. */
   readonly foldsFrom: Checkpoint | undefined
+  /** True if the run continued an existing journal, whose earlier history was not observed. */
+  readonly isFork: boolean
   readonly answers: readonly OperationResult[]
   /** Central's replies, recorded when sent. */
   readonly replies: readonly CentralReply[]
@@ -84,7 +86,7 @@ export interface Violation {
 /** Evidence that is recorded outside the cluster. */
 export type Notes = Pick<
   Evidence,
-  'answers' | 'operations' | 'repetitions' | 'wire' | 'jobs' | 'spans' | 'states' | 'foldsFrom'
+  'answers' | 'operations' | 'repetitions' | 'wire' | 'jobs' | 'spans' | 'states' | 'foldsFrom' | 'isFork'
 >
 
 export function gatherEvidence(cluster: Cluster, notes: Notes): Evidence {

@@ -47,11 +47,10 @@ const EXTERNAL_CHECKERS: readonly Checker[] = [
 
 /**
  * Returns the run's violations of the guarantees in `docs/architecture.md`. `run/calm.ts` checks guarantee 5
- * (convergence) while the cluster settles. `isFork` means that the run continued an existing journal whose earlier
- * history was not observed.
+ * (convergence) while the cluster settles.
  */
-export function violatedGuarantees(evidence: Evidence, isFork: boolean): Violation[] {
-  return (isFork ? JOURNAL_CHECKERS : [...JOURNAL_CHECKERS, ...EXTERNAL_CHECKERS]).flatMap(holds =>
+export function violatedGuarantees(evidence: Evidence): Violation[] {
+  return (evidence.isFork ? JOURNAL_CHECKERS : [...JOURNAL_CHECKERS, ...EXTERNAL_CHECKERS]).flatMap(holds =>
     holds(evidence),
   )
 }

@@ -3,6 +3,7 @@ import { MemoryJournal } from '../../runtime/journal/memory-journal.ts'
 import { Cluster } from '../cluster/cluster.ts'
 import { adminCaller } from '../cluster/simulated-central.ts'
 import type { GroupPlan, Topology } from '../cluster/topology.ts'
+import { jobOutcomeOf } from '../commands/simulate/continue-journal.ts'
 import { World } from '../world/world.ts'
 import { continueFrom, openJobs, originAt } from './continue-from.ts'
 
@@ -76,6 +77,22 @@ test.serial('an offline node stays offline, so `strong` rolls back after its sta
   t.deepEqual(violations, [])
   t.like(open, [{ id: job, state: 'failed', groups: [{ group: 'web', outcome: 'rolled-back' }] }])
   t.true(virtualMs > 290_000)
+})
+
+test.serial('a job that waits for a promotion is not lost, and neither is the job behind it', async t => {
+  const waves = { waves: [1, '100%'], bake: '5s', promote: 'manual' }
+  const { journal, cluster, job } = await past({ uses: 'gradual', with: waves })
+  const change = { path: '/web', set: { color: 'red' }, remove: [] }
+  const queued = cluster.requestWithRetry(control => control.changeEntries(change, adminCaller('bob')))
+  await cluster.world.run(20_000)
+  const { id } = await queued
+  const origin = await originAt(journal, journal.disk.records.length)
+  const { open, violations, virtualMs } = await continueFrom(origin, 1, 'none')
+  t.deepEqual(violations, [])
+  const outcomes = new Map(open.map(one => [one.id, jobOutcomeOf(one)]))
+  t.regex(outcomes.get(job) ?? '', /^waits for a promotion: web pending/)
+  t.regex(outcomes.get(id) ?? '', new RegExp(`^waits for job ${job}, which needs a user`))
+  t.true(virtualMs < 120_000)
 })
 
 for (const [name, policy] of [

@@ -23,22 +23,28 @@ const PAGE = { limit: 1_000 }
 const GONE = new Set(['offline', 'left'])
 const ENDED = new Set(['succeeded', 'failed', 'cancelled', 'paused'])
 
+interface CalmOptions {
+  readonly timeoutMs?: number | undefined
+  /** True if no user acts, so that a job which needs one has settled. */
+  readonly isUnattended?: boolean
+}
+
 /** Runs until the cluster has settled. Anything that blocks progress for `timeoutMs` violates guarantee 5. */
 export async function awaitCalm(
   cluster: Cluster,
   gone: ReadonlySet<string>,
-  timeoutMs = CALM_MS_MAX,
+  { timeoutMs = CALM_MS_MAX, isUnattended = false }: CalmOptions = {},
 ): Promise<Violation[]> {
   const { world } = cluster
   // A node that joined after the restored backup counts as lost until it rejoins.
   const lost = (): ReadonlySet<string> => new Set([...gone, ...forgottenNodes(cluster)])
   let sinceMs = world.nowMs
   let ended = endedJobs(cluster)
-  let reasons = unsettled(cluster, lost())
+  let reasons = unsettled(cluster, lost(), isUnattended)
   while (world.nowMs - sinceMs < timeoutMs) {
     await world.run(IDLE_MS)
     const before = reasons
-    reasons = unsettled(cluster, lost())
+    reasons = unsettled(cluster, lost(), isUnattended)
     if (before.length === 0 && reasons.length === 0) return []
     const now = endedJobs(cluster)
     if (now > ended) sinceMs = world.nowMs
@@ -54,12 +60,13 @@ function endedJobs({ central }: Cluster): number {
   return central.control?.jobs(PAGE).items.filter(({ state }) => ENDED.has(state)).length ?? 0
 }
 
-function unsettled(cluster: Cluster, lost: ReadonlySet<string>): string[] {
+function unsettled(cluster: Cluster, lost: ReadonlySet<string>, isUnattended: boolean): string[] {
   const { control } = cluster.central
   if (control === undefined) return [`no central is the leader (${String(cluster.central.failure)})`]
   const jobs = control.jobs(PAGE).items
   const moving = jobs
     .filter(({ id, state }) => !ENDED.has(decidingJob(jobs, id)?.state ?? state))
+    .filter(({ needsPerson }) => !isUnattended || needsPerson !== true)
     .map(({ id, state }) => `job ${id} is ${state}`)
   const groups = control.groups(PAGE).items
   return [

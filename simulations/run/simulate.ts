@@ -198,7 +198,8 @@ class Simulation {
     const hasFailedAgent = [...this.#cluster.agents.values()].some(({ failure }) => failure !== undefined)
     if (lost.size > 0 || hasFailedAgent || this.#plan.operations.some(isSupervisedLoop))
       this.#abortTimedOutLater()
-    const first = await awaitCalm(this.#cluster, lost, this.#plan.settleTimeoutMs)
+    const options = { timeoutMs: this.#plan.settleTimeoutMs, isUnattended: this.#plan.origin !== undefined }
+    const first = await awaitCalm(this.#cluster, lost, options)
     if (first.length > 0 || this.#plan.finale === 'settle') return first
     this.#world.record('world', 'final change to every group', 'turn')
     const paths = new Set(this.#cluster.topology.groups.flatMap(({ sets }) => sets))
@@ -209,7 +210,7 @@ class Simulation {
       )
     }
     if (this.#options.restartsInCalm) await this.#restartCentral()
-    return awaitCalm(this.#cluster, lost, this.#plan.settleTimeoutMs)
+    return awaitCalm(this.#cluster, lost, options)
   }
 
   /** Restarts central, to check that a new leader fires the timeouts of rollouts that wait for a lost machine. */
@@ -304,6 +305,7 @@ class Simulation {
       spans: this.#injector.spans,
       jobs: composed?.control.jobs({ limit: 1_000 }).items ?? [],
       states: this.#states,
+      isFork: origin !== undefined,
       foldsFrom: origin?.fork.checkpoints.at(-1),
     })
     const strange = answers.filter(({ refusal }) => refusal?.startsWith('an unexpected exception') === true)
@@ -313,7 +315,7 @@ class Simulation {
         what: `${operation.id} was ${refusal ?? ''}`,
       })),
       ...this.#seen,
-      ...violatedGuarantees(evidence, origin !== undefined),
+      ...violatedGuarantees(evidence),
     ]
   }
 }

@@ -127,11 +127,21 @@ function outcomesOf(runs: readonly Continued[]): string {
   return `\n${[...lines, verdict].join('\n')}\n`
 }
 
-function jobOutcomeOf({ state, reason, groups }: JobView): string {
+export function jobOutcomeOf(job: JobView): string {
+  const { reason, groups } = job
+  const state = stateOf(job)
   const outcomes = groups.map(
     ({ group, revision, outcome, reason: why }) =>
       `${group} ${outcome}${revision === null ? '' : ` at revision ${revision}`}${why === undefined ? '' : ` (${why})`}`,
   )
   const what = outcomes.length > 0 ? outcomes.join(', ') : reason
   return what === undefined ? state : `${state}: ${what}`
+}
+
+/** A run ends the freeze, so a job that needs a user and is not paused waits for a promotion or behind another job. */
+function stateOf({ state, needsPerson, blockedBy, groups }: JobView): string {
+  if (needsPerson !== true || state === 'paused') return state
+  if (groups.some(({ outcome, revision }) => outcome === 'pending' && revision !== null))
+    return 'waits for a promotion'
+  return `waits for ${blockedBy === undefined ? 'another job' : `job ${blockedBy.job}`}, which needs a user`
 }
