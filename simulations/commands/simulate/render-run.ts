@@ -24,10 +24,11 @@ const GUARANTEES: readonly string[] = [
   'a wave does not advance before its processes have baked',
   "one team's commands never change another team's state",
   'reading values requires a role',
-  'fresh reads and writes of a key are linearizable',
+  'a change reaches a group only after its upstream groups ran it for the soak time',
   'a replaced value goes no further',
   'an undo is immediate',
   'an urgent change passes all waits and carries no other change',
+  'fresh reads and writes of a key are linearizable',
 ]
 
 /** Maximum number of violations to print per guarantee. */
