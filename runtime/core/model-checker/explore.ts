@@ -210,7 +210,10 @@ function nodeMoves(stage: RolloutHarness, play: ModelState, one: ModelNode): rea
   return [move('stages it', now => stage.report(now, node, 'staged')), refuses, ...faults]
 }
 
-/** A supervisor restarts the process any number of times, at any pace. The agent fails the node at its crash limit. */
+/**
+ * A supervisor restarts the process any number of times, at any pace. The agent fails the node at its crash limit.
+ * These moves also cover an unhealthy process, which owes its acknowledgement or uptime until it recovers or fails.
+ */
 function processMoves(stage: RolloutHarness, { node, counted }: ModelNode, mayRun: boolean): ModelMove[] {
   const owing = (words: string, owes: Outstanding | undefined): ModelMove => ({
     words: `${node} ${words}`,

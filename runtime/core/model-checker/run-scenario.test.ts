@@ -100,3 +100,13 @@ test('the error for an unknown phrase lists only the current phrases', t => {
     t.true(listed.includes(phrase), phrase)
   t.notRegex(listed, /somebody|nobody|comes? back|goes back|goes on|hands over/)
 })
+
+test('an unhealthy process holds back the next wave until it has completed the bake', t => {
+  const policy = resolvePolicy({ name: 'mine', uses: 'gradual', with: { waves: [1, '100%'], bake: '1m' } })
+  const steps = [
+    { when: ['n1 applies it', 'n1 becomes unhealthy', '2m pass'], then: '1 node is offered it' },
+    { when: 'n1 stays up for the bake', then: '3 nodes are offered it' },
+  ]
+  const result = endOf(runScenario(policy as ResolvedPolicy, { name: 'unhealthy', given: 3, steps }))
+  t.is(result.problem, undefined)
+})

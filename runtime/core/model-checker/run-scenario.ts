@@ -112,7 +112,7 @@ const WHENS: readonly (readonly [string, When])[] = [
       ),
   ],
   [
-    `${WHO} restarts? (?:its|their) process`,
+    `${WHO} (?:restarts? (?:its|their) process|becomes? unhealthy)`,
     (harness, play, [who = '']) => bake(harness, play, who, 'uptime'),
   ],
   [`${WHO} stays? up for the bake`, (harness, play, [who = '']) => bake(harness, play, who, undefined)],
