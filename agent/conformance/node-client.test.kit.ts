@@ -51,6 +51,10 @@ async function respondTo(command: string | undefined, argument: string): Promise
   if (command === 'state') return `${revision} ${activation} ${stale ? 'stale' : 'fresh'}`
   if (command === 'changes')
     return lastChange?.changes.map(change => `${change.kind}:${change.key}`).join(' ') ?? 'none'
+  if (command === 'health') {
+    konor.reportHealth(argument === 'ok', argument)
+    return 'done'
+  }
   if (command === 'hear') return nextTurn()
   if (command === 'time') return timeOfGet(Number(argument))
   if (command === 'connect') return connectAndClose(Number(argument))

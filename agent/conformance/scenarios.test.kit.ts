@@ -41,6 +41,7 @@ export const CONFORMANCE_SCENARIOS: Readonly<Record<string, ConformanceScenario>
   'applies deltas across candidates, key orders and a reconnect': appliesDeltas,
   'fetches the bundle when a delta does not fit': survivesBadDeltas,
   'keeps its last good values across an agent restart, then catches up': survivesRestarts,
+  'reports changes of its health, again after a reconnect, and tolerates an older agent': reportsHealth,
   'starts with defaults without an agent, then receives values': startsWithoutAgent,
   'follows an agent whose data was restored and then lost, regardless of its numbers':
     survivesActivationReset,
@@ -229,6 +230,31 @@ async function survivesRestarts(t: ExecutionContext, language: Language): Promis
     'removed:api-version removed:below changed:rate-limit removed:tags',
     'what was missed comes as one change',
   )
+  await end(t, { ...context, talk: connection })
+}
+
+async function reportsHealth(t: ExecutionContext, language: Language): Promise<void> {
+  const context = await begin(t, language)
+  const { agent, talk, program } = context
+  const unhealthy = { group: GROUP, state: 'running', unhealthy: 'no-database' }
+  for (const word of ['ok', 'no-database', 'no-database']) await program.request(`health ${word}`)
+  const first = await talk.expect('status')
+  t.like(first, unhealthy)
+  talk.fail(first, 'KONOR_SOCKET_OP_UNKNOWN')
+  talk.push('change', GROUP, generation(2, 2, { 'rate-limit': 2 }).state)
+  t.like(await talk.expectAck(), { activation: 2, outcome: 'ok' })
+
+  talk.destroy()
+  const connection = await agent.accept()
+  connection.welcome(await connection.expect('hello'), generation(3, 3, { 'rate-limit': 3 }).state)
+  const again = await connection.expect('status')
+  t.like(again, unhealthy, 'the health precedes the acknowledgement')
+  connection.respond(again)
+  await connection.expectAck()
+  await program.request('health ok')
+  const last = await connection.expect('status')
+  t.like(last, { state: 'running', unhealthy: undefined })
+  connection.respond(last)
   await end(t, { ...context, talk: connection })
 }
 

@@ -118,6 +118,11 @@ export class ScriptedConnection {
     this.write(frameOf(encodeAsWritten({ id: request['id'] ?? null, ok: true, ...fields })))
   }
 
+  fail(request: Fields, code: string): void {
+    const error = { code, message: code }
+    this.write(frameOf(encodeAsWritten({ id: request['id'] ?? null, ok: false, error })))
+  }
+
   push(event: string, group: string, fields: Fields = {}): void {
     this.write(pushed(event, group, fields))
   }

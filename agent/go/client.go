@@ -27,6 +27,7 @@ type Client struct {
 // transport connects a core to the agent, or to a test.
 type transport interface {
 	report(revision int64, metric string, value float64)
+	reportHealth(reason string)
 	// flush waits briefly until the agent has received every acknowledgement.
 	flush()
 	close()

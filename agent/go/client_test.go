@@ -168,4 +168,6 @@ func TestStaleListenersAndMeasurements(t *testing.T) {
 	konor.Report("errorRate", 0.5)
 	konor.Report("not a name", 1)
 	expect(t, konor.Reported(), []Measurement{{"errorRate", 0.5}})
+	konor.ReportHealth(ErrClosed)
+	expect(t, konor.Unhealthy(), ErrClosed.Error())
 }

@@ -33,6 +33,7 @@ type feed struct {
 	core    *core
 	secrets *secrets
 	metrics metrics
+	health  health
 	current atomic.Pointer[connection]
 	// problem is why the last connection ended. It is nil after a successful hello.
 	problem     atomic.Pointer[error]
@@ -161,6 +162,7 @@ func (f *feed) hello(ctx context.Context, conn *connection) error {
 	}
 	f.current.Store(conn)
 	f.problem.Store(nil)
+	f.resendHealth()
 	return f.take(ctx, conn, "hello", response.Groups[f.group])
 }
 

@@ -56,6 +56,13 @@ func (t *TestClient) Reported() []Measurement {
 	return slices.Clone(t.recorder.measurements)
 }
 
+// Unhealthy returns the message of the last [Client.ReportHealth]. It is empty while the program is healthy.
+func (t *TestClient) Unhealthy() string {
+	t.recorder.mu.Lock()
+	defer t.recorder.mu.Unlock()
+	return t.recorder.unhealthy
+}
+
 func (t *TestClient) offer(values map[string]any, phase string) error {
 	t.turn.Lock()
 	defer t.turn.Unlock()
@@ -117,6 +124,7 @@ func withIntegers(value any) any {
 type recorder struct {
 	mu           sync.Mutex
 	measurements []Measurement
+	unhealthy    string
 }
 
 func (r *recorder) report(_ int64, metric string, value float64) {
@@ -125,6 +133,12 @@ func (r *recorder) report(_ int64, metric string, value float64) {
 	if isMeasurable(metric, value) {
 		r.measurements = append(r.measurements, Measurement{metric, value})
 	}
+}
+
+func (r *recorder) reportHealth(reason string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.unhealthy = reason
 }
 
 func (*recorder) flush() {}

@@ -23,7 +23,7 @@ import {
 import type { GroupInput } from './group-input.ts'
 import { obtainFailed, obtainLocally } from './reconcile.ts'
 import { desiredStateFromPeer } from './group-proofs.ts'
-import { restoreProcesses, withActivation } from './process-table.ts'
+import { restoreProcesses, unhealthyProcesses, withActivation } from './process-table.ts'
 import { eachRound, applyProcessInput, lastOutputLookup } from './apply-process-input.ts'
 import { restoredBake } from './bake.ts'
 import { guardFrom } from './boot-loop-guard.ts'
@@ -51,7 +51,14 @@ export function applyInput(draft: Draft, input: GroupInput): void {
     case 'PERSISTED':
       return onPersisted(draft)
     case 'WOKEN':
-      return eachRound(draft, round => advanceRound(round, draft.now.monotonicMs, lastOutputLookup(draft)))
+      return eachRound(draft, round =>
+        advanceRound(
+          round,
+          draft.now.monotonicMs,
+          lastOutputLookup(draft),
+          unhealthyProcesses(draft.state.programs),
+        ),
+      )
     default:
       return applyProcessInput(draft, input)
   }

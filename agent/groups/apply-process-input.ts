@@ -30,6 +30,7 @@ import {
   withConnected,
   withDisconnected,
   withCleanExit,
+  withHeldBack,
   withStatus,
 } from './process-table.ts'
 import { candidateState } from './group-views.ts'
@@ -45,9 +46,11 @@ export function applyProcessInput(draft: Draft, input: ProcessInput): void {
     case 'ACKNOWLEDGED':
       return onAcknowledged(draft, input)
     case 'STATUS':
-      return change(draft, { programs: withStatus(draft.state.programs, registration, input.status) })
+      return onStatus(draft, input)
     case 'BYE':
-      return onBye(draft, registration)
+      return isUnhealthy(draft, registration)
+        ? onUnhealthyBye(draft, registration)
+        : onBye(draft, registration)
     case 'DISCONNECTED':
       return onDisconnected(draft, registration)
   }
@@ -88,11 +91,26 @@ function onRegistered(draft: Draft, input: InputOf<'REGISTERED'>): void {
   }
 }
 
+function onStatus(draft: Draft, { registration, status }: InputOf<'STATUS'>): void {
+  change(draft, { programs: withStatus(draft.state.programs, registration, status) })
+  const activation = draft.state.programs.here.get(instanceKey(registration))?.heldBack
+  if (activation === undefined || status.unhealthy !== undefined) return
+  const acknowledgement = { activation, phase: 'applied', outcome: 'ok' } as const
+  onAcknowledged(draft, { type: 'ACKNOWLEDGED', registration, acknowledgement })
+}
+
+function isUnhealthy({ state }: Draft, registration: Registration): boolean {
+  return state.programs.here.get(instanceKey(registration))?.status?.unhealthy !== undefined
+}
+
 function onAcknowledged(draft: Draft, input: InputOf<'ACKNOWLEDGED'>): void {
   const { activation, phase, outcome, reason } = input.acknowledgement
   const key = instanceKey(input.registration)
   const result: RoundResult = outcome === 'ok' ? { ok: true } : { ok: false, reason: reason ?? 'rejected' }
-  const { applying, preparing } = draft.state
+  const { applying, preparing, programs } = draft.state
+  const here = programs.here.get(key)
+  if (phase === 'applied' && result.ok && here?.status?.unhealthy !== undefined)
+    return change(draft, { programs: withHeldBack(programs, here, activation) })
   if (phase === 'applied') recordResponse(draft, input.registration, activation, result)
   if (phase === 'applied' && applying?.activation === activation)
     change(draft, { applying: withInstanceResponse(applying, key, result) })
@@ -126,6 +144,23 @@ function onBye(draft: Draft, registration: Registration): void {
   if (here !== undefined) leaveBake(draft, registration, withStop)
 }
 
+/**
+ * A liveness probe or a watchdog stops an unhealthy process gracefully, so that stop counts as a crash. Outside a
+ * rollout, the process is not reported as missing, because it may have been retired.
+ */
+function onUnhealthyBye(draft: Draft, registration: Registration): void {
+  const { bake, applying } = draft.state
+  if (bake !== null || applying?.isLate === false) return onDisconnected(draft, registration)
+  onBye(draft, registration)
+  countLoss(draft, registration)
+}
+
+function countLoss(draft: Draft, registration: Registration): void {
+  const { programs, crashes } = draft.state
+  if (!hasInstance(programs.here, registration.process))
+    change(draft, { crashes: withLostConnection(crashes, registration, draft.now) })
+}
+
 function onDisconnected(draft: Draft, registration: Registration): void {
   const { guard, registrations, absences, programs, record } = draft.state
   if (!registrations.has(instanceKey(registration))) return
@@ -136,8 +171,7 @@ function onDisconnected(draft: Draft, registration: Registration): void {
     absences: withAbsence(absences, process, nowMs),
     programs: withDisconnected(programs, registration, draft.now),
   })
-  if (!hasInstance(draft.state.programs.here, process))
-    change(draft, { crashes: withLostConnection(draft.state.crashes, registration, draft.now) })
+  countLoss(draft, registration)
   // If another instance accepted the revision, the configuration did not cause this crash.
   const isSpared = record.active !== null && isRunByAnother(programs, registration, record.active.activation)
   if (guard !== null && !isSpared) change(draft, { guard: withCrash(guard, process, instance, nowMs) })

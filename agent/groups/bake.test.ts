@@ -1,6 +1,6 @@
 import test from 'ava'
 import { outstandingOf } from '../../actors/vocabulary/counts.ts'
-import { ONE_OFF_MS } from './bake.ts'
+import { ONE_OFF_MS, UNHEALTHY_MIN_MS } from './bake.ts'
 import { wakeAtMs } from './group-core.ts'
 import type { Registration } from './group-service.ts'
 import { GONE_AFTER_MS } from './process-table.ts'
@@ -240,3 +240,70 @@ test('crashes are counted on a committed revision, but not a reconnect, a clean 
   start(driver, shop(5))
   t.deepEqual(exits(), [2])
 })
+
+const health = (driver: GroupDriver, registration: Registration, unhealthy?: string) =>
+  driver.send({ type: 'STATUS', registration, status: { state: 'running', said: undefined, unhealthy } })
+
+test('unhealthy time is no uptime, also after a complete bake', t => {
+  const driver = baking([shop(1), shop(2)])
+  driver.pass(BAKE_MS - 1)
+  for (const leftMs of [1, 0]) {
+    health(driver, shop(2), 'no database')
+    driver.pass(APPLY_TIMEOUT_MS - 1)
+    t.like(driver.reports.at(-1)?.programs, [{ state: 'running', unhealthy: true, said: 'no database' }])
+    t.false(isBaked(driver))
+    health(driver, shop(2))
+    t.is(isBaked(driver), leftMs === 0)
+    driver.pass(leftMs)
+    t.true(isBaked(driver))
+  }
+})
+
+for (const [bakeMs, limitMs] of [
+  [BAKE_MS, APPLY_TIMEOUT_MS],
+  [1_000, UNHEALTHY_MIN_MS],
+] as const)
+  test(`a process that stays unhealthy for ${limitMs} ms of a bake of ${bakeMs} ms fails the node`, t => {
+    const driver = baking()
+    driver.desire(wanted(bakeMs))
+    health(driver, shop(1), 'no database')
+    driver.pass(limitMs - 1)
+    health(driver, shop(1), 'still no database')
+    t.is(driver.report.progress?.phase, 'applied')
+    driver.pass(1)
+    t.like(driver.report, { active: 1, progress: { phase: 'rejected' }, fallback: { reason: 'unhealthy' } })
+    t.regex(driver.report.progress?.reason ?? '', /shop did not recover during the bake: still no database/)
+  })
+
+test('a graceful stop of an unhealthy process counts as a crash', t => {
+  const driver = baking()
+  for (const instance of [1, 2]) {
+    driver.pass(BAKE_MS / 2)
+    health(driver, shop(instance), 'no database')
+    stop(driver, shop(instance))
+    driver.pass(GONE_AFTER_MS)
+    if (instance === 1) start(driver, shop(2))
+  }
+  t.regex(driver.report.progress?.reason ?? '', /shop crashed 2 times during the bake: no database/)
+  t.like(driver.report.programs, [{ exits: 2 }])
+})
+
+for (const [ending, reason] of [
+  ['recovers', undefined],
+  ['stays unhealthy', 'shop did not become healthy in time: no database'],
+  ['is stopped', 'shop: no database'],
+] as const)
+  test(`the acknowledgement of an unhealthy process is held back, and it ${ending}`, t => {
+    const driver = new GroupDriver()
+    driver.desire({ committed: one })
+    start(driver, shop(1))
+    driver.desire({ committed: one, candidate: candidate(two, true) })
+    health(driver, shop(1), 'no database')
+    driver.acknowledge(shop(1))
+    if (ending === 'is stopped') stop(driver, shop(1))
+    driver.pass(APPLY_TIMEOUT_MS - 1)
+    t.is(driver.report.progress?.phase, 'activated')
+    if (ending === 'recovers') health(driver, shop(1))
+    driver.pass(1)
+    t.like(driver.report.progress, { phase: reason === undefined ? 'applied' : 'rejected', reason })
+  })

@@ -9,6 +9,8 @@ import { RECONNECT_MS, RESTART_MS } from './round.ts'
 
 /** A process that starts during the bake and exits cleanly within this time is a one-off command. */
 export const ONE_OFF_MS = 5_000
+/** A process may be unhealthy for this long, even if the bake is shorter. */
+export const UNHEALTHY_MIN_MS = 10_000
 /** Maximum number of process names per bake. Bounds the stored record. */
 const TRACKED_MAX = 64
 
@@ -32,6 +34,8 @@ type Run =
   /** Connected, and has not acknowledged the candidate yet. A replacement inherits the uptime of its pool. */
   | { readonly is: 'starting'; readonly dueMs: number; readonly poolUpSinceMs?: number }
   | { readonly is: 'baking' | 'baked'; readonly upSinceMs: number }
+  /** An instance is unhealthy. The uptime stays at `upMs`, and the node fails at `dueMs`. */
+  | { readonly is: 'unhealthy'; readonly upMs: number; readonly dueMs: number }
   /** The connection is lost. The same run continues if the instance reconnects before `dueMs`. */
   | {
       readonly is: 'disconnected'
@@ -120,9 +124,33 @@ export function withAcknowledgement(bake: Bake, process: string, now: Now): Bake
 /** An instance left, and no remaining sibling has acknowledged the candidate. One of them must now do so. */
 export function withHandover(bake: Bake, process: string, now: Now): Bake {
   const known = bake.processes.get(process)
-  if (known?.run.is !== 'baking' && known?.run.is !== 'baked') return bake
-  const run = { ...starting(bake, now), poolUpSinceMs: known.run.upSinceMs }
+  if (known === undefined) return bake
+  const last = resumed(known.run, now)
+  if (last.is !== 'baking' && last.is !== 'baked') return bake
+  const run = { ...starting(bake, now), poolUpSinceMs: last.upSinceMs }
   return withProcess(bake, process, { ...known, run })
+}
+
+/**
+ * Stops the uptime of each process that has an unhealthy instance, and resumes that of the others. A process may stay
+ * unhealthy for one bake time, and at most for the apply timeout. Returns the same object if nothing changes.
+ */
+export function withHealth(bake: Bake, unhealthy: ReadonlyMap<string, string>, now: Now): Bake {
+  const { bakeMs, applyTimeoutMs } = bake.rules
+  const dueMs = now.monotonicMs + Math.min(applyTimeoutMs, Math.max(bakeMs, UNHEALTHY_MIN_MS))
+  let next = bake
+  for (const [process, known] of bake.processes) {
+    let { run } = known
+    if (!unhealthy.has(process)) run = resumed(run, now)
+    else if (run.is === 'baking' || run.is === 'baked')
+      run = { is: 'unhealthy', upMs: now.monotonicMs - run.upSinceMs, dueMs }
+    if (run !== known.run) next = withProcess(next, process, { ...known, run })
+  }
+  return next
+}
+
+function resumed(run: Run, now: Now): Run {
+  return run.is === 'unhealthy' ? { is: 'baking', upSinceMs: now.monotonicMs - run.upMs } : run
 }
 
 /** The last instance of a process sent `bye`. */
@@ -173,13 +201,14 @@ export function isBaking(bake: Bake | null): boolean {
 
 export type BakeFailure =
   | { readonly process: string; readonly is: 'crash-loop'; readonly crashes: number }
-  | { readonly process: string; readonly is: 'unacknowledged' }
+  | { readonly process: string; readonly is: 'unacknowledged' | 'unhealthy' }
 
-/** Returns the first process that fails the node, because it crashed too often or hangs after a restart. */
+/** Returns the first process that fails the node, because it crashed too often, hangs or stays unhealthy. */
 export function bakeFailure({ processes, rules }: Bake, now: Now): BakeFailure | undefined {
   for (const [process, { crashes, run }] of processes) {
     if (crashes > rules.maxRestarts) return { process, is: 'crash-loop', crashes }
     if (run.is === 'starting' && run.dueMs <= now.monotonicMs) return { process, is: 'unacknowledged' }
+    if (run.is === 'unhealthy' && run.dueMs <= now.monotonicMs) return { process, is: 'unhealthy' }
   }
   return undefined
 }

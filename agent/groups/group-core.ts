@@ -7,6 +7,7 @@ import {
   isBaking,
   isSameStoredBake,
   withBakeTime,
+  withHealth,
   withRules,
 } from './bake.ts'
 import { crashesDueAtMs, withCrashTime } from './crash-counts.ts'
@@ -26,6 +27,7 @@ import {
   type ProcessTable,
   processesDueAtMs,
   rejectionReason,
+  unhealthyProcesses,
   withTime,
 } from './process-table.ts'
 import { reconcile } from './reconcile.ts'
@@ -186,7 +188,7 @@ function watchCrashes(draft: Draft): void {
 function watchBake(draft: Draft, before: Bake | null): void {
   const { state, now } = draft
   const wanted = wantedBake(draft)
-  const bake = wanted && withBakeTime(wanted, now)
+  const bake = wanted && withBakeTime(withHealth(wanted, unhealthyProcesses(state.programs), now), now)
   if (bake !== state.bake) change(draft, { bake })
   // While acknowledgements are pending, the record of their outcome stores the bake.
   if (bake === null || state.record.active?.outcome !== 'applied') return

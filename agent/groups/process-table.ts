@@ -30,6 +30,8 @@ export interface ConnectedInstance {
   readonly cameMs: number
   /** The last activation that it responded to, or 0. */
   readonly answered: number
+  /** The activation that it accepted while it was unhealthy. That acknowledgement counts once it is healthy. */
+  readonly heldBack?: number | undefined
 }
 
 /**
@@ -96,6 +98,7 @@ export function withResponse(
     sinceMs: before.state === state ? before.sinceMs : now.wallMs,
     said: refusal,
     answered: served.activation,
+    heldBack: undefined,
   }
   const here = new Map(programs.here).set(keyOf(one), answer)
   return { here, missed: refusal === undefined ? without(programs.missed, one.process) : programs.missed }
@@ -106,6 +109,23 @@ export function withStatus(programs: ProcessTable, one: Instance, status: Progra
   const before = programs.here.get(keyOf(one))
   if (before === undefined) return programs
   return { ...programs, here: new Map(programs.here).set(keyOf(one), { ...before, status }) }
+}
+
+/** Records an acknowledgement of an unhealthy instance. */
+export function withHeldBack(
+  programs: ProcessTable,
+  one: ConnectedInstance,
+  activation: number,
+): ProcessTable {
+  return { ...programs, here: new Map(programs.here).set(keyOf(one), { ...one, heldBack: activation }) }
+}
+
+/** Returns the reason of each process that has an unhealthy instance, by name. */
+export function unhealthyProcesses({ here }: ProcessTable): ReadonlyMap<string, string> {
+  const reasons = new Map<string, string>()
+  for (const { process, status } of here.values())
+    if (status?.unhealthy !== undefined) reasons.set(process, status.unhealthy)
+  return reasons
 }
 
 /** Returns the last message or output of a missing process. */
@@ -143,7 +163,7 @@ export function withDisconnected(programs: ProcessTable, one: Instance, now: Now
   const before = programs.missed.get(one.process)
   const unheardEnds = left.answered > 0 ? 0 : (before?.unheardEnds ?? 0) + 1
   const { process, instance, revision, status } = left
-  const message = (status?.state === 'failed' ? status.said : undefined) ?? before?.said
+  const message = (status?.state === 'failed' ? status.said : undefined) ?? status?.unhealthy ?? before?.said
   const known = { process, instance, revision, said: message, unheardEnds, sinceMs: now.wallMs }
   if (before?.state === 'refused' || unheardEnds >= STARTUP_EXITS_MAX) {
     const reason = message ?? `exited at startup ${unheardEnds} times in a row`

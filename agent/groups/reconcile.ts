@@ -24,7 +24,7 @@ import {
   toStage,
   write,
 } from './group-state.ts'
-import { hasInstance, lastOutputOf, rejectionReason } from './process-table.ts'
+import { hasInstance, lastOutputOf, rejectionReason, unhealthyProcesses } from './process-table.ts'
 import { type Round, clipReason, reopenRound } from './round.ts'
 import type { ObtainFailure } from './group-input.ts'
 
@@ -122,9 +122,17 @@ function checkBake(draft: Draft): void {
   const failure = bake === null ? undefined : bakeFailure(bake, draft.now)
   if (failure === undefined || record.active === null) return
   const { process } = failure
-  if (failure.is === 'unacknowledged') {
+  if (failure.is !== 'crash-loop') {
     // Until the activation is applied, its round enforces the same deadline.
-    if (record.active.outcome !== 'applied') return
+    if (failure.is === 'unacknowledged' && record.active.outcome !== 'applied') return
+    const why = unhealthyProcesses(programs).get(process)
+    if (why !== undefined)
+      return quarantine(
+        draft,
+        record.active,
+        'unhealthy',
+        `${process} did not recover during the bake: ${why}`,
+      )
     return quarantine(draft, record.active, failure.is, `${process} started and did not acknowledge in time`)
   }
   const times = failure.crashes === 1 ? 'once' : `${failure.crashes} times`

@@ -141,13 +141,16 @@ export function advanceRound(
   before: Round,
   nowMs: number,
   lastOutput: (process: string) => string | undefined,
+  unhealthy: ReadonlyMap<string, string> = new Map(),
 ): Round {
   if (nowMs < dueAtMs(before)) return before
   const isOver = nowMs >= before.deadlineMs
   const round = finished({ ...before, absences: isOver ? [] : unexpiredAbsences(before.absences, nowMs) })
   if (round.result !== null || !isOver) return round
   const silent = [...new Set(round.owing.values())].map(process =>
-    [`${process} did not acknowledge in time`, lastOutput(process)].filter(Boolean).join(': '),
+    unhealthy.has(process)
+      ? `${process} did not become healthy in time: ${unhealthy.get(process)}`
+      : [`${process} did not acknowledge in time`, lastOutput(process)].filter(Boolean).join(': '),
   )
   const gone = unresolvedProcesses(round).map(process => {
     const output = lastOutput(process)

@@ -60,6 +60,9 @@ def answer(konor: konorkestra.Konor | konorkestra.sync.Konor, command: str, argu
         return f"{snapshot.revision} {snapshot.activation} {'stale' if konor.stale else 'fresh'}"
     if command == "changes":
         return " ".join(f"{one.kind}:{one.key}" for one in heard[-1].changes) if heard else "none"
+    if command == "health":
+        konor.report_health(argument == "ok", argument)
+        return "done"
     if command == "hear":
         return turns.get()
     if command == "time":

@@ -115,3 +115,13 @@ function takeText(file: number): string {
   const isWhole = from === 0 || text.startsWith('\0')
   return (isWhole ? text : text.slice(text.indexOf('\n') + 1)).replaceAll('\0', '')
 }
+
+/** On a read-only disk the process still runs, with a warning that it has no report file. */
+export function openReportFile(options: ReportFileOptions): ReportFile | undefined {
+  try {
+    return new ReportFile(options)
+  } catch (cause) {
+    options.warn(`KONOR_REPORT is unavailable: ${String(cause)}. Set TMPDIR to a writable directory`)
+    return undefined
+  }
+}

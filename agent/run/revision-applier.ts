@@ -10,6 +10,7 @@ import {
   type StagedCheck,
 } from './check-staged-files.ts'
 import type { Entries } from './entries-as-environment.ts'
+import type { HealthMonitor } from './health-monitor.ts'
 import { type HookContext, runHook } from './hook-command.ts'
 import { entriesInUse, listKeys, processVariables, secretReferenceKeys } from './process-variables.ts'
 import {
@@ -78,6 +79,7 @@ export interface ApplierOptions {
   readonly check?: string | undefined
   readonly reload?: string | undefined
   readonly verify?: string | undefined
+  readonly monitor?: HealthMonitor | undefined
   readonly settleMs?: number | undefined
   /** The base environment that the entries are added to. */
   readonly environment: NodeJS.ProcessEnv
@@ -132,8 +134,10 @@ export class RevisionApplier {
       this.#noteWritten(next)
       if (!isAdopted) await target.activate(next, replaced.hasChanged)
       this.#isRestorePending = false
-      if ((target.settles && !isAdopted) || this.#options.verify !== undefined)
+      const { verify, monitor } = this.#options
+      if ((target.settles && !isAdopted) || (verify ?? monitor) !== undefined)
         await this.#settle(next, target)
+      await this.#checkHealth(next, target)
       this.#good = next
     } catch (thrown) {
       if (isKonorError(thrown) && NEEDS_RESTORE.has(thrown.code)) await this.#restore(next, replaced, target)
@@ -148,6 +152,7 @@ export class RevisionApplier {
     if (this.#written === undefined || isDeepStrictEqual(current.files, this.#written.files))
       this.#noteWritten(current)
     await this.#settle(current, target)
+    await this.#checkHealth(current, target)
     this.#good = current
   }
 
@@ -159,9 +164,9 @@ export class RevisionApplier {
     digest,
     values,
   }: Pick<Snapshot, 'revision' | 'digest' | 'values'>): Promise<RenderedRevision> {
-    const { files, hasCommand, check, reload, verify } = this.#options
+    const { files, hasCommand, check, reload, verify, monitor } = this.#options
     const warn = (message: string): void => this.warnOnce(message)
-    const hasVariables = hasCommand || (check ?? reload ?? verify) !== undefined
+    const hasVariables = hasCommand || (check ?? reload ?? verify ?? monitor) !== undefined
     const variables = hasVariables ? processVariables(values, files, warn) : {}
     const rendered = await renderFiles(files, values, hasCommand, warn, source =>
       this.#templates.render(source, { revision, values }),
@@ -273,6 +278,15 @@ export class RevisionApplier {
       }
       isLast = waitMs === leftMs
     }
+  }
+
+  /** Reports the program's health on this revision, so that the agent knows it before the acknowledgement. */
+  async #checkHealth(revision: RenderedRevision, target: Target): Promise<void> {
+    const { monitor } = this.#options
+    if (monitor === undefined || this.#isEnding) return
+    await monitor.check(() => this.#contextOf(this.#written ?? revision).environment)
+    // The process may have crashed during the probe.
+    await target.watch(0)
   }
 
   /**

@@ -39,6 +39,8 @@ export interface RunCommandOptions {
   readonly reload?: string
   /** A shell command that has to pass after a change has taken effect. */
   readonly verify?: string
+  /** A shell command or a loopback URL that is probed for the program's whole life. */
+  readonly health?: string
   /** The signal that stops the command, such as `QUIT`. Default: SIGTERM, or the signal that `konor run` received. */
   readonly stopSignal?: string
   /** Pass only the entries and essential variables (PATH, HOME, LANG, …) to the command. */
@@ -133,6 +135,22 @@ export function parseOnChange(text: string): OnChange {
   throw new KonorError(
     'KONOR_RUN_USAGE',
     `--on-change accepts restart, none or signal:NAME, such as signal:HUP. ${advice}`,
+  )
+}
+
+const HAS_SCHEME = /^[a-z][a-z\d+.-]*:\/\//i
+/** `URL` has already normalized other spellings of these addresses. */
+const LOOPBACK = /^(?:localhost|127\.\d+\.\d+\.\d+|\[::1\])$/
+
+/** Returns the URL of `--health`, or undefined for a shell command. Throws `KONOR_RUN_USAGE`. */
+export function healthUrlOf(text: string): URL | undefined {
+  if (!HAS_SCHEME.test(text.trim())) return undefined
+  const url = URL.canParse(text) ? new URL(text) : undefined
+  if (url !== undefined && /^https?:$/.test(url.protocol) && LOOPBACK.test(url.hostname)) return url
+  // Do not echo the URL, because it may contain a password.
+  throw new KonorError(
+    'KONOR_RUN_USAGE',
+    '--health accepts only an http or https URL of this machine: localhost, 127.0.0.1 or [::1]',
   )
 }
 

@@ -12,7 +12,8 @@ import { type Delivery, deliveryOf, printRunNote, type RunCommandOptions } from 
 import { describeLastRun, lastVariables } from './last-variables.ts'
 import { cleanEnvironment } from './entries-as-environment.ts'
 import { RESTARTS_MAX, RestartBudget, STEADY_MS } from './restart-budget.ts'
-import { ReportFile } from './report-file.ts'
+import { openReportFile, type ReportFile } from './report-file.ts'
+import { createHealthMonitor } from './health-monitor.ts'
 import { isHookNotRunnable } from './hook-command.ts'
 import { processSignals } from './run-signals.ts'
 import { SignalRelay } from './signal-relay.ts'
@@ -84,7 +85,9 @@ class CommandRun {
     this.#random = options.random ?? nodeRandom
     this.#restarts = new RestartBudget(this.#clock, this.#random)
     this.#print = options.print ?? printRunNote
-    this.#reports = options.report === true ? this.#openReports() : undefined
+    const report = (metric: string, value: number): void => this.#client?.report(metric, value)
+    if (options.report === true)
+      this.#reports = openReportFile({ clock: this.#clock, report, warn: this.#print })
     const ours = options.environment ?? process.env
     const environment = options.cleanEnvironment === true ? cleanEnvironment(ours) : ours
     this.#command = new SupervisedCommand({
@@ -95,6 +98,13 @@ class CommandRun {
       onEnded: exit => void this.#onExit(exit, this.#isResponding),
       onStopped: killed => this.#reportKill(killed),
       drift: { signal: this.#over.signal, report: paths => this.#client?.drifted(paths) },
+      monitor: createHealthMonitor({
+        health: options.health,
+        clock: this.#clock,
+        signal: this.#over.signal,
+        report: reason => this.#client?.reportHealth(reason === undefined, reason),
+        warn: this.#print,
+      }),
       warn: this.#print,
     })
     this.#relay = new SignalRelay({
@@ -135,17 +145,6 @@ class CommandRun {
     if (killed !== undefined) this.#client?.status({ state: 'running', said: killed })
     else if (this.#hasReportedKill) this.#client?.status({ state: 'running' })
     this.#hasReportedKill = killed !== undefined
-  }
-
-  /** On a read-only disk the process still runs, with a warning that it has no report file. */
-  #openReports(): ReportFile | undefined {
-    const report = (metric: string, value: number): void => this.#client?.report(metric, value)
-    try {
-      return new ReportFile({ clock: this.#clock, report, warn: this.#print })
-    } catch (cause) {
-      this.#print(`KONOR_REPORT is unavailable: ${String(cause)}. Set TMPDIR to a writable directory`)
-      return undefined
-    }
   }
 
   async #connect(): Promise<void> {

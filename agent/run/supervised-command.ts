@@ -24,7 +24,7 @@ const GRACE_DEFAULT_MS = 10_000
 export interface SupervisedCommandOptions
   extends
     Delivery,
-    Pick<ApplierOptions, 'group' | 'socket'>,
+    Pick<ApplierOptions, 'group' | 'socket' | 'monitor'>,
     Pick<ApplierOptions, 'check' | 'reload' | 'verify' | 'settleMs' | 'environment' | 'clock' | 'warn'> {
   readonly command: readonly string[]
   /** The arguments of `--resolve`. */
@@ -59,7 +59,7 @@ export class SupervisedCommand {
   #startedWith: Entries = {}
   /**
    * The values of a change in progress for a foreground process. Daemonizing rejects it, and so does an exit under
-   * `--verify`.
+   * `--verify` or `--health`.
    */
   #replacingWith: Entries | undefined
   /** Aborted when the command must no longer be started. */
@@ -190,7 +190,7 @@ export class SupervisedCommand {
   }
 
   async #apply(snapshot: Snapshot, restarts: boolean): Promise<void> {
-    const mustStay = restarts || this.#options.verify !== undefined
+    const mustStay = restarts || this.#probeFlag !== undefined
     this.#replacingWith = mustStay && this.running && this.#active !== undefined ? snapshot.values : undefined
     try {
       await this.#applier.apply(snapshot, this.#target(restarts))
@@ -333,9 +333,15 @@ export class SupervisedCommand {
     if (!this.#isReplacing) return false
     const daemon = await this.#describeDaemon(latest)
     if (daemon !== undefined) throw new KonorError('KONOR_RUN_DAEMONIZED', daemon)
-    const { command, verify } = this.#options
-    if (verify === undefined) return false
-    throw new KonorError('KONOR_RUN_VERIFY_FAILED', `${command[0]} exited 0 before it passed --verify`)
+    if (this.#probeFlag === undefined) return false
+    const [program] = this.#options.command
+    throw new KonorError('KONOR_RUN_VERIFY_FAILED', `${program} exited 0 before it passed ${this.#probeFlag}`)
+  }
+
+  /** The flag of a test that the command has to stay up for. */
+  get #probeFlag(): string | undefined {
+    const { verify, monitor } = this.#options
+    return verify === undefined ? monitor && '--health' : '--verify'
   }
 
   get #isReplacing(): boolean {
@@ -353,7 +359,7 @@ export class SupervisedCommand {
     const mayBeDaemon = exit.code === 0 && !this.#ending.signal.aborted
     const daemon = mayBeDaemon ? await this.#describeDaemon(command) : undefined
     // `#watch` rejects the change, and the previous revision is restored.
-    const isUnverified = mayBeDaemon && this.#options.verify !== undefined
+    const isUnverified = mayBeDaemon && this.#probeFlag !== undefined
     if (isReplacing && (daemon !== undefined || isUnverified)) return
     if (daemon !== undefined)
       this.#options.warn(

@@ -5,6 +5,7 @@ import { connectClient, type SocketClient } from '../sdk/connect.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
 import { DriftMonitor } from './drift-monitor.ts'
 import { cleanEnvironment } from './entries-as-environment.ts'
+import { createHealthMonitor } from './health-monitor.ts'
 import { isSameRevision, type RenderedRevision, RevisionApplier, type Target } from './revision-applier.ts'
 import { fileSpecsOf, printRunNote, type RunCommandOptions } from './run-command-options.ts'
 import { stalenessText } from './running-command.ts'
@@ -22,7 +23,7 @@ type FileOptions = 'template' | 'fileMode' | 'fileOwner' | 'onDrift'
 
 export interface SyncFilesOptions extends Pick<
   RunCommandOptions,
-  Shared | FileOptions | 'environment' | 'clock' | 'resolve' | 'secrets'
+  Shared | FileOptions | 'health' | 'environment' | 'clock' | 'resolve' | 'secrets'
 > {
   /** The arguments of `--file`. */
   readonly files: readonly string[]
@@ -81,6 +82,13 @@ class FileSync {
       ...options,
       onWritten: files => drift.expect(files),
       files: fileSpecsOf({ ...options, file: options.files }),
+      monitor: createHealthMonitor({
+        health: options.health,
+        clock,
+        signal: this.#over.signal,
+        report: reason => this.#client?.reportHealth(reason === undefined, reason),
+        warn: print,
+      }),
       hasCommand: false,
       newFileMode: SHARED_FILE_MODE,
       environment: options.cleanEnvironment === true ? cleanEnvironment(environment) : environment,

@@ -8,10 +8,18 @@ import { nodeRandom } from '../../runtime/lib/ports/node/node-random.ts'
 import type { Random } from '../../runtime/lib/ports/random.ts'
 import { chosenSocketPath, thisSocketHost } from '../socket/default-socket-path.ts'
 import { ClientCore, type StartListener } from './client-core.ts'
-import { coreMembers, warnOfNoAgent, warnOfReport, warnOfSecret, warnOfType } from './core-client.ts'
-import { GroupFeed, type ProgramStatus } from './group-feed.ts'
+import {
+  coreMembers,
+  unhealthyReason,
+  warnOfNoAgent,
+  warnOfReport,
+  warnOfSecret,
+  warnOfType,
+} from './core-client.ts'
+import { GroupFeed } from './group-feed.ts'
 import type { KonorClient, SecretResolver } from './konor-client.ts'
 import { MeasuredFeed } from './measured-feed.ts'
+import type { ProgramStatus } from './process-status.ts'
 import type { ResolvedSecrets } from './resolved-secrets.ts'
 
 /** How long `connect` waits for the agent before it continues without one. */
@@ -249,6 +257,7 @@ function clientOf(
     },
     refuse: reason => core.refuse(reason),
     report: (metric, value) => measured.report(metric, value),
+    reportHealth: (healthy, reason) => feed.health(unhealthyReason(healthy, reason)),
     turnMs: spreadMs => feed.turnMs(spreadMs),
     get deadlineMs() {
       return feed.deadlineMs

@@ -27,3 +27,10 @@ export const warnOfNoAgent = warningWith('KONOR_SDK_NO_AGENT')
 function warningWith(code: string): (message: string) => void {
   return message => process.emitWarning(message, { type: 'KonorWarning', code })
 }
+
+/** Converts the arguments of `reportHealth` to a reason, or to undefined for a healthy process. */
+export function unhealthyReason(healthy: boolean, reason?: unknown): string | undefined {
+  if (healthy) return undefined
+  const text = reason instanceof Error ? reason.message : reason
+  return typeof text === 'string' && text !== '' ? text : 'no reason given'
+}

@@ -11,15 +11,10 @@ import { type AgentConnection, fetchBundle, type Fields, openAgentConnection } f
 import type { ClientCore, ProcessOutcome } from './client-core.ts'
 import { bundleInState, type HeldBundle, heldBundleOf } from './held-bundle.ts'
 import type { MeasuredMeans } from './measured-feed.ts'
+import { type ProgramStatus, statusFields } from './process-status.ts'
 import type { Snapshot } from './snapshot.ts'
 import type { ResolvedSecrets } from './resolved-secrets.ts'
 import { SecretGate, type SecretGateOptions } from './secret-gate.ts'
-
-/** The payload of the protocol's `status` operation. */
-export interface ProgramStatus {
-  readonly state: 'running' | 'stale' | 'failed'
-  readonly said?: string
-}
 
 /** Backoff between connection attempts. */
 export const RECONNECTS = { minMs: 100, maxMs: 5_000 }
@@ -86,6 +81,7 @@ export class GroupFeed {
   #ranMs = 0
   #status: ProgramStatus | undefined
   #drifted: readonly string[] = []
+  #unhealthy: string | undefined
   /** The last bundle received, which may be a candidate. It outlives the connection. */
   #held: HeldBundle | undefined
 
@@ -147,13 +143,19 @@ export class GroupFeed {
     this.status(this.#status ?? { state: 'running' })
   }
 
+  /** Adds the reason for being unhealthy to every status, or removes it. Older agents ignore it. */
+  health(unhealthy: string | undefined): void {
+    if (unhealthy === this.#unhealthy || this.#ended) return
+    this.#unhealthy = unhealthy
+    this.status(this.#status ?? { state: 'running' })
+  }
+
   sendStatus(): void {
     const own = this.#status ?? { state: 'running' }
-    const { state, said = null } = this.#gate?.statusOf(own) ?? own
-    const drift = this.#drifted.length === 0 ? {} : { drifted: [...this.#drifted] }
-    this.#connection
-      ?.request('status', { group: this.#options.group, state, said, ...drift })
-      .catch(() => undefined)
+    const { group, secrets } = this.#options
+    const unhealthy = this.#unhealthy && (secrets?.mask(this.#unhealthy) ?? this.#unhealthy)
+    const fields = statusFields(this.#gate?.statusOf(own) ?? own, unhealthy, this.#drifted)
+    this.#connection?.request('status', { group, ...fields }).catch(() => undefined)
   }
 
   /** Sends measurements if connected. Older agents do not accept them. */
@@ -259,12 +261,12 @@ export class GroupFeed {
       deltas: true,
       groups: [held === 0 ? { group } : { group, activation: held }],
     })
+    if (this.#status !== undefined) this.sendStatus()
     const state = (response['groups'] as Fields | undefined)?.[group] as Fields
     const snapshot = await this.#snapshotOf(connection, state)
     if (this.#connection !== connection) return
     this.#deadlineMs = state['deadlineMs'] as number | undefined
     this.#mayWithdraw = state['mayWithdraw'] === true
-    if (this.#status !== undefined) this.sendStatus()
     this.#resolve('applied', snapshot, next => this.#applyInitial(next, state['owesAck'] === true))
   }
 

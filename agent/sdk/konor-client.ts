@@ -78,6 +78,12 @@ export interface KonorClient<Config = unknown> extends AsyncDisposable {
    * while the agent is unreachable, and a non-finite value is reported once as a process warning.
    */
   report(metric: string, value: number): void
+  /**
+   * Reports whether the process works, as in `reportHealth(false, 'no database')`. A process is healthy until it
+   * reports otherwise. While it is unhealthy, no change counts as applied and no bake advances. Never throws. The
+   * client sends only a changed result, and sends it again after a reconnect.
+   */
+  reportHealth(healthy: boolean, reason?: string): void
   /** Sends `bye` and closes the socket. The last snapshot stays readable. Safe to call more than once. */
   close(): Promise<void>
 }

@@ -95,3 +95,11 @@ test('a late listener receives what it missed once, and the others only later ch
   const limit: number = konor.get('limit', 0)
   t.is(limit, 4)
 })
+
+test('the test client records the last reported health', t => {
+  const konor = createTestClient()
+  konor.reportHealth(false, 'no database')
+  t.is(konor.unhealthy, 'no database')
+  konor.reportHealth(true)
+  t.is(konor.unhealthy, undefined)
+})

@@ -2,7 +2,7 @@ import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import { ClientCore, type ProcessOutcome } from './client-core.ts'
-import { coreMembers, warnOfReport, warnOfType } from './core-client.ts'
+import { coreMembers, unhealthyReason, warnOfReport, warnOfType } from './core-client.ts'
 import type { KonorClient } from './konor-client.ts'
 import { measuredProblem } from './measured-feed.ts'
 import type { Snapshot, ValuesOf } from './snapshot.ts'
@@ -29,6 +29,8 @@ export interface TestClient<Config = unknown> extends KonorClient<Config> {
   readonly reported: readonly TestMeasurement[]
   /** The reason passed to `refuse`, or undefined if it was not called. */
   readonly refused: string | undefined
+  /** The reason of the last `reportHealth(false, …)`, or undefined while the process is healthy. */
+  readonly unhealthy: string | undefined
   /** Marks the snapshot as stale or fresh, as an outage of central and its recovery would. */
   setStale(stale: boolean): void
 }
@@ -54,6 +56,7 @@ export function createTestClient(initialValues: ValuesOf<unknown> = {}): TestCli
   core.handleHello(snapshotOf(initialValues, 1), false, true)
   const reported: TestMeasurement[] = []
   let refused: string | undefined
+  let unhealthy: string | undefined
   let closed = false
   const request = (
     phase: ProcessOutcome['phase'],
@@ -91,6 +94,10 @@ export function createTestClient(initialValues: ValuesOf<unknown> = {}): TestCli
     refuse: reason => void (refused = reason),
     get refused() {
       return refused
+    },
+    reportHealth: (healthy, reason) => void (unhealthy = unhealthyReason(healthy, reason)),
+    get unhealthy() {
+      return unhealthy
     },
     setStale: stale => core.setStale(stale),
   }

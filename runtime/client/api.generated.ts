@@ -587,7 +587,7 @@ export interface GroupNode {
     readonly state: "running" | "gone" | "refused" | "stale"
     /** ISO 8601, UTC */
     readonly since: string
-    /** why the process rejected the revision, or its last output before it exited */
+    /** why the process rejected the revision or is unhealthy, or its last output before it exited */
     readonly message?: string
     /** Use `message`. */
     readonly said?: string
@@ -595,6 +595,8 @@ export interface GroupNode {
     readonly baking?: boolean
     /** how many times the process restarted on the candidate */
     readonly restarts?: number
+    /** true while the process fails its health probe, or reports that it is unhealthy */
+    readonly unhealthy?: boolean
     /** managed files that were changed or deleted outside konor run */
     readonly drifted?: ReadonlyArray<string>
   }>
@@ -842,7 +844,7 @@ export interface Node {
     readonly state: "running" | "gone" | "refused" | "stale"
     /** ISO 8601, UTC */
     readonly since: string
-    /** why the process rejected the revision, or its last output before it exited */
+    /** why the process rejected the revision or is unhealthy, or its last output before it exited */
     readonly message?: string
     /** Use `message`. */
     readonly said?: string
@@ -850,6 +852,8 @@ export interface Node {
     readonly baking?: boolean
     /** how many times the process restarted on the candidate */
     readonly restarts?: number
+    /** true while the process fails its health probe, or reports that it is unhealthy */
+    readonly unhealthy?: boolean
     /** managed files that were changed or deleted outside konor run */
     readonly drifted?: ReadonlyArray<string>
   }>

@@ -1,7 +1,12 @@
+import { rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import test from 'ava'
 import { RawClient } from '../../agent/socket/raw-client.test.kit.ts'
 import { CrashCluster } from '../crash/crash-cluster.ts'
+import { ChildProgram } from '../kit/child-program.test.kit.ts'
+import { KONOR_MAIN } from '../kit/spawn-konor.test.kit.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
+import { tempDir } from '../kit/temp-dir.test.kit.ts'
 
 /** Registers `shop` on the socket of n1. The test decides what it acknowledges and how it ends. */
 async function startShop(cluster: CrashCluster, instance: string): Promise<RawClient> {
@@ -105,4 +110,33 @@ test('status shows the wave to promote, and promote reports the bake that it ski
   t.regex((await cluster.konor('rollout', 'status', 'web', '--no-follow')).stderr, /^wave 1\/1 /)
   const { stderr } = await cluster.konor('rollout', 'promote', 'web', '--wave', '1')
   t.regex(stderr, /promote skipped the rest of the bake of wave 1/)
+})
+
+test('--health rolls back a value that never passes, and one that stops passing during the bake', async t => {
+  t.timeout(120_000)
+  const cluster = await clusterWith(t, { bake: '1h', applyTimeout: '4s' })
+  const { control } = cluster
+  const [services, broken] = [join(tempDir(t), 'services.yaml'), join(tempDir(t), 'broken')]
+  const health = `echo "limit is $LIMIT"; test "$LIMIT" != 1 && test ! -e ${broken}`
+  const shop = { group: 'web', health, settle: '0s', command: ['sleep', '600'] }
+  writeFileSync(services, JSON.stringify({ services: { shop } }))
+  const flags = ['--services', services, '--socket', cluster.socketOf('n1')]
+  const run = new ChildProgram(t, process.execPath, [KONOR_MAIN, 'run', ...flags])
+  const untilShown = (pattern: RegExp, ...args: string[]) =>
+    pollUntil(String(pattern), async () => pattern.test((await cluster.konor(...args)).stdout))
+  await untilShown(/shop +running +1 /, 'describe', 'node', 'n1')
+
+  await change(cluster)
+  t.regex(await rolledBack(cluster), /shop did not become healthy in time: .* exited 1: limit is 1/)
+  await control.submit({ method: 'PUT', path: '/api/v1/config/web/limit', body: { value: 2 } })
+  await pollUntil('it bakes', async () => (await control.group('web')).rollout?.phase === 'baking')
+  writeFileSync(broken, '')
+  await pollUntil('the wait is explained', async () =>
+    (await control.group('web')).rollout?.waitsFor?.includes('shop on n1 is unhealthy'),
+  )
+  await pollUntil('the node fails', async () => /did not recover.*limit is 2/.test(await rolledBack(cluster)))
+  await untilShown(/shop +unhealthy /, 'describe', 'node', 'n1')
+  rmSync(broken)
+  await untilShown(/shop +running /, 'describe', 'node', 'n1')
+  t.notRegex(run.stdout, /limit is/, "the probe's output stays out of the program's log")
 })

@@ -111,6 +111,8 @@ class Asyncio(unittest.IsolatedAsyncioTestCase):
             konor.report("errorRate", 0.5)
             konor.report("errorRate", float("inf"))
             self.assertEqual(konor.reported, [("errorRate", 0.5)])
+            konor.report_health(False, "no database")
+            self.assertEqual(konor.unhealthy, "no database")
 
     async def test_awaits_listeners_for_stale_values_and_tells_nobody_after_close(self) -> None:
         at_once: list[bool] = []

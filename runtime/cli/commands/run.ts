@@ -3,7 +3,7 @@ import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { parseDuration } from '../../../actors/vocabulary/duration.ts'
 import { openSession } from '../session.ts'
-import { parseOnChange } from '../../../agent/run/run-command-options.ts'
+import { healthUrlOf, parseOnChange } from '../../../agent/run/run-command-options.ts'
 import type { ServiceHost } from '../services/supervise-services.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { repeated, usageError } from '../arguments.ts'
@@ -25,6 +25,7 @@ interface RunOptions {
   readonly check?: string
   readonly reload?: string
   readonly verify?: string
+  readonly health?: string
   readonly stopSignal?: string
   readonly report?: true
   readonly socket?: string
@@ -70,6 +71,10 @@ export function declareRun(program: CliCommand): void {
       'shell command that must succeed after a change; it is retried until --settle expires',
     )
     .option(
+      '--health <probe>',
+      'shell command or localhost URL that is probed continuously; a change is applied only once it succeeds',
+    )
+    .option(
       '--settle <time>',
       'how long the process must stay up before a change counts as applied (default: 1s)',
     )
@@ -104,6 +109,10 @@ function declareExamples(subcommand: CliCommand): void {
     .example(
       "konor run --group web --file nginx.conf=/etc/nginx/nginx.conf --check 'nginx -t' --reload 'systemctl reload nginx'",
       'Validate a file and reload a service that systemd runs',
+    )
+    .example(
+      'konor run --group shop --health http://localhost:8080/ready -- ./shop',
+      'Apply a change only when the server is ready with it',
     )
     .example('konor run --group nightly --once -- ./backup.sh', 'Run a script once and return its exit code')
     .example('konor run --group web --file /config/site.json', 'Keep a file up to date for another container')
@@ -150,6 +159,7 @@ function settingsOf(line: readonly string[], command: Command) {
   if (options.dryRun) throw new KonorError('KONOR_RUN_USAGE', '--dry-run needs --services')
   parseOnChange(options.onChange)
   refuseUnusable(line, options, command)
+  if (options.health !== undefined) healthUrlOf(options.health)
   const { spread, settle, grace, cleanEnv } = options
   return {
     ...options,
@@ -192,11 +202,12 @@ function refuseUnusable(line: readonly string[], options: RunOptions, command: C
     const flag = command.options.find(option => option.attributeName() === given)?.long
     if (flag !== undefined) throw new KonorError('KONOR_RUN_USAGE', `${flag} ${why}`)
   }
-  for (const hook of ['reload', 'verify'] as const)
+  for (const hook of ['reload', 'verify', 'health'] as const)
     if (options[hook]?.trim() === '') refuse([hook], 'is empty: specify a shell command')
   if (options.file === undefined && options.template === undefined)
     refuse(['fileMode', 'fileOwner', 'onDrift'], 'needs --file or --template')
   if (options.once) refuse(['onDrift'], 'cannot be combined with --once, which does not watch the files')
+  if (options.once) refuse(['health'], 'cannot be combined with --once, which does not keep probing')
   if (options.reload !== undefined)
     refuse(['onChange'], 'cannot be combined with --reload, which defines what a change does')
   if (line.length > 0 && options.once)
@@ -210,7 +221,8 @@ function refuseUnusable(line: readonly string[], options: RunOptions, command: C
     'needs a command after --. For a process that another supervisor manages, use --reload',
   )
   refuse(['spread', 'grace', 'stopSignal', 'report'], 'needs a command after --')
-  if (options.verify === undefined) refuse(['settle'], 'needs --verify, or a command after --')
+  if ((options.verify ?? options.health) === undefined)
+    refuse(['settle'], 'needs --verify, --health, or a command after --')
 }
 
 function timeOf(flag: string, text: string): number {

@@ -24,10 +24,14 @@ export const optionalProcessFields = {
   ...renamed(
     'said',
     'message',
-    text('why the process rejected the revision, or its last output before it exited'),
+    text('why the process rejected the revision or is unhealthy, or its last output before it exited'),
   ),
   baking: { ...boolean, description: 'true until the process has run the candidate for the full bake time' },
   restarts: { ...integer, description: 'how many times the process restarted on the candidate' },
+  unhealthy: {
+    ...boolean,
+    description: 'true while the process fails its health probe, or reports that it is unhealthy',
+  },
   drifted: { ...array(text()), description: 'managed files that were changed or deleted outside konor run' },
 }
 

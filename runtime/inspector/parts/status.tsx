@@ -64,6 +64,7 @@ const TONES: Readonly<Record<string, Tone>> = {
   'rolled-back': 'bad',
   stranded: 'bad',
   undone: 'bad',
+  unhealthy: 'bad',
   'went-back': 'bad',
 }
 

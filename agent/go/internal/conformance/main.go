@@ -111,6 +111,13 @@ func respond(konor *konorkestra.Client, command, argument string) any {
 		return fmt.Sprint(snapshot.Revision(), snapshot.Activation(), " ", freshness)
 	case "changes":
 		return lastChange.Load()
+	case "health":
+		var problem error
+		if argument != "ok" {
+			problem = fmt.Errorf("%s", argument)
+		}
+		konor.ReportHealth(problem)
+		return "done"
 	case "hear":
 		return <-turns
 	case "time":

@@ -15,6 +15,7 @@ from typing import Any, TypeVar, overload
 from ._core import Core, Host, Job, Outcome
 from ._errors import DoesNotFit, KonorError, Refused
 from ._feed import BYE_S, Address, Feed
+from ._health import unhealthy_reason
 from ._fork_safety import is_master_without_threads
 from ._lives import new_mark, watch_life, why_threads_sleep
 from ._secrets import RESOLVE_S, UNRESOLVED, Secrets
@@ -189,6 +190,16 @@ class Client:
         # Before there was an agent there is nothing that a measurement could be of.
         if self._feed is not None and snapshot.activation > 0 and not self._closed:
             self._feed.report(snapshot.revision, metric, value)
+
+    def report_health(self, healthy: bool, reason: str = "") -> None:
+        """
+        Reports whether the process works, as in `report_health(False, "no database")`. While it is unhealthy, no change
+        counts as applied and no bake advances. Never raises. The result is sent again after a reconnect.
+        """
+        if not self._here[0]:
+            self._join()
+        if self._feed is not None and not self._closed:
+            self._feed.report_health(unhealthy_reason(healthy, reason))
 
     def remove(self, listener: Callable[..., Any]) -> None:
         """Ends what `on_prepare`, `on_change` or `on_stale` began."""

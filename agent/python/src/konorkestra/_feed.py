@@ -15,6 +15,7 @@ from ._cbor import FrozenDict
 from ._connection import Connection, Fields
 from ._core import Core, Outcome
 from ._errors import KonorError
+from ._health import status_fields
 from ._held import HeldBundle, bundle_in_state, held_bundle
 from ._lives import has_idle_threads
 from ._measured import Measurements
@@ -84,6 +85,10 @@ class Feed:
         self._measurements = Measurements(self._report)
         self._ended = Gate()
         self._is_pausing = False
+        self.unhealthy: str | None = None
+        """Why the process is unhealthy, or None."""
+        self._greeted: Connection | None = None
+        """The last connection whose hello was answered."""
         self._is_idle = has_idle_threads()
         """Then a rollout must not wait for its word, which comes with the next request: it only looks on, and says why."""
 
@@ -124,6 +129,24 @@ class Feed:
         if self._measurements.add(revision, metric, value) and (connection := self._connection) is not None:
             # Its answer wakes the reader, which then waits until the means are due.
             connection.send("ping")
+
+    def report_health(self, unhealthy: str | None) -> None:
+        if unhealthy != self.unhealthy:
+            self.unhealthy = unhealthy
+            self._send_health()
+
+    def _send_health(self) -> None:
+        connection = self._connection
+        # An observer is not registered, so it has no status.
+        if connection is None or connection is not self._greeted or self._is_idle:
+            return
+        # Repeats if another thread changed the health meanwhile, so that the last request has the last value.
+        while True:
+            sent = self.unhealthy
+            reason = self._secrets.mask(sent) if sent and self._secrets is not None else sent
+            connection.send("status", group=self._address.group, **status_fields(reason))
+            if sent == self.unhealthy:
+                return
 
     def _report(self, revision: int, means: dict[str, float]) -> None:
         if (connection := self._connection) is not None:
@@ -224,6 +247,9 @@ class Feed:
             deltas=True,
             groups=[item],
         )
+        self._greeted = connection
+        if self.unhealthy is not None:
+            self._send_health()
         state = answer["groups"][group]
         snapshot = self._resolved(self._snapshot_of(connection, state), "applied")
         if snapshot is not None:

@@ -19,6 +19,7 @@ from ._cbor import decode, encode
 from ._client import Client, Options
 from ._core import Core, Host, Outcome
 from ._feed import Address
+from ._health import unhealthy_reason
 from ._measured import is_measurable
 from ._snapshot import Snapshot, aged, now
 
@@ -46,6 +47,8 @@ class TestKonor(sync.Konor):
         self._outcomes = _play(self, values)
         self.reported: list[tuple[str, float]] = []
         """What the program measured, oldest first, without what the agent would refuse."""
+        self.unhealthy: str | None = None
+        """The reason of the last `report_health(False, …)`, or None while the program is healthy."""
 
     def push(self, values: Mapping[str, Any]) -> str | None:
         """Activates these values, all of them, as the agent would. Returns why they were rejected, or None."""
@@ -60,6 +63,9 @@ class TestKonor(sync.Konor):
     def report(self, metric: str, value: float) -> None:
         if is_measurable(metric, value):
             self.reported.append((metric, value))
+
+    def report_health(self, healthy: bool, reason: str = "") -> None:
+        self.unhealthy = unhealthy_reason(healthy, reason)
 
     def set_stale(self, stale: bool) -> None:
         """As when central goes away and comes back."""
@@ -82,6 +88,8 @@ class AsyncTestKonor(_aio.Konor):
         self._outcomes = _play(self, values)
         self.reported: list[tuple[str, float]] = []
         """What the program measured, oldest first, without what the agent would refuse."""
+        self.unhealthy: str | None = None
+        """The reason of the last `report_health(False, …)`, or None while the program is healthy."""
 
     async def __aenter__(self) -> AsyncTestKonor:
         return self
@@ -102,6 +110,9 @@ class AsyncTestKonor(_aio.Konor):
     def report(self, metric: str, value: float) -> None:
         if is_measurable(metric, value):
             self.reported.append((metric, value))
+
+    def report_health(self, healthy: bool, reason: str = "") -> None:
+        self.unhealthy = unhealthy_reason(healthy, reason)
 
     def set_stale(self, stale: bool) -> None:
         """As when central goes away and comes back."""

@@ -3,7 +3,7 @@ import { displayName } from '../../contract/display-name.ts'
 import type { GroupNodeView, GroupView, RevisionView } from '../../contract/views.ts'
 import type { ProcessView } from '../../contract/process-view.ts'
 import type { Column } from '../column.ts'
-import { isWaitingToStart, troubleOf } from './spread.ts'
+import { isUnhealthy, isWaitingToStart, troubleOf } from './spread.ts'
 
 export const groupColumns: readonly Column<GroupView>[] = [
   { title: 'NAME', cell: group => group.name },
@@ -41,10 +41,15 @@ export const groupNodeColumns: readonly Column<GroupNodeView>[] = [
   { title: 'JOINED-VIA', cell: node => node.via },
 ]
 
+function processStateOf(one: ProcessView): string {
+  if (isUnhealthy(one)) return 'unhealthy'
+  return isWaitingToStart(one) ? 'waiting' : displayName(one.state)
+}
+
 /** Processes as reported by their node. */
 export const processColumns: readonly Column<ProcessView>[] = [
   { title: 'PROCESS', cell: one => one.process },
-  { title: 'STATE', cell: one => (isWaitingToStart(one) ? 'waiting' : displayName(one.state)) },
+  { title: 'STATE', cell: one => processStateOf(one) },
   { title: 'REVISION', cell: one => one.revision },
   { title: 'SINCE', age: 'SINCE', cell: one => one.since },
   { title: 'MESSAGE', cell: one => one.said },

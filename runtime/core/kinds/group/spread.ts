@@ -28,11 +28,19 @@ export function spreadOf({ counts, rollout }: Pick<GroupView, 'counts' | 'rollou
 
 /** Describes the first unhealthy process, such as `billing has stopped`. Returns undefined if all are healthy. */
 export function troubleOf(processes: readonly ProcessView[] = []): string | undefined {
-  const one = processes.find(({ state }) => state !== 'running')
+  const one = processes.find(each => each.state !== 'running' || isUnhealthy(each))
   if (one === undefined) return restartsOf(processes) ?? waitOf(processes)
   const { process, instance, state, said: message } = one
   const what = state === 'gone' && instance === '' ? 'is not running' : STATE_DESCRIPTIONS[state]
-  return [`${process} ${what}`, ...(message === undefined ? [] : [message])].join(': ')
+  return [
+    `${process} ${isUnhealthy(one) ? 'is unhealthy' : what}`,
+    ...(message === undefined ? [] : [message]),
+  ].join(': ')
+}
+
+/** Whether `unhealthy` is shown in place of a process's state. */
+export function isUnhealthy({ state, unhealthy }: Pick<ProcessView, 'state' | 'unhealthy'>): boolean {
+  return state === 'running' && unhealthy === true
 }
 
 /** Describes the first process that restarted on the candidate and has not been up for a whole bake since. */

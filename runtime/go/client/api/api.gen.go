@@ -4404,7 +4404,7 @@ type GroupNode struct {
 		// Instance empty for an expected process that is not running
 		Instance string `json:"instance"`
 
-		// Message why the process rejected the revision, or its last output before it exited
+		// Message why the process rejected the revision or is unhealthy, or its last output before it exited
 		Message *string `json:"message,omitempty"`
 		Process string  `json:"process"`
 
@@ -4419,6 +4419,9 @@ type GroupNode struct {
 		// Since ISO 8601, UTC
 		Since time.Time               `json:"since"`
 		State GroupNodeProcessesState `json:"state"`
+
+		// Unhealthy true while the process fails its health probe, or reports that it is unhealthy
+		Unhealthy *bool `json:"unhealthy,omitempty"`
 	} `json:"processes"`
 	Programs GroupNodePrograms `json:"programs"`
 	Progress *struct {
@@ -4815,7 +4818,7 @@ type Node struct {
 		// Instance empty for an expected process that is not running
 		Instance string `json:"instance"`
 
-		// Message why the process rejected the revision, or its last output before it exited
+		// Message why the process rejected the revision or is unhealthy, or its last output before it exited
 		Message *string `json:"message,omitempty"`
 		Process string  `json:"process"`
 
@@ -4830,6 +4833,9 @@ type Node struct {
 		// Since ISO 8601, UTC
 		Since time.Time          `json:"since"`
 		State NodeProcessesState `json:"state"`
+
+		// Unhealthy true while the process fails its health probe, or reports that it is unhealthy
+		Unhealthy *bool `json:"unhealthy,omitempty"`
 	} `json:"processes"`
 
 	// RefusedName the agent's `--name`, if it differs from the name that the node joined with

@@ -86,7 +86,12 @@ function Programs({ node: { processes } }: { readonly node: NodeView }) {
         rows={processes}
         columns={[
           { title: 'Process', cell: ({ process }) => process },
-          { title: 'State', cell: ({ state }) => <Status is={state} /> },
+          {
+            title: 'State',
+            cell: ({ state, unhealthy }) => (
+              <Status is={unhealthy && state === 'running' ? 'unhealthy' : state} />
+            ),
+          },
           { title: 'Group', cell: ({ group }) => <GroupLink name={group} /> },
           { title: 'Applied revision', cell: ({ revision }) => revision ?? 'none', isNumber: true },
           { title: 'Since', cell: ({ since }) => <Age at={since} /> },

@@ -64,5 +64,8 @@ export function programsAt({ processes, known = [] }: SubscriptionContext): Proc
 
 /** Returns the processes that read the group on this node, troubled ones first. */
 export function processViews({ known = [] }: SubscriptionContext): readonly ProcessView[] {
-  return known.map(({ sinceMs, crashes: _crashes, ...one }) => ({ ...one, since: isoTime(sinceMs) }))
+  return known.map(({ sinceMs, crashes: _crashes, exits: _exits, ...one }) => ({
+    ...one,
+    since: isoTime(sinceMs),
+  }))
 }

@@ -76,6 +76,15 @@ function blockersOn(
           ...suspect,
         },
       ]
+    // The reason is left out, because it may quote values that the reader cannot see.
+    if (one.unhealthy === true)
+      return [
+        {
+          text: `${process} on ${node} is unhealthy`,
+          isSuspect: true,
+          remedy: `konor describe node ${node} shows why. To roll back, run ${stopCommand(group, rollout)}`,
+        },
+      ]
     if (one.state === 'gone' && restarts > 1)
       return [{ text: `${restarted} and has been down since ${timeOf(one)}`, ...suspect }]
     if (isAbsent(one))

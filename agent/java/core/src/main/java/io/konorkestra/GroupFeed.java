@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -49,6 +50,8 @@ final class GroupFeed {
   private volatile boolean isAwaited = true;
   private volatile KonorException refusal;
   private volatile long ranNanos = System.nanoTime();
+  /** Why the process is unhealthy, or null. Guarded by this feed, which also keeps the requests in order. */
+  private String unhealthy;
 
   GroupFeed(KonorOptions options, ClientCore core, Measurements measurements, Secrets secrets) {
     this.secrets = secrets;
@@ -97,6 +100,25 @@ final class GroupFeed {
     fields.put("outcome", reason == null ? "ok" : "rejected");
     if (reason != null) fields.put("reason", reason);
     tell("ack", fields);
+  }
+
+  synchronized String unhealthy() {
+    return unhealthy;
+  }
+
+  synchronized void reportHealth(String reason) {
+    if (Objects.equals(reason, unhealthy)) return;
+    unhealthy = reason;
+    sendHealth();
+  }
+
+  private synchronized void sendHealth() {
+    Map<String, Object> fields = new HashMap<>(Map.of("state", "running"));
+    if (unhealthy != null) {
+      String reason = secrets == null ? unhealthy : secrets.mask(unhealthy, List.of());
+      fields.put("unhealthy", reason.substring(0, Math.min(reason.length(), Outcome.REASON_LENGTH_MAX)));
+    }
+    tell("status", fields);
   }
 
   boolean isConnected() {
@@ -222,6 +244,7 @@ final class GroupFeed {
         "protocol", List.of(1, 1), "process", options.process(), "instance", instance,
         "pid", ProcessHandle.current().pid(), "prepare", true, "deltas", true, "groups", List.of(group)));
     if (!(answer.get("groups") instanceof Map<?, ?> groups)) throw new IOException("the hello response has no groups");
+    if (unhealthy() != null) sendHealth();
     meet(conversation, groups.get(options.group()), false);
   }
 

@@ -117,6 +117,16 @@ public interface Konor extends AutoCloseable {
    */
   void report(String metric, double value);
 
+  /**
+   * Reports whether the process works, as in {@code reportHealth(false, "no database")}. A process is healthy until it
+   * reports otherwise. While it is unhealthy, no change counts as applied and no bake advances. Never waits or throws.
+   * The client sends only a changed result, and sends it again after a reconnect.
+   *
+   * @param healthy whether the process works
+   * @param reason why it does not; may be null
+   */
+  default void reportHealth(boolean healthy, String reason) {}
+
   /** Tells the agent that the process ends in good order, and lets go of threads and socket. Values stay readable. */
   @Override
   void close();

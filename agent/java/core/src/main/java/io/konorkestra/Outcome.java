@@ -12,6 +12,12 @@ record Outcome(long activation, String phase, String reason) {
   /** Longest reason that is sent. */
   static final int REASON_LENGTH_MAX = 1024;
 
+  /** Converts the arguments of {@link Konor#reportHealth} to a reason, or to null for a healthy process. */
+  static String unhealthyReason(boolean healthy, String reason) {
+    if (healthy) return null;
+    return reason == null || reason.isEmpty() ? "no reason given" : reason;
+  }
+
   static String reasonOf(Throwable thrown) {
     String message = thrown.getMessage();
     String text = message == null || message.isBlank() ? thrown.getClass().getSimpleName() : message;

@@ -86,6 +86,7 @@ final class SocketKonor extends CoreKonor {
   void resume() {
     if (isClosed) return;
     GroupFeed next = new GroupFeed(options, core, measurements, secrets);
+    next.reportHealth(feed.unhealthy());
     feed = next;
     next.start();
     next.handOver();
@@ -95,6 +96,11 @@ final class SocketKonor extends CoreKonor {
   public void report(String metric, double value) {
     // Before there was an agent there is nothing that a measurement could be of.
     if (snapshot().activation() > 0 && measurements.add(snapshot().revision(), metric, value)) feed.wake();
+  }
+
+  @Override
+  public void reportHealth(boolean healthy, String reason) {
+    feed.reportHealth(Outcome.unhealthyReason(healthy, reason));
   }
 
   @Override

@@ -40,6 +40,7 @@ public final class TestKonor extends CoreKonor {
 
   private final Map<String, CompletableFuture<Answer>> awaited = new ConcurrentHashMap<>();
   private volatile boolean isClosed;
+  private volatile String unhealthy;
   private final List<Measurement> reported = new CopyOnWriteArrayList<>();
   private final ClientCore core =
       new ClientCore(GROUP, Duration.ZERO, CompletableFuture.completedStage(null), this::answer);
@@ -96,6 +97,20 @@ public final class TestKonor extends CoreKonor {
   @Override
   public void report(String metric, double value) {
     if (Measurements.isMeasurable(metric, value)) reported.add(new Measurement(metric, value));
+  }
+
+  /**
+   * The reason of the last {@link Konor#reportHealth}.
+   *
+   * @return the reason; null while the program is healthy
+   */
+  public String unhealthy() {
+    return unhealthy;
+  }
+
+  @Override
+  public void reportHealth(boolean healthy, String reason) {
+    unhealthy = Outcome.unhealthyReason(healthy, reason);
   }
 
   @Override

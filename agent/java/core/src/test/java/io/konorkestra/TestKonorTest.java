@@ -133,6 +133,8 @@ class TestKonorTest {
       konor.report("no name", 1);
       konor.report("latency", Double.NaN);
       assertEquals(List.of(new TestKonor.Measurement("errorRate", 0.5)), konor.reported());
+      konor.reportHealth(false, "no database");
+      assertEquals("no database", konor.unhealthy());
     }
   }
 

@@ -77,6 +77,10 @@ public final class ConformanceClient {
       case "state" -> now.revision() + " " + now.activation() + (now.stale() ? " stale" : " fresh");
       case "changes" -> heard == null ? "none" : heard.changes().stream().map(ConformanceClient::told)
           .collect(Collectors.joining(" "));
+      case "health" -> {
+        konor.reportHealth(command[1].equals("ok"), command[1]);
+        yield "done";
+      }
       case "hear" -> TURNS.take();
       case "time" -> timeOfGet(konor, Integer.parseInt(command[1]));
       case "connect" -> {

@@ -1,0 +1,22 @@
+import { REASON_LENGTH_MAX } from '../socket/socket-limits.ts'
+import type { Fields } from './agent-connection.ts'
+
+/** The condition of a process, in the protocol's `status` operation. */
+export interface ProgramStatus {
+  readonly state: 'running' | 'stale' | 'failed'
+  readonly said?: string
+}
+
+/** Returns the fields of a `status` request. `unhealthy` must already be masked, because it is cut here. */
+export function statusFields(
+  { state, said }: { readonly state: string; readonly said?: string | undefined },
+  unhealthy: string | undefined,
+  drifted: readonly string[],
+): Fields {
+  return {
+    state,
+    said: said ?? null,
+    ...(unhealthy !== undefined && { unhealthy: unhealthy.slice(0, REASON_LENGTH_MAX).toWellFormed() }),
+    ...(drifted.length > 0 && { drifted: [...drifted] }),
+  }
+}
