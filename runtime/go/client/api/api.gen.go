@@ -1234,6 +1234,24 @@ func (e GossipPreset) Valid() bool {
 	}
 }
 
+// Defines values for GroupAfterUntested.
+const (
+	GroupAfterUntestedPause GroupAfterUntested = "pause"
+	GroupAfterUntestedWarn  GroupAfterUntested = "warn"
+)
+
+// Valid indicates whether the value is a known member of the GroupAfterUntested enum.
+func (e GroupAfterUntested) Valid() bool {
+	switch e {
+	case GroupAfterUntestedPause:
+		return true
+	case GroupAfterUntestedWarn:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for GroupMerge.
 const (
 	GroupMergeDeep    GroupMerge = "deep"
@@ -4277,8 +4295,9 @@ type Group struct {
 	// AbsentAfter how long a node can be offline before rollouts stop waiting for it
 	AbsentAfter *string `json:"absentAfter,omitempty"`
 	After       *struct {
-		Groups []string `json:"groups"`
-		Soak   *string  `json:"soak,omitempty"`
+		Groups   []string            `json:"groups"`
+		Soak     *string             `json:"soak,omitempty"`
+		Untested *GroupAfterUntested `json:"untested,omitempty"`
 	} `json:"after,omitempty"`
 	Candidate *Revision `json:"candidate,omitempty"`
 	Committed *Revision `json:"committed"`
@@ -4363,6 +4382,9 @@ type Group struct {
 		Revision *int64  `json:"revision,omitempty"`
 	} `json:"wentBack,omitempty"`
 }
+
+// GroupAfterUntested defines model for Group.After.Untested.
+type GroupAfterUntested string
 
 // GroupMerge defines model for Group.Merge.
 type GroupMerge string
@@ -4562,6 +4584,9 @@ type Job struct {
 
 		// Undone the revision that was rolled back. `revision` is then its replacement
 		Undone *int64 `json:"undone,omitempty"`
+
+		// Untested changed keys that no process of an upstream group could run
+		Untested []string `json:"untested,omitempty"`
 	} `json:"groups"`
 	ID string `json:"id"`
 
