@@ -93,7 +93,9 @@ function untilNodes(central: LocalPod, ...names: readonly string[]): Promise<unk
 
 /** Step 2 of the chart's notes. */
 async function declareShop(pods: LocalPods, central: LocalPod): Promise<void> {
-  await central.konor(['apply', '--wait', '-f', '-'], readFileSync(join(EXAMPLES, 'shop.konor.yaml'), 'utf8'))
+  const manifest = readFileSync(join(EXAMPLES, 'shop.konor.yaml'), 'utf8')
+  // `pods.long.test.ts` covers the example's waves, which take a minute for each change.
+  await central.konor(['apply', '--wait', '-f', '-'], manifest.replace('policy: rolling', 'policy: eventual'))
   const token = await central.konor(['token', 'create', 'shop', '--ephemeral'])
   pods.secrets.set('shop-token', { token }).set('machine-token', { token })
 }

@@ -69,62 +69,51 @@ async function installIn(t: { teardown(one: () => Promise<void>): void }, namesp
   return { shell, json, until, putToken }
 }
 
-/** `run.yaml` with three pods. Each records its values in a volume, and fails its liveness probe on `hang`. */
-function shopWithProbe(): string {
-  const script = 'echo "$GREETING" >> seen; rm -f ok; [ "$GREETING" = hang ] || touch ok; exec sleep inf'
-  const probe = {
-    exec: { command: ['test', '-e', 'ok'] },
-    initialDelaySeconds: 8,
-    periodSeconds: 2,
-    timeoutSeconds: 10,
-  }
+/** `run.yaml` with a liveness probe that kills the container before the apply timeout. */
+function shopWithLivenessProbe(): string {
   const deployment = parseDocument(readFileSync(join(EXAMPLES, 'run.yaml'), 'utf8'))
   const shop = ['spec', 'template', 'spec', 'containers', 0]
-  deployment.setIn(['spec', 'replicas'], 3)
-  deployment.setIn([...shop, 'workingDir'], '/tmp')
-  deployment.setIn([...shop, 'args'], ['sh', '-c', script])
-  deployment.setIn([...shop, 'livenessProbe'], probe)
+  const exec = deployment.getIn([...shop, 'readinessProbe', 'exec'])
+  deployment.setIn([...shop, 'livenessProbe'], { exec, periodSeconds: 3, failureThreshold: 5 })
   return deployment.toString()
 }
 
-const CAREFUL = `apiVersion: konorkestra/v1
-kind: Policy
-metadata: { name: careful }
-spec: { uses: gradual, with: { waves: [1, 100%], bake: 40s, progressTimeout: 100s } }
----
-apiVersion: konorkestra/v1
-kind: Group
-metadata: { name: shop }
-spec: { sets: [/shop], policy: careful }
-`
-
-withPods('a value that fails a liveness probe reaches one of three pods, and the rollout stops', async t => {
+withPods("the guide's example restarts one pod at a time, and stops a bad value at one pod", async t => {
   t.timeout(TEST_TIMEOUT_MS)
   const { shell, json, until } = await installIn(t, 'probe')
-  await shell('konor apply --wait -f -', CAREFUL)
-  await shell(`kubectl apply -f -; kubectl rollout status deployment/shop-run ${WAIT}`, shopWithProbe())
-  const podsWith = (value: string) =>
-    `grep -lx ${value} /var/lib/kubelet/pods/*/volumes/kubernetes.io~empty-dir/*/seen | wc -l`
-  await until(`[ $(${podsWith('hello')}) = 3 ]`)
+  const readyPods = "kubectl get deployment shop-run -o jsonpath='{.status.readyReplicas}'"
+  const podsWith = async (value: string) =>
+    Number(
+      await shell(
+        `grep -rl ' ${value}$' /var/log/pods/probe_shop-run-*/shop | cut -d/ -f5 | sort -u | wc -l`,
+      ),
+    )
+  /** Returns the ended job, and the lowest number of ready pods while it ran. */
+  const rollOut = async (greeting: string) => {
+    const { id } = await json<JobView>(`konor config set /shop greeting=${greeting}`)
+    const watched = await shell(`konor wait job/${id} --for=succeeded --timeout 5m >/dev/null 2>&1 &
+      while kill -0 $! 2>/dev/null; do ${readyPods}; echo; sleep 0.5; done`)
+    const fewest = Math.min(...watched.trimEnd().split('\n').map(Number))
+    await until(`[ "$(${readyPods})" = 3 ]`)
+    return { state: (await json<JobView>(`konor job show ${id}`)).state, fewest }
+  }
+  const rollbackReason = async () =>
+    (await json<GroupView>('konor describe group shop')).wentBack?.reason ?? ''
 
-  const before = await json<GroupView>('konor describe group shop')
-  const { id } = await json<JobView>('konor config set /shop greeting=hang')
-  const outcome = await pollUntil(
-    'the job ends or pauses',
-    async () => {
-      const job = await json<JobView>(`sleep 3; konor job show ${id}`)
-      return (job.finishedAt !== undefined || job.needsPerson === true) && job
-    },
-    { timeoutMs: 600_000 },
+  await shell(`kubectl apply -f ${EXAMPLES}/run.yaml; kubectl rollout status deployment/shop-run ${WAIT}`)
+  t.deepEqual(await rollOut('hi'), { state: 'succeeded', fewest: 2 })
+  t.is(await podsWith('hi'), 3)
+  t.deepEqual(await rollOut('hang'), { state: 'failed', fewest: 2 })
+  t.is(await podsWith('hang'), 1)
+  t.regex(await rollbackReason(), /did not become healthy in time: the --health probe exited 1/)
+
+  await shell('kubectl delete deployment shop-run --cascade=foreground')
+  await shell(
+    `kubectl apply -f -; kubectl rollout status deployment/shop-run ${WAIT}`,
+    shopWithLivenessProbe(),
   )
-  const group = await json<GroupView>('konor describe group shop')
-  t.log(outcome.state, outcome.reason ?? '', group.state, group.reason ?? '')
-  t.is(Number(await shell(podsWith('hang'))), 1)
-  t.not(outcome.state, 'succeeded')
-  t.true(group.state === 'paused' || group.wentBack !== undefined, JSON.stringify(group))
-  // A rollback is a new revision with the earlier content.
-  t.truthy(before.committed)
-  t.is(group.committed?.digest, before.committed?.digest)
+  t.deepEqual(await rollOut('hang'), { state: 'failed', fewest: 2 })
+  t.regex(await rollbackReason(), /shop crashed 2 times.*the --health probe exited 1/)
   t.regex(await shell('kubectl get events'), /failed liveness probe, will be restarted/)
 })
 
@@ -133,7 +122,9 @@ withPods("the guide's backup procedure restores central after the loss of its vo
   const { shell, until } = await installIn(t, 'restore')
   const untilStarts = (count: number, value: string) =>
     until(`[ $(kubectl logs -l app=shop-run -c shop --tail=50 | grep -cx ${value}) = ${count} ]`)
-  await shell(`kubectl apply -f ${EXAMPLES}/run.yaml; kubectl rollout status deployment/shop-run ${WAIT}`)
+  await shell(`sed 's/policy: rolling/policy: eventual/' ${EXAMPLES}/shop.konor.yaml | konor apply --wait -f -
+    sed 's/replicas: 3/replicas: 2/' ${EXAMPLES}/run.yaml | kubectl apply -f -
+    kubectl rollout status deployment/shop-run ${WAIT}`)
   await shell(`konor config set /vault password=correct-horse --seal
     kubectl exec konor-0 -- konor backup - > konor.backup
     konor config set /shop greeting=after-backup --wait

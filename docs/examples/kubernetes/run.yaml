@@ -1,10 +1,10 @@
 # An unmodified application. `konor run` passes the values as environment variables, and restarts the application inside
-# its container after each change. A revision counts as applied when the application has run with it for one second.
+# its container after each change. A revision counts as applied when the application passes the --health probe with it.
 apiVersion: apps/v1
 kind: Deployment
 metadata: { name: shop-run }
 spec:
-  replicas: 2
+  replicas: 3
   selector: { matchLabels: { app: shop-run } }
   template:
     metadata:
@@ -59,8 +59,18 @@ spec:
       containers:
         - name: shop
           image: debian:stable-slim # replace with your image
-          command: [/konor/konor, run, --group=shop, --process=shop, --]
-          args: [sh, -c, 'echo "$GREETING"; exec sleep infinity']
+          # Give --health the same test as the readiness probe. For httpGet, use --health=http://localhost:8080/ready.
+          command: [/konor/konor, run, --group=shop, --process=shop, --health=test -e /tmp/ok, --]
+          # This stand-in needs three seconds to become ready, and never does with the greeting "hang".
+          args:
+            - sh
+            - -c
+            - rm -f /tmp/ok; echo "$GREETING"; sleep 3; [ "$GREETING" = hang ] || touch /tmp/ok; exec sleep infinity
+          # Takes the pod out of its Service as soon as possible while the application restarts.
+          readinessProbe:
+            exec: { command: [test, -e, /tmp/ok] }
+            periodSeconds: 2
+            failureThreshold: 1
           env: [{ name: KONOR_SOCKET, value: /run/konor/konor.sock }]
           securityContext: *restricted
           volumeMounts:
