@@ -52,9 +52,14 @@ export async function readHashAt(connection: Connection, seq: number): Promise<S
  */
 export async function findRecord(connection: Connection, recordId: string): Promise<number | undefined> {
   const [hit] = await (await connection.cached('SELECT seq, id FROM record WHERE id = ?')).all([recordId])
-  if (hit !== undefined) return numberIn(hit, 'seq')
+  const seq = hit && numberIn(hit, 'seq')
+  // A damaged index entry can also point at another record.
+  const row =
+    seq === undefined ? undefined : await connection.get('SELECT id FROM record WHERE seq = ?', [seq])
+  if (row !== undefined && textIn(row, 'id') === recordId) return seq
+  const limit = hit === undefined ? FIND_SCAN_MAX : -1
   const scanned = await connection.get(
-    `SELECT seq FROM (SELECT seq, id FROM record NOT INDEXED ORDER BY seq DESC LIMIT ${FIND_SCAN_MAX}) WHERE id = ?`,
+    `SELECT seq FROM (SELECT seq, id FROM record NOT INDEXED ORDER BY seq DESC LIMIT ${limit}) WHERE id = ?`,
     [recordId],
   )
   return scanned && numberIn(scanned, 'seq')
