@@ -197,3 +197,28 @@ test('evidence covers a map that merges deeply, and a value that is only in an o
     t.like((await preview(root, { from, all: true })).evidence.items[0], { groups: [{ group: 'qa', since }] })
   t.regex((await root.ask('GET', 'comparison?sides=group/qa')).body.warnings[0], /omits the overrides/)
 })
+
+test('a promotion warns about a value that no process ran for the soak time of the target', async t => {
+  const { root } = await environments(t)
+  t.is((await preview(root, { all: true })).warnings, undefined)
+  // More than the soak time has passed since the commit, but staging has no process.
+  await root.apply(
+    `Group prod { sets: [${PROD}], policy: eventual, after: { groups: [staging], soak: 1ms } }`,
+  )
+  const warning = `the evidence does not show that limit from ${STAGING} ran for 1ms, the soak time of group prod`
+  t.deepEqual((await preview(root, { all: true })).warnings, [warning])
+  t.true((await promote(root, { all: true })).body.warnings.includes(warning))
+})
+
+test('a promotion warns about a value that a later layer hides, only in groups that the caller may read', async t => {
+  const { root, shop } = await environments(t)
+  const applied = await root.apply(
+    'ConfigSet /other/last { entries: { limit: 7 } }',
+    `Group mixed { sets: [${PROD}, /other/last], policy: eventual }`,
+  )
+  t.is(outcome(applied), 'ok')
+  const warnings = [`a layer after ${PROD} hides limit in group mixed`]
+  t.deepEqual((await preview(root, { all: true })).warnings, warnings)
+  t.like(await preview(shop.editor, { all: true }), { to: PROD, warnings: undefined })
+  t.deepEqual((await promote(root, { all: true })).body.warnings, warnings)
+})

@@ -22,6 +22,9 @@ import { readerOf, SEES_ALL } from '../../../core/governance/reader.ts'
 import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { layerEntries } from '../../../core/planner/resolve-bundle.ts'
 import { bundleFor, variantName, trustedLabels } from '../../../../actors/vocabulary/layering.ts'
+import type { GroupRevision } from '../../../../actors/group/context.ts'
+import { ranMs } from '../../../../actors/group/run-time.ts'
+import { soakWarnings } from './promotion-warnings.ts'
 
 /** Maximum groups that the evidence names. */
 const GROUPS_MAX = 20
@@ -41,7 +44,16 @@ interface Lookup {
   readonly isSame: ReturnType<typeof sameAt>
   /** The promoted values. */
   readonly values: Entries
+  readonly nowMs: number
 }
+
+interface Run {
+  readonly view: RunView
+  /** The group's run time with the value. */
+  readonly ranMs: number
+}
+
+type Commit = Pick<GroupRevision, 'atMs' | 'ranBeforeMs'>
 
 /** Returns the keys that have the expected value in a bundle. */
 type KeysIn = (bundle: Digest) => Promise<ReadonlySet<string>>
@@ -53,7 +65,7 @@ export async function collectEvidence(
   plan: PromotionPlan,
 ): Promise<{ readonly evidence: EvidenceView; readonly warnings: readonly string[] }> {
   const { view } = leader
-  const at = isoTime(clock.wallMs())
+  const nowMs = clock.wallMs()
   const reader = readerOf(view, principal)
   // The evidence depends on all layers of a group.
   const readable = plan.sources.filter(({ group }) => reader.reads(groupAddress(group.name)))
@@ -62,25 +74,28 @@ export async function collectEvidence(
   const keys = Object.keys(plan.values)
   const blobs = new DecodedBlobs(digest => leader.getBlob(digest))
   const isSame = sameAt(leader.seals, plan.origin.path)
-  const lookup = { blobs, isSame, values: plan.values }
-  const runs: ReadonlyMap<string, RunView>[] = []
+  const lookup = { blobs, isSame, values: plan.values, nowMs }
+  const runs: ReadonlyMap<string, Run>[] = []
   for (const [source, acknowledged] of sources) runs.push(await runsIn(source, acknowledged, lookup))
   const items = new Map<string, { readonly keys: string[]; readonly groups: readonly RunView[] }>()
   for (const key of keys) {
-    const groups = runs.flatMap(one => one.get(key) ?? [])
+    const groups = runs.flatMap(one => one.get(key)?.view ?? [])
     const id = JSON.stringify(groups)
     const item = items.get(id) ?? { keys: [], groups }
     item.keys.push(key)
     items.set(id, item)
   }
+  const longest = new Map(keys.map(key => [key, Math.max(0, ...runs.map(one => one.get(key)?.ranMs ?? 0))]))
   const omitted = plan.sources.length - sources.length
   const why = `it names at most ${GROUPS_MAX} groups, and only those whose configuration you may read`
   return {
-    evidence: { from: plan.origin, at, items: [...items.values()] },
-    warnings:
-      omitted === 0
+    evidence: { from: plan.origin, at: isoTime(nowMs), items: [...items.values()] },
+    warnings: [
+      ...soakWarnings(view, reader, plan, longest),
+      ...(omitted === 0
         ? []
-        : [`the evidence omits ${omitted} of the groups that use ${plan.origin.path}: ${why}`],
+        : [`the evidence omits ${omitted} of the groups that use ${plan.origin.path}: ${why}`]),
+    ],
   }
 }
 
@@ -89,9 +104,9 @@ async function runsIn(
   source: SourceGroup,
   acknowledged: readonly Acknowledged[],
   lookup: Lookup,
-): Promise<ReadonlyMap<string, RunView>> {
+): Promise<ReadonlyMap<string, Run>> {
   const { group, revision } = source
-  const runs = new Map<string, RunView>()
+  const runs = new Map<string, Run>()
   for (const [variant, { digest }] of Object.entries(revision.variants ?? { '': revision })) {
     const keysIn = await matcherOf(lookup, digest, revision.layering?.merge === 'deep')
     const onVariant = acknowledged.filter(one => one.variant === variant)
@@ -101,15 +116,21 @@ async function runsIn(
       const processes = nodes.reduce((sum, one) => sum + one.processes, 0)
       bundles.push({ keys: await keysIn(bundle), nodes: nodes.length, processes })
     }
-    for (const [key, sinceMs] of await committedSince(source, variant, digest, keysIn)) {
+    for (const [key, first] of await committedSince(source, variant, digest, keysIn)) {
       const before = runs.get(key)
-      const counted = [...(before ? [before] : []), ...bundles.filter(({ keys }) => keys.has(key))]
-      runs.set(key, {
+      const counted = [...(before ? [before.view] : []), ...bundles.filter(({ keys }) => keys.has(key))]
+      const view = {
         group: group.name,
-        since: isoTime(Math.max(sinceMs, before ? Date.parse(before.since) : 0)),
+        since: isoTime(Math.max(first.atMs, before ? Date.parse(before.view.since) : 0)),
         processes: counted.reduce((sum, one) => sum + one.processes, 0),
         nodes: counted.reduce((sum, one) => sum + one.nodes, 0),
-      })
+      }
+      // A revision from before fold version 16 has no run time, so the time since its commit counts.
+      const ms =
+        first.ranBeforeMs === undefined
+          ? lookup.nowMs - first.atMs
+          : ranMs(group, lookup.nowMs) - first.ranBeforeMs
+      runs.set(key, { view, ranMs: Math.min(ms, before?.ranMs ?? Infinity) })
     }
   }
   return runs
@@ -136,15 +157,15 @@ async function matcherOf(
   }
 }
 
-/** Returns, for each key that is in effect, the time from which a variant had its value without interruption. */
+/** Returns, for each key that is in effect, the commit from which a variant had its value without interruption. */
 async function committedSince(
   { group, revision }: SourceGroup,
   variant: string,
   current: Digest,
   keysIn: KeysIn,
-): Promise<ReadonlyMap<string, number>> {
+): Promise<ReadonlyMap<string, Commit>> {
   let unbroken = [...(await keysIn(current))]
-  const since = new Map(unbroken.map(key => [key, revision.atMs]))
+  const since = new Map<string, Commit>(unbroken.map(key => [key, revision]))
   let newer = revision
   let readBytes = 0
   for (const one of group.revisions.filter(other => other.revision < revision.revision)) {
@@ -157,7 +178,7 @@ async function committedSince(
     if (bundle === undefined || unbroken.length === 0 || readBytes > HISTORY_BYTES_MAX) break
     const same = await keysIn(bundle.digest)
     unbroken = unbroken.filter(key => same.has(key))
-    if (one.outcome === 'committed') for (const key of unbroken) since.set(key, one.atMs)
+    if (one.outcome === 'committed') for (const key of unbroken) since.set(key, one)
   }
   return since
 }

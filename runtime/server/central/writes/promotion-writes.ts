@@ -3,6 +3,7 @@ import { type WritesContext, jobRequest, submitJob, dryRunJob } from './writes-c
 import type { RequestWrites, PromotionWrites, Promotion } from '../../../core/contract/writes.ts'
 import { compareSides } from './compare-sides.ts'
 import { collectEvidence } from './promotion-evidence.ts'
+import { hiddenValueWarnings } from './promotion-warnings.ts'
 import { withWarnings } from './warnings.ts'
 import { PROMOTE_ACTION } from '../../../core/leader/commands/declare-body.ts'
 import { layerWarnings } from './layer-warnings.ts'
@@ -30,9 +31,9 @@ export function promotionWrites(
     compare: async sides => compareSides(leader.seals, sides),
     async previewPromotion(promotion, caller) {
       const { plan, needsRequest } = await rehearse(context, promotion, caller)
-      const { evidence, warnings: omissions } = await collectEvidence(context, caller.principal, plan)
+      const { evidence, warnings: ofEvidence } = await collectEvidence(context, caller.principal, plan)
       const { changes, unchanged, digest } = plan
-      const warnings = [...plan.warnings, ...omissions]
+      const warnings = [...plan.warnings, ...ofEvidence]
       return {
         to: promotion.to,
         changes,
@@ -51,11 +52,12 @@ export function promotionWrites(
       const { plan, needsRequest } = earlier === undefined ? await rehearse(context, promotion, caller) : {}
       // The caller may be able to read a secret at the target, so the audit log treats the copy as a reveal.
       if (plan !== undefined) await auditReveal(context, caller, promotion.from, plan.values)
-      if (plan !== undefined && needsRequest === true) {
-        const { evidence } = await collectEvidence(context, caller.principal, plan)
+      const { evidence, warnings: ofEvidence = [] } =
+        plan === undefined ? {} : await collectEvidence(context, caller.principal, plan)
+      if (plan !== undefined && evidence !== undefined && needsRequest === true) {
         const title = titleOf(plan, caller)
         const request = await createRequest({ title, changes: [plan.change], sources: [], evidence }, caller)
-        return { request: withWarnings(request, plan.warnings) }
+        return { request: withWarnings(request, [...plan.warnings, ...ofEvidence]) }
       }
       const submission = jobRequest(context, caller, PROMOTE_ACTION)
       let warnings: readonly string[] = []
@@ -63,6 +65,7 @@ export function promotionWrites(
         const prepared = preparePromotion(preparation, submission, promotion)
         warnings = [
           ...prepared.plan.warnings,
+          ...ofEvidence,
           ...layerWarnings(prepared.from, readerOf(preparation.view, caller.principal)),
         ]
         return prepared
@@ -92,7 +95,12 @@ function preparePromotion(
     plan.changes.length === 0
       ? prepareApply(preparation, request, [])
       : prepareEntries(preparation, request, plan.change)
-  return { ...prepared, plan }
+  const hidden = hiddenValueWarnings(
+    preparation,
+    readerOf(preparation.view, submission.caller.principal),
+    plan,
+  )
+  return { ...prepared, plan: { ...plan, warnings: [...plan.warnings, ...hidden] } }
 }
 
 /** Folds the promotion as a job without recording it. The fold decides whether it needs approvals. */
