@@ -271,6 +271,8 @@ export interface JobInput extends Pick<
 > {
   /** The content that a rollback restores. Null rolls back the rollout in progress. */
   readonly restore?: RestoredContent | null
+  /** The record that accepts the job may delete one of its groups, so the job must compile its plan again. */
+  readonly needsNewPlan?: true
 }
 
 declare module '../vocabulary/instruction.ts' {

@@ -44,13 +44,13 @@ export const jobStatechart = defineStatechart<Context>()({
   kind: 'job',
   name: 'job@2',
   retain: JOBS_KEPT_MAX,
-  initialContext(initial, at) {
+  initialContext({ needsNewPlan, ...initial }, at) {
     return {
       // Keep the spread after this member. After a leading spread, Node 20 takes microseconds for each added member.
       held: 0,
       ...initial,
       restore: initial.restore,
-      planSeq: at.seq,
+      planSeq: needsNewPlan ? 0 : at.seq,
       outcomes: [],
       staleCount: 0,
       supersededBy: null,

@@ -116,12 +116,17 @@ function failureOf(job: JobView, lead = ''): KonorError {
 }
 
 /** Lists the options after a job was stopped or rolled back. Other failures get general help. */
-function recoveryHelp({ id, kind, groups, plan, supersededBy, undoneBy }: JobView): {
+function recoveryHelp({ id, kind, groups, plan, supersededBy, undoneBy, undoes }: JobView): {
   readonly help?: string
 } {
   // The ConfigSet has the values of the later job, and not those of this one.
   const later = undoneBy ?? supersededBy
   if (later !== undefined) return { help: `For details, run \`konor job show ${later}\`.` }
+  // An undo of this job would bring the undone values back.
+  if (undoes !== undefined)
+    return {
+      help: 'To find the nodes that failed, run `konor describe group GROUP`. To try again, run `konor rollout retry GROUP`.',
+    }
   const undo = undoCommand({ kind, job: id })
   if (plan.steps.some(({ after, state }) => after !== undefined && state === 'cancelled'))
     return {

@@ -61,6 +61,14 @@ test('a bad value is undone during a freeze and a later change stays, although c
   await runs(['staging'], 'banner', 'slae')
   const later = await killAfter('config', 'set', '/shop/base', 'banner=sale')
   await runs(['staging'], 'banner', 'sale')
+  await pollUntil(
+    'staging commits the later change',
+    async () => {
+      const { body } = await control.send<JobView>('GET', `/api/v1/jobs/${later}`)
+      return body.groups.some(({ group, outcome }) => group === 'shop-staging' && outcome === 'committed')
+    },
+    PATIENT,
+  )
   await killAfter('freeze')
 
   const undo = await killAfter('job', 'undo', bad)

@@ -81,8 +81,9 @@ export function valueOf(record: ActorRecord): CborValue {
 }
 
 /** Whether the actor is in the named top-level state. */
-export function isIn(record: ActorRecord, state: string): boolean {
+export function isIn(record: ActorRecord, state: string, child?: string): boolean {
   const value = valueOf(record)
+  if (child !== undefined) return (value as Readonly<Record<string, unknown>> | null)?.[state] === child
   return typeof value === 'string'
     ? value === state
     : value !== null && typeof value === 'object' && state in value

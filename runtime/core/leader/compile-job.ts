@@ -126,7 +126,11 @@ function compileUnordered(preparation: Preparation, request: CompileRequest, pin
     pinFor: pins && (request.pinFor?.(pins) ?? pins.pinFor),
     firstPinFor:
       pins &&
-      ((group, path, head) => pins.firstPinFor(group, upstreamAfter(view, groups, group), path, head)),
+      ((group, path, head) =>
+        // An ordinary job that adds a layer waits for the upstream groups itself.
+        immediate === undefined && groupNamed(view, group)?.committed
+          ? head
+          : pins.firstPinFor(group, upstreamAfter(view, groups, group), path, head)),
     needsRevision: immediate && needsImmediateRevision(view, declaredBy(request), request.withdrawn),
   }
   const needed = retry === undefined ? digestsNeeded(desired, observed) : digestsOfGroup(retry, observed)

@@ -9,7 +9,7 @@ import { chainOf, resolvePolicy } from '../../../policies/resolve-policy.ts'
 import { changedKeys } from '../manifest/edit-entries.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
 import { authorizeCommand } from './commands/authorize.ts'
-import { pinnedEntries } from './committed-values.ts'
+import { pinnedEntries, sameAt, valueIn } from './committed-values.ts'
 import { inputOf } from './input-of.ts'
 import { changeOfJob, layersOfJob, pathsOfJob, versionsAt } from './job-scope.ts'
 import type { JobRequest, Preparation } from './preparation.ts'
@@ -95,10 +95,27 @@ export function isRevert(
         layersOfJob(job).every(group => revertsLayers(job, group)),
     ) &&
     own.layers.every(group => reverted.has(group)) &&
-    [...own.changes].every(([path, { replaced }]) =>
-      [...replaced].every(key => reverted.has(`${path} ${key}`)),
+    [...own.changes].every(([path, { keys, replaced, entries }]) =>
+      [...(keys ?? replaced)].every(
+        key =>
+          reverted.has(`${path} ${key}`) ||
+          (!replaced.has(key) && isCommittedEverywhere(preparation, path, key, entries)),
+      ),
     )
   )
+}
+
+/** A job also delivers a key whose value it only repeats, so that value must not be new to any group. */
+function isCommittedEverywhere(
+  preparation: Preparation,
+  path: string,
+  key: string,
+  entries: Entries,
+): boolean {
+  const isSame = sameAt(preparation.seals, path)
+  return groupsLayering(preparation.view, path)
+    .flatMap(({ committed }) => committed?.pins[path] ?? [])
+    .every(pin => isSame(key, valueIn(pinnedEntries(preparation, pin), key), valueIn(entries, key)))
 }
 
 /** Returns the longest value of a timeout option in a policy chain. */

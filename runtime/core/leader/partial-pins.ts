@@ -89,7 +89,7 @@ export class PartialPins {
   }
 
   /**
-   * Returns the pin for a group's first revision. It lacks the changes that are still on their way through `upstream`.
+   * Returns a group's first pin of a path. It lacks the changes that are still on their way through `upstream`.
    * The group must join their jobs to receive them.
    */
   firstPinFor(group: string, upstream: readonly string[], path: string, head: Pin): Pin {

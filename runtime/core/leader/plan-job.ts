@@ -33,6 +33,7 @@ import {
   replacementFor,
   undeliveredKeys,
 } from './replace-jobs.ts'
+import { isDeletionQueued } from './replacing-plans.ts'
 import { groupNamed } from './state-queries.ts'
 
 /** What a job changes, and how its caller named it. */
@@ -146,7 +147,7 @@ export function planJob(
     compile.documents.filter(one => one.kind === 'Group').find(({ name }) => name === group)
   const isUndo = intent.immediate === undefined && isRevert(preparation, own, replacement, layersOf)
   const immediate = isUndo ? 'undo' : intent.immediate
-  const { ended, replans, changes, layers } = replacement
+  const { ended, replans, changes, layers, repeatsWaiting } = replacement
   // The callers of explicitly undone jobs must not see a success.
   const undone = intent.immediate === 'undo' ? ended.filter(job => isDiscarded(preparation, job, own)) : []
   const replaced = ended.filter(job => !undone.includes(job))
@@ -164,11 +165,16 @@ export function planJob(
   const hasVersions = [...own.changes].every(
     ([path, { keys }]) => keys?.size !== 0 || intent.edits.some(one => one.path === path),
   )
-  const isRegular = immediate === undefined && ended.length === 0 && hasVersions
+  const isRegular = immediate === undefined && ended.length === 0 && hasVersions && !repeatsWaiting
+  const isAtomic = immediate === undefined && replaced.some(job => job.onFailure === 'rollback-all')
+  const mayLoseGroup =
+    ended.length > 0 && compiled.plan.groups.some(({ group }) => isDeletionQueued(preparation.view, group))
   return {
     compiled,
     job: {
       ...fields,
+      ...(isAtomic && { onFailure: 'rollback-all' as const }),
+      ...(mayLoseGroup && { needsNewPlan: true as const }),
       ...(!isRegular && { scope: { paths: pathScopesOf(changes), layers } }),
       ...(immediate === 'undo' && settleField(compiled.plan.groups.map(({ policy }) => policy))),
     },

@@ -1,6 +1,6 @@
 // Undoes one job: declares the values and layers that groups ran before it, as an immediate job.
 
-import type { JobContext } from '../../../actors/job/context.ts'
+import { type JobContext, plannedGroups } from '../../../actors/job/context.ts'
 import { configSetAddress } from '../../../actors/vocabulary/address.ts'
 import { jobAddress } from '../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
@@ -109,7 +109,10 @@ function declaredKeys(
       )
     if (own.version === 1 && groupsLayering(view, path).some(({ name }) => created.includes(name))) return []
     const after = entriesOfVersion(preparation, own)
-    const { keys = changedKeys(before, after) } = declaredChange(preparation, job, path)
+    const { keys: named = changedKeys(before, after), whole } = declaredChange(preparation, job, path)
+    // A whole document also delivers the rolled-back values that it repeats.
+    const repeated = whole && job.replaces === undefined ? repeatedKeys(preparation, job, path) : []
+    const keys = new Set([...named, ...repeated.flatMap(one => one.keys)])
     const isSame = sameAt(preparation.seals, path)
     const changed = [...keys].filter(key => !isSame(key, valueIn(before, key), valueIn(after, key)))
     return [{ path, keys: changed, before, version: own.version }]
@@ -124,12 +127,18 @@ function retriedKeys(preparation: Preparation, job: JobContext): readonly Undone
 
 /** A retry or a repeated edit declares no version. Its change is the difference that its plan made in a group. */
 function repeatedKeys(preparation: Preparation, job: JobContext, path: string): readonly UndoneKeys[] {
-  const [plan] = (job.plan?.groups ?? []).filter(({ pins }) => pins[path] !== undefined)
-  const [pin, old] = [plan?.pins[path], plan && revisionBefore(preparation.view, job, plan.group)?.pins[path]]
-  if (pin === undefined || old === undefined) return []
-  const before = pinnedEntries(preparation, old)
-  const keys = [...changedKeys(before, pinnedEntries(preparation, pin))]
-  return [{ path, keys, before, version: pin.plus?.at(-1) ?? pin.version }]
+  const { view } = preparation
+  const plans = new Map(job.plan?.groups.map(plan => [plan.group, plan]))
+  for (const group of plannedGroups(job)) {
+    // A finished job with a wide plan retains only the names of its groups.
+    const own = plans.get(group) ?? groupNamed(view, group)?.revisions.findLast(one => one.job === job.id)
+    const [pin, old] = [own?.pins[path], revisionBefore(view, job, group)?.pins[path]]
+    if (pin === undefined || old === undefined || pin.digest === old.digest) continue
+    const before = pinnedEntries(preparation, old)
+    const keys = [...changedKeys(before, pinnedEntries(preparation, pin))]
+    return [{ path, keys, before, version: pin.plus?.at(-1) ?? pin.version }]
+  }
+  return []
 }
 
 /** Returns the keys that the head declares, or a group has or may get, with another value than before the job. */

@@ -1,7 +1,15 @@
 // A replaced value goes no further. This file decides what a new job does to the open jobs whose values it changes.
 
-import type { JobContext, JobScope, Replan } from '../../../actors/job/context.ts'
+import {
+  isFailure,
+  type JobContext,
+  type JobScope,
+  outcomeIn,
+  type Replan,
+} from '../../../actors/job/context.ts'
+import { groupAddress } from '../../../actors/vocabulary/addresses.ts'
 import { includesVersion } from '../../../actors/vocabulary/revision.ts'
+import { isIn } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { changedKeys } from '../manifest/edit-entries.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
@@ -23,7 +31,7 @@ import {
   versionOfJob,
 } from './job-scope.ts'
 import type { Preparation } from './preparation.ts'
-import { groupsLayering } from './state-queries.ts'
+import { groupNamed, groupsLayering } from './state-queries.ts'
 
 /** A new job's change of one path. */
 export interface OwnChange extends Change {
@@ -52,6 +60,8 @@ export interface Replacement {
   /** The new job's changes and layers, with those that it takes over. */
   readonly changes: ReadonlyMap<string, Change>
   readonly layers: readonly string[]
+  /** Whether `changes` omits values that the new job repeats from a job which waits for upstream groups. */
+  readonly repeatsWaiting: boolean
 }
 
 export function replacementFor(preparation: Preparation, own: NewJob): Replacement {
@@ -60,10 +70,11 @@ export function replacementFor(preparation: Preparation, own: NewJob): Replaceme
   const ended: JobContext[] = []
   const replans = new Map<string, Replan>()
   for (const job of overlapping(preparation, own)) {
-    if (own.isImmediate || job.kind === 'retry') {
+    if (own.isImmediate || !mayTakeOver(preparation.view, own, job)) {
       const scope = remainingScope(preparation, job, own)
       const isEmpty = scope.paths.length + scope.layers.length === 0
-      if (own.stopsOrder(job) || (isEmpty && (own.isImmediate || job.touched.length === 1))) ended.push(job)
+      const hasOtherPaths = !own.isImmediate && job.kind === 'retry' && job.touched.length !== 1
+      if (own.stopsOrder(job) || (isEmpty && !hasOtherPaths)) ended.push(job)
       else replans.set(job.id, { scope, groups: [] })
       continue
     }
@@ -74,7 +85,60 @@ export function replacementFor(preparation: Preparation, own: NewJob): Replaceme
   }
   if (own.isImmediate || ended.length + replans.size > 0) addCarriers(preparation, own, replans)
   for (const { id } of ended) replans.delete(id)
-  return { ended, replans, changes, layers: [...layers] }
+  const reduced = own.isImmediate ? [] : withoutWaitingKeys(preparation, own, changes, ended)
+  const repeatsWaiting = reduced.length > 0
+  return { ended, replans, changes: new Map([...changes, ...reduced]), layers: [...layers], repeatsWaiting }
+}
+
+/**
+ * A takeover starts a job's other changes again at the ordinary pace. That would slow an urgent change, and resend a
+ * change that was stopped or paused in a group which the new job does not concern.
+ */
+function mayTakeOver(view: StateView, own: NewJob, job: JobContext): boolean {
+  if (job.kind === 'retry' || job.immediate === 'urgent') return false
+  const users = [...own.changes.keys()].flatMap(path => groupsLayering(view, path).map(({ name }) => name))
+  const concerned = new Set([...own.layers, ...users])
+  return !job.groups.some(group => !concerned.has(group) && isStoppedIn(view, job, group))
+}
+
+function isStoppedIn(view: StateView, job: JobContext, name: string): boolean {
+  const [record, group] = [view.get(groupAddress(name)), groupNamed(view, name)]
+  if (record === undefined || group === undefined) return false
+  if (mayStillDeliver(view, job, name)) return group.holder === job.id && isIn(record, 'rolling', 'paused')
+  const { outcome = 'pending' } = outcomeIn(job.outcomes, name) ?? {}
+  if (outcome !== 'pending' && isFailure(outcome)) return true
+  return pathsOfJob(job).some(path => {
+    const [pin, version] = [group.committed?.pins[path], versionOfJob(view, job.id, path)?.version]
+    return (
+      outcome !== 'unchanged' && pin !== undefined && version !== undefined && !includesVersion(pin, version)
+    )
+  })
+}
+
+/**
+ * Lists the keys of each change whose path has a job that waits for upstream groups, less the keys of that job. If that
+ * job is canceled, a later plan of the new job must not deliver its values, which upstream groups may never have run.
+ */
+function withoutWaitingKeys(
+  preparation: Preparation,
+  own: NewJob,
+  changes: ReadonlyMap<string, Change>,
+  ended: readonly JobContext[],
+): readonly (readonly [string, Change])[] {
+  return [...own.changes].flatMap(([path, { entries, replaced }]) => {
+    const change = changes.get(path)
+    const waiting = jobsChanging(preparation.view, path).filter(
+      job =>
+        job.plan?.order !== undefined && !ended.some(({ id }) => id === job.id) && !own.isSuperseded(job),
+    )
+    if (change?.keys === undefined || waiting.length === 0) return []
+    const reserved = unionOf(waiting.map(job => changeOfJob(preparation, job, path)))
+    const unnamed = [...undeliveredKeys(preparation, path, entries)].filter(key =>
+      includesUnnamed(change, entries, key),
+    )
+    const keys = [...change.keys, ...unnamed].filter(key => replaced.has(key) || !names(reserved, key))
+    return [[path, { keys: new Set(keys) }] as const]
+  })
 }
 
 /** Returns the jobs that may still deliver a value that the new job replaces, oldest first. */

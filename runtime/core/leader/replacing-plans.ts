@@ -2,7 +2,7 @@
 
 import type { GroupPlan } from '../../../actors/vocabulary/group-plan.ts'
 import { isSameLayering } from '../../../actors/vocabulary/layering.ts'
-import { lockAddress } from '../../../actors/vocabulary/addresses.ts'
+import { jobAddress, lockAddress } from '../../../actors/vocabulary/addresses.ts'
 import { lockOf } from '../../../actors/job/locks.ts'
 import { contextAt, contextOf } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
@@ -35,6 +35,12 @@ export function withFirstWave(
     .filter(({ active, offline }) => !offline && active !== null && revisions.includes(active))
     .map(({ node }) => node)
   return nodes.length === 0 ? plan : { ...plan, firstWave: nodes.sort() }
+}
+
+/** Returns whether a group's deletion waits for its lock. It runs as soon as a replaced job releases that lock. */
+export function isDeletionQueued(view: StateView, group: string): boolean {
+  const queue = contextAt(view, lockAddress(lockOf(group)))?.queue ?? []
+  return queue.some(job => contextAt(view, jobAddress(job))?.kind === 'delete-group')
 }
 
 /** Implements `Desired.needsRevision` for an immediate job, which interrupts another job only where it has to. */

@@ -102,7 +102,7 @@ function moveOf(
     headOf: heads.headOf,
     baseVersionOf: heads.baseVersionOf,
     pinFor,
-    firstPinFor: committed === null ? firstPinFor : undefined,
+    firstPinFor,
   })
   const policy = policyRef(group, declared?.policy ?? observed?.policy ?? '', policies)
   return { ...advanced, group, observed, policy: policyFor?.(policy) ?? policy }
