@@ -5,7 +5,7 @@
  */
 import { groupAddress, jobAddress } from '../vocabulary/addresses.ts'
 import { digestOf } from '../vocabulary/canonical/digest.ts'
-import { type Instruction, type Stamp, spawn } from '../vocabulary/instruction.ts'
+import { emit, type Instruction, type Stamp, spawn } from '../vocabulary/instruction.ts'
 import { isSameLayering } from '../vocabulary/layering.ts'
 import { timeOfId } from '../vocabulary/sortable-id.ts'
 import type { On } from '../vocabulary/statechart.ts'
@@ -62,7 +62,14 @@ export function spawnRetry(
     .map(([path, { digest }]) => ({ path, keys: [], whole: digest }))
     .sort((a, b) => (a.path < b.path ? -1 : 1))
   const id = timeOfId(at.wallMs) + digestOf([name, at.seq]).slice(0, 16)
+  const audit = {
+    actor: 'system',
+    action: 'rollout.retry',
+    resource: groupAddress(name),
+    outcome: 'accepted',
+  }
   return [
+    emit('audit', { ...audit, detail: { job: id, groups: [name] } }),
     spawn(jobAddress(id), {
       id,
       kind: 'retry',

@@ -365,6 +365,8 @@ const LINES: Readonly<Record<string, (data: Data) => string>> = {
   'rollout.wave': ({ group, wave, of }) =>
     `starts ${waveText({ index: Number(wave), of: Number(of) })} in ${text(group)}`,
   'rollout.soaking': ({ group }) => `starts the soak before ${text(group)}`,
+  'rollout.stalled': ({ group }) =>
+    `pauses before ${text(group)}, because no upstream process runs the change`,
   'rollout.stopped': ({ group, reason }) => `stops the change before ${text(group)}: ${text(reason)}`,
   'rollout.paused': ({ group, reason }) => `pauses ${text(group)}: ${text(reason)}`,
   'rollout.undone': ({ group, revision, reason }) =>

@@ -33,6 +33,10 @@ const PLAIN: Readonly<Record<string, (data: Data) => readonly [string, string]>>
   'cluster.thawed': () => ['central', 'was thawed'],
   'rollout.paused': ({ group, reason }) => [text(group), `paused: ${short(reason)}`],
   'rollout.soaking': ({ group }) => [text(group), 'waits for the soak in its upstream groups'],
+  'rollout.stalled': ({ group }) => [
+    text(group),
+    'pauses, because its upstream groups do not run the change',
+  ],
   'rollout.stopped': ({ group, reason }) => [text(group), `does not get the change: ${short(reason)}`],
   'rollout.resumed': ({ group }) => [text(group), 'resumed'],
   'alert.raised': ({ kind, subject }) => ['central', `raised the alert ${text(kind)} for ${text(subject)}`],

@@ -35,7 +35,7 @@ function withheld<View extends object>(view: View, ...fields: readonly (keyof Vi
 /** The paths that a group layers stay visible. Their versions and digests do not. */
 export function redactGroup(reader: Reader, group: GroupView): GroupView {
   if (reader.seesAll) return group
-  const { name, committed, candidate, previous, held, wentBack: rolledBack, rollout } = group
+  const { name, committed, candidate, previous, held, wentBack: rolledBack, rollout, waiting } = group
   const visible = {
     ...group,
     committed: committed && redactRevision(reader, name, committed),
@@ -47,6 +47,7 @@ export function redactGroup(reader: Reader, group: GroupView): GroupView {
   return {
     ...(reader.reads(groupAddress(name)) ? visible : withheld(visible, 'reason')),
     ...(rolledBack && !isReader && { wentBack: withheld(rolledBack, 'reason') }),
+    ...(waiting && !reader.reads(groupAddress(name)) && { waiting: withheld(waiting, 'reason') }),
     ...(rollout &&
       !reader.reads(groupAddress(name)) && { rollout: withheld(rollout, 'reason', 'waitsFor', 'unproved') }),
   }
@@ -117,9 +118,13 @@ function redactOutcome(reader: Reader, job: Pick<JobView, 'reason' | 'groups'>, 
     reader.reads(rolloutAddress(group, undone ?? revision ?? 0))
   const groups = job.groups
     .filter(({ group }) => reader.sees(groupAddress(group)))
-    .map(one => (readsJob && isOpen(one) ? one : withheld(one, 'reason')))
+    .map(one => (readsJob && isOpen(one) ? one : withheld(withoutKeys(one), 'reason')))
   if (job.reason === undefined) return { groups }
   return { groups, reason: readsJob && job.groups.every(isOpen) ? job.reason : WITHHELD }
+}
+
+function withoutKeys({ untested: _, ...outcome }: JobView['groups'][number]): JobView['groups'][number] {
+  return outcome
 }
 
 export function redactVersion(current: Reader, version: HistoryView): HistoryView {

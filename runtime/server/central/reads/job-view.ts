@@ -18,7 +18,7 @@ import { indexText } from './record-index.ts'
 import { frozenJob, waitsFor } from './waits-for.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
 import type { ModuleStep } from '../../../core/leader/module.ts'
-import { holderBefore, waitReason, waitRecordOf } from './wait-view.ts'
+import { holderBefore, isWaitPaused, waitReason, waitRecordOf } from './wait-view.ts'
 import { jobNote } from './job-note.ts'
 import { successorOf } from '../../../core/leader/baseline.ts'
 import { undoOf } from '../../../core/leader/prepare-undo.ts'
@@ -143,7 +143,10 @@ function ownReason(at: PositionedState, record: ActorRecord, job: JobContext): s
 function waitingText(view: StateView, { id, outcomes }: JobContext): string | undefined {
   const first = outcomes.find(({ group, outcome, revision }) => {
     const wait = outcome === 'pending' && revision === null ? waitRecordOf(view, id, group) : undefined
-    return wait !== undefined && (isIn(wait, 'soaking') || holderBefore(view, wait) !== undefined)
+    return (
+      wait !== undefined &&
+      (isIn(wait, 'soaking') || isIn(wait, 'stalled') || holderBefore(view, wait) !== undefined)
+    )
   })
   return first && `${first.group} is next: the change is ${waitReason(view, id, first.group)}`
 }
@@ -202,10 +205,12 @@ function outcomesOf(view: StateView, job: JobContext, state: JobState): readonly
       const undone = undoneRevision(view, job.id, group, outcome)
       const reason =
         waitReason(view, job.id, group) ?? reported ?? rejectionsOf(view, group, undone ?? revision)
+      const untested = orderIn(job, group)?.untested
       return {
         group,
         revision,
         outcome,
+        ...(untested && { untested }),
         ...(undone === undefined || undone === revision ? {} : { undone }),
         ...(reason === undefined ? {} : { reason }),
       }
@@ -288,7 +293,7 @@ function errorOf(
 /** A group whose rollout needs manual action to continue. */
 interface HaltedGroup {
   readonly group: string
-  /** If true, `konor rollout resume` continues the rollout. Otherwise the policy defines the action. */
+  /** If true, the rollout or its wait is paused. Otherwise the policy defines the action. */
   readonly isPaused: boolean
   readonly reason: string | undefined
 }
@@ -301,6 +306,9 @@ function haltedGroups(view: StateView, { id, outcomes }: JobContext): readonly H
 }
 
 function haltedGroup(view: StateView, job: string, name: string): HaltedGroup | undefined {
+  const wait = waitRecordOf(view, job, name)
+  if (wait !== undefined && isWaitPaused(wait))
+    return { group: name, isPaused: true, reason: waitReason(view, job, name) }
   const record = view.get(groupAddress(name))
   if (record === undefined || !isIn(record, 'rolling')) return undefined
   const { holder, candidate, reason } = contextOf(record)

@@ -17,6 +17,7 @@ import type { ManifestDocument } from '../../../core/manifest/manifest-document.
 import { CROCKFORD, timeOfId } from '../../../../actors/vocabulary/sortable-id.ts'
 import { authorizeCommand } from '../../../core/leader/commands/authorize.ts'
 import { ROLLBACK_ACTION, UNDO_ACTION } from '../../../core/leader/commands/declare-body.ts'
+import { untestedWarnings } from './untested-warnings.ts'
 
 /** The part of a module that takes part in writes. */
 export interface WriteHooks {
@@ -73,7 +74,9 @@ export async function submitJob(
     ['rollout.rollback', ROLLBACK_ACTION, UNDO_ACTION].includes(submission.action),
   )
   const { job } = body as { readonly job: string }
-  return reads.job(job)
+  const view = reads.job(job)
+  const warnings = untestedWarnings(leader.view, view, submission.caller)
+  return warnings.length === 0 ? view : { ...view, warnings }
 }
 
 /** Like `submitJob`, but writes nothing. Returns the result of `prepare` if the input would be accepted. */
