@@ -10,9 +10,13 @@ import { freshReads } from './fresh-reads.ts'
 import { immediateUndos } from './immediate-undos.ts'
 import { quorumCommits } from './quorum-commits.ts'
 import { liveNodes } from './live-nodes.ts'
+import { newGroups } from './new-groups.ts'
 import { oneWriter } from './one-writer.ts'
 import { replacedValues } from './replaced-values.ts'
+import { returningNodes } from './returning-nodes.ts'
 import { sameFold } from './same-fold.ts'
+import { soakEvidence } from './soak-evidence.ts'
+import { untestedKeys } from './untested-keys.ts'
 import { wholeBakes } from './whole-bakes.ts'
 import { upstreamFirst } from './upstream-first.ts'
 import { urgentChanges } from './urgent-changes.ts'
@@ -40,6 +44,10 @@ const EXTERNAL_CHECKERS: readonly Checker[] = [
   freshReads,
   wholeBakes,
   upstreamFirst,
+  soakEvidence,
+  untestedKeys,
+  newGroups,
+  returningNodes,
   replacedValues,
   immediateUndos,
   urgentChanges,

@@ -19,10 +19,14 @@ export function replacedValues(evidence: Evidence): Violation[] {
   return asViolations(17, [...findings, ...history.writes.flatMap(write => blockedBySoak(history, write))])
 }
 
-/** Returns the first write that changed one of these keys while a write was unfinished. */
+/** Returns the first write that changed one of these keys in the same path while a write was unfinished. */
 export function replacerOf({ writes }: ChangeHistory, earlier: Write, own = earlier.keys): Write | undefined {
   return writes.find(
-    ({ seq, keys }) => seq > earlier.seq && seq <= earlier.endSeq && keys.some(key => own.includes(key)),
+    ({ seq, path, keys }) =>
+      seq > earlier.seq &&
+      seq <= earlier.endSeq &&
+      path === earlier.path &&
+      keys.some(key => own.includes(key)),
   )
 }
 

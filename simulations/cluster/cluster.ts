@@ -13,7 +13,14 @@ import { SimulatedReceiver } from './simulated-receiver.ts'
 import { SimulatedAgent } from './simulated-agent.ts'
 import { type Behaviour, type Reaction, SimulatedProcess, type Sighting } from './simulated-process.ts'
 import { STALE_MACHINE, StaleCentral } from './stale-central.ts'
-import { type NodePlan, type Topology, tokenRequestOf, markerKeyOf, manifestDocument } from './topology.ts'
+import {
+  type NodePlan,
+  type Topology,
+  tokenRequestOf,
+  groupDocument,
+  markerKeyOf,
+  manifestDocument,
+} from './topology.ts'
 
 /** Time for which a process must run with its initial values before they count as applied. */
 const SETTLE_MS = 200
@@ -232,9 +239,7 @@ export class Cluster {
       ...[...sets].map(path =>
         manifestDocument('ConfigSet', { path }, { entries: { [markerKeyOf(path)]: 0 } }),
       ),
-      ...this.topology.groups.map(({ name, sets: paths, overrides, after }) =>
-        manifestDocument('Group', { name }, { sets: paths, overrides, policy: `p-${name}`, after }),
-      ),
+      ...this.topology.groups.filter(({ isDeclaredLater }) => isDeclaredLater !== true).map(groupDocument),
     ]
     return documents.join('')
   }

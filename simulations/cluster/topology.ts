@@ -10,6 +10,9 @@ export interface GroupPlan {
   /** Ordered paths of the group's ConfigSets. Groups may share them. */
   readonly sets: readonly string[]
   readonly after?: After
+  readonly absentAfter?: string
+  /** The cluster starts without the group. A `declare-group` operation creates it. */
+  readonly isDeclaredLater?: true
   readonly overrides?: readonly Override[]
   readonly policy: {
     readonly uses: 'strong' | 'eventual' | 'gradual' | 'canary' | 'constrained'
@@ -66,6 +69,11 @@ export function markerKeyOf(path: string): string {
 export function variantOfNode({ nodes }: Topology, node: string): string {
   const { labels } = nodes.find(({ name }) => name === node) ?? {}
   return labels === undefined ? '' : ` for ${labelsText({ labels })}`
+}
+
+/** Returns a group's manifest. Its policy is declared separately, as `p-NAME`. */
+export function groupDocument({ name, sets, overrides, after, absentAfter }: GroupPlan): string {
+  return manifestDocument('Group', { name }, { sets, overrides, policy: `p-${name}`, after, absentAfter })
 }
 
 /** Returns one document of a manifest file. */

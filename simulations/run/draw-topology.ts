@@ -11,6 +11,8 @@ const WAVES_ONE_IN = 3
 const ORDERED_ONE_IN = 3
 /** In a run with corrections, one in this many groups is not part of the pipeline. */
 const UNSTAGED_ONE_IN = 6
+/** Extends half of a pipeline's soaks, so that central notices an outage before they end. */
+const LONG_SOAK_S = 8
 /** A path that several groups may share. */
 const SHARED = '/shared'
 
@@ -37,7 +39,8 @@ function drawOrder(random: SeededRandom, index: number): Pick<GroupPlan, 'after'
 /** Makes most groups a stage of a pipeline, in which a change of the shared path soaks long enough to be corrected. */
 function drawStage(random: SeededRandom, name: string, index: number): Partial<GroupPlan> {
   if (random.integer(UNSTAGED_ONE_IN) === 0) return {}
-  const after = { groups: GROUP_NAMES.slice(index - 1, index), soak: `${2 + random.integer(8)}s` }
+  const soakS = 2 + random.integer(8) + random.pick([0, LONG_SOAK_S])
+  const after = { groups: GROUP_NAMES.slice(index - 1, index), soak: `${soakS}s` }
   return { sets: [SHARED, `/${name}`], ...(index > 0 && { after }) }
 }
 

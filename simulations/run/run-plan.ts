@@ -7,6 +7,7 @@ import { drawContentions } from '../workload/contention.ts'
 import { drawCorrections } from '../workload/corrections.ts'
 import type { AdminOperation } from '../workload/admin-operation.ts'
 import { drawOperations } from '../workload/draw-operations.ts'
+import { drawOutages } from '../workload/soak-operations.ts'
 import { drawTopology } from './draw-topology.ts'
 import type { SimulationOptions } from './simulation-options.ts'
 
@@ -60,6 +61,7 @@ export function drawPlan(options: SimulationOptions): RunPlan {
       ...contentions,
       ...bulk,
       ...corrections,
+      ...drawOutages(random.fork('outages'), topology, corrections),
     ]
       .filter(isIn)
       .toSorted((a, b) => a.atMs - b.atMs),

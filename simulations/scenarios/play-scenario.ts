@@ -36,10 +36,12 @@ export function formatScenario(
   result: Pick<SimulationResult, 'traceLines' | 'stormAtMs'>,
 ): string {
   const { name, shows, about, topology } = scenario
-  const groups = topology.groups.map(
-    ({ name: group, sets, policy }) =>
-      `Group ${group} has ${sets.join(' and ')} and uses the policy \`${policy.uses}\`.`,
-  )
+  const groups = topology.groups
+    .filter(({ isDeclaredLater }) => isDeclaredLater !== true)
+    .map(
+      ({ name: group, sets, policy }) =>
+        `Group ${group} has ${sets.join(' and ')} and uses the policy \`${policy.uses}\`.`,
+    )
   const nodes = topology.nodes.map(({ name: node }) => node).join(' ')
   return [
     `# ${name}`,

@@ -1,6 +1,7 @@
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Caller } from '../../runtime/core/contract/caller.ts'
+import type { JobView } from '../../runtime/core/contract/views.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import { type AdminRequest, requestOf } from './request-of.ts'
 import { growLarge } from './bulk.ts'
@@ -17,6 +18,7 @@ import {
   rejoin,
   type Repetition,
 } from './edge-operations.ts'
+import { causeOutage, declareGroup, traceJob } from './soak-operations.ts'
 import { type KeyOperation, RegisterRaces } from './register-race.ts'
 
 /** Delay between attempts of a request, and the maximum number of attempts. */
@@ -26,7 +28,7 @@ const TRIES_MAX = 100
 /** A response within this time gets no trace line. */
 const SOON_MS = 1_000
 
-type Outcome = Pick<OperationResult, 'job' | 'index' | 'refusal'>
+type Outcome = Pick<OperationResult, 'job' | 'index' | 'refusal' | 'warnings'>
 
 /** The result of one operation, as its admin sees it. */
 export interface OperationResult {
@@ -35,6 +37,8 @@ export interface OperationResult {
   readonly job?: string
   /** `TIMELINE-SEQ` of the record that accepted the operation. */
   readonly index?: string
+  /** The warnings in the response. */
+  readonly warnings?: readonly string[]
   /** The error code. With `KONOR_CLI_UNREACHABLE`, the outcome is unknown. */
   readonly refusal?: string
 }
@@ -99,10 +103,12 @@ export class Admins {
   }
 
   /** Traces a rejected or slow response. The journal's lines already cover jobs that were accepted promptly. */
-  #traceResponse(who: string, { id }: AdminOperation, askedAtMs: number, { job, refusal }: Outcome): void {
+  #traceResponse(who: string, { id, kind }: AdminOperation, askedAtMs: number, outcome: Outcome): void {
     const { world } = this.#cluster
+    const { job, refusal, warnings = [] } = outcome
+    for (const warning of warnings) world.record(who, `${id} got a warning: ${warning}`)
     if (refusal !== undefined) world.record(who, `${id} was rejected: ${refusal}`)
-    else if (world.nowMs - askedAtMs > SOON_MS)
+    else if (kind !== 'outage' && world.nowMs - askedAtMs > SOON_MS)
       world.record(who, `${id} was accepted${job === undefined ? '' : `: job ${job}`}`)
     else world.trace.note(world.nowMs, `${id} ${job ?? ''}`, who)
   }
@@ -110,7 +116,7 @@ export class Admins {
   async #outcome(operation: AdminOperation): Promise<Outcome> {
     try {
       const answer = await this.#perform(operation)
-      return isJob(answer) ? { job: answer.id, index: answer.index } : {}
+      return isJob(answer) ? { job: answer.id, index: answer.index, warnings: answer.warnings ?? [] } : {}
     } catch (error) {
       return { refusal: isKonorError(error) ? error.code : `an unexpected exception: ${String(error)}` }
     }
@@ -129,6 +135,12 @@ export class Admins {
         return this.#revoke(operation)
       case 'undo-job':
         return this.#undo(operation)
+      case 'outage':
+        return causeOutage(this.#context, operation)
+      case 'declare-group':
+        return declareGroup(this.#context, operation)
+      case 'get-job':
+        return traceJob(this.#context, operation, this.#jobOf(operation.of))
       case 'race':
         return this.#races.race(operation)
       case 'twice':
@@ -223,8 +235,12 @@ export class Admins {
   }
 
   #undo(operation: OperationOf<'undo-job'>): Promise<unknown> {
-    const { job = 'none' } = this.answers.find(one => one.operation.id === operation.of) ?? {}
+    const job = this.#jobOf(operation.of)
     return this.#request(operation, (control, caller) => control.undoJob(job, caller))
+  }
+
+  #jobOf(operationId: string): string {
+    return this.answers.find(({ operation }) => operation.id === operationId)?.job ?? 'none'
   }
 
   async #revoke(operation: OperationOf<'revoke-token'>): Promise<void> {
@@ -233,8 +249,6 @@ export class Admins {
   }
 }
 
-function isJob(
-  answer: unknown,
-): answer is { readonly id: string; readonly plan: object; readonly index: string } {
+function isJob(answer: unknown): answer is JobView {
   return typeof answer === 'object' && answer !== null && 'id' in answer && 'plan' in answer
 }

@@ -40,7 +40,18 @@ const SENTENCES: { readonly [Kind in OperationKind]?: Sentence<Kind> } = {
     `${urgent === true ? 'urgently ' : ''}sets ${keys.join(' and ')} in ${path} to "${id}"`,
   'undo-job': ({ of }) => `undoes the job of ${of}`,
   'undo-config': ({ path }) => `restores the previous version of ${path}`,
+  outage: ({ group, how, forMs, duringSoakOf }) =>
+    OUTAGE_PHRASES[how](group, `${Number((forMs / 1_000).toFixed(1))} s`) +
+    (duringSoakOf === undefined ? '' : `, once ${duringSoakOf} waits for a soak`),
+  'declare-group': ({ group }) => `creates the group ${group}`,
+  'skip-wait': ({ group }) => `skips the wait of ${group}`,
+  'get-job': ({ of }) => `reads the job of ${of}`,
   'retry-job': () => 'retries a job',
+}
+
+const OUTAGE_PHRASES = {
+  stop: (group: string, time: string) => `stops the processes of ${group} for ${time}`,
+  crash: (group: string) => `kills the processes of ${group} twice`,
 }
 
 /** Trace phrases for each process behaviour. */

@@ -26,6 +26,9 @@ type SingleRequestOperation = Exclude<
       | 'old-write'
       | 'alarm'
       | 'undo-job'
+      | 'outage'
+      | 'declare-group'
+      | 'get-job'
   }
 >
 
@@ -66,6 +69,8 @@ export function requestOf(operation: SingleRequestOperation): AdminRequest {
           caller,
         )
       }
+    case 'skip-wait':
+      return (control, caller) => control.skipWait(operation.group, caller, false)
     case 'drain':
       return (control, caller) => control.drainNode(operation.node, caller)
     case 'remove-node':

@@ -1,0 +1,74 @@
+import { durationMs } from '../../actors/vocabulary/duration.ts'
+import type { GroupPlan } from '../cluster/topology.ts'
+import { type AcceptedJob, ChangeHistory, type JournalEvent } from './change-history.ts'
+import { declaredJobs } from './declared-jobs.ts'
+import type { Evidence } from './evidence.ts'
+import { type ProcessRun, processRuns } from './process-runs.ts'
+
+/** Machine clocks drift, so central may measure a soak as slightly longer or shorter than it was. */
+export const CLOCK_TOLERANCE = 0.9
+/** Without faults, central learns within this time that a process is down. Its agent first waits for a reconnect. */
+export const NOTICE_MS = 3_500
+
+/** A job's passage into a group that comes after other groups. */
+export interface Passage {
+  readonly job: AcceptedJob
+  readonly group: GroupPlan
+  readonly soakMs: number
+  /** The start of the job's first rollout in the group. */
+  readonly start: JournalEvent
+  /** The job's commit in each directly upstream group that it changed. */
+  readonly commits: readonly JournalEvent[]
+  /** True if a user may have skipped the wait. */
+  readonly isSkipped: boolean
+}
+
+/** Adds what processes ran, and how jobs passed from group to group, to the history of changes. */
+export class SoakHistory extends ChangeHistory {
+  readonly runs: readonly ProcessRun[]
+  /** Omits undos, urgent changes, rollbacks and a group's first revision. */
+  readonly passages: readonly Passage[]
+
+  constructor(evidence: Evidence) {
+    // The crash of a process delays no message, so it excuses nothing.
+    const spans = evidence.spans.filter(
+      ({ fault }) => fault.kind !== 'crash' || !/\/(?!agent$)/.test(fault.program),
+    )
+    super({ ...evidence, spans })
+    this.runs = processRuns(evidence)
+    const exempt = new Set(declaredJobs(evidence.records).flatMap(job => (job.skipsWait ? [job.id] : [])))
+    this.passages = this.jobs
+      .filter(({ id }) => !this.immediate.has(id) && !exempt.has(id))
+      .flatMap(job => evidence.topology.groups.flatMap(group => this.#passage(job, group)))
+  }
+
+  runsIn(group: string): ProcessRun[] {
+    return this.runs.filter(({ snapshot }) => snapshot.group === group)
+  }
+
+  /** Returns whether central knew of a process in the group when it accepted the job. */
+  hadProcess(group: string, { atMs }: AcceptedJob): boolean {
+    const sinceMs = atMs - NOTICE_MS
+    return this.runsIn(group).some(
+      ({ node, fromMs, toMs }) =>
+        fromMs <= sinceMs && toMs >= sinceMs && this.isConnected(node, group, sinceMs, atMs),
+    )
+  }
+
+  #passage(job: AcceptedJob, group: GroupPlan): Passage[] {
+    const { name, after } = group
+    const start = this.eventsOf(job, 'rollout.started').find(one => one.group === name)
+    if (after === undefined || start === undefined || start.data['policy'] === '') return []
+    const created = this.ofType('group.deleted').findLast(one => one.group === name && one.seq < start.seq)
+    if ((this.commitBefore(name, start.seq)?.seq ?? 0) <= (created?.seq ?? 0)) return []
+    const commits = after.groups.flatMap(
+      upstream =>
+        this.eventsOf(job, 'group.committed').find(one => one.group === upstream && one.seq <= start.seq) ??
+        [],
+    )
+    const isSkipped = this.evidence.answers.some(
+      ({ operation, job: id }) => operation.kind === 'skip-wait' && operation.group === name && id === job.id,
+    )
+    return [{ job, group, soakMs: durationMs(after.soak ?? '0s'), start, commits, isSkipped }]
+  }
+}

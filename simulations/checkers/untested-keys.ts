@@ -1,0 +1,55 @@
+import { nameOf, timeOf, type Write } from './change-history.ts'
+import { asViolations, type Evidence, type Violation } from './evidence.ts'
+import { type Passage, SoakHistory } from './soak-history.ts'
+
+/**
+ * Guarantee 16: if a value reaches a group although no upstream process saw it, the write's response and the job named
+ * its key. With `untested: pause`, a user also skipped the wait. A key that an upstream process ran is not named.
+ */
+export function untestedKeys(evidence: Evidence): Violation[] {
+  const history = new SoakHistory(evidence)
+  const problems = history.passages.flatMap(passage => {
+    const write = history.writes.find(({ id }) => id === passage.job.id)
+    if (write === undefined) return []
+    return write.keys
+      .filter(key => history.has(passage.start, write, key))
+      .flatMap(key => problemsOf(history, passage, write, key))
+  })
+  return asViolations(16, problems)
+}
+
+function problemsOf(history: SoakHistory, passage: Passage, write: Write, key: string): string[] {
+  const { group, start, commits, isSkipped } = passage
+  const { topology, jobs, answers } = history.evidence
+  const outcome = jobs.find(({ id }) => id === write.id)?.groups.find(one => one.group === group.name)
+  const isListed = outcome?.untested?.includes(key) === true
+  const what = `${key} of ${nameOf(write)}`
+  const tester = commits.find(one => history.has(one, write, key) && history.hadProcess(one.group, write))
+  if (tester !== undefined)
+    return isListed ? [`${what} is listed as untested in ${group.name}, but ${tester.group} ran it`] : []
+  const upstream = topology.groups.filter(
+    ({ name, sets }) => group.after?.groups.includes(name) === true && sets.includes(write.path),
+  )
+  const runs = upstream.flatMap(({ name }) => history.runsIn(name))
+  const wasSeen = runs.some(({ snapshot }) => snapshot.values[key] === write.value)
+  // Processes that existed may have been removed later, or a user may have stopped waiting for them.
+  const couldRun = runs.length > 0 && !upstream.every(({ name }) => isHiddenIn(history, name, write, key))
+  if (upstream.length === 0 || wasSeen || couldRun) return []
+  const { warnings = [] } = answers.find(({ job }) => job === write.id) ?? {}
+  const mustPause = group.after?.untested === 'pause' && !isSkipped
+  const reached = `${what} reached ${group.name} ${timeOf(start.atMs)} and no upstream process had seen it`
+  return [
+    ...(isListed ? [] : [`${reached}, but the job does not list it as untested`]),
+    ...(warnings.some(text => text.includes(key)) ? [] : [`${reached}, but the write did not warn`]),
+    ...(mustPause ? [`${reached}, but no user skipped the wait`] : []),
+  ]
+}
+
+/** Returns whether an earlier write set the key in a later layer of the group. */
+function isHiddenIn(history: SoakHistory, group: string, write: Write, key: string): boolean {
+  const { sets = [] } = history.evidence.topology.groups.find(({ name }) => name === group) ?? {}
+  const later = sets.slice(sets.indexOf(write.path) + 1)
+  return history.writes.some(
+    one => one.endSeq < write.seq && later.includes(one.path) && one.keys.includes(key),
+  )
+}
