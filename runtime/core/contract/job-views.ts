@@ -54,7 +54,6 @@ const groupOutcome = object(
       description: 'changed keys that no process of an upstream group could run',
     },
     reason: text(),
-    untested: { ...array(text()), description: 'the changed keys that no upstream process can run' },
   },
 )
 export interface GroupOutcome extends Infer<typeof groupOutcome> {}

@@ -213,6 +213,7 @@ test('a promotion warns about a value that no process ran for the soak time of t
 test('a promotion warns about a value that a later layer hides, only in groups that the caller may read', async t => {
   const { root, shop } = await environments(t)
   const applied = await root.apply(
+    'Namespace /other { approvals: 0, roles: { viewer: [others] } }',
     'ConfigSet /other/last { entries: { limit: 7 } }',
     `Group mixed { sets: [${PROD}, /other/last], policy: eventual }`,
   )

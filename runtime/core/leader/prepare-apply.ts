@@ -328,7 +328,7 @@ export function jobOf(
     ...moved,
     groups,
     planDigest: moved.immediate === undefined ? (options.planDigest ?? null) : null,
-    onFailure: options.onFailure ?? 'keep',
+    onFailure: moved.onFailure ?? options.onFailure ?? 'keep',
     locks: groups.filter(group => !unlocked.has(group)).map(lockOf),
     plan: compiled === undefined ? null : packPlan(compiled.plan),
     restore: null,
