@@ -83,6 +83,8 @@ export class RolloutWatch {
         this.#paused.add(`${group} ${groupNamed(view, group)?.candidate?.revision}`)
         this.#end('paused', data['reason'], laggards(view, group, undefined), nowMs)
       }
+      if (type === 'rollout.stalled' && data['job'] === this.#job)
+        this.#end('paused', `${text(group)} waits, because no upstream process runs the change`, null, nowMs)
       if (type === 'group.committed') this.#paused.delete(key)
       if (type === 'job.ended' && data['job'] === this.#job) this.#ended(data, nowMs)
     }

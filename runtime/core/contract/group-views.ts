@@ -116,7 +116,10 @@ export interface RolledBackView extends Infer<typeof rolledBack> {}
 
 export const waitSchema = object(
   { job: text(), reason: text('a sentence that describes what the change is waiting for') },
-  { until: { ...time, description: 'when the soak ends, omitted until it starts' } },
+  {
+    until: { ...time, description: 'when the soak ends, omitted while it does not run' },
+    needsPerson: flag('true if the wait is paused, because no upstream process runs the change'),
+  },
 )
 /** A change that waits for the groups in `spec.after`. */
 export interface WaitView extends Infer<typeof waitSchema> {}

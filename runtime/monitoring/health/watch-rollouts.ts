@@ -2,6 +2,7 @@ import type { AlertContent } from '../../../actors/alert/statechart.ts'
 import { groupAddress, policyRunAddress, rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
 import { stopCommand } from '../../core/contract/stop-command.ts'
 import { awaitsUser } from '../../core/leader/awaits-user.ts'
+import { isWaitPaused, missingEvidence, pausedWaitText } from '../../core/leader/stalled-waits.ts'
 import { type ActorRecord, contextOf, isDone, isIn } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { clipText } from '../../network/links/clip-text.ts'
@@ -21,11 +22,29 @@ export const USER_ROLLBACK_REASON = /^(rolled-back$|(superseded|interrupted) by 
  */
 export function watchRollouts(view: StateView, open: readonly AlertContent[]): readonly Anomaly[] {
   const groups = view.list('group').filter(record => !isDone(record))
-  return groups.flatMap(record => [
+  const ofGroups = groups.flatMap(record => [
     ...failedRollout(view, record, open),
     ...waitingRollout(view, record),
     ...degradedGroup(view, record),
   ])
+  return [...ofGroups, ...pausedWaits(view)]
+}
+
+/** Returns one alert per group. */
+function pausedWaits(view: StateView): Anomaly[] {
+  const byGroup = new Map(
+    view
+      .list('wait')
+      .filter(isWaitPaused)
+      .map(record => [contextOf(record).group, record]),
+  )
+  return [...byGroup].map(([group, record]) => ({
+    kind: 'waiting-rollout',
+    subject: groupAddress(group),
+    severity: 'warning',
+    summary: `a change to ${group} is ${pausedWaitText(record)}`,
+    evidence: { group, job: contextOf(record).job, reasons: [bounded(missingEvidence(record))] },
+  }))
 }
 
 function failedRollout(

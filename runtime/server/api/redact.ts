@@ -123,7 +123,8 @@ function redactOutcome(reader: Reader, job: Pick<JobView, 'reason' | 'groups'>, 
   return { groups, reason: readsJob && job.groups.every(isOpen) ? job.reason : WITHHELD }
 }
 
-function withoutKeys({ untested: _, ...outcome }: JobView['groups'][number]): JobView['groups'][number] {
+function withoutKeys(group: JobView['groups'][number]): JobView['groups'][number] {
+  const { untested: _untested, ...outcome } = group
   return outcome
 }
 

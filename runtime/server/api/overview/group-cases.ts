@@ -50,6 +50,8 @@ export function groupCase(reads: StateReads, group: GroupView): Case | undefined
       ? one('rollout-waits', { ...about, reason: waits, verbs })
       : one('rollout-refused', { ...about, reason: refusing, waits, verbs })
   }
+  if (group.waiting?.needsPerson === true)
+    return one('rollout-waits', { job: group.waiting.job, reason: `the change is ${group.waiting.reason}` })
   if (state !== 'steady') return undefined
   const held = group.held.filter(({ job }) => job === undefined)
   if (held.length > 0) {

@@ -18,9 +18,10 @@ import { indexText } from './record-index.ts'
 import { frozenJob, waitsFor } from './waits-for.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
 import type { ModuleStep } from '../../../core/leader/module.ts'
-import { holderBefore, isWaitPaused, waitReason, waitRecordOf } from './wait-view.ts'
+import { holderBefore, waitReason, waitRecordOf } from './wait-view.ts'
 import { jobNote } from './job-note.ts'
 import { successorOf } from '../../../core/leader/baseline.ts'
+import { isWaitPaused } from '../../../core/leader/stalled-waits.ts'
 import { undoOf } from '../../../core/leader/prepare-undo.ts'
 
 const STATES: Readonly<Record<string, JobState>> = {
@@ -136,7 +137,19 @@ export function jobStateOf(at: PositionedState, record: ActorRecord<'job'>): Job
 function ownReason(at: PositionedState, record: ActorRecord, job: JobContext): string | undefined {
   if (isIn(record, 'deploying')) return ordersText(at, job)
   if (!isIn(record, 'rolling')) return job.reason ?? undefined
-  return haltText(job, haltedGroups(at.view, job)) ?? waitingText(at.view, job)
+  return haltText(job, haltedGroups(at.view, job)) ?? waitingText(at.view, job) ?? windowText(at.view, job)
+}
+
+/** Describes the first rollout that waits for its window. */
+function windowText(view: StateView, { outcomes }: JobContext): string | undefined {
+  for (const { group, outcome, revision } of outcomes) {
+    const run =
+      outcome === 'pending' && revision !== null ? view.get(policyRunAddress(group, revision)) : undefined
+    const text =
+      run && !isDone(run) && contextOf(run).calendar?.open === false ? waitsFor(view, run, 0) : undefined
+    if (text !== undefined) return `${group}: ${text}`
+  }
+  return undefined
 }
 
 /** Describes the first soak or queue. A group that waits for an upstream rollout needs no explanation. */
@@ -205,12 +218,11 @@ function outcomesOf(view: StateView, job: JobContext, state: JobState): readonly
       const undone = undoneRevision(view, job.id, group, outcome)
       const reason =
         waitReason(view, job.id, group) ?? reported ?? rejectionsOf(view, group, undone ?? revision)
-      const untested = orderIn(job, group)?.untested
       return {
         group,
         revision,
         outcome,
-        ...(untested && { untested }),
+        ...untestedField(job, group),
         ...(undone === undefined || undone === revision ? {} : { undone }),
         ...(reason === undefined ? {} : { reason }),
       }
@@ -219,7 +231,12 @@ function outcomesOf(view: StateView, job: JobContext, state: JobState): readonly
   // The job is not replanned yet or ended before any rollout. Report the groups that it would have rolled out.
   const outcome = state === 'failed' ? 'failed' : state === 'cancelled' ? 'aborted' : 'pending'
   if (job.kind === 'delete-group' || state === 'succeeded') return []
-  return plannedGroups(job).map(group => ({ group, revision: null, outcome }))
+  return plannedGroups(job).map(group => ({ group, revision: null, outcome, ...untestedField(job, group) }))
+}
+
+function untestedField(job: JobContext, group: string): Pick<GroupOutcome, 'untested'> {
+  const untested = orderIn(job, group)?.untested
+  return untested === undefined ? {} : { untested }
 }
 
 /**

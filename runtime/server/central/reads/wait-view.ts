@@ -1,4 +1,4 @@
-import { idleGroups, sliceMs } from '../../../../actors/wait/statechart.ts'
+import { sliceMs } from '../../../../actors/wait/statechart.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { TimeReference } from './rollout-view.ts'
 import type { WaitView } from '../../../core/contract/group-views.ts'
@@ -7,7 +7,7 @@ import { waitOf } from '../../../core/leader/commands/waits.ts'
 import { lockAddress, waitAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
 import { contextAt, contextOf, type ActorRecord, isIn } from '../../../core/kernel/actor-record.ts'
-import { keysText } from '../../../core/leader/committed-values.ts'
+import { isWaitPaused, missingEvidence, pausedWaitText } from '../../../core/leader/stalled-waits.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 
 /** Returns the oldest change that waits for a group's upstream groups, if there is one. */
@@ -18,7 +18,12 @@ export function waitView(view: StateView, group: string, now: TimeReference): Wa
   const wait = contextOf(record)
   const laterSlicesMs = wait.soakMs - wait.soakedMs - sliceMs(wait)
   const until = deadline && isoTime(now.wallMs + deadline.dueMs - now.timeMs + laterSlicesMs)
-  return { job: wait.job, reason: waitText(view, record), ...(until !== undefined && { until }) }
+  return {
+    job: wait.job,
+    reason: waitText(view, record),
+    ...(isWaitPaused(record) && { needsPerson: true as const }),
+    ...(until !== undefined && { until }),
+  }
 }
 
 /** Describes what a job's change to a group waits for. Returns undefined if it does not wait for upstream groups. */
@@ -43,26 +48,9 @@ export function holderBefore(view: StateView, record: ActorRecord<'wait'>): stri
   return holder === job ? undefined : (holder ?? undefined)
 }
 
-/** Whether a wait lacks evidence, and only a repair upstream or `skip-wait` lets it continue. */
-export function isWaitPaused(record: ActorRecord<'wait'>): boolean {
-  return isIn(record, 'untested') || isIn(record, 'stalled', 'paused')
-}
-
-/** Names the evidence that a wait lacks. */
-function missingEvidence(record: ActorRecord<'wait'>): string {
-  const wait = contextOf(record)
-  const { untested = [], hidden = [] } = wait
-  if (isIn(record, 'untested')) return `no upstream process can run ${keysText(untested)}`
-  const idle = idleGroups(wait)
-  return idle.length > 0
-    ? `no process in ${idle.join(', ')} is up, healthy and running it`
-    : `upstream processes no longer run ${keysText(hidden)}`
-}
-
 function waitText(view: StateView, record: ActorRecord<'wait'>): string {
-  const { job, group, upstream, ready } = contextOf(record)
-  if (isWaitPaused(record))
-    return `paused because ${missingEvidence(record)}: to continue, run konor rollout skip-wait ${group}, or to stop, run konor job undo ${job}`
+  const { group, upstream, ready } = contextOf(record)
+  if (isWaitPaused(record)) return pausedWaitText(record)
   if (isIn(record, 'stalled')) return `not soaking because ${missingEvidence(record)}`
   const holder = holderBefore(view, record)
   if (holder !== undefined) return `waiting for job ${holder} to finish in ${group}`

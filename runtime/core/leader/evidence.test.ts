@@ -1,0 +1,88 @@
+import test from 'ava'
+import { watchRollouts } from '../../monitoring/health/watch-rollouts.ts'
+import { groupCase } from '../../server/api/overview/group-cases.ts'
+import { createReads } from '../../server/central/reads/create-reads.ts'
+import { readsOf } from '../../server/central/writes/writes.test.kit.ts'
+import { manifests } from '../governance/central.test.kit.ts'
+import { ADMIN } from './core.test.kit.ts'
+import { MINUTE, Pipeline } from './pipeline.test.kit.ts'
+
+function attention({ core }: Pipeline) {
+  const reads = createReads(readsOf(core))
+  return {
+    alerts: watchRollouts(core.leader.view, []).map(({ summary }) => summary),
+    overview: groupCase(reads, reads.group('prod'))?.view.reason,
+  }
+}
+
+async function report({ core }: Pipeline, state: 'running' | 'gone') {
+  const revision = core.group('staging').lastRevision
+  core.programs.set('staging', [{ process: 'shop', instance: '1', revision, state, sinceMs: 0 }])
+  await core.applied('staging', revision, 'staging')
+  await core.quiet()
+}
+
+test('a soak without a running process names the cause, pauses, alerts and continues after a repair', async t => {
+  const pipeline = await Pipeline.start(t)
+  await report(pipeline, 'running')
+  const job = await pipeline.soaking()
+  await report(pipeline, 'running')
+  await pipeline.wait(20 * MINUTE)
+  await report(pipeline, 'gone')
+  t.regex(pipeline.view(job).reason ?? '', /not soaking because no process in staging is up/)
+  t.deepEqual(attention(pipeline), { alerts: [], overview: undefined })
+
+  await pipeline.wait(40 * MINUTE)
+  t.like(pipeline.view(job), { state: 'paused', needsPerson: true })
+  const { alerts, overview } = attention(pipeline)
+  for (const text of [alerts[0], overview]) t.regex(text ?? '', /no process in staging.*skip-wait prod/)
+
+  await report(pipeline, 'running')
+  t.deepEqual(attention(pipeline), { alerts: [], overview: undefined })
+  await pipeline.wait(9 * MINUTE)
+  t.is((await pipeline.values('prod')).pool, 1)
+  await pipeline.wait(2 * MINUTE)
+  t.is((await pipeline.values('prod')).pool, 2)
+})
+
+test('a key that upstream groups hide is named, and waits for skip-wait with untested: pause', async t => {
+  const pipeline = await Pipeline.start(t)
+  await pipeline.core.apply(
+    manifests(
+      'ConfigSet /dev { entries: { name: dev, pool: 5 } }',
+      'ConfigSet /staging { entries: { name: staging, pool: 5 } }',
+      'Group prod { sets: [/base, /prod], policy: eventual, after: { groups: [staging], untested: pause } }',
+    ),
+  )
+  await pipeline.accept('dev')
+  await report(pipeline, 'running')
+  const { id, warnings } = await pipeline.writes.changeEntries(
+    { path: '/base', set: { pool: 2 }, remove: [] },
+    ADMIN,
+  )
+  t.true(warnings?.includes('untested in prod: no upstream process can run pool'))
+  await pipeline.accept('dev')
+  await report(pipeline, 'running')
+  await pipeline.wait(MINUTE)
+  const { state, groups } = pipeline.view(id)
+  t.is(state, 'paused')
+  t.deepEqual(groups.find(({ group }) => group === 'prod')?.untested, ['pool'])
+  t.is((await pipeline.values('prod')).pool, 1)
+
+  await pipeline.writes.skipWait('prod', ADMIN, false)
+  await pipeline.core.quiet()
+  t.is((await pipeline.values('prod')).pool, 2)
+})
+
+test('a job that waits for a window names it', async t => {
+  const pipeline = await Pipeline.start(t)
+  await pipeline.core.apply(
+    manifests(
+      'Policy never { uses: constrained, with: { freezes: [{ from: 2000-01-01, to: 2100-01-01 }], then: eventual } }',
+      'Group dev { sets: [/base, /dev], policy: never }',
+    ),
+  )
+  const job = await pipeline.set('/dev', { pool: 2 })
+  await pipeline.wait(MINUTE)
+  t.regex(pipeline.view(job).reason ?? '', /^dev: .*2100/)
+})
