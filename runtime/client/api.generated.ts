@@ -538,8 +538,10 @@ export interface Group {
     readonly job: string
     /** a sentence that describes what the change is waiting for */
     readonly reason: string
-    /** when the soak ends, omitted until it starts */
+    /** when the soak ends, omitted while it does not run */
     readonly until?: string
+    /** true if the wait is paused, because no upstream process runs the change */
+    readonly needsPerson?: boolean
   }
   readonly selector?: {
     readonly labels: { readonly [key: string]: string }

@@ -66,7 +66,9 @@ export function declareApply(program: CliCommand): void {
       const held = isQuiet || job.kind === 'deploy' ? [] : await findHeld(session.client(body), job, body)
       if (options.wait !== true) printHeld(session, held)
       await finishWrite(session, client, job, options)
-      if (options.wait === true) await refuseHeld(session, client, held)
+      // An urgent change waits for no other job.
+      const awaited = job.urgent === true ? held.filter(one => one.job === undefined) : held
+      if (options.wait === true) await refuseHeld(session, client, awaited)
     })
   addPruneOptions(subcommand)
 }

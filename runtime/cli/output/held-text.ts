@@ -68,7 +68,11 @@ export async function finishEdit(
   options: { readonly wait?: boolean },
 ): Promise<void> {
   const isQuiet = session.settings.isOn('quiet') && options.wait !== true
-  const groups = job.groups.length > 0 || isQuiet ? [] : await client.list<GroupView>('/api/v1/groups')
+  // An urgent edit waits for no other job.
+  const groups =
+    job.groups.length > 0 || job.urgent === true || isQuiet
+      ? []
+      : await client.list<GroupView>('/api/v1/groups')
   const edited = `/${path.replaceAll(/^\/+|\/+$/g, '')}`
   const queued = groups.flatMap(heldPathsOf).filter(one => one.path === edited && one.job !== undefined)
   if (options.wait === true) await refuseHeld(session, client, queued)

@@ -38,7 +38,7 @@ function sealedPart({ key: path, before, after, resealed }: ValueChange): DiffPa
   if (before === undefined) return { path, op: 'added', after: 'a sealed value' }
   if (after === undefined) return { path, op: 'removed', before: 'a sealed value' }
   const became = typeChangeText(before, after)
-  return note(became === undefined ? 're-sealed' : `changed (${became})`)
+  return note(became === undefined ? 'changed or re-sealed (sealed value)' : `changed (${became})`)
 }
 
 function isSame(before: unknown, after: unknown): boolean {

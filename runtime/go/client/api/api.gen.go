@@ -4364,10 +4364,13 @@ type Group struct {
 	Waiting *struct {
 		Job string `json:"job"`
 
+		// NeedsPerson true if the wait is paused, because no upstream process runs the change
+		NeedsPerson *bool `json:"needsPerson,omitempty"`
+
 		// Reason a sentence that describes what the change is waiting for
 		Reason string `json:"reason"`
 
-		// Until when the soak ends, omitted until it starts
+		// Until when the soak ends, omitted while it does not run
 		Until *time.Time `json:"until,omitempty"`
 	} `json:"waiting,omitempty"`
 

@@ -8,6 +8,7 @@ import { lockAddress, waitAddress } from '../../../../actors/vocabulary/addresse
 import { isoTime } from '../../../lib/ports/iso-time.ts'
 import { contextAt, contextOf, type ActorRecord, isIn } from '../../../core/kernel/actor-record.ts'
 import { isWaitPaused, missingEvidence, pausedWaitText } from '../../../core/leader/stalled-waits.ts'
+import { keysText } from '../../../core/leader/committed-values.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 
 /** Returns the oldest change that waits for a group's upstream groups, if there is one. */
@@ -49,7 +50,7 @@ export function holderBefore(view: StateView, record: ActorRecord<'wait'>): stri
 }
 
 function waitText(view: StateView, record: ActorRecord<'wait'>): string {
-  const { group, upstream, ready } = contextOf(record)
+  const { group, upstream, ready, untested } = contextOf(record)
   if (isWaitPaused(record)) return pausedWaitText(record)
   if (isIn(record, 'stalled')) return `not soaking because ${missingEvidence(record)}`
   const holder = holderBefore(view, record)
@@ -64,6 +65,7 @@ function waitText(view: StateView, record: ActorRecord<'wait'>): string {
   const soaking = direct.length > 0 ? direct : all
   // A soak without nodes proves nothing, so do not let it pass for a test.
   const empty = soaking.filter(name => groupNamed(view, name)?.nodes === 0)
-  const caveat = empty.length === 0 ? '' : ` (no nodes in ${empty.join(', ')})`
+  const keys = untested === undefined ? '' : ` (untested: ${keysText(untested)})`
+  const caveat = empty.length === 0 ? keys : ` (no nodes in ${empty.join(', ')})`
   return `soaking${soak === undefined ? '' : ` for ${soak}`} in ${soaking.join(', ')}${caveat}`
 }
