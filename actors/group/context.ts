@@ -41,6 +41,10 @@ export interface RunTime {
   readonly sinceMs: number | null
   /** The record in which the last period started or ended. */
   readonly changedSeq: number
+  /** The wall time of that record. Readers use it, because journal time stands still between records. */
+  readonly changedAtMs: number
+  /** Set while the nodes run only this later revision, and not the committed one. */
+  readonly candidate?: Revision
 }
 
 /** A revision in any of the cluster's journal timelines. */

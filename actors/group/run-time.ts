@@ -11,6 +11,11 @@ export function ranMs({ runTime }: Pick<GroupContext, 'runTime'>, timeMs: number
   return runTime.totalMs + (runTime.sinceMs === null ? 0 : timeMs - runTime.sinceMs)
 }
 
+/** Returns the group's total run time at a wall time. */
+export function ranMsAtWall({ runTime }: Pick<GroupContext, 'runTime'>, wallMs: number): number {
+  return runTime === undefined ? 0 : ranMs({ runTime }, (runTime.sinceMs ?? 0) + wallMs - runTime.changedAtMs)
+}
+
 export function isRunning({ runTime }: GroupContext): boolean {
   return runTime !== undefined && runTime.sinceMs !== null
 }
@@ -42,8 +47,14 @@ export function withRunTime(
 ): Partial<GroupContext> {
   const running = changes.running ?? context.running ?? {}
   const committed = (changes.committed ?? context.committed)?.revision ?? Infinity
-  const runs = Object.keys(running).some(revision => Number(revision) >= committed)
-  if (runs === isRunning(context)) return changes
-  const runTime = { totalMs: ranMs(context, at.timeMs), sinceMs: runs ? at.timeMs : null, changedSeq: at.seq }
-  return { ...changes, runTime }
+  const [oldest] = Object.keys(running)
+    .map(Number)
+    .filter(one => one >= committed)
+    .sort((a, b) => a - b)
+  const candidate = oldest === committed ? undefined : oldest
+  if ((oldest !== undefined) === isRunning(context) && candidate === context.runTime?.candidate)
+    return changes
+  const sinceMs = oldest === undefined ? null : at.timeMs
+  const runTime = { totalMs: ranMs(context, at.timeMs), sinceMs, changedSeq: at.seq, changedAtMs: at.wallMs }
+  return { ...changes, runTime: candidate === undefined ? runTime : { ...runTime, candidate } }
 }

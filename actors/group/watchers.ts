@@ -50,6 +50,7 @@ function notify(
     pins: committed?.pins ?? {},
     layers: committed && layersDigest(committed),
     isRunning: isRunning(context),
+    ...(context.runTime?.candidate && { candidate: context.runTime.candidate }),
   }
   const event = { type: 'GROUP_STATUS', ...status } as const
   return watchers.map(watcher => send(waitAddress(watcher), event))

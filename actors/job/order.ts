@@ -118,11 +118,11 @@ export const orderUpdates = {
     outcomes: withOutcome(outcomes, replanning(group)),
   }),
   addGroup: ({ groups }: JobContext, { order }: Join): Partial<JobContext> => ({
-    groups: [...groups, order.group].sort(),
+    groups: [...new Set([...groups, order.group])].sort(),
   }),
   addOrder: ({ plan, outcomes }: JobContext, { order }: Join): Partial<JobContext> => ({
-    plan: plan && { ...plan, order: [...(plan.order ?? []), order] },
-    outcomes: [...outcomes, replanning(order.group)],
+    plan: plan && { ...plan, order: [...(plan.order ?? []).filter(one => one.group !== order.group), order] },
+    outcomes: [...outcomes.filter(one => one.group !== order.group), replanning(order.group)],
     sharesGroups: true,
   }),
   countStale: ({ staleCount }: JobContext): Partial<JobContext> => ({ staleCount: staleCount + 1 }),

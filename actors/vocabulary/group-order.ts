@@ -54,4 +54,6 @@ export interface GroupStatus {
   readonly layers: Digest | null
   /** Whether the committed revision runs on some node. */
   readonly isRunning: boolean
+  /** Set if the processes run only this later revision, which may hide a committed value. */
+  readonly candidate?: Revision | undefined
 }

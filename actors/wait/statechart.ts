@@ -227,9 +227,17 @@ export const waitStatechart = defineStatechart<WaitContext>()({
       soakedMs:
         context.soakedMs + Math.min(sliceMs(context), at.timeMs - (context.sliceStartMs ?? at.timeMs)),
     }),
-    recordEvidence: ({ evidence, statuses = [] }, { group, revision, isRunning }: Status) =>
+    recordEvidence: (
+      { evidence, statuses = [] },
+      { group, revision: committed, candidate, isRunning }: Status,
+    ) =>
       evidence?.groups.includes(group) === true
-        ? { statuses: [...statuses.filter(one => one.group !== group), { group, revision, isRunning }] }
+        ? {
+            statuses: [
+              ...statuses.filter(one => one.group !== group),
+              { group, revision: candidate ?? committed, isRunning },
+            ],
+          }
         : {},
     setHidden: (_, { hidden }: On<WaitEvent, 'KEYS_CHECKED'>) => ({ hidden }),
     countCrash(context, event: Crashed) {
@@ -262,7 +270,9 @@ export const waitStatechart = defineStatechart<WaitContext>()({
     // A later revision of an upstream group may hide a key of this change.
     checkKeys: ({ job, group, evidence, statuses = [] }, status: Status) =>
       evidence?.groups.includes(status.group) === true &&
-      !statuses.some(one => one.group === status.group && one.revision === status.revision)
+      !statuses.some(
+        one => one.group === status.group && one.revision === (status.candidate ?? status.revision),
+      )
         ? {
             do: 'effect',
             key: `wait/${group}/${job}#keys.${status.at.seq}`,

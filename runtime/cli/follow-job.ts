@@ -127,7 +127,9 @@ function recoveryHelp({ id, kind, groups, plan, supersededBy, undoneBy, undoes }
     return {
       help: 'To find the nodes that failed, run `konor describe group GROUP`. To try again, run `konor rollout retry GROUP`.',
     }
-  const undo = undoCommand({ kind, job: id })
+  // A retry that started no rollout has nothing to undo.
+  const isEmpty = kind === 'retry' && groups.every(({ revision }) => revision === null)
+  const undo = isEmpty ? undefined : undoCommand({ kind, job: id })
   if (plan.steps.some(({ after, state }) => after !== undefined && state === 'cancelled'))
     return {
       help: `The ConfigSet still has the stopped values. Correct them, or discard them with \`${undo ?? 'konor config undo PATH'}\`. To try again, run \`konor rollout retry GROUP --wait\` for each group, upstream groups first.`,
@@ -238,8 +240,13 @@ export function printJobStatus(io: Session['io'], job: JobView): void {
   printNote(io, job)
   const hint = hintOf(job)
   if (job.needsPerson === true) for (const order of waitingOrders(job)) io.note(order)
-  if (hint === '' && !isFrozen(job) && job.blockedBy === undefined) return
+  if (!isStatusPrinted(job)) return
   io.note(`job ${job.id} is ${job.state}${because(job.reason)}${hint === '' ? '' : `; ${hint}`}`)
+}
+
+/** Whether `printJobStatus` prints the job's reason. */
+export function isStatusPrinted(job: JobView): boolean {
+  return hintOf(job) !== '' || isFrozen(job) || job.blockedBy !== undefined
 }
 
 /** Returns `PATH waits for …` for each pending deployment of a job. */

@@ -1,7 +1,7 @@
 import { visibleText } from '../../lib/ports/printable-text.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { DiffView, JobView } from '../../core/contract/views.ts'
-import { finishWrite, refuseIfSucceeded, printJobStatus, submitJob } from '../follow-job.ts'
+import { finishWrite, refuseIfSucceeded, isStatusPrinted, printJobStatus, submitJob } from '../follow-job.ts'
 import { watchRetry } from '../node-responses.ts'
 import { jobColumns } from '../output/columns.ts'
 import { oneOf } from '../output/print.ts'
@@ -39,7 +39,11 @@ function declareShow(job: CliCommand): void {
       const view = await session.client().get<JobView>(jobRoute(id))
       await session.print(oneOf(view, jobColumns, `job/${id}`))
       if (view.message !== undefined) session.io.note(`message: ${visibleText(view.message)}`)
-      if (view.state === 'failed' && view.reason !== undefined)
+      if (
+        view.reason !== undefined &&
+        !isStatusPrinted(view) &&
+        (view.state === 'failed' || view.finishedAt === undefined)
+      )
         session.io.note(`reason: ${visibleText(view.reason)}`)
       if (view.supersededBy !== undefined) session.io.note(`superseded by job ${view.supersededBy}`)
       if (view.undoes !== undefined) session.io.note(`undoes job ${view.undoes}`)

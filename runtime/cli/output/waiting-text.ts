@@ -45,7 +45,8 @@ export interface AwaitedNodes {
 
 /** Returns the nodes that a group's rollout waits for. */
 export async function awaitedNodes(client: ReadClient, { name, rollout }: GroupView): Promise<AwaitedNodes> {
-  if (rollout === undefined) return { names: '', isRoutine: false }
+  // While its window is closed, a rollout waits for no node.
+  if (rollout === undefined || rollout.phase === 'closed') return { names: '', isRoutine: false }
   const route = `${groupRoute(name)}/nodes`
   const nodes = await client.list<GroupNodeView>(route)
   const open = nodes.filter(

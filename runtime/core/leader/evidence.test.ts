@@ -15,10 +15,10 @@ function attention({ core }: Pipeline) {
   }
 }
 
-async function report({ core }: Pipeline, state: 'running' | 'gone') {
-  const revision = core.group('staging').lastRevision
-  core.programs.set('staging', [{ process: 'shop', instance: '1', revision, state, sinceMs: 0 }])
-  await core.applied('staging', revision, 'staging')
+async function report({ core }: Pipeline, state: 'running' | 'gone', name = 'staging') {
+  const revision = core.group(name).lastRevision
+  core.programs.set(name, [{ process: 'shop', instance: '1', revision, state, sinceMs: 0 }])
+  await core.applied(name, revision, name)
   await core.quiet()
 }
 
@@ -85,4 +85,59 @@ test('a job that waits for a window names it', async t => {
   const job = await pipeline.set('/dev', { pool: 2 })
   await pipeline.wait(MINUTE)
   t.regex(pipeline.view(job).reason ?? '', /^dev: .*2100/)
+})
+
+const LATE = 'Group eu { sets: [/base], policy: eventual, after: { groups: [staging], soak: 30m } }'
+
+test('a soak stalls while a later candidate hides its key', async t => {
+  const pipeline = await Pipeline.start(t)
+  const { core } = pipeline
+  const job = await pipeline.soaking()
+  await core.apply(
+    manifests(
+      'Policy slow { uses: gradual, with: { bake: 1h } }',
+      'Group staging { sets: [/base, /staging], policy: slow, after: { groups: [dev] } }',
+    ),
+  )
+  await pipeline.set('/staging', { pool: 5 })
+  await core.staged('staging', core.group('staging').lastRevision, 'staging')
+  await report(pipeline, 'running')
+  await pipeline.wait(31 * MINUTE)
+  t.is((await pipeline.values('prod')).pool, 1)
+  t.regex(pipeline.view(job).reason ?? '', /no longer run pool/)
+})
+
+test('a soak depends on an indirect group if only that group runs a key', async t => {
+  const pipeline = await Pipeline.start(t)
+  await pipeline.set('/staging', { pool: 5 })
+  await pipeline.accept('staging')
+  const job = await pipeline.soaking()
+  await report(pipeline, 'gone', 'dev')
+  await pipeline.wait(31 * MINUTE)
+  t.is((await pipeline.values('prod')).pool, 1)
+  t.regex(pipeline.view(job).reason ?? '', /no process in dev/)
+})
+
+test('a group that is recreated during a soak receives the change', async t => {
+  const pipeline = await Pipeline.start(t)
+  await pipeline.soaking()
+  await pipeline.core.apply(manifests(LATE))
+  await pipeline.core.quiet()
+  await pipeline.core.deleteGroup('eu')
+  await pipeline.core.apply(manifests(LATE))
+  await pipeline.finish()
+  t.is((await pipeline.values('eu')).pool, 2)
+})
+
+test('a promotion warns until the value has run for the soak time of the target', async t => {
+  const pipeline = await Pipeline.start(t)
+  const warnings = async () =>
+    (await pipeline.writes.previewPromotion({ from: '/staging', to: '/prod', keys: ['feature'] }, ADMIN))
+      .warnings
+  await pipeline.set('/staging', { feature: 'on' })
+  await report(pipeline, 'running')
+  await pipeline.wait(29 * MINUTE)
+  t.regex((await warnings())?.[0] ?? '', /feature from \/staging ran for 30m/)
+  await pipeline.wait(2 * MINUTE)
+  t.is(await warnings(), undefined)
 })

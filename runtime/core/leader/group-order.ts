@@ -14,6 +14,7 @@ import type { Compiled } from '../planner/planning.ts'
 import type { GroupOrder } from '../../../actors/vocabulary/group-order.ts'
 import { isSameAfter } from './commands/group-changes.ts'
 import { contextOf } from '../kernel/actor-record.ts'
+import { changeOfJob, pathsOfJob } from './job-scope.ts'
 import type { Preparation } from './preparation.ts'
 
 /** Looks up groups as they will be declared after these documents are applied. */
@@ -65,14 +66,20 @@ export function joinedOrder(
   group: string,
   job: JobContext,
 ): GroupOrder {
-  const after = declared.find(({ name }) => name === group)?.after
+  const { after, sets = [] } = declared.find(({ name }) => name === group) ?? {}
   const upstream = upstreamAfter(preparation.view, declared, group)
     .filter(name => job.groups.includes(name))
     .map(name => ({ group: name, needs: [] }))
   const order = { group, upstream, soakMs: durationMs(after?.soak ?? '0s') }
   const planner = new EvidencePlanner(preparation, { explanations: [], groupPlans: job.plan?.groups ?? [] })
   // The job's own order knows which of its keys are untested.
-  const untested = job.plan?.order?.find(one => one.untested !== undefined)?.untested
+  const changes = pathsOfJob(job)
+    .filter(path => sets.includes(path))
+    .map(path => changeOfJob(preparation, job, path))
+  const keys = [...new Set(job.plan?.order?.flatMap(one => one.untested ?? []))].filter(key =>
+    changes.some(change => change.keys?.has(key)),
+  )
+  const untested = keys.length === 0 ? undefined : keys.sort()
   return {
     ...planner.complete(order, after),
     ...(untested && { untested }),

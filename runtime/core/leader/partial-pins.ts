@@ -8,7 +8,7 @@
  *
  * Production gets a partial pin: its own entries with the keys of job 3. When job 2 arrives, it reaches the head.
  */
-import type { JobContext } from '../../../actors/job/context.ts'
+import { type JobContext, outcomeIn } from '../../../actors/job/context.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import type { Pin } from '../../../actors/vocabulary/revision.ts'
 import type { Blob } from '../../journal/journal.ts'
@@ -101,7 +101,8 @@ export class PartialPins {
       .sort((a, b) => a.version - b.version)
     if (oldest === undefined) return head
     for (const job of passing)
-      if (!job.groups.includes(group)) this.joins.set(`${job.id} ${group}`, { job, group })
+      if (!job.groups.includes(group) || outcomeIn(job.outcomes, group)?.reason === 'group-deleted')
+        this.joins.set(`${job.id} ${group}`, { job, group })
     return this.#choose(path, oldest, head, passing, [])
   }
 

@@ -115,8 +115,10 @@ export class EvidencePlanner {
     if (this.#plans.get(order.group)?.base === null) return order
     const upstream = order.upstream.map(({ group }) => group)
     const direct = upstream.filter(group => after?.groups.includes(group))
-    const groups = (direct.length > 0 ? direct : upstream).filter(group => this.#hostsOf(group).length > 0)
     const untested = this.#untested(order.group, upstream)
+    // If only an indirect group tests some key, the soak depends on that group too.
+    const isDirectEnough = direct.length > 0 && this.#untested(order.group, direct).length <= untested.length
+    const groups = (isDirectEnough ? direct : upstream).filter(group => this.#hostsOf(group).length > 0)
     return {
       ...order,
       ...(groups.length > 0 && order.soakMs > 0 && { evidence: this.#evidence(groups, order.soakMs) }),
@@ -193,7 +195,8 @@ function hiddenKeys(preparation: Preparation, id: string, group: string): readon
   if (job === undefined || !running) return []
   const order = orderIn(job, group)
   const hidden = (order?.evidence?.groups ?? []).flatMap(name => {
-    const now = groupNamed(view, name)?.committed
+    const { committed, candidate, runTime } = groupNamed(view, name) ?? {}
+    const now = candidate && candidate.revision === runTime?.candidate ? candidate : committed
     const planned = job.plan?.groups.find(one => one.group === name)
     if (!now || planned === undefined) return []
     const hosts = hostsOf(view, name)

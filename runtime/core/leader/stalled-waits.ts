@@ -2,6 +2,8 @@
 
 import { idleGroups } from '../../../actors/wait/statechart.ts'
 import { type ActorRecord, contextOf, isIn } from '../kernel/actor-record.ts'
+import type { StateView } from '../kernel/kernel-state.ts'
+import { waitOf } from './commands/waits.ts'
 import { keysText } from './committed-values.ts'
 
 /** Whether a wait lacks evidence, and only a repair upstream or `skip-wait` lets it continue. */
@@ -20,7 +22,17 @@ export function missingEvidence(record: ActorRecord<'wait'>): string {
     : `upstream processes no longer run ${keysText(hidden)}`
 }
 
-export function pausedWaitText(record: ActorRecord<'wait'>): string {
-  const { group, job } = contextOf(record)
-  return `paused because ${missingEvidence(record)}: to continue, run konor rollout skip-wait ${group}, or to stop, run konor job undo ${job}`
+export function pausedWaitText(view: StateView, record: ActorRecord<'wait'>): string {
+  const wait = contextOf(record)
+  const { group, job } = wait
+  const [idle] = idleGroups(wait)
+  const repair =
+    idle === undefined ? '' : `. It continues when one does (for the cause, run konor describe group ${idle})`
+  const first = waitOf(view, group)?.job ?? job
+  // `skip-wait` starts the oldest change, so it is wrong advice for any other.
+  const skip =
+    first === job
+      ? `To skip the wait, run konor rollout skip-wait ${group}`
+      : `You can skip the wait after job ${first} has started in ${group}`
+  return `paused because ${missingEvidence(record)}${repair}. ${skip}. To stop the change, run konor job undo ${job}`
 }

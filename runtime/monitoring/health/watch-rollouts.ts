@@ -42,7 +42,7 @@ function pausedWaits(view: StateView): Anomaly[] {
     kind: 'waiting-rollout',
     subject: groupAddress(group),
     severity: 'warning',
-    summary: `a change to ${group} is ${pausedWaitText(record)}`,
+    summary: `a change to ${group} is ${pausedWaitText(view, record)}`,
     evidence: { group, job: contextOf(record).job, reasons: [bounded(missingEvidence(record))] },
   }))
 }

@@ -51,7 +51,7 @@ export function holderBefore(view: StateView, record: ActorRecord<'wait'>): stri
 
 function waitText(view: StateView, record: ActorRecord<'wait'>): string {
   const { group, upstream, ready, untested } = contextOf(record)
-  if (isWaitPaused(record)) return pausedWaitText(record)
+  if (isWaitPaused(record)) return pausedWaitText(view, record)
   if (isIn(record, 'stalled')) return `not soaking because ${missingEvidence(record)}`
   const holder = holderBefore(view, record)
   if (holder !== undefined) return `waiting for job ${holder} to finish in ${group}`

@@ -23,7 +23,7 @@ import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.t
 import { layerEntries } from '../../../core/planner/resolve-bundle.ts'
 import { bundleFor, variantName, trustedLabels } from '../../../../actors/vocabulary/layering.ts'
 import type { GroupRevision } from '../../../../actors/group/context.ts'
-import { ranMs } from '../../../../actors/group/run-time.ts'
+import { ranMsAtWall } from '../../../../actors/group/run-time.ts'
 import { soakWarnings } from './promotion-warnings.ts'
 
 /** Maximum groups that the evidence names. */
@@ -126,10 +126,9 @@ async function runsIn(
         nodes: counted.reduce((sum, one) => sum + one.nodes, 0),
       }
       // A revision from before fold version 16 has no run time, so the time since its commit counts.
-      const ms =
-        first.ranBeforeMs === undefined
-          ? lookup.nowMs - first.atMs
-          : ranMs(group, lookup.nowMs) - first.ranBeforeMs
+      const measuredMs =
+        first.ranBeforeMs === undefined ? Infinity : ranMsAtWall(group, lookup.nowMs) - first.ranBeforeMs
+      const ms = Math.min(measuredMs, lookup.nowMs - first.atMs)
       runs.set(key, { view, ranMs: Math.min(ms, before?.ranMs ?? Infinity) })
     }
   }
