@@ -5,7 +5,7 @@ import { KonorError } from './errors/konor-error.ts'
  * change that could fold the same records to different bytes. Each record stores its fold version and always replays
  * under it. The tests replay a golden journal for every version.
  */
-export const FOLD_VERSION = 16
+export const FOLD_VERSION = 17
 
 /**
  * Maps each behaviour change to the first fold version that has it. Code that preserves old behaviour compares against
@@ -144,6 +144,8 @@ export const SINCE = {
   rollbackNeedsEvidence: 16,
   /** Groups measure how long their values run, and roll a change out again if it committed while nodes were silent. */
   groupsMeasureRuns: 16,
+
+  // Version 17.
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */
