@@ -215,6 +215,15 @@ export const CANARIES: readonly Canary[] = [
     after: 'goal.revision !== active.revision)',
     noticedBy: 'agent/groups/group-core',
   },
+  {
+    name: 'a write through is not synchronous',
+    harm: 'after a power loss, an agent on Linux forgets a state that it reported',
+    promise: 4,
+    file: 'runtime/lib/ports/node/node-disk',
+    before: ' | constants.O_DSYNC',
+    after: '',
+    noticedBy: 'runtime/lib/ports/node/node-disk',
+  },
   // socket
   {
     name: 'a timeout counts as an acknowledgement',

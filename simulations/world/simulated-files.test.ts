@@ -67,6 +67,37 @@ test('an interrupted atomic write leaves the complete old or new file, and both 
   t.deepEqual(seen, new Set([1, 2]))
 })
 
+test('a completed overwrite survives a power loss, with and without writeThrough', async t => {
+  let onLinux = 0
+  for (let seed = 0; seed < 50; seed++) {
+    const { machine, disk, done } = await machineWith(`overwrite ${seed}`)
+    const files = machine.files.asSeenBy(new Program(machine, 'looks', 1))
+    if (files.writeThrough !== undefined) onLinux++
+    // Cut the power in the same instant, because a sync that is not awaited would finish later.
+    void disk()
+      .overwriteFile('/data/file', NEW, 0o600)
+      .then(() => machine.powerOff())
+    await done(Promise.resolve())
+    machine.powerOn()
+    t.true((await done(disk().readFile('/data/file', 1e6)))?.every(byte => byte === 2))
+  }
+  t.true(onLinux > 25 && onLinux < 50)
+})
+
+test('an overwrite on a full disk fails, and may leave its first pages', async t => {
+  const seen = new Set<number>()
+  for (let seed = 0; seed < 30; seed++) {
+    const { machine, disk, done } = await machineWith(`short ${seed}`)
+    machine.files.conditions.failsWith = 'ENOSPC'
+    await t.throwsAsync(disk().overwriteFile('/data/file', NEW, 0o600), { code: 'ENOSPC' })
+    seen.add((await done(disk().readFile('/data/file', 1e6)))?.indexOf(1) ?? -1)
+  }
+  t.deepEqual(
+    [...seen].toSorted((a, b) => a - b),
+    [0, 4_096, 8_192, 12_288, 16_384],
+  )
+})
+
 test('an interrupted overwrite may tear the file, and preserves the tail', async t => {
   let torn = 0
   for (let seed = 0; seed < 100; seed++) {

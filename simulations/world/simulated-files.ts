@@ -6,6 +6,8 @@ import type { World } from './world.ts'
 
 /** The disk's unit of atomicity. */
 const PAGE_BYTES = 4_096
+/** Share of the machines that run Linux. */
+const LINUX_SHARE = 0.8
 
 /** The steps of a durable write. A machine may lose power at any of them. */
 export const DISK_STEPS = ['write', 'sync', 'rename', 'sync-dir'] as const
@@ -43,6 +45,8 @@ export const GOOD_DISK: Readonly<DiskConditions> = { syncMs: 1, failsWith: undef
  */
 export class SimulatedFiles {
   readonly conditions: DiskConditions = { ...GOOD_DISK }
+  /** Only Linux has `writeThrough`. */
+  isLinux: boolean
   readonly #world: World
   readonly #machine: string
   readonly #directories = new Map<string, Directory>()
@@ -56,6 +60,7 @@ export class SimulatedFiles {
     this.#world = world
     this.#machine = machine
     this.#random = world.random(`disk ${machine}`)
+    this.isLinux = world.within(world.random(`platform ${machine}`), 1) < LINUX_SHARE
   }
 
   /** Returns a program's view of the file system. No operation starts or completes after the program ends. */
@@ -75,7 +80,16 @@ export class SimulatedFiles {
       sync: () => synced('sync', () => void (node.durable = node.cached.slice())),
       close: async () => {},
     })
+    // As with `O_DSYNC`, the bytes pass through the cache, and the write persists only its own range.
+    const writeThrough = async (path: string, bytes: Uint8Array): Promise<boolean> => {
+      const node = await at(() => this.#find(path))
+      if (node === undefined) return false
+      await at(() => this.#write(node, bytes))
+      await synced('sync', () => void (node.durable = overwritten(node.durable, bytes)))
+      return true
+    }
     return {
+      ...(this.isLinux && { writeThrough }),
       makeDir: path => at(() => this.#makeDir(path)),
       changeMode: () => at(() => {}),
       open: path => at(() => this.#find(path)).then(node => node && open(node)),
@@ -180,11 +194,11 @@ export class SimulatedFiles {
   }
 
   #write(node: Node, bytes: Uint8Array): void {
+    const isFailing = this.conditions.failsWith !== undefined
+    // A failing disk may accept the first pages before it reports the error.
+    const pages = isFailing ? this.#random.integer(Math.ceil(bytes.length / PAGE_BYTES) || 1) : Infinity
+    node.cached = overwritten(node.cached, bytes.subarray(0, pages * PAGE_BYTES))
     this.#mayFail()
-    // A shorter write preserves the file's tail. A longer one replaces all of it.
-    const next = new Uint8Array(node.cached.length > bytes.length ? node.cached : bytes)
-    if (next.length > bytes.length) next.set(bytes)
-    node.cached = next
     this.onStep('write')
     this.#world.trace.note(this.#world.nowMs, 'disk', this.#machine, bytes)
   }
@@ -249,4 +263,12 @@ export class SimulatedFiles {
       throw Object.assign(new Error(`ENOENT: ${dirname(path)}`), { code: 'ENOENT' })
     return directory
   }
+}
+
+/** Returns a file's content after a write at offset 0. A shorter write preserves the tail. */
+function overwritten(content: Uint8Array | undefined, bytes: Uint8Array): Uint8Array {
+  if (content === undefined || content.length <= bytes.length) return new Uint8Array(bytes)
+  const next = new Uint8Array(content)
+  next.set(bytes)
+  return next
 }

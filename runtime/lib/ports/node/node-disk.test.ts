@@ -1,3 +1,4 @@
+import { constants, readdirSync, readFileSync, statSync } from 'node:fs'
 import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -34,6 +35,23 @@ test('overwriteFile writes in place and creates a missing file', async t => {
   t.is(await nodeDisk.mode(file), 0o600)
   await nodeDisk.overwriteFile(file, Buffer.from('xyz'), 0o600)
   t.is(Buffer.from((await nodeDisk.readFile(file, 10)) ?? []).toString(), 'xyzdef')
+})
+
+test('on Linux, overwriteFile opens the file with O_DSYNC, because no sync follows', async t => {
+  if (process.platform !== 'linux') return t.pass()
+  const file = join(await scratch(t), 'slot')
+  await writeFile(file, 'old')
+  const { dev, ino } = statSync(file)
+  // The file is opened synchronously, and stays open until the write has finished.
+  const writing = nodeDisk.overwriteFile(file, Buffer.from('new'), 0o600)
+  const descriptor = readdirSync('/proc/self/fd').find(one => {
+    const found = statSync(`/proc/self/fd/${one}`, { throwIfNoEntry: false })
+    return found?.dev === dev && found.ino === ino
+  })
+  const [, flags = ''] =
+    /^flags:\s*(\d+)/m.exec(readFileSync(`/proc/self/fdinfo/${descriptor}`, 'utf8')) ?? []
+  await writing
+  t.is(Number.parseInt(flags, 8) & constants.O_DSYNC, constants.O_DSYNC)
 })
 
 test('list hides and removes the leftovers of an interrupted write', async t => {
