@@ -75,7 +75,7 @@ async function untilSettled(
   let printed = ''
   while (view !== undefined && isInProgress(view)) {
     const line = `${view.path} is ${view.state}, waiting for ${view.waitsFor}`
-    if (isTimedOut({ state: view.state, waitsFor: view.waitsFor }))
+    if (isTimedOut({ state: view.state, cause: view.cause }))
       throw new KonorError('KONOR_CLI_TIMED_OUT', line)
     if (line !== printed) io.note(line)
     printed = line

@@ -1,5 +1,5 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { advisesFlag, type DeploymentView, overriddenText } from '../core/contract/deployment-views.ts'
+import { type DeploymentView, overriddenText } from '../core/contract/deployment-views.ts'
 import { hasEnded, isCausedBy } from '../core/contract/job-end.ts'
 import { undoCommand } from '../core/contract/stop-command.ts'
 import type { GroupOutcome, GroupView, JobView } from '../core/contract/views.ts'
@@ -103,12 +103,13 @@ function failureOf(job: JobView, lead = ''): KonorError {
   // The job's reason summarizes the reasons of its groups, so show it only if they have none.
   const reason = [...failed, ...orders].every(one => one.reason === undefined) ? because(job.reason) : ''
   const path = orders[0]?.path
-  const retry = advisesFlag(orders[0]?.reason ?? '')
-    ? ''
-    : ` Run \`konor rollout retry ${path}\` to plan again. Deploying the same values again does not fix drift or a conflict.`
+  const retry =
+    orders[0]?.cause?.code === 'needs-flag'
+      ? ''
+      : ` Run \`konor rollout retry ${path}\` to plan again. Deploying the same values again does not fix drift or a conflict.`
   const help = `For details, run \`konor describe deployment ${path}\` and \`konor job log ${job.id}\`.${retry}`
   const message = `${lead}job ${job.id} ${job.state === 'cancelled' ? 'was cancelled' : job.state}${reason}`
-  const ofGroups = { ...recoveryHelp(job), ...hungProcessHelp([message, ...failed.map(outcomeText)]) }
+  const ofGroups = { ...recoveryHelp(job), ...hungProcessHelp(failed.map(({ cause }) => cause)) }
   return new KonorError('KONOR_CLI_JOB_FAILED', message, {
     errors,
     ...(path === undefined ? ofGroups : { help }),

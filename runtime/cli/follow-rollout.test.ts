@@ -4,6 +4,8 @@ import type { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { GroupView, RevisionView } from '../core/contract/views.ts'
 import type { CliIo } from './cli-io.ts'
 import { followRollout } from './follow-rollout.ts'
+import { causeField } from '../core/contract/cause.ts'
+import { parseCause } from '../core/leader/parse-cause.ts'
 
 const steady: GroupView = {
   name: 'payments',
@@ -133,14 +135,17 @@ test('waits for a queued change, and reports a rollback that finished between po
   t.is(notes[0], 'waiting for job j2 to start')
 })
 
+async function helpFor(reason: string): Promise<string> {
+  const why = { reason, ...causeField(parseCause(reason)) }
+  const { follow } = setUp({ ...steady, wentBack: { job: 'j', outcome: 'rolled-back', revision: 2, ...why } })
+  return (await follow(60_000).catch((error: KonorError) => error.help)) ?? ''
+}
+
 test('the advice for a hung process is to restart it', async t => {
-  const helpFor = async (reason: string) => {
-    const { follow } = setUp({
-      ...steady,
-      wentBack: { job: 'j', outcome: 'rolled-back', revision: 2, reason },
-    })
-    return (await t.throwsAsync<KonorError>(follow(60_000))).help
-  }
-  t.regex((await helpFor('rejected: n1: shop did not answer in time')) ?? '', /Restart it/)
-  t.regex((await helpFor('rejected: n1: shop: no')) ?? '', /Fix the value/)
+  t.regex(await helpFor('rejected: n1: shop did not acknowledge in time'), /Restart it/)
+})
+
+test('a rejection that only sounds like a hung process gets the advice to fix the value', async t => {
+  const reason = 'rejected: n1: app: the broker did not acknowledge the new topic'
+  t.regex(await helpFor(reason), /Fix the value/)
 })

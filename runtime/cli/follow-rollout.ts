@@ -17,6 +17,7 @@ import { progressText, RolloutProgress } from './output/rollout-progress.ts'
 import { timeOfDay } from './output/waiting-text.ts'
 import type { WaitView } from '../core/contract/group-views.ts'
 import { groupRoute } from './client/routes.ts'
+import { causeField } from '../core/contract/cause.ts'
 
 const POLL_MS = 200
 
@@ -53,14 +54,18 @@ export async function followRollout(
   const isFollowed = (follow || watch) && rolled !== undefined
   const undone = isFollowed ? await undoneRevision(client, route, group, rolled) : undefined
   const { wentBack } = group
-  if (undone !== undefined) throw failed(name, `revision ${rolled} was not committed`, undone.reason)
-  if (group.state === 'degraded') throw failed(name, 'the group is degraded', group.reason)
-  if (wentBack !== undefined) throw failed(name, rolledBackText(wentBack))
+  if (undone !== undefined) throw failed(name, `revision ${rolled} was not committed`, undone)
+  if (group.state === 'degraded') throw failed(name, 'the group is degraded', group)
+  if (wentBack !== undefined) throw failed(name, rolledBackText(wentBack), causeField(wentBack.cause))
 }
 
-function failed(name: string, what: string, reason?: string): KonorError {
+function failed(
+  name: string,
+  what: string,
+  { reason, cause }: Pick<RevisionView, 'reason' | 'cause'>,
+): KonorError {
   const why = reason === undefined ? '' : `: ${reason}`
-  return new KonorError('KONOR_CLI_ROLLOUT_FAILED', `${name}: ${what}${why}`, hungProcessHelp([what, why]))
+  return new KonorError('KONOR_CLI_ROLLOUT_FAILED', `${name}: ${what}${why}`, hungProcessHelp([cause]))
 }
 
 /** Returns the followed revision if it was not committed. A newer revision may have been committed after it. */
@@ -69,7 +74,7 @@ async function undoneRevision(
   route: string,
   { committed }: GroupView,
   rolled: number,
-): Promise<Pick<RevisionView, 'reason'> | undefined> {
+): Promise<Pick<RevisionView, 'reason' | 'cause'> | undefined> {
   if (committed?.revision === rolled) return undefined
   const revisions = await client.list<RevisionView>(`${route}/revisions`)
   const found = revisions.find(({ revision }) => revision === rolled)

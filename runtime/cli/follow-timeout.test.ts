@@ -20,8 +20,7 @@ test('follows progressing work for days, and times out on work that waits for a 
     'another group continues',
   )
   t.false(after(STALL_MS_MAX, undefined))
-  const isFrozen = { state: 'queued', reason: 'the cluster is frozen' }
-  t.true(after(1, isFrozen), 'as older centrals report it')
+  t.true(after(1, { state: 'queued', cause: { code: 'frozen' } }))
 })
 
 test('an explicit timeout also applies to progressing work', t => {

@@ -1,14 +1,15 @@
 import { nodeClock } from '../lib/ports/node/node-clock.ts'
 import type { GroupView, JobView } from '../core/contract/views.ts'
 import { isFrozen } from './output/waiting-text.ts'
+import type { Cause } from '../core/contract/cause.ts'
 
 /** How long a command waits without progress, unless `--timeout` is set. */
 export const STALL_MS_MAX = 15 * 60_000
 
 /** A job, a group, a deployment, or a resource that changes only through a write. */
-type Followed = Partial<Pick<JobView, 'needsPerson' | 'reason'> & Pick<GroupView, 'frozen' | 'rollout'>> & {
+type Followed = Partial<Pick<JobView, 'needsPerson'> & Pick<GroupView, 'frozen' | 'rollout'>> & {
   readonly state?: string
-  readonly waitsFor?: string | undefined
+  readonly cause?: Cause | undefined
   /** A deployment's plan has no steps. */
   readonly plan?: Partial<JobView['plan']>
 }
@@ -42,16 +43,8 @@ export function createTimeoutCheck(
   }
 }
 
-function isProgressing({
-  state,
-  needsPerson,
-  frozen,
-  rollout,
-  reason,
-  plan,
-  waitsFor,
-}: Followed = {}): boolean {
-  if (isFrozen({ reason }) || waitsFor?.startsWith('konor thaw') === true) return false
+function isProgressing({ state, needsPerson, frozen, rollout, cause, plan }: Followed = {}): boolean {
+  if (isFrozen({ cause })) return false
   // One group may be paused while others make progress.
   if (plan?.steps?.some(step => step.state === 'running') === true && needsPerson !== true) return true
   return (

@@ -56,7 +56,7 @@ export async function watchRetry(
 export async function refuseDegraded(client: ReadClient, name: string): Promise<void> {
   const group = await client.get<GroupView>(groupRoute(name))
   if (group.state === 'degraded')
-    throw refused(name, await client.list<GroupNodeView>(`${groupRoute(name)}/nodes`), group.reason)
+    throw refused(name, await client.list<GroupNodeView>(`${groupRoute(name)}/nodes`), group)
 }
 
 function isLive({ liveness }: GroupNodeView): boolean {
@@ -70,7 +70,7 @@ function isRejecting({ progress, absent, draining }: GroupNodeView): boolean {
 function refused(
   name: string,
   nodes: readonly GroupNodeView[],
-  reason = 'the group is degraded',
+  { reason = 'the group is degraded', cause }: Pick<GroupView, 'reason' | 'cause'> = {},
 ): KonorError {
   const refusing = nodes.filter(isRejecting)
   const count = refusing.length === 1 ? '1 node' : `${refusing.length} nodes`
@@ -80,6 +80,6 @@ function refused(
   const what = refusing.length === 0 ? reason : `${count} rejected the committed revision`
   return new KonorError('KONOR_CLI_ROLLOUT_FAILED', `${name}: ${what}`, {
     errors,
-    ...hungProcessHelp([what, ...errors.map(({ message }) => message)]),
+    ...hungProcessHelp([cause, ...refusing.map(({ progress }) => progress?.cause)]),
   })
 }

@@ -109,6 +109,22 @@ export interface CatalogEntry {
   readonly fallback?: number
 }
 
+export interface Cause {
+  /** a stable code for the reason. Later versions may add codes */
+  readonly code: string
+  /** the job that superseded or interrupted the change */
+  readonly job?: string
+  readonly nodes?: ReadonlyArray<{
+    readonly node: string
+    /** why the node rejected the revision */
+    readonly code: string
+  }>
+  readonly processes?: ReadonlyArray<{
+    readonly node: string
+    readonly process: string
+  }>
+}
+
 export interface Central {
   readonly name: string
   readonly role: "leading" | "following" | "looking"
@@ -251,6 +267,7 @@ export interface Deployment {
   readonly prefix?: string
   /** what the deployment is waiting for, and why */
   readonly waitsFor?: string
+  readonly cause?: Cause
   /** set if the latest change was aborted and the previous configuration is still running */
   readonly held?: string
   readonly overridden?: ReadonlyArray<{
@@ -549,6 +566,7 @@ export interface Group {
     readonly namespace?: string
   }
   readonly reason?: string
+  readonly cause?: Cause
   readonly candidate?: Revision
   readonly previous?: Revision
   readonly rollout?: Rollout
@@ -559,6 +577,7 @@ export interface Group {
     readonly outcome: string
     readonly revision?: number
     readonly reason?: string
+    readonly cause?: Cause
   }
   /** Use `rolledBack`. */
   readonly wentBack?: {
@@ -567,6 +586,7 @@ export interface Group {
     readonly outcome: string
     readonly revision?: number
     readonly reason?: string
+    readonly cause?: Cause
   }
   /** a sentence that describes since when a freeze has blocked this group's rollouts */
   readonly frozen?: string
@@ -593,6 +613,7 @@ export interface GroupNode {
     readonly message?: string
     /** Use `message`. */
     readonly said?: string
+    readonly cause?: Cause
     /** true until the process has run the candidate for the full bake time */
     readonly baking?: boolean
     /** how many times the process restarted on the candidate */
@@ -619,6 +640,7 @@ export interface GroupNode {
     readonly revision: number
     readonly phase: string
     readonly reason?: string
+    readonly cause?: Cause
   }
   readonly fallback?: {
     readonly from: number
@@ -704,6 +726,7 @@ export interface Job {
     /** changed keys that no process of an upstream group could run */
     readonly untested?: ReadonlyArray<string>
     readonly reason?: string
+    readonly cause?: Cause
   }>
   /** ISO 8601, UTC */
   readonly createdAt: string
@@ -712,10 +735,12 @@ export interface Job {
   /** TIMELINE-SEQ */
   readonly index: string
   readonly reason?: string
+  readonly cause?: Cause
   readonly deployments?: ReadonlyArray<{
     readonly path: string
     readonly outcome: "pending" | "succeeded" | "failed" | "cancelled"
     readonly reason?: string
+    readonly cause?: Cause
     /** the job that rolls out the deployment's outputs */
     readonly rollout?: string
   }>
@@ -850,6 +875,7 @@ export interface Node {
     readonly message?: string
     /** Use `message`. */
     readonly said?: string
+    readonly cause?: Cause
     /** true until the process has run the candidate for the full bake time */
     readonly baking?: boolean
     /** how many times the process restarted on the candidate */
@@ -1251,6 +1277,7 @@ export interface Revision {
   readonly by?: string
   /** why the revision was rolled back */
   readonly reason?: string
+  readonly cause?: Cause
 }
 
 export interface Rollout {
@@ -1265,6 +1292,8 @@ export interface Rollout {
   /** ISO 8601, UTC */
   readonly startedAt: string
   readonly reason?: string
+  readonly cause?: Cause
+  readonly waitCause?: Cause
   /** a sentence that describes what the rollout is waiting for, omitted if it is not waiting */
   readonly waitsFor?: string
   /** why the policy is not verified: its check reached a limit, or it is marked as unverified */

@@ -1,5 +1,4 @@
-/** The reasons that agents and policies give for a connected process that did not acknowledge. */
-const UNACKNOWLEDGED = /did not answer in time|did not acknowledge/
+import { type Cause, rejectingNodes } from '../../core/contract/cause.ts'
 
 const HELP =
   'A process did not acknowledge the change and may be hung. `konor describe group NAME` shows which one. Restart it, unless it waits for a secret store. Then run `konor rollout retry NAME`. If it hangs again, the change is the likely cause.'
@@ -8,8 +7,9 @@ const HELP =
 const SECRET_HELP =
   'A process was waiting for its secret store. Restore the store, for example by unsealing Vault, then run `konor rollout retry NAME`. Do not restart the process: it cannot start until the store is back.'
 
-/** Error details that replace the advice to correct the value when one of the messages reports a hung process. */
-export function hungProcessHelp(messages: readonly string[]): { readonly help?: string } {
-  if (messages.some(message => message.includes('waiting for the secret'))) return { help: SECRET_HELP }
-  return messages.some(message => UNACKNOWLEDGED.test(message)) ? { help: HELP } : {}
+/** Error details that replace the advice to correct the value when one of the causes is a hung process. */
+export function hungProcessHelp(causes: readonly (Cause | undefined)[]): { readonly help?: string } {
+  const codes = new Set(causes.flatMap(cause => [cause, ...rejectingNodes(cause)]).map(one => one?.code))
+  if (codes.has('secret-unavailable')) return { help: SECRET_HELP }
+  return codes.has('unacknowledged') ? { help: HELP } : {}
 }

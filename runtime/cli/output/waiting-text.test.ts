@@ -1,6 +1,7 @@
 import test from 'ava'
 import type { GroupNodeView, GroupView, JobView, StepView } from '../../core/contract/views.ts'
 import { awaitedNodes, hintOf } from './waiting-text.ts'
+import { progressText } from './rollout-progress.ts'
 
 const AT = '2026-01-01T12:00:00.000Z'
 
@@ -61,6 +62,17 @@ test('names the awaited nodes, live nodes first', async t => {
   t.is(await namesOf('applying', node('n1', 'alive', 'applied')), '')
 })
 
+test('a rollout whose window is closed shows the window, and waits for no node', async t => {
+  const nodes = [node('n1', 'alive')]
+  const client = { get: async <Answer>() => ({}) as Answer, list: async <Item>() => nodes as Item[] }
+  const { rollout, ...rest } = group('closed')
+  const closed = { ...rest, rollout: { ...rollout, waitsFor: 'the window is closed' } } as GroupView
+  t.regex(
+    progressText(closed, await awaitedNodes(client, closed)),
+    /\d {2}the window is closed \(until 12:00:00 UTC\)$/,
+  )
+})
+
 test('a paused job shows how to continue each of its paused groups', t => {
   const job = (...states: readonly StepView['state'][]): JobView => ({
     id: 'j',
@@ -94,7 +106,8 @@ test('a process that the rollout already names is not described a second time', 
   const nodes = [{ ...node('n3', 'alive', 'applied'), processes: [shop] }]
   const client = { get: async <Answer>() => ({}) as Answer, list: async <Item>() => nodes as Item[] }
   const baking = group('rebaking')
-  const rollout = { ...baking.rollout, waitsFor: 'shop on n3 restarted 7 times' }
+  const waitCause = { code: 'blocked', processes: [{ node: 'n3', process: 'shop' }] }
+  const rollout = { ...baking.rollout, waitCause }
   t.regex((await awaitedNodes(client, baking)).names, /^n3 \(shop [a-z ]+\)$/)
   t.deepEqual(await awaitedNodes(client, { ...baking, rollout } as GroupView), {
     names: 'n3',

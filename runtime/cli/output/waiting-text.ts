@@ -3,6 +3,7 @@ import { undoCommand } from '../../core/contract/stop-command.ts'
 import { troubleOf } from '../../core/kinds/group/spread.ts'
 import type { Client } from '../client/client.ts'
 import { groupRoute, nodeRoute } from '../client/routes.ts'
+import type { Cause } from '../../core/contract/cause.ts'
 
 const NODES_NAMED_MAX = 3
 /** Maximum number of paused groups that get a command hint. The job's reason names all of them. */
@@ -11,9 +12,8 @@ const GROUPS_HINTED_MAX = 3
 type ReadClient = Pick<Client, 'get' | 'list'>
 
 /** Whether a freeze blocks a job. The job's reason then explains how to proceed. */
-export function isFrozen({ reason }: { readonly reason?: string | undefined }): boolean {
-  // Older centrals report `the cluster is frozen`.
-  return /\bfrozen( since |$)/.test(reason ?? '')
+export function isFrozen({ cause }: { readonly cause?: Cause | undefined }): boolean {
+  return cause?.code === 'frozen'
 }
 
 /**
@@ -60,7 +60,7 @@ export async function awaitedNodes(client: ReadClient, { name, rollout }: GroupV
   const live = open.filter(({ liveness }) => liveness === 'alive' || liveness === 'suspect')
   const awaited = live.length > 0 ? live : open
   const named = await Promise.all(
-    awaited.slice(0, NODES_NAMED_MAX).map(node => nodeText(client, node, rollout.waitsFor)),
+    awaited.slice(0, NODES_NAMED_MAX).map(node => nodeText(client, node, rollout.waitCause)),
   )
   const more = awaited.length > named.length ? [`${awaited.length - named.length} more`] : []
   const isRoutine = live.length > 0 && live.every(({ processes }) => troubleOf(processes) === undefined)
@@ -77,10 +77,11 @@ function hasFinished({ progress, processes }: GroupNodeView, revision: number, p
 async function nodeText(
   client: ReadClient,
   { node, liveness, processes }: GroupNodeView,
-  waitsFor = '',
+  waitCause: Cause | undefined,
 ): Promise<string> {
   // This text is cached and `waitsFor` is not, so two descriptions of one process could contradict each other.
-  const named = processes.find(({ process }) => waitsFor.includes(`${process} on ${node} `))
+  const described = waitCause?.code === 'blocked' ? waitCause.processes.filter(one => one.node === node) : []
+  const named = processes.find(({ process }) => described.some(one => one.process === process))
   const output = named?.said === undefined ? undefined : `${named.process}: ${named.said}`
   const how = named === undefined ? troubleOf(processes) : output
   if (liveness === 'alive') return how === undefined ? node : `${node} (${how})`

@@ -20,6 +20,7 @@ import {
 } from '../manifest/json-schema.ts'
 import { DEPLOYMENT_ACTIONS, DEPLOYMENT_STATES, type DeploymentState } from './deployment-states.ts'
 import { upgradeStatusSchema } from './upgrade-views.ts'
+import { cause } from './cause.ts'
 
 const texts = array(text())
 const counts = countsBy(CHANGE_ACTIONS)
@@ -115,6 +116,7 @@ export const deploymentSchema = object(
     prefix: text(),
     /** Omitted if the deployment is ready. */
     waitsFor: text('what the deployment is waiting for, and why'),
+    cause,
     held: text('set if the latest change was aborted and the previous configuration is still running'),
     overridden: array(overridden),
     /** A promotion that names this digest is rejected if the plan has changed. */
@@ -185,11 +187,6 @@ export function overriddenText({ group, by, keys }: OverriddenOutputs): string {
   return `${by} overrides this deployment's ${keys.join(', ')} in group ${group}: remove the keys from ${by}, or set a prefix on the deployment`
 }
 
-/** Returns true if an engine's error suggests a flag. A retry has no flags, so it would fail in the same way. */
-export function advisesFlag(reason: string): boolean {
-  return /--(force-conflicts|replace|adopt|state)\b|force-replace address/.test(reason)
-}
-
 export function forgettingText(path: string): string {
   return `forgetting ${path} does not destroy its resources: they may still exist and incur costs until you remove them manually`
 }
@@ -223,6 +220,7 @@ export const deploymentOutcomeSchema = object(
   { path: text(), outcome: oneOf('pending', 'succeeded', 'failed', 'cancelled') },
   {
     reason: text(),
+    cause,
     /** An earlier job if the outputs are unchanged. */
     rollout: text("the job that rolls out the deployment's outputs"),
   },

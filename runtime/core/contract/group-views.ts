@@ -19,6 +19,7 @@ import {
 import { owningNamespace } from './document-views.ts'
 import type { GroupOutcome } from './job-views.ts'
 import { processSchema } from './process-view.ts'
+import { cause } from './cause.ts'
 
 export const heldSchema = object(
   { path: text(), pinned: nullable(integer), head: integer },
@@ -48,6 +49,7 @@ export const revisionSchema = object(
     job: text(),
     by: text(),
     reason: text('why the revision was rolled back'),
+    cause,
   },
 )
 export interface RevisionView extends Infer<typeof revisionSchema> {}
@@ -84,6 +86,8 @@ export const rolloutSchema = object(
   },
   {
     reason: text(),
+    cause,
+    waitCause: cause,
     waitsFor: text('a sentence that describes what the rollout is waiting for, omitted if it is not waiting'),
     unproved: text(
       'why the policy is not verified: its check reached a limit, or it is marked as unverified',
@@ -109,7 +113,7 @@ export const joinedVia = { ...oneOf('token', 'labels'), description: 'how the no
 
 const rolledBack = object(
   { job: text(), outcome: narrow<GroupOutcome['outcome']>(text('rolled-back, aborted or failed')) },
-  { revision: integer, reason: text() },
+  { revision: integer, reason: text(), cause },
 )
 /** A change that a group does not run, with its outcome and reason if known. */
 export interface RolledBackView extends Infer<typeof rolledBack> {}
@@ -165,6 +169,7 @@ export const groupSchema = object(
     /** `spec.nodes` and `spec.nodesOf`. */
     selector: nodeLabels,
     reason: text(),
+    cause,
     candidate: ref<RevisionView>('Revision'),
     previous: ref<RevisionView>('Revision'),
     rollout: ref<RolloutView>('Rollout'),
@@ -207,7 +212,7 @@ export const groupNodeSchema = object(
       description:
         'true for a control node, which stays on its current revision for comparison with the canary nodes',
     },
-    progress: object({ revision: integer, phase: text() }, { reason: text() }),
+    progress: object({ revision: integer, phase: text() }, { reason: text(), cause }),
     fallback: object({ from: integer, reason: text() }),
   },
 )

@@ -11,6 +11,7 @@ import {
   time,
 } from '../manifest/json-schema.ts'
 import { deploymentOutcomeSchema } from './deployment-views.ts'
+import { cause } from './cause.ts'
 
 export const journalIndex = text('TIMELINE-SEQ')
 
@@ -54,6 +55,7 @@ const groupOutcome = object(
       description: 'changed keys that no process of an upstream group could run',
     },
     reason: text(),
+    cause,
   },
 )
 export interface GroupOutcome extends Infer<typeof groupOutcome> {}
@@ -82,6 +84,7 @@ export const jobSchema = object(
   },
   {
     reason: text(),
+    cause,
     /** Omitted if the job has no deployments. */
     deployments: array(deploymentOutcomeSchema),
     needsPerson: flag('true if the job continues only after a resume, a promote or a thaw'),

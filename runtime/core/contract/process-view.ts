@@ -10,6 +10,7 @@ import {
   text,
   time,
 } from '../manifest/json-schema.ts'
+import { cause } from './cause.ts'
 
 export const processFields = {
   process: text(),
@@ -26,6 +27,7 @@ export const optionalProcessFields = {
     'message',
     text('why the process rejected the revision or is unhealthy, or its last output before it exited'),
   ),
+  cause,
   baking: { ...boolean, description: 'true until the process has run the candidate for the full bake time' },
   restarts: { ...integer, description: 'how many times the process restarted on the candidate' },
   unhealthy: {

@@ -7,14 +7,11 @@ import { type ActorRecord, contextOf, isDone, isIn } from '../../core/kernel/act
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { clipText } from '../../network/links/clip-text.ts'
 import { type Anomaly, anomalyKey } from './anomalies/anomaly.ts'
+import { isUserRollback } from '../../core/contract/cause.ts'
+import { parseCause } from '../../core/leader/parse-cause.ts'
 
 /** Maximum length of a reason in an alert. Reasons contain text from processes and are sent to webhooks. */
 const ALERT_REASON_LENGTH_MAX = 500
-
-const PAUSED_BY_USER = 'paused by an admin'
-
-/** Matches the reasons of rollbacks that a user caused. These need no alert. */
-export const USER_ROLLBACK_REASON = /^(rolled-back$|(superseded|interrupted) by job )/
 
 /**
  * Derives rollout alerts from the state: a group's last change was rolled back or needs manual action, or the group is
@@ -64,7 +61,7 @@ function failedRollout(
       .filter(alert => anomalyKey(alert) === anomalyKey(about))
       .map(alert => ({ ...alert, ...about }))
   const reason = contextOf(rollout).reason ?? ''
-  if (USER_ROLLBACK_REASON.test(reason)) return []
+  if (isUserRollback(parseCause(reason))) return []
   return [
     {
       ...about,
@@ -77,7 +74,7 @@ function failedRollout(
 
 function waitingRollout(view: StateView, record: ActorRecord<'group'>): Anomaly[] {
   const { name, candidate, reason } = contextOf(record)
-  if (candidate === null || reason === PAUSED_BY_USER) return []
+  if (candidate === null || parseCause(reason)?.code === 'paused-by-user') return []
   const { revision, job } = candidate
   const run = view.get(policyRunAddress(name, revision))
   if (run === undefined || !awaitsUser(run)) return []

@@ -26,10 +26,15 @@ import { seqIn } from './cursor.ts'
 /** Replaces free text that the caller may not read. */
 const WITHHELD = 'details are visible only to readers of the group'
 
-/** Replaces each of the given text fields, if it is set. */
+/** Replaces each of the given text fields, if it is set, and removes their causes. */
 function withheld<View extends object>(view: View, ...fields: readonly (keyof View)[]): View {
   const present = fields.filter(field => view[field] !== undefined)
-  return { ...view, ...Object.fromEntries(present.map(field => [field, WITHHELD])) }
+  return { ...withoutCauses(view), ...Object.fromEntries(present.map(field => [field, WITHHELD])) }
+}
+
+function withoutCauses<View extends object>(view: View): View {
+  const { cause: _cause, waitCause: _waitCause, ...rest } = view as Record<string, unknown>
+  return rest as View
 }
 
 /** The paths that a group layers stay visible. Their versions and digests do not. */
@@ -89,7 +94,7 @@ function withoutOutput<Process extends ProcessView>(process: Process): Process {
 export function redactJob(current: Reader, job: JobView): JobView {
   if (current.seesAll) return job
   const reader = current.asOf(jobAddress(job.id))
-  const { message, blockedBy, deployments, plan, ...rest } = job
+  const { message, cause, blockedBy, deployments, plan, ...rest } = job
   const isReader = reader.reads(jobAddress(job.id))
   const visibleOrders = deployments?.filter(({ path }) => reader.may('viewer', path))
   const isBlockerListed = blockedBy === undefined || reader.sees(groupAddress(blockedBy.group))
@@ -105,6 +110,7 @@ export function redactJob(current: Reader, job: JobView): JobView {
   return {
     ...(areGroupsListed ? rest : withheld(rest, 'note')),
     ...outcome,
+    ...(cause && outcome.reason === job.reason && { cause }),
     plan: { ...plan, steps },
     ...(visibleOrders && { deployments: visibleOrders }),
     ...(blockedBy && isBlockerListed && { blockedBy }),

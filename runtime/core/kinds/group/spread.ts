@@ -51,17 +51,13 @@ function restartsOf(processes: readonly ProcessView[]): string | undefined {
 
 /** Describes the first running process that reports a wait, for example for its secret store. */
 function waitOf(processes: readonly ProcessView[]): string | undefined {
-  const one = processes.find(({ said: message }) => message?.startsWith('waiting for '))
+  const one = processes.find(({ cause }) => cause?.code === 'process-waiting')
   return one && `${one.process} is ${one.said}`
 }
 
 /** Whether a process is connected, but waits for its secrets and so has never received any values. */
-export function isWaitingToStart({
-  state,
-  revision,
-  said,
-}: Pick<ProcessView, 'state' | 'revision' | 'said'>): boolean {
-  return state === 'running' && revision === null && said?.startsWith('waiting for ') === true
+export function isWaitingToStart({ revision, cause }: Pick<ProcessView, 'revision' | 'cause'>): boolean {
+  return revision === null && cause?.code === 'process-waiting'
 }
 
 const STATE_DESCRIPTIONS = {

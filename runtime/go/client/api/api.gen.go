@@ -3112,6 +3112,24 @@ type CatalogEntryPage struct {
 	Next *string `json:"next"`
 }
 
+// Cause defines model for Cause.
+type Cause struct {
+	// Code a stable code for the reason. Later versions may add codes
+	Code string `json:"code"`
+
+	// Job the job that superseded or interrupted the change
+	Job   *string `json:"job,omitempty"`
+	Nodes []struct {
+		// Code why the node rejected the revision
+		Code string `json:"code"`
+		Node string `json:"node"`
+	} `json:"nodes,omitempty"`
+	Processes []struct {
+		Node    string `json:"node"`
+		Process string `json:"process"`
+	} `json:"processes,omitempty"`
+}
+
 // Central defines model for Central.
 type Central struct {
 	Behind int64       `json:"behind"`
@@ -3276,6 +3294,7 @@ type Deployment struct {
 		Reason string             `json:"reason"`
 	} `json:"behind,omitempty"`
 	By       string `json:"by"`
+	Cause    *Cause `json:"cause,omitempty"`
 	Delivery *struct {
 		Argocd *struct {
 			// Application NAMESPACE/NAME
@@ -4300,6 +4319,7 @@ type Group struct {
 		Untested *GroupAfterUntested `json:"untested,omitempty"`
 	} `json:"after,omitempty"`
 	Candidate *Revision `json:"candidate,omitempty"`
+	Cause     *Cause    `json:"cause,omitempty"`
 	Committed *Revision `json:"committed"`
 	Counts    struct {
 		Absent *int64 `json:"absent,omitempty"`
@@ -4343,7 +4363,8 @@ type Group struct {
 
 	// RolledBack the latest change of the group, if it was rolled back or failed
 	RolledBack *struct {
-		Job string `json:"job"`
+		Cause *Cause `json:"cause,omitempty"`
+		Job   string `json:"job"`
 
 		// Outcome rolled-back, aborted or failed
 		Outcome  string  `json:"outcome"`
@@ -4377,7 +4398,8 @@ type Group struct {
 	// WentBack Use `rolledBack`.
 	// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
 	WentBack *struct {
-		Job string `json:"job"`
+		Cause *Cause `json:"cause,omitempty"`
+		Job   string `json:"job"`
 
 		// Outcome rolled-back, aborted or failed
 		Outcome  string  `json:"outcome"`
@@ -4421,7 +4443,8 @@ type GroupNode struct {
 	Offered   *bool `json:"offered,omitempty"`
 	Processes []struct {
 		// Baking true until the process has run the candidate for the full bake time
-		Baking *bool `json:"baking,omitempty"`
+		Baking *bool  `json:"baking,omitempty"`
+		Cause  *Cause `json:"cause,omitempty"`
 
 		// Drifted managed files that were changed or deleted outside konor run
 		Drifted []string `json:"drifted,omitempty"`
@@ -4450,6 +4473,7 @@ type GroupNode struct {
 	} `json:"processes"`
 	Programs GroupNodePrograms `json:"programs"`
 	Progress *struct {
+		Cause    *Cause  `json:"cause,omitempty"`
 		Phase    string  `json:"phase"`
 		Reason   *string `json:"reason,omitempty"`
 		Revision int64   `json:"revision"`
@@ -4564,11 +4588,13 @@ type Job struct {
 	} `json:"blockedBy,omitempty"`
 
 	// By the caller: `key/ID` or `system`
-	By string `json:"by"`
+	By    string `json:"by"`
+	Cause *Cause `json:"cause,omitempty"`
 
 	// CreatedAt ISO 8601, UTC
 	CreatedAt   time.Time `json:"createdAt"`
 	Deployments []struct {
+		Cause   *Cause                `json:"cause,omitempty"`
 		Outcome JobDeploymentsOutcome `json:"outcome"`
 		Path    string                `json:"path"`
 		Reason  *string               `json:"reason,omitempty"`
@@ -4580,6 +4606,7 @@ type Job struct {
 	// FinishedAt ISO 8601, UTC
 	FinishedAt *time.Time `json:"finishedAt,omitempty"`
 	Groups     []struct {
+		Cause    *Cause           `json:"cause,omitempty"`
 		Group    string           `json:"group"`
 		Outcome  JobGroupsOutcome `json:"outcome"`
 		Reason   *string          `json:"reason,omitempty"`
@@ -4837,7 +4864,8 @@ type Node struct {
 	Platform  map[string]string `json:"platform"`
 	Processes []struct {
 		// Baking true until the process has run the candidate for the full bake time
-		Baking *bool `json:"baking,omitempty"`
+		Baking *bool  `json:"baking,omitempty"`
+		Cause  *Cause `json:"cause,omitempty"`
 
 		// Drifted managed files that were changed or deleted outside konor run
 		Drifted []string `json:"drifted,omitempty"`
@@ -6382,8 +6410,9 @@ type Reset struct {
 // Revision defines model for Revision.
 type Revision struct {
 	// At ISO 8601, UTC
-	At time.Time `json:"at"`
-	By *string   `json:"by,omitempty"`
+	At    time.Time `json:"at"`
+	By    *string   `json:"by,omitempty"`
+	Cause *Cause    `json:"cause,omitempty"`
 
 	// Digest SHA-256
 	Digest  string  `json:"digest"`
@@ -6419,6 +6448,7 @@ type RevisionPage struct {
 type Rollout struct {
 	// By whose acknowledgements the rollout uses: `agents` only if no process reads the group on any node
 	By     RolloutBy        `json:"by"`
+	Cause  *Cause           `json:"cause,omitempty"`
 	Counts map[string]int64 `json:"counts"`
 
 	// DeadlineAt same as `until`
@@ -6440,7 +6470,8 @@ type Rollout struct {
 	Unproved *string `json:"unproved,omitempty"`
 
 	// Until when the rollout automatically continues or times out
-	Until *time.Time `json:"until,omitempty"`
+	Until     *time.Time `json:"until,omitempty"`
+	WaitCause *Cause     `json:"waitCause,omitempty"`
 
 	// WaitsFor a sentence that describes what the rollout is waiting for, omitted if it is not waiting
 	WaitsFor *string `json:"waitsFor,omitempty"`

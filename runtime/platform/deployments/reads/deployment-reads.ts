@@ -8,7 +8,6 @@ import { CLUSTER, jobAddress, stackAddress } from '../../../../actors/vocabulary
 import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { changesText, isDestructive } from '../../../../actors/vocabulary/engine-plan.ts'
 import {
-  advisesFlag,
   type DeploymentOutcome,
   type DeploymentView,
   type EnginePlanView,
@@ -53,6 +52,8 @@ import { notFound } from '../../../server/central/reads/lookup.ts'
 import { runnerWait } from './runner-wait.ts'
 import { pageOf } from '../../../server/central/reads/page-of.ts'
 import { behindOf } from './upgrade-text.ts'
+import { type Cause, causeField } from '../../../core/contract/cause.ts'
+import { engineCause, parseCause } from '../../../core/leader/parse-cause.ts'
 
 const CONFLICT_HINT = 'To continue, revert the change in Git or approve overwriting it after you run'
 const NO_CHANGES = { add: 0, change: 0, replace: 0, destroy: 0 }
@@ -121,6 +122,10 @@ export function ordersOfJob(view: StateView, { stacks = [], stackOutcomes = [], 
     const record = ended === undefined ? view.get(stackAddress(path)) : undefined
     const condition = record && conditionOf(view, record)
     const reason = ended?.reason ?? (condition?.waitsFor && `waiting for ${condition.waitsFor}`)
+    const cause =
+      ended?.outcome === 'failed'
+        ? engineCause(ended.reason ?? '')
+        : (parseCause(ended?.reason) ?? condition?.cause)
     const rollout = ended?.rollout ?? undefined
     const state = ended?.outcome ?? (condition?.needsPerson === true ? 'paused' : 'running')
     const attempts = logs.filter(part => part.path === path && part.step === 'plan').length
@@ -128,7 +133,7 @@ export function ordersOfJob(view: StateView, { stacks = [], stackOutcomes = [], 
       outcome: {
         path,
         outcome: ended?.outcome ?? 'pending',
-        ...(reason && { reason }),
+        ...(reason && { reason, ...causeField(cause) }),
         ...(rollout && { rollout }),
       },
       step: {
@@ -145,7 +150,12 @@ export function ordersOfJob(view: StateView, { stacks = [], stackOutcomes = [], 
 export function conditionOf(
   view: StateView,
   record: ActorRecord<'stack'>,
-): { readonly state: DeploymentState; readonly waitsFor?: string; readonly needsPerson: boolean } {
+): {
+  readonly state: DeploymentState
+  readonly waitsFor?: string
+  readonly cause?: Cause
+  readonly needsPerson: boolean
+} {
   const stack = contextOf(record)
   const { path, order, task, trouble } = stack
   if (isUnknown(record)) return { state: 'unknown', waitsFor: unknownText(stack), needsPerson: true }
@@ -156,7 +166,13 @@ export function conditionOf(
     if (hold !== undefined)
       return { state, waitsFor: dependencyWaitText(hold), needsPerson: needsManualAction(view, hold) }
     const frozen = task.do === 'apply' && !task.isAssigned ? contextAt(view, CLUSTER)?.frozen : null
-    if (frozen) return { state, waitsFor: `konor thaw: ${frozen.by} froze the cluster`, needsPerson: true }
+    if (frozen)
+      return {
+        state,
+        waitsFor: `konor thaw: ${frozen.by} froze the cluster`,
+        cause: { code: 'frozen' },
+        needsPerson: true,
+      }
     const { text, needsPerson } = runnerWait(view, stack)
     return { state, waitsFor: text + argoWaitText(stack), needsPerson }
   }
@@ -169,9 +185,16 @@ export function conditionOf(
   const repairHint = `To repair the drift${isOutdated(view, stack) ? ' and apply a changed output' : ''}, run`
   const again = 'To plan again, run'
   const next = { drifted: repairHint, conflict: CONFLICT_HINT, failed: again, stopped: again }[trouble.is]
-  const retry = advisesFlag(trouble.reason) ? '' : `. ${next} konor rollout retry ${path}`
+  const cause = engineCause(trouble.reason)
+  // A retry has no flags, so it would fail in the same way.
+  const retry = cause?.code === 'needs-flag' ? '' : `. ${next} konor rollout retry ${path}`
   const waitsFor = `manual action: ${retry === '' ? trouble.reason : trouble.reason.replace(/\.$/, '')}${retry}`
-  return { state: trouble.is === 'stopped' ? 'paused' : trouble.is, waitsFor, needsPerson: true }
+  return {
+    state: trouble.is === 'stopped' ? 'paused' : trouble.is,
+    waitsFor,
+    ...causeField(cause),
+    needsPerson: true,
+  }
 }
 
 /** A drift check is not a task, so no other message would name an unreachable runner. */
@@ -242,7 +265,7 @@ function deploymentView(view: StateView, record: ActorRecord<'stack'>): Omit<Dep
   const stack = contextOf(record)
   const { path, declared, plan, trouble, doubts, outputs, seenAtMs } = stack
   const { spec, labels, offer, engine } = declared
-  const { state, waitsFor } = conditionOf(view, record)
+  const { state, waitsFor, cause } = conditionOf(view, record)
   const isHeld = isHeldIn(view, state, stack)
   const behind = behindOf(view, record)
   const head = contextAt(view, addressNamed('deployment', path))?.head
@@ -261,7 +284,7 @@ function deploymentView(view: StateView, record: ActorRecord<'stack'>): Omit<Dep
     share: spec.share ?? [],
     ...(spec.prefix !== undefined && { prefix: spec.prefix }),
     state,
-    ...(waitsFor !== undefined && { waitsFor }),
+    ...(waitsFor !== undefined && { waitsFor, ...causeField(cause) }),
     ...(isHeld && { held: heldText(stack) }),
     actions: actionsOf(record),
     engine,

@@ -1,5 +1,4 @@
 import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import { USER_ROLLBACK_REASON } from '../../../monitoring/health/watch-rollouts.ts'
 import type { CaseView } from '../../../core/contract/overview-views.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
 import type { GroupNodeView, GroupView } from '../../../core/contract/views.ts'
@@ -8,6 +7,7 @@ import type { NeedKind } from '../../../core/contract/need-kinds.ts'
 import { canKeepRunning } from '../../../core/kinds/group/held.ts'
 import { spreadOf } from '../../../core/kinds/group/spread.ts'
 import { firstLineOf } from '../../../core/contract/change-message.ts'
+import { type Cause, isUserRollback, rejectingNodes } from '../../../core/contract/cause.ts'
 
 /** A problem that needs attention. Cases with the same kind and cause form one item. */
 export interface Case {
@@ -31,7 +31,12 @@ export function groupCase(reads: StateReads, group: GroupView): Case | undefined
   const afterRollback = canKeepRunning(group) ? (['retry', 'keep'] as const) : (['retry'] as const)
   if (state === 'degraded') {
     const job = rolledBack?.job ?? committed?.job
-    return one('group-degraded', { reason: group.reason ?? '', verbs: afterRollback, ...(job && { job }) })
+    return one('group-degraded', {
+      reason: group.reason ?? '',
+      nodes: nodesOf(group.cause),
+      verbs: afterRollback,
+      ...(job && { job }),
+    })
   }
   if (rollout !== undefined && candidate !== undefined) {
     const { revision, job, startedAt: at, needsPerson, waitsFor } = rollout
@@ -42,24 +47,24 @@ export function groupCase(reads: StateReads, group: GroupView): Case | undefined
     if (state !== 'paused' && (!needsPerson || group.frozen !== undefined))
       return refusing === undefined
         ? undefined
-        : one('rollout-refused', { ...about, reason: refusing, verbs: ['abort'] })
+        : one('rollout-refused', { ...about, ...refusing, verbs: ['abort'] })
     const why = state === 'paused' ? (group.reason ?? rollout.reason ?? waitsFor) : waitsFor
     const waits = `${progressText(group)}; ${why ?? 'waiting for a manual resume or promotion'}`
     const verbs = ['abort', state === 'paused' ? 'resume' : 'promote'] as const
     return refusing === undefined
       ? one('rollout-waits', { ...about, reason: waits, verbs })
-      : one('rollout-refused', { ...about, reason: refusing, waits, verbs })
+      : one('rollout-refused', { ...about, ...refusing, waits, verbs })
   }
   if (group.waiting?.needsPerson === true)
     return one('rollout-waits', { job: group.waiting.job, reason: `the change is ${group.waiting.reason}` })
   if (state !== 'steady') return undefined
   const held = group.held.filter(({ job }) => job === undefined)
   if (held.length > 0) {
-    const { job, revision, reason = '', outcome } = rolledBack ?? {}
-    const isAutomatic =
-      (outcome === 'rolled-back' || outcome === 'failed') && !USER_ROLLBACK_REASON.test(reason)
+    const { job, revision, reason = '', cause, outcome } = rolledBack ?? {}
+    const isAutomatic = (outcome === 'rolled-back' || outcome === 'failed') && !isUserRollback(cause)
     return one(isAutomatic ? 'went-back' : 'group-held', {
       reason: isAutomatic ? reason : '',
+      nodes: nodesOf(cause),
       verbs: afterRollback,
       held,
       ...(job !== undefined && { job }),
@@ -68,7 +73,7 @@ export function groupCase(reads: StateReads, group: GroupView): Case | undefined
   }
   if (committed === null || group.counts.has >= group.counts.live) return undefined
   const drift = named(reads, name, driftOf(committed.revision))
-  return drift === undefined ? undefined : one('group-drifted', { reason: drift })
+  return drift === undefined ? undefined : one('group-drifted', drift)
 }
 
 /** Describes the rollout's progress, for a user who decides whether to continue it. */
@@ -101,24 +106,34 @@ function driftOf(revision: number): Finding {
 }
 
 /** Lists the first few nodes with a finding, each as `NODE: WHAT`. */
-function named(reads: StateReads, group: string, finding: Finding): string | undefined {
+function named(
+  reads: StateReads,
+  group: string,
+  finding: Finding,
+): Pick<CaseView, 'reason' | 'nodes'> | undefined {
   const found = reads.oddNodes(group).flatMap(one => {
     const what = finding(one)
-    return what === undefined ? [] : [`${one.node}: ${what}`]
+    return what === undefined ? [] : [{ node: one.node, text: `${one.node}: ${what}` }]
   })
   if (found.length === 0) return undefined
   const more = found.length > NAMED_MAX ? [`and ${found.length - NAMED_MAX} more`] : []
-  return [...found.slice(0, NAMED_MAX), ...more].join('; ')
+  const first = found.slice(0, NAMED_MAX)
+  return {
+    reason: [...first.map(({ text }) => text), ...more].join('; '),
+    nodes: first.map(({ node }) => node),
+  }
 }
 
-/** Adds the author, message and named nodes. Each costs a lookup, so call it only for displayed cases. */
+function nodesOf(cause: Cause | undefined): readonly string[] {
+  return rejectingNodes(cause).map(({ node }) => node)
+}
+
+/** Adds the author and message, and drops nodes that left. Each costs a lookup, so call it only for shown cases. */
 export function withDetails(reads: StateReads, view: CaseView): CaseView {
-  const { job: id, ...rest } = view
+  const { job: id, nodes: listed, ...rest } = view
   const job = id === undefined ? undefined : orUndefined(() => reads.job(id))
-  // Rejections are stored as `NODE: REASON`.
-  const words = new Set(view.reason.match(/(?<=^|[:;] )[^\s:;]+(?=: )/g))
-  const nodes = [...words].filter(word =>
-    orUndefined(() => reads.node(word))?.groups.some(({ group }) => group === view.name),
+  const nodes = [...new Set(listed)].filter(node =>
+    orUndefined(() => reads.node(node))?.groups.some(({ group }) => group === view.name),
   )
   return {
     ...(job && { job: job.id, by: job.by, at: job.finishedAt ?? job.createdAt }),

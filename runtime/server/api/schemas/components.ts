@@ -31,6 +31,7 @@ import { problemSchema } from '../../../core/contract/problem-views.ts'
 import { rehearsalSchema } from '../../../core/contract/rehearsal-views.ts'
 import { requestSchema } from '../../../core/contract/request-views.ts'
 import { tokenSchema } from '../../../core/contract/token-views.ts'
+import { causeSchema } from '../../../core/contract/cause.ts'
 
 const common: Readonly<Record<string, Schema>> = {
   Actor: actorSchema,
@@ -38,6 +39,7 @@ const common: Readonly<Record<string, Schema>> = {
   ApiKey: apiKeySchema,
   Audit: auditSchema,
   App: appSchema,
+  Cause: causeSchema,
   Central: centralSchema,
   Diff: diffSchema,
   Effective: effectiveSchema,

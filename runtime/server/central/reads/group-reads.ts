@@ -13,6 +13,7 @@ import { isStale, processViews, programsAt, stagedOf } from './node-view.ts'
 import { livenessOf, notFound } from './lookup.ts'
 import { numberKey, pageOf } from './page-of.ts'
 import type { TimeReference } from './rollout-view.ts'
+import { rejectionCode } from '../../../core/leader/parse-cause.ts'
 
 export type GroupReads = Pick<Control, 'group' | 'groups' | 'groupRevisions' | 'groupNodes' | 'oddNodes'>
 
@@ -93,11 +94,14 @@ function groupNodeView(
   cohort: Cohort | undefined,
 ): GroupNodeView {
   const sub = contextOf(record)
-  const { fallback } = sub
+  const { fallback, progress } = sub
   return {
     node: sub.node,
     via: sub.via ?? 'token',
     ...statusFacts(view, record, cohort),
+    ...(progress?.phase === 'rejected' && {
+      progress: { ...progress, cause: { code: rejectionCode(progress.reason) } },
+    }),
     staged: stagedOf(sub),
     digest: sub.digest,
     activation: sub.activation,

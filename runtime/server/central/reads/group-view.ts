@@ -13,12 +13,16 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { jobAddress, rolloutAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
 import { frozenGroup } from './waits-for.ts'
-import { programsAt } from './node-view.ts'
-import { rolloutView, type TimeReference } from './rollout-view.ts'
+import { processViews, programsAt } from './node-view.ts'
+import { revisionCause, rolloutView, type TimeReference } from './rollout-view.ts'
 import { stateText } from './lookup.ts'
 import { ownerField } from '../../../core/governance/access.ts'
 import { specOfLayers } from '../../../../actors/vocabulary/layering.ts'
 import { waitView } from './wait-view.ts'
+import { FOLD_VERSION } from '../../../../actors/vocabulary/fold-version.ts'
+import { storedText } from '../../../../actors/vocabulary/stored-text.ts'
+import { causeField } from '../../../core/contract/cause.ts'
+import { rejectionCode } from '../../../core/leader/parse-cause.ts'
 
 export function groupView(view: StateView, record: ActorRecord<'group'>, now: TimeReference): GroupView {
   const group = contextOf(record)
@@ -38,7 +42,7 @@ export function groupView(view: StateView, record: ActorRecord<'group'>, now: Ti
     policy: group.policy,
     labels: group.labels,
     state,
-    ...(group.reason === null ? {} : { reason: reasonOf(view, group, group.reason) }),
+    ...(group.reason === null ? {} : reasonOf(view, group, group.reason)),
     committed: committed && revisionView(view, group.name, committed),
     ...(candidate === null ? {} : { candidate: revisionView(view, group.name, candidate) }),
     ...(previous === null ? {} : { previous: revisionView(view, group.name, previous) }),
@@ -62,20 +66,28 @@ const REJECTIONS_NAMED_MAX = 3
  * The stored reason dates from the first rejection. Rewrites it to name the nodes that currently reject, with their
  * reasons.
  */
-function reasonOf(view: StateView, { name, tracked }: GroupContext, reason: string): string {
-  const noted = /^\d+ nodes? rejected (.*)$/s.exec(reason)?.[1]
-  if (tracked === null || noted === undefined) return reason
-  const refusals = view
+function reasonOf(
+  view: StateView,
+  { name, tracked, lastRevision }: GroupContext,
+  reason: string,
+): Pick<GroupView, 'reason' | 'cause'> {
+  const cause = revisionCause(view, name, lastRevision, reason)
+  if (tracked === null || cause?.code !== 'committed-rejected') return { reason, ...causeField(cause) }
+  const rejecting = view
     .listBelow(`sub/${name}/`)
     .filter(record => isIn(record, 'following'))
     .map(record => contextOf(record))
     .filter(({ progress }) => progress?.revision === tracked && progress.phase === 'rejected')
-    .map(({ node, progress }) => `${node}: ${progress?.reason ?? 'no reason given'}`)
-  if (refusals.length === 0) return reason
-  const more =
-    refusals.length > REJECTIONS_NAMED_MAX ? `; and ${refusals.length - REJECTIONS_NAMED_MAX} more` : ''
-  const count = refusals.length === 1 ? '1 node' : `${refusals.length} nodes`
-  return `${count} rejected ${noted}: ${refusals.slice(0, REJECTIONS_NAMED_MAX).join('; ')}${more}`
+  if (rejecting.length === 0) return { reason, cause }
+  const named = rejecting.slice(0, REJECTIONS_NAMED_MAX)
+  const texts = named.map(({ node, progress }) => `${node}: ${progress?.reason ?? 'no reason given'}`)
+  const more = rejecting.length > named.length ? `; and ${rejecting.length - named.length} more` : ''
+  const summary = storedText({ fold: FOLD_VERSION }).committedRejected(rejecting.length)
+  const nodes = named.map(({ node, progress }) => ({ node, code: rejectionCode(progress?.reason) }))
+  return {
+    reason: `${summary}: ${texts.join('; ')}${more}`,
+    cause: { code: 'committed-rejected', nodes },
+  }
 }
 
 /** A rollback also counts as a rollout, although it has no decisions left. */
@@ -118,10 +130,12 @@ function countNodes(view: StateView, { name, nodes, offline, committed }: GroupC
 }
 
 function hasApplied(sub: SubscriptionContext, revision: Revision): boolean {
-  const { progress, known = [] } = sub
+  const { progress } = sub
   // A revision is active but not applied while an acknowledgement is outstanding or a process rejects it.
   const owed = progress !== null && progress.revision === revision && progress.phase !== 'applied'
-  return !owed && programsAt(sub) === 'running' && !known.some(isWaitingToStart)
+  const isWaiting =
+    sub.known?.some(one => one.revision === null) === true && processViews(sub).some(isWaitingToStart)
+  return !owed && programsAt(sub) === 'running' && !isWaiting
 }
 
 /** Computed on read, so that it never contradicts the heads. */
@@ -154,6 +168,7 @@ function rolledBackChange(view: StateView, group: GroupContext, isHeld: boolean)
     outcome: isCancelled ? 'aborted' : (end?.outcome ?? 'failed'),
     ...(revision === undefined ? {} : { revision }),
     ...(reason === null ? {} : { reason }),
+    ...causeField(revisionCause(view, group.name, revision, reason)),
   }
 }
 
@@ -199,6 +214,8 @@ export function revisionView(view: StateView, group: string, one: GroupRevision)
     ...(one.restores === undefined ? {} : { restores: one.restores }),
     ...(one.job === '' ? {} : { job: one.job }),
     ...(by === undefined ? {} : { by }),
-    ...(typeof reason === 'string' ? { reason } : {}),
+    ...(typeof reason === 'string'
+      ? { reason, ...causeField(revisionCause(view, group, one.revision, reason)) }
+      : {}),
   }
 }

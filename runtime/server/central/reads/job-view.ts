@@ -23,6 +23,9 @@ import { jobNote } from './job-note.ts'
 import { successorOf } from '../../../core/leader/baseline.ts'
 import { isWaitPaused } from '../../../core/leader/stalled-waits.ts'
 import { undoOf } from '../../../core/leader/prepare-undo.ts'
+import { type Cause, causeField } from '../../../core/contract/cause.ts'
+import { parseCause, parseRejections } from '../../../core/leader/parse-cause.ts'
+import { revisionCause } from './rollout-view.ts'
 
 const STATES: Readonly<Record<string, JobState>> = {
   accepted: 'accepted',
@@ -36,6 +39,8 @@ const STATES: Readonly<Record<string, JobState>> = {
   cancelled: 'cancelled',
 }
 
+const FROZEN: Cause = { code: 'frozen' }
+
 /** A job as readers get it. */
 export function jobView(at: PositionedState, record: ActorRecord<'job'>): JobView {
   const { view } = at
@@ -45,13 +50,14 @@ export function jobView(at: PositionedState, record: ActorRecord<'job'>): JobVie
   const frozen = state === 'paused' ? undefined : frozenJob(view, job)
   const wait = queueWait(view, record)
   const reason = frozen ?? ownReason(at, record, job) ?? wait?.reason
+  const cause = frozen === undefined ? (wait?.cause ?? ownCause(record, job)) : FROZEN
   const needsAction = needsPerson(at, record)
   const orders = moduleSteps(at, job)
   return {
     id: job.id,
     kind: job.kind,
     state,
-    ...(reason === undefined ? {} : { reason }),
+    ...(reason === undefined ? {} : { reason, ...causeField(cause) }),
     ...(needsAction ? { needsPerson: true as const } : {}),
     ...(wait?.blockedBy && { blockedBy: wait.blockedBy }),
     plan: {
@@ -59,7 +65,9 @@ export function jobView(at: PositionedState, record: ActorRecord<'job'>): JobVie
       steps: [...stepViews(view, job, state), ...orders.map(({ step }) => step)],
     },
     groups: outcomesOf(view, job, state).map(one =>
-      one.outcome === 'pending' && frozen !== undefined ? { reason: frozen, ...one } : one,
+      one.outcome === 'pending' && frozen !== undefined
+        ? { reason: frozen, ...(one.reason === undefined && { cause: FROZEN }), ...one }
+        : one,
     ),
     ...(orders.length > 0 && { deployments: orders.map(({ outcome }) => outcome) }),
     ...ownFields(at, job),
@@ -77,6 +85,7 @@ function followerView(at: PositionedState, job: JobContext): JobView {
     kind: job.kind,
     state: 'running',
     reason: job.reason ?? '',
+    ...causeField(parseCause(job.reason)),
     ...(needsAction && { needsPerson: needsAction }),
     plan: {
       digest: job.plan?.digest ?? null,
@@ -116,10 +125,8 @@ function supersededBy({
   outcomes,
   stackOutcomes = [],
 }: JobContext): Pick<JobView, 'supersededBy'> {
-  const reasons = [...outcomes, ...stackOutcomes].map(
-    ({ reason }) => /^superseded by job (\S+)$/.exec(reason ?? '')?.[1],
-  )
-  const by = known ?? reasons.find(job => job !== undefined)
+  const causes = [...outcomes, ...stackOutcomes].map(({ reason }) => parseCause(reason))
+  const by = known ?? causes.flatMap(one => (one?.code === 'superseded' ? one.job : []))[0]
   return by === undefined ? {} : { supersededBy: by }
 }
 
@@ -140,13 +147,20 @@ function ownReason(at: PositionedState, record: ActorRecord, job: JobContext): s
   return haltText(job, haltedGroups(at.view, job)) ?? waitingText(at.view, job) ?? windowText(at.view, job)
 }
 
+/** The reason of a job in progress describes its groups or deployments, which have their own causes. */
+function ownCause(record: ActorRecord, { reason }: JobContext): Cause | undefined {
+  return isIn(record, 'rolling') || isIn(record, 'deploying') ? undefined : parseCause(reason)
+}
+
 /** Describes the first rollout that waits for its window. */
 function windowText(view: StateView, { outcomes }: JobContext): string | undefined {
   for (const { group, outcome, revision } of outcomes) {
     const run =
       outcome === 'pending' && revision !== null ? view.get(policyRunAddress(group, revision)) : undefined
     const text =
-      run && !isDone(run) && contextOf(run).calendar?.open === false ? waitsFor(view, run, 0) : undefined
+      run && !isDone(run) && contextOf(run).calendar?.open === false
+        ? waitsFor(view, run, 0)?.text
+        : undefined
     if (text !== undefined) return `${group}: ${text}`
   }
   return undefined
@@ -195,10 +209,14 @@ export function groupsOfJob(job: JobContext): ReadonlySet<string> {
 }
 
 /** Lists the first few nodes that rejected or crashed on a revision that was still committed, with their reasons. */
-function rejectionsOf(view: StateView, group: string, revision: number | null): string | undefined {
-  if (revision === null) return undefined
-  const refusals = contextAt(view, rolloutAddress(group, revision))?.refusals ?? []
-  return refusals.length === 0 ? undefined : refusals.join('; ')
+function rejectionsOf(
+  view: StateView,
+  group: string,
+  revision: number | null,
+): Pick<GroupOutcome, 'reason' | 'cause'> {
+  const refusals = contextAt(view, rolloutAddress(group, revision ?? 0))?.refusals ?? []
+  if (refusals.length === 0) return {}
+  return { reason: refusals.join('; '), cause: { code: 'rejected', nodes: parseRejections(refusals) } }
 }
 
 /** Returns the revision that a job rolled out before its rollback. The outcome names the rollback's revision. */
@@ -216,15 +234,17 @@ function outcomesOf(view: StateView, job: JobContext, state: JobState): readonly
   if (job.outcomes.length > 0) {
     return job.outcomes.map(({ group, revision, outcome, reason: reported }) => {
       const undone = undoneRevision(view, job.id, group, outcome)
-      const reason =
-        waitReason(view, job.id, group) ?? reported ?? rejectionsOf(view, group, undone ?? revision)
+      const reason = waitReason(view, job.id, group) ?? reported
+      const own = undone ?? revision
       return {
         group,
         revision,
         outcome,
         ...untestedField(job, group),
         ...(undone === undefined || undone === revision ? {} : { undone }),
-        ...(reason === undefined ? {} : { reason }),
+        ...(reason === null
+          ? rejectionsOf(view, group, own)
+          : { reason, ...causeField(revisionCause(view, group, own, reported)) }),
       }
     })
   }
@@ -334,7 +354,7 @@ function haltedGroup(view: StateView, job: string, name: string): HaltedGroup | 
     return { group: name, isPaused: true, reason: reason ?? undefined }
   const run = view.get(policyRunAddress(name, candidate.revision))
   if (run === undefined || !awaitsUser(run)) return undefined
-  return { group: name, isPaused: false, reason: waitsFor(view, run, 0) }
+  return { group: name, isPaused: false, reason: waitsFor(view, run, 0)?.text }
 }
 
 /** Describes why a job waits, per group if it has several. */

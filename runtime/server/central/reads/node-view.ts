@@ -9,6 +9,8 @@ import type { Revision } from '../../../../actors/vocabulary/revision.ts'
 import { processPresence, type ProcessPresence } from '../../../../actors/vocabulary/counts.ts'
 import type { ProcessView } from '../../../core/contract/process-view.ts'
 import { livenessOf } from './lookup.ts'
+import { causeField } from '../../../core/contract/cause.ts'
+import { processCause } from '../../../core/leader/parse-cause.ts'
 
 /**
  * Returns the API view of a node, with its groups sorted by name. Compares its version with `centralVersion`, if
@@ -64,8 +66,8 @@ export function programsAt({ processes, known = [] }: SubscriptionContext): Proc
 
 /** Returns the processes that read the group on this node, troubled ones first. */
 export function processViews({ known = [] }: SubscriptionContext): readonly ProcessView[] {
-  return known.map(({ sinceMs, crashes: _crashes, exits: _exits, ...one }) => ({
-    ...one,
-    since: isoTime(sinceMs),
-  }))
+  return known.map(report => {
+    const { sinceMs, crashes: _crashes, exits: _exits, ...one } = report
+    return { ...one, ...causeField(processCause(report)), since: isoTime(sinceMs) }
+  })
 }

@@ -12,12 +12,14 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { stateText } from './lookup.ts'
 import { frozenJob } from './waits-for.ts'
 import { waitReason } from './wait-view.ts'
+import type { Cause } from '../../../core/contract/cause.ts'
 
 /** Maximum queued jobs followed to find the job at the front. */
 const CHAIN_MAX = 16
 
 interface QueueWait {
   readonly reason: string
+  readonly cause?: Cause
   readonly blockedBy?: JobBlocker
 }
 
@@ -42,7 +44,11 @@ export function queueWait(view: StateView, record: ActorRecord<'job'>): QueueWai
     const group = wait.resource.slice('group/'.length)
     const frozen = frozenJob(view, job)
     if (frozen !== undefined)
-      return { reason: `${reason}, ${frozen}`, blockedBy: { job: job.id, group, command: 'konor thaw' } }
+      return {
+        reason: `${reason}, ${frozen}`,
+        cause: { code: 'frozen' },
+        blockedBy: { job: job.id, group, command: 'konor thaw' },
+      }
     const next: LockWait | undefined = depth < CHAIN_MAX ? lockAwaited(view, holder) : undefined
     if (next === undefined) {
       const { activity, command } = activityOf(view, holder, group)

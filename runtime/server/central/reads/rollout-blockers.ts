@@ -7,12 +7,21 @@ import { contextOf, isIn } from '../../../core/kernel/actor-record.ts'
 import { stopCommand } from '../../../core/contract/stop-command.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
+import type { Cause } from '../../../core/contract/cause.ts'
 
 /** Maximum blockers named in one sentence. The rest are counted. */
 const NAMED_MAX = 3
 
+/** A sentence, and its cause if it has one. */
+export interface Explanation {
+  readonly text: string
+  readonly cause?: Cause | undefined
+}
+
 interface Blocker {
   readonly text: string
+  /** The process that the text describes. */
+  readonly subject?: { readonly node: string; readonly process: string }
   /** The command that ends the wait, where waiting longer may not. */
   readonly remedy?: string
   /** The candidate may be the cause. No other remedy is offered then, because it could release the candidate. */
@@ -28,7 +37,7 @@ export function rolloutBlockers(
   view: StateView,
   rollout: RolloutContext,
   isBakeOver: boolean,
-): string | undefined {
+): Explanation | undefined {
   const blockers = view
     .listBelow(`sub/${rollout.group}/`)
     .filter(record => isIn(record, 'following'))
@@ -41,7 +50,8 @@ export function rolloutBlockers(
   const named = blockers.slice(0, NAMED_MAX).map(({ text }) => text)
   const more = blockers.length > NAMED_MAX ? [`${blockers.length - NAMED_MAX} more`] : []
   const remedy = first.remedy === undefined ? '' : ` (${first.remedy})`
-  return `${[...named, ...more].join(', ')}${remedy}`
+  const processes = blockers.slice(0, NAMED_MAX).flatMap(({ subject }) => subject ?? [])
+  return { text: `${[...named, ...more].join(', ')}${remedy}`, cause: { code: 'blocked', processes } }
 }
 
 function rankOf({ isSuspect, remedy }: Blocker): number {
@@ -62,7 +72,7 @@ function blockersOn(
   const processes = known.filter(
     (one, index) => known.findIndex(({ process }) => process === one.process) === index,
   )
-  const blockers = processes.flatMap((one): Blocker[] => {
+  const blockersOf = (one: ProcessReport): Blocker[] => {
     const { process, baking = false, restarts = 0 } = one
     const restarted = `${process} on ${node} restarted ${restarts === 1 ? 'once' : `${restarts} times`}`
     const suspect = {
@@ -96,7 +106,10 @@ function blockersOn(
       ]
     if (baking && restarts > 0) return [{ text: restarted }]
     return baking && isBakeOver ? [{ text: `${process} on ${node} started late` }] : []
-  })
+  }
+  const blockers = processes.flatMap(one =>
+    blockersOf(one).map(blocker => ({ ...blocker, subject: { node, process: one.process } })),
+  )
   if (rebakeMs === undefined) return blockers
   return [...blockers, { text: `node ${node} is baking again because a process was forgotten` }]
 }

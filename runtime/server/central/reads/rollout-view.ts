@@ -13,6 +13,8 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { frozenGroup, waitsFor } from './waits-for.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
 import { stateText } from './lookup.ts'
+import { type Cause, causeField } from '../../../core/contract/cause.ts'
+import { parseCause } from '../../../core/leader/parse-cause.ts'
 
 /** One instant in both journal time and wall clock time. Converts journaled deadlines to timestamps. */
 export interface TimeReference {
@@ -37,9 +39,12 @@ export function rolloutView(
   if (record === undefined) return undefined
   const rollout = contextOf(record)
   const run = view.get(policyRunAddress(group.name, revision))
+  const frozen = group.candidate === null ? undefined : frozenGroup(view, group)
+  const running = run === undefined || isDone(run) ? undefined : run
   const waiting =
-    (group.candidate === null ? undefined : frozenGroup(view, group)) ??
-    (run === undefined || isDone(run) ? undefined : waitsFor(view, run, absent))
+    frozen === undefined
+      ? running && waitsFor(view, running, absent)
+      : { text: frozen, cause: { code: 'frozen' } as const }
   // While the cluster is frozen, the end of the rollout cannot be estimated.
   const dueMs =
     freezeOf(view) !== null ? undefined : firstDueMs([record, ...(run === undefined ? [] : [run])])
@@ -59,14 +64,26 @@ export function rolloutView(
       programs: rollout.programs?.known ?? 0,
     },
     ...(rollout.reason === null ? {} : { reason: rollout.reason }),
+    ...causeField(parseCause(rollout.reason, rollout.refusals)),
     ...(rollout.cohort === undefined ? {} : { wave: waveView(rollout, rollout.cohort) }),
-    ...(waiting === undefined ? {} : { waitsFor: waiting }),
+    ...(waiting === undefined ? {} : { waitsFor: waiting.text }),
+    ...(waiting?.cause && { waitCause: waiting.cause }),
     ...(group.candidate !== null && (freezeOf(view) !== null || (run !== undefined && awaitsUser(run)))
       ? { needsPerson: true as const }
       : {}),
     startedAt: isoTime(rollout.startedAtMs),
     ...(until === undefined ? {} : { until, deadlineAt: until }),
   }
+}
+
+/** Returns the cause of the reason that ended a revision. The rollout, while it is retained, has the rejections. */
+export function revisionCause(
+  view: StateView,
+  group: string,
+  revision: number | null | undefined,
+  reason: string | null | undefined,
+): Cause | undefined {
+  return parseCause(reason, contextAt(view, rolloutAddress(group, revision ?? 0))?.refusals)
 }
 
 /** Reports an incomplete policy check, if the currently declared statechart is the one that this rollout runs. */

@@ -11,7 +11,7 @@ import { freezeOf, isFrozenFor } from '../../../core/leader/state-queries.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
 import { stopCommand } from '../../../core/contract/stop-command.ts'
-import { rolloutBlockers } from './rollout-blockers.ts'
+import { type Explanation, rolloutBlockers } from './rollout-blockers.ts'
 
 /**
  * Describes in one sentence what a rollout waits for, or returns undefined. Uses the guards of the policy's current
@@ -22,7 +22,7 @@ export function waitsFor(
   view: StateView,
   run: ActorRecord<'policy-run'>,
   absent: number,
-): string | undefined {
+): Explanation | undefined {
   const context = contextOf(run)
   const states = activeStates(run)
   const guards = states.flatMap(guardsOf)
@@ -30,16 +30,19 @@ export function waitsFor(
   const isBakeOver = guards.includes('offered-baked') || context.pauseReason === 'progress-timeout'
   const blockers = blockersOf(view, context, isBakeOver)
   if (need === undefined || (need.done >= need.nodes && isBakeOver)) {
-    const parts = [described(view, states, context), blockers].filter(part => part !== undefined)
-    return parts.length === 0 ? undefined : parts.join(': ')
+    const parts = [described(view, states, context), blockers?.text].filter(part => part !== undefined)
+    return parts.length === 0 ? undefined : { text: parts.join(': '), cause: blockers?.cause }
   }
   if (need.done >= need.nodes) return undefined
   if (context.offered?.nodes === 0)
-    return context.counts.nodes === 0
-      ? 'the group has no nodes: the rollout continues when a node joins'
-      : `no node matched the labels of this wave when it started (to abort, run konor rollout abort ${context.group})`
-  if (blockers !== undefined) return `${progressText(need)}: ${blockers}`
-  return need.able < need.nodes ? unreachableQuorumText(need, context, absent) : progressText(need)
+    return {
+      text:
+        context.counts.nodes === 0
+          ? 'the group has no nodes: the rollout continues when a node joins'
+          : `no node matched the labels of this wave when it started (to abort, run konor rollout abort ${context.group})`,
+    }
+  if (blockers !== undefined) return { ...blockers, text: `${progressText(need)}: ${blockers.text}` }
+  return { text: need.able < need.nodes ? unreachableQuorumText(need, context, absent) : progressText(need) }
 }
 
 /** Checks the counters first, to avoid scanning the nodes. */
@@ -47,7 +50,7 @@ function blockersOf(
   view: StateView,
   { group, revision, counts }: PolicyContext,
   isBakeOver: boolean,
-): string | undefined {
+): Explanation | undefined {
   if (offeredOffline(counts) + (counts.missing ?? 0) + (counts.baking ?? 0) === 0) return undefined
   const rollout = contextAt(view, rolloutAddress(group, revision))
   return rollout && rolloutBlockers(view, rollout, isBakeOver)

@@ -128,7 +128,7 @@ async function cancelJob(
   const job = context.reads.job(id)
   if (mode === 'abort-and-observe' || job.finishedAt !== undefined) return job
   // Only groups that waited for others were stopped.
-  const fate = job.groups.some(({ reason }) => reason === 'cancelled')
+  const fate = job.groups.some(({ cause }) => cause?.code === 'cancelled')
     ? 'was cancelled only where it had not started'
     : 'was not cancelled'
   const warning = `job ${id} is already ${job.deployments ? 'being applied' : 'rolling out'} and ${fate}. To roll back its uncommitted changes, use the mode abort-and-observe (konor job cancel ${id} --abort)`

@@ -1,0 +1,66 @@
+import { array, narrow, object, ref, type Schema, text } from '../manifest/json-schema.ts'
+
+/** Why one node rejected a revision. */
+export type RejectionCode = 'rejected' | 'unacknowledged' | 'secret-unavailable' | 'crash-loop' | 'unhealthy'
+
+/** The codes that built-in policies and actors store as the first word of a reason. */
+export const STORED_CODES = [
+  'rejected',
+  'apply-failure',
+  'progress-timeout',
+  'stage-timeout',
+  'check-failed',
+  'inconclusive',
+  'aborted',
+  'cancelled',
+  'rolled-back',
+  'overtaken',
+  'sibling-failed',
+  'group-deleted',
+] as const
+
+export interface NodeCause {
+  readonly node: string
+  readonly code: RejectionCode
+}
+
+/** A reason as data. Code decides on the cause, because the wording of a reason may change. */
+export type Cause =
+  | { readonly code: 'superseded' | 'interrupted'; readonly job: string }
+  | {
+      readonly code: (typeof STORED_CODES)[number] | RejectionCode | 'committed-rejected'
+      readonly nodes?: readonly NodeCause[]
+    }
+  | {
+      readonly code: 'blocked'
+      readonly processes: readonly { readonly node: string; readonly process: string }[]
+    }
+  | { readonly code: 'frozen' | 'paused-by-user' | 'process-waiting' | 'needs-flag' }
+
+export const causeSchema = narrow<Cause>(
+  object(
+    { code: text('a stable code for the reason. Later versions may add codes') },
+    {
+      job: text('the job that superseded or interrupted the change'),
+      nodes: array(object({ node: text(), code: text('why the node rejected the revision') })),
+      processes: array(object({ node: text(), process: text() })),
+    },
+  ),
+)
+
+export const cause: Schema<Cause> = ref<Cause>('Cause')
+
+/** Returns the `cause` field of a view. */
+export function causeField(found: Cause | undefined): { readonly cause?: Cause } {
+  return found === undefined ? {} : { cause: found }
+}
+
+/** Returns the nodes whose rejections a cause lists. */
+export function rejectingNodes(found: Cause | undefined): readonly NodeCause[] {
+  return found !== undefined && 'nodes' in found ? (found.nodes ?? []) : []
+}
+
+/** Whether a user caused a rollback, directly or with a later job. */
+export function isUserRollback(found: Cause | undefined): boolean {
+  return found?.code === 'rolled-back' || found?.code === 'superseded' || found?.code === 'interrupted'
+}
