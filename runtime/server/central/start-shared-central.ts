@@ -1,13 +1,10 @@
 import { expiringTokens } from '../../monitoring/health/expiring-tokens.ts'
 import { offlineNodes } from '../../monitoring/health/offline-nodes.ts'
-import { createHmac } from 'node:crypto'
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CLUSTER } from '../../../actors/vocabulary/addresses.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { createMetrics, type Metrics } from '../api/metrics/create-metrics.ts'
 import type { Sessions } from '../api/sessions/sessions.ts'
-import type { SealingLeader } from '../../core/leader/leader.ts'
 import type { GossipSockets } from '../../network/gossip/udp/gossip-sockets.ts'
 import { awaitJetStream } from '../../journal/jetstream/open-jetstream.ts'
 import type { JetStreamLogService } from '../../journal/jetstream/jetstream-log-service.ts'
@@ -20,7 +17,7 @@ import { centralAnalytics } from './central-analytics.ts'
 import { type ClusterKeys, givenClusterKeys } from './keys/cluster-keys.ts'
 import { closeAll, type Closers } from './compose-options.ts'
 import { checkBackends } from './open-checks.ts'
-import { Replica, type ReplicaRole } from './compose-replica.ts'
+import type { Replica, ReplicaRole } from './compose-replica.ts'
 import { readStartMode } from './history/start-mode.ts'
 import { startMaintenance } from './operations/journal-maintenance.ts'
 import { CentralMember } from './membership/central-member.ts'
@@ -28,27 +25,18 @@ import { type GossipAddresses, gossipAddresses } from './membership/gossip-addre
 import { openSharedRing } from './keys/ring-file.ts'
 import { type OpenRest, openRest, openSessions, type RestParts } from './open-rest.ts'
 import { openSwarm } from './open-swarm.ts'
-import { failFastOnLostLog } from './high-availability/fail-fast-on-lost-log.ts'
-import {
-  CentralsRegistry,
-  centralViews,
-  leaderCheck,
-  type CentralStatus,
-} from './high-availability/centrals-registry.ts'
-import { HandOver } from './high-availability/hand-over.ts'
+import { CentralRoles, noRole } from './high-availability/central-roles.ts'
 import { holdGossipPort } from './high-availability/held-gossip-port.ts'
 import { LinkRelay } from './high-availability/link-relay.ts'
-import { requirePermissions, LogHealth } from './high-availability/log-health.ts'
+import { requirePermissions } from './high-availability/log-health.ts'
 import { openSharedJournal } from './high-availability/open-shared-journal.ts'
 import { reachableLink, reachableUrl } from './high-availability/reachable-addresses.ts'
 import { feedRoleMetrics } from './high-availability/role-metrics.ts'
 import { SharedAdminKey } from './high-availability/shared-admin-key.ts'
 import { SharedSignOuts } from './high-availability/shared-sign-outs.ts'
-import { SwitchingControl } from './high-availability/switching-control.ts'
 import { type CentralOptions, refuseUnreachable, type RunningCentral } from './start-central.ts'
 import { warnOfUndecryptable } from './reads/sealed-in-use.ts'
 import { type OperationsWatch, watchOperations } from './operations/watch-operations.ts'
-import { WriteWatch } from './operations/write-watch.ts'
 import { openSandbox } from './sandbox/sandbox.ts'
 import { threadReaderOption } from './writes/read-in-thread.ts'
 
@@ -116,16 +104,8 @@ class SharedCentral {
   readonly #parts: Parts
   readonly #metrics: Metrics
   readonly #operations: OperationsWatch
-  readonly #writes: WriteWatch
-  readonly #log: LogHealth
-  readonly #switching: SwitchingControl
-  readonly #registry: CentralsRegistry
+  readonly #roles: CentralRoles
   readonly #adminKey: SharedAdminKey
-  #relay: LinkRelay | undefined
-  #replica: Replica | undefined
-  #roleSinceMs = 0
-  #handOver: HandOver | undefined
-  #url: string | undefined
   #failure: unknown
   #stopMetrics: () => void = () => {}
 
@@ -135,42 +115,26 @@ class SharedCentral {
     this.#options = options
     this.#parts = parts
     this.#metrics = createMetrics(version)
-    this.#log = new LogHealth({
+    this.#operations = watchOperations(options, this.#metrics, 'on-log-service')
+    const secret = keys.tokenSecret
+    this.#roles = new CentralRoles({
       service,
+      secret,
       serverBytesMax,
       clock,
       logger,
-      metrics: this.#metrics,
-      onDenied: () => this.#stepDownIfDenied(),
-    })
-    this.#writes = new WriteWatch(clock, this.#metrics, () => this.#log.refusal() !== undefined)
-    this.#operations = watchOperations(options, this.#metrics, 'on-log-service')
-    this.#registry = new CentralsRegistry({
-      service,
-      secret: keys.tokenSecret,
-      clock,
-      own: () => this.#status(),
-    })
-    this.#switching = new SwitchingControl({
-      current: () => this.#replica?.control,
-      clock,
       version,
-      healthChecks: () => this.#healthChecks(),
+      metrics: this.#metrics,
     })
-    const { control } = this.#switching
-    this.#adminKey = new SharedAdminKey({ ...options, keys, control, replica: () => this.#replica })
-    closers.push(() => {
-      this.#writes.stop()
-      this.#log.stop()
-      this.#registry.stop()
-    })
+    const { control } = this.#roles
+    this.#adminKey = new SharedAdminKey({ ...options, keys, control, replica: () => this.#roles.replica })
+    closers.push(() => this.#roles.stop())
   }
 
   async start(close: () => Promise<void>): Promise<RunningCentral> {
     const { dataDir, link, gossip, advertise, clock } = this.#options
     const { closers } = this.#parts
-    const relay = await LinkRelay.open(link, () => this.#leaderLink())
-    this.#relay = relay
+    const relay = await LinkRelay.open(link, () => this.#roles.leaderLink())
     closers.push(() => relay.close())
     closers.push(await openSwarm(this.#options, this.#parts.keys.keyPair.publicKey, relay.address))
     const wanted = await gossipAddresses(gossip, advertise)
@@ -179,19 +143,9 @@ class SharedCentral {
     closers.push(() => held.close())
     const rest = await this.#openRest()
     const httpUrl = rest.url
-    this.#url = this.#options.advertiseHttp ?? reachableUrl(httpUrl, this.#options.http, advertise)
-    const name = new URL(this.#url).host
-    const replica = await this.#compose(relay, { addresses, sockets: held.sockets }, name)
-    this.#replica = replica
-    const forUsers = (leader: SealingLeader): SealingLeader => this.#forUsers(leader)
-    const handOver = new HandOver({ name, replica, registry: this.#registry, clock, forUsers })
-    this.#handOver = handOver
-    // Finish pending requests before the role ends.
-    closers.push(async () => {
-      await handOver.beforeShutdown()
-      await rest.close()
-      await replica.close()
-    })
+    const url = this.#options.advertiseHttp ?? reachableUrl(httpUrl, this.#options.http, advertise)
+    const replica = await this.#compose(relay, { addresses, sockets: held.sockets }, url)
+    closers.push(() => this.#roles.leave(() => rest.close()))
     while (replica.view?.get(CLUSTER) === undefined) {
       if (this.#failure !== undefined) throw this.#failure
       await new Promise<void>(resolve => void clock.startTimer(BOOTSTRAP_POLL_MS, resolve))
@@ -215,27 +169,19 @@ class SharedCentral {
       linkAddress: advertise ?? relay.address,
       gossipAddress: addresses.advertise ?? held.address,
       adminKeyFile: join(dataDir, 'admin.key'),
-      control: this.#switching.control,
+      control: this.#roles.control,
       close,
     }
   }
 
   #openRest(): Promise<OpenRest> {
     const parts: RestParts = {
-      control: this.#switching.control,
+      control: this.#roles.control,
       metrics: this.#metrics,
       sessions: this.#openSessions(),
       tls: this.#operations.tls,
       state: this.#view(),
-      centrals: {
-        list: () => centralViews(this.#registry.list(), this.#registry.leader()),
-        urls: () => this.#registry.urls(),
-        leads: () => this.#leads(),
-        leaderUrl: () => this.#registry.leader()?.url,
-        seal: text => sealOf(this.#parts.keys, text),
-        refusal: () => this.#log.refusal(),
-        handOver: (caller, to) => this.#handOver?.request(caller, to) ?? Promise.reject(noRole()),
-      },
+      centrals: this.#roles.centrals,
     }
     return openRest(this.#options, parts, this.#parts.closers)
   }
@@ -252,123 +198,48 @@ class SharedCentral {
     })
   }
 
-  async #compose(relay: LinkRelay, port: GossipPort, name: string): Promise<Replica> {
+  async #compose(relay: LinkRelay, port: GossipPort, url: string): Promise<Replica> {
     const { clock, gossipPreset: preset = 'lan' } = this.#options
     const { keys, ring, journal, closers } = this.#parts
-    return new Replica({
-      ...this.#options,
-      journal,
-      name,
-      arrival: readStartMode(this.#options, journal),
-      keys,
-      ring,
-      apiKey: await this.#adminKey.read(),
-      ...threadReaderOption(this.#options),
-      evaluator: openSandbox(clock, closers),
-      transport: relay.lending(createTcpTransport()),
-      link: relay.address,
-      addressesFor: own => this.#registry.linkAddresses(own),
-      ...checkBackends(this.#options, clock),
-      gossip: { preset, open: boot => CentralMember.start({ ...boot, ...port, preset }) },
-      analytics: await centralAnalytics(this.#options, keys, this.#metrics, closers),
-      conditions: [
-        ...this.#log.conditions,
-        ...this.#operations.conditions,
-        offlineNodes(clock),
-        expiringTokens(clock),
-      ],
-      onAppended: appended => this.#writes.appended(appended),
-      onRefused: cause => this.#writes.refused(cause),
-      leaderForUsers: leader => this.#forUsers(leader),
-      mayClaim: epoch => this.#mayClaim(name, epoch),
-      healthChecks: () => this.#healthChecks(),
-      onRole: role => this.#onRoleChanged(role),
-      onFailed: cause => {
-        this.#failure = cause
-        this.#options.onDeposed?.(cause)
+    const link = this.#options.advertise ?? relay.address
+    return this.#roles.start(
+      { url, link, ownLink: reachableLink(url, relay.address) },
+      {
+        ...this.#options,
+        journal,
+        arrival: readStartMode(this.#options, journal),
+        keys,
+        ring,
+        apiKey: await this.#adminKey.read(),
+        ...threadReaderOption(this.#options),
+        evaluator: openSandbox(clock, closers),
+        transport: relay.lending(createTcpTransport()),
+        link: relay.address,
+        ...checkBackends(this.#options, clock),
+        gossip: { preset, open: boot => CentralMember.start({ ...boot, ...port, preset }) },
+        analytics: await centralAnalytics(this.#options, keys, this.#metrics, closers),
+        conditions: [...this.#operations.conditions, offlineNodes(clock), expiringTokens(clock)],
+        onRole: role => this.#onRoleChanged(role),
+        onFailed: cause => {
+          this.#failure = cause
+          this.#options.onDeposed?.(cause)
+        },
       },
-    })
-  }
-
-  #forUsers(leader: SealingLeader): SealingLeader {
-    return failFastOnLostLog(leader, {
-      isLost: () => this.#log.refusal() !== undefined,
-      clock: this.#options.clock,
-    })
-  }
-
-  /** If an admin named a successor, the other centrals do not claim. */
-  #mayClaim(name: string, epoch: number): boolean {
-    return this.#log.unable === undefined && (this.#registry.successorAfter(epoch) ?? name) === name
+    )
   }
 
   #onRoleChanged(role: ReplicaRole | undefined): void {
-    const composed = role === 'leads' ? this.#replica?.composed : undefined
+    const { replica } = this.#roles
+    const composed = role === 'leads' ? replica?.composed : undefined
     this.#stopMetrics()
-    this.#stopMetrics = feedRoleMetrics(this.#metrics, composed, () => this.#replica?.position)
-    this.#adminKey.watch(role && this.#replica?.folds)
-    if (role === undefined) return
-    this.#roleSinceMs = this.#options.clock.wallMs()
-    this.#writes.forget()
-    if (composed !== undefined) this.#writes.follow(composed.leader)
-    this.#switching.switched()
-    this.#registry.broadcast()
-    // A permission may have been revoked during the claim.
-    this.#stepDownIfDenied()
-  }
-
-  #stepDownIfDenied(): void {
-    if (this.#log.unable === undefined) return
-    this.#handOver
-      ?.stepDown()
-      .catch((err: unknown) => this.#options.logger.warn({ err }, 'could not step down gracefully'))
-  }
-
-  #leaderLink(): string | undefined {
-    if (this.#url === undefined || this.#relay === undefined) return undefined
-    return this.#registry.leaderLinkFor({
-      name: new URL(this.#url).host,
-      link: this.#agentsLink(this.#relay),
-    })
-  }
-
-  /** The address that agents connect to. */
-  #agentsLink({ address }: LinkRelay): string {
-    return this.#options.advertise ?? address
-  }
-
-  #leads(): boolean {
-    return this.#replica?.role === 'leads' && this.#handOver?.isUnderWay !== true
-  }
-
-  #status(): CentralStatus | undefined {
-    const position = this.#replica?.position
-    if (position === undefined || this.#url === undefined || this.#relay === undefined) return undefined
-    const unable = this.#log.unable ?? this.#replica?.unable
-    const successor = this.#handOver?.successor
-    return {
-      name: new URL(this.#url).host,
-      role: this.#leads() ? 'leading' : 'following',
-      epoch: position.epoch,
-      seq: position.seq,
-      url: this.#url,
-      link: this.#agentsLink(this.#relay),
-      ownLink: reachableLink(this.#url, this.#relay.address),
-      sinceMs: this.#roleSinceMs,
-      ...(unable === undefined ? {} : { unable }),
-      ...(successor === undefined ? {} : { successor }),
-    }
-  }
-
-  #healthChecks() {
-    const writes = this.#writes.check()
-    return [leaderCheck(this.#registry), ...this.#log.checks(writes.ok), writes]
+    this.#stopMetrics = feedRoleMetrics(this.#metrics, composed, () => replica?.position)
+    this.#adminKey.watch(role && replica?.folds)
   }
 
   /** The state that rehearsals start from. Only the leader receives rehearsal requests. */
   #view() {
     const state = (): NonNullable<Replica['view']> => {
-      const view = this.#replica?.view
+      const view = this.#roles.replica?.view
       if (view === undefined) throw noRole()
       return view
     }
@@ -378,13 +249,4 @@ class SharedCentral {
       },
     }
   }
-}
-
-function noRole(): KonorError {
-  return new KonorError('KONOR_ENGINE_NO_LEADER', 'this central is changing its role')
-}
-
-/** Computes the HMAC for HTTP requests between centrals. */
-function sealOf({ tokenSecret }: ClusterKeys, text: string): string {
-  return createHmac('sha256', tokenSecret).update(`konorkestra/passed-on/v1\n${text}`).digest('base64url')
 }

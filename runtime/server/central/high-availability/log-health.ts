@@ -20,8 +20,15 @@ import type { StorageUsage } from '../../../journal/jetstream/log-storage.ts'
 const MAYBE_FULL =
   'If the servers are running, check their disks. A server whose disk was full accepts no writes until you free space and restart NATS'
 
+type Permissions = Pick<PermissionWatch, 'missing' | 'stop'>
+
+/** The part of the log service that reports its condition. */
+export interface MonitoredLog extends Pick<JetStreamLogService, 'status' | 'usage' | 'writeFailure'> {
+  watchPermissions(options: Parameters<JetStreamLogService['watchPermissions']>[0]): Permissions
+}
+
 export interface LogHealthOptions {
-  readonly service: JetStreamLogService
+  readonly service: MonitoredLog
   /** Storage limit per server, if an admin configured one. */
   readonly serverBytesMax: number | undefined
   readonly clock: Clock
@@ -33,9 +40,9 @@ export interface LogHealthOptions {
 
 /** Monitors the NATS servers for quorum, this central's permissions, and storage. */
 export class LogHealth {
-  readonly #service: JetStreamLogService
+  readonly #service: MonitoredLog
   readonly #quorum: LogWatch
-  readonly #permissions: PermissionWatch
+  readonly #permissions: Permissions
   readonly #storage: StorageWatch
 
   constructor({ service, serverBytesMax, clock, logger, metrics, onDenied }: LogHealthOptions) {
