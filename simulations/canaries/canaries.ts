@@ -310,6 +310,15 @@ export const CANARIES: readonly Canary[] = [
     noticedBy: 'runtime/core/leader/follower',
   },
   {
+    name: 'a follower serves writes itself',
+    harm: 'writes fail on every central except the leader',
+    promise: 1,
+    file: 'runtime/server/central/high-availability/central-roles',
+    before: 'leads: () => this.#leads()',
+    after: 'leads: () => true',
+    noticedBy: 'simulations/cluster/centrals',
+  },
+  {
     name: 'a degraded upstream group stops nothing',
     harm: 'production gets a change that failed in staging',
     promise: 16,

@@ -11,6 +11,9 @@ const SETTLED_MS = 10_000
 /** Network faults. A member that is probed over an affected path may appear dead. */
 const NETWORK_FAULTS = new Set<FaultKind>([
   'partition',
+  'partial-partition',
+  'leader-alone',
+  'leader-partition',
   'flap',
   'slow-path',
   'loss',

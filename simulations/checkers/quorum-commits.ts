@@ -32,7 +32,14 @@ export function quorumCommits({ topology, records, wire }: Evidence): Violation[
       const ready = required.filter(node =>
         phases.some(phase => reporters.get(`${group} ${revision} ${phase}`)?.has(node)),
       )
-      const least = uses === 'eventual' ? Math.ceil(required.length / 3) : Math.min(1, required.length)
+      // If any node has a process that reads the group, only such nodes decide. A node that joined later has one.
+      const readers = required.filter(
+        node =>
+          topology.nodes.find(({ name }) => name === node)?.processes.some(one => one.group === group) ??
+          true,
+      )
+      const deciding = readers.length || required.length
+      const least = uses === 'eventual' ? Math.ceil(deciding / 3) : Math.min(1, required.length)
       const needed = uses === 'strong' ? required.length : least
       if (ready.length >= needed) return []
       return [

@@ -1,4 +1,3 @@
-import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { ComposedCentral } from '../../runtime/server/central/compose-central.ts'
 import type { Control } from '../../runtime/core/contract/control.ts'
 import type { KeyPair, PublicKey } from '../../runtime/network/links/link.ts'
@@ -12,9 +11,10 @@ import type { Program } from '../world/program.ts'
 import { JournalStore } from '../world/simulated-journal.ts'
 import { SharedLog, type SharedLogKind } from '../world/simulated-shared-journal.ts'
 import { CentralLog } from './central-log.ts'
+import type { Work } from './shared-run.ts'
 import { type SimulatedCentralOptions, LINK_PORT, SimulatedCentral } from './simulated-central.ts'
 
-/** Host name at which agents find the leader among several centrals. Each central also has its own name. */
+/** A host name of all centrals. They advertise it in half of the runs, and their own names in the others. */
 const SHARED_NAME = 'centrals'
 const LOG = 'log'
 
@@ -62,13 +62,19 @@ export class Centrals {
     this.keyPair = keys.keyPair
     const machines = centralNames(count).map(machine)
     this.sharedLog = count === 1 ? undefined : new SharedLog(network, machine(LOG), this.store, kind)
-    const shared = this.sharedLog && { sharedLog: this.sharedLog, advertise: SHARED_NAME }
+    const hasOneName = world.within(random.fork('names'), 1) < 0.5
+    const shared = this.sharedLog && {
+      sharedLog: this.sharedLog,
+      ...(hasOneName && { advertise: SHARED_NAME }),
+    }
+    const centralAt = (name: string): SimulatedCentral | undefined => this.get(name)
     if (shared !== undefined) network.addName(SHARED_NAME, machines)
     const { store, log, failing } = this
     const [clock, timelines] = [machines[0] as Machine, random.fork('timelines')]
     this.store.nameTimeline = above => newTimeline(above, { clock, random: timelines })
     this.all = machines.map(
-      one => new SimulatedCentral(network, one, { ...options, keys, store, log, failing, ...shared }),
+      one =>
+        new SimulatedCentral(network, one, { ...options, keys, store, log, failing, centralAt, ...shared }),
     )
   }
 
@@ -103,21 +109,13 @@ export class Centrals {
     for (const central of this.all) central.start()
   }
 
-  /** Sends an admin request to a random central, and tries the next one on `KONOR_ENGINE_NO_LEADER`. */
-  async request<T>(from: Program, work: (control: Control) => Promise<T>): Promise<T> {
-    const [only] = this.all
-    if (only !== undefined && this.all.length === 1) return only.request(from, work)
-    const first = this.#chooser.integer(this.all.length)
-    let refusal: unknown
-    for (let turn = 0; turn < this.all.length; turn++) {
-      const central = this.all[(first + turn) % this.all.length]
-      try {
-        if (central !== undefined) return await central.request(from, work)
-      } catch (error) {
-        if (!isKonorError(error, 'KONOR_ENGINE_NO_LEADER')) throw error
-        refusal = error
-      }
-    }
-    throw refusal
+  /** Whether a follower still has a request that may take effect, even if its admin has given up. */
+  get isForwarding(): boolean {
+    return this.all.some(({ shared }) => shared !== undefined && shared.forwarding > 0)
+  }
+
+  /** Sends an admin request to a random central, as a load balancer would. A follower forwards it. */
+  request<T>(from: Program, work: Work<T>): Promise<T> {
+    return this.#chooser.pick(this.all).request(from, work)
   }
 }

@@ -1,7 +1,7 @@
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { type ComposedCentral, composeCentral } from '../../runtime/server/central/compose-central.ts'
 import type { Closers, ComposeOptions } from '../../runtime/server/central/compose-options.ts'
-import { Replica } from '../../runtime/server/central/compose-replica.ts'
+import type { Replica } from '../../runtime/server/central/compose-replica.ts'
 import type { ClusterKeys } from '../../runtime/server/central/keys/cluster-keys.ts'
 import type { Caller } from '../../runtime/core/contract/caller.ts'
 import type { Control } from '../../runtime/core/contract/control.ts'
@@ -11,6 +11,7 @@ import type { Machine } from '../world/machine.ts'
 import type { Network } from '../world/network.ts'
 import { Program } from '../world/program.ts'
 import { type JournalStore, openSimulatedJournal } from '../world/simulated-journal.ts'
+import { SimulatedRelay } from '../world/simulated-relay.ts'
 import type { SharedLog } from '../world/simulated-shared-journal.ts'
 import { createSimulatedTransport } from '../world/simulated-transport.ts'
 import { ANOMALIES, type AnomalyConfig } from '../../runtime/monitoring/health/anomalies/anomaly.ts'
@@ -19,11 +20,14 @@ import type { CentralLog } from './central-log.ts'
 import type { GossipLog } from './gossip-log.ts'
 import { observableWebhook, type SimulatedReceiver, webhooksOf } from './simulated-receiver.ts'
 import { centralGossip } from './gossip-ports.ts'
+import { SharedRun, type Work } from './shared-run.ts'
 import { REGISTRY } from '../../runtime/modules.ts'
 
 export const LINK_PORT = 7601
 /** Timeout of an admin request. It is shorter than a storm, so that the admin retries during the storm. */
 const REQUEST_TIMEOUT_MS = 10_000
+/** The CLI's timeout. It applies once one of several centrals has the request, and outlasts its forwarding. */
+const FORWARDED_TIMEOUT_MS = 30_000
 /** Trace messages for role changes. */
 const ROLE_MESSAGES = { follows: 'became a follower', leads: 'became the leader' } as const
 /** Delay before the supervisor restarts a deposed central. */
@@ -50,6 +54,8 @@ export interface SimulatedCentralOptions {
   readonly store: JournalStore
   readonly log: CentralLog
   readonly sharedLog?: SharedLog
+  /** Returns the central on this machine. */
+  centralAt(machine: string): SimulatedCentral | undefined
   /** Host name that join tokens advertise, if it is not this central's own. */
   readonly advertise?: string
   /** The alert receiver, and the number of webhooks that point to it. */
@@ -79,7 +85,7 @@ export class SimulatedCentral {
   /** The latest run, even if it has ended. Undefined before the first start. */
   #program: Program | undefined
   #composed: ComposedCentral | undefined
-  #replica: Replica | undefined
+  #shared: SharedRun | undefined
   /** The error that prevented the last start, if any. */
   failure: unknown
   readonly failures: FailedStart[] = []
@@ -97,6 +103,15 @@ export class SimulatedCentral {
   /** The current run, whether running or paused. */
   get program(): Program | undefined {
     return this.#program?.isAlive === true ? this.#program : undefined
+  }
+
+  /** The current run, if it shares a log. */
+  get shared(): SharedRun | undefined {
+    return this.program === undefined ? undefined : this.#shared
+  }
+
+  get #replica(): Replica | undefined {
+    return this.#shared?.roles.replica
   }
 
   /** The components of the current run, while it is the leader. */
@@ -120,7 +135,7 @@ export class SimulatedCentral {
     const program = new Program(this.machine, this.machine.name, ++this.#runs)
     this.#program = program
     this.#composed = undefined
-    this.#replica = undefined
+    this.#shared = undefined
     this.failure = undefined
     program.machine.world.record(program.name, 'started')
     const { sharedLog } = this.#options
@@ -134,8 +149,7 @@ export class SimulatedCentral {
    */
   async stop(): Promise<void> {
     const { program } = this
-    await this.#replica?.handOver()
-    await this.#replica?.close()
+    await this.#shared?.roles.leave(async () => {})
     program?.kill('exit')
   }
 
@@ -143,11 +157,12 @@ export class SimulatedCentral {
    * Sends an admin request over the network, with the same results and errors as HTTP. A request that fails as
    * unreachable may still have taken effect.
    */
-  request<T>(from: Program, work: (control: Control) => Promise<T>): Promise<T> {
+  request<T>(from: Program, work: Work<T>): Promise<T> {
     const { world } = this.machine
     const there = this.#network.linkDelayMs(from.machine.name, this.machine.name)
     return new Promise((resolve, reject) => {
-      const cancel = from.later(REQUEST_TIMEOUT_MS, () => reject(unreachable('timed out')))
+      const timeOut = (): void => reject(unreachable('timed out'))
+      let cancel = from.later(REQUEST_TIMEOUT_MS, timeOut)
       const answer = (act: () => void): void => {
         const back = this.#network.linkDelayMs(this.machine.name, from.machine.name)
         if (this.#network.isBlocked(this.machine.name, from.machine.name)) return
@@ -158,15 +173,19 @@ export class SimulatedCentral {
       }
       world.after(there, () => {
         if (this.#network.isBlocked(from.machine.name, this.machine.name) || !this.machine.isUp) return
-        const { program, control } = this
+        const { program, control, shared } = this
         if (program === undefined || control === undefined)
           return answer(() => reject(unreachable('connection refused')))
+        if (shared !== undefined) {
+          cancel()
+          cancel = from.later(FORWARDED_TIMEOUT_MS, timeOut)
+        }
         // The OS closes the connections of a program that exits. A power loss closes nothing.
         program.onEnd(end => {
           if (end !== 'power') answer(() => reject(unreachable('connection reset')))
         })
         program.enter(() => {
-          program.receive((async () => work(control))()).then(
+          program.receive(shared?.serve(work) ?? (async () => work(control))()).then(
             value => {
               this.log.replied(world.nowMs, value)
               answer(() => resolve(value))
@@ -202,10 +221,23 @@ export class SimulatedCentral {
 
   #share(program: Program, log: SharedLog): void {
     const { name, world } = program.machine
-    this.#replica = new Replica({
-      ...this.#parts(program),
-      journal: log.openFor(program),
-      name,
+    const parts = this.#parts(program)
+    const { journal, service } = log.openFor(program)
+    this.#shared = new SharedRun({
+      network: this.#network,
+      program,
+      service,
+      secret: parts.keys.tokenSecret,
+      version: parts.version,
+      runAt: machine => this.#options.centralAt(machine)?.shared,
+    })
+    const { roles } = this.#shared
+    const relay = new SimulatedRelay(this.#network, program, parts.link, () => roles.leaderLink())
+    const addresses = { url: `http://${name}`, link: parts.advertise ?? parts.link, ownLink: parts.link }
+    roles.start(addresses, {
+      ...parts,
+      journal,
+      transport: relay.lending(parts.transport),
       onRole: role => role && program.isAlive && world.record(program.name, ROLE_MESSAGES[role], 'turn'),
       onFailed: cause => this.#failed(program, cause),
     })

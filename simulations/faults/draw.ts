@@ -23,6 +23,11 @@ export class Draw {
     return this.#random.pick(list)
   }
 
+  /** Returns `one` and about a third of the other items. */
+  some<T>(list: readonly T[], one: T = this.pick(list)): readonly T[] {
+    return list.filter(item => item === one || this.integer(3) === 0)
+  }
+
   /** Returns a fraction rounded to hundredths. */
   share(least: number, most: number): number {
     return Math.round((least + this.#random.fraction() * (most - least)) * 100) / 100

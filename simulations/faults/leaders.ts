@@ -1,12 +1,27 @@
+import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import type { Cluster } from '../cluster/cluster.ts'
+import { adminCaller } from '../cluster/simulated-central.ts'
 import { USUAL_APPEND_MS } from '../world/simulated-journal.ts'
 import { type Recipes, seconds } from './recipe.ts'
 import type { Draw } from './draw.ts'
 import { cut, BLOCK_DIRECTIONS, type BlockDirection, BLOCK_DESCRIPTIONS } from './paths.ts'
 
+/** The time that a handover usually takes, at most. */
+const HAND_OVER_MS = 1_000
+
 export interface Lasting {
   readonly forMs: number
 }
+
+/** The machines that a leader can lose contact with, by their role. */
+const PEERS = {
+  'one follower': cluster => followersOf(cluster).slice(0, 1),
+  'the followers': followersOf,
+  'the agents': ({ agents }) => [...agents.keys()],
+  'the admin': ({ admin }) => [admin.machine.name],
+} satisfies Record<string, (cluster: Cluster) => readonly string[]>
+
+export type Peers = keyof typeof PEERS
 
 /** Faults that target the current leader among several centrals. */
 export const LEADER_FAULTS: Recipes<{
@@ -19,6 +34,10 @@ export const LEADER_FAULTS: Recipes<{
   'leader-off-log': Lasting & { readonly stops: BlockDirection }
   /** The leader is partitioned from everything except the log. */
   'leader-alone': Lasting
+  /** The leader is partitioned from some of its peers in one or both directions, and still reaches the log. */
+  'leader-partition': Lasting & { readonly from: readonly Peers[]; readonly stops: BlockDirection }
+  /** An admin asks for a handover, to any central if `to` is null. */
+  'leader-hand-over': { readonly to: string | null }
   /** There is no leader and the log is slow, so the claims of several centrals race. */
   'claim-race': Lasting & { readonly appendMs: number }
 }> = {
@@ -71,6 +90,32 @@ export const LEADER_FAULTS: Recipes<{
       if (leader !== undefined) lasts(forMs, cut(cluster, [leader], others, 'both'))
     },
   },
+  'leader-partition': {
+    draw: ifSeveral(draw => ({
+      from: draw.some(Object.keys(PEERS) as Peers[]),
+      stops: draw.pick(BLOCK_DIRECTIONS),
+      // Some must outlast the 20 s for which a follower retries a write.
+      forMs: draw.around(15_000),
+    })),
+    describe: ({ from, stops, forMs }) =>
+      `${BLOCK_DESCRIPTIONS[stops]} the leader and ${from.join(' and ')} for ${seconds(forMs)}`,
+    inject({ cluster, lasts }, { from, stops, forMs }) {
+      const leader = leaderOf(cluster)
+      const others = from.flatMap(peers => PEERS[peers](cluster))
+      if (leader !== undefined) lasts(forMs, cut(cluster, [leader], others, stops))
+    },
+  },
+  'leader-hand-over': {
+    draw: ifSeveral(draw => ({ to: draw.pick([null, ...draw.centrals]) })),
+    describe: ({ to }) => `an admin asks the leader to hand over to ${to ?? 'another central'}`,
+    inject({ cluster: { central, admin, world }, id, lasts }, { to }) {
+      lasts(HAND_OVER_MS, () => {})
+      const caller = { ...adminCaller('hand-over'), idempotencyKey: id, requestDigest: digestOf(id) }
+      central
+        .request(admin, async (_, centrals) => centrals?.handOver(caller, to ?? undefined))
+        .catch((error: unknown) => world.record('admin', `${id} was rejected: ${String(error)}`))
+    },
+  },
   'claim-race': {
     draw: ifSeveral(draw => ({ appendMs: 200 + draw.integer(1_500), forMs: 8_000 + draw.around(9_000) })),
     describe: ({ appendMs, forMs }) =>
@@ -95,4 +140,8 @@ function ifSeveral<Detail>(recipe: (draw: Draw) => Detail): (draw: Draw) => Deta
 
 function leaderOf({ central }: Cluster): string | undefined {
   return central.leading?.machine.name
+}
+
+function followersOf({ central }: Cluster): readonly string[] {
+  return central.all.filter(one => one !== central.leading).map(({ machine }) => machine.name)
 }

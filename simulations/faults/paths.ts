@@ -15,6 +15,13 @@ export const BLOCK_DESCRIPTIONS: Readonly<Record<BlockDirection, string>> = {
 /** Network faults that affect all traffic between machines. */
 export const PATH_FAULTS: Recipes<{
   partition: { readonly machines: readonly string[]; readonly stops: BlockDirection; readonly forMs: number }
+  /** Blocks traffic between two sets of machines. Both still reach all other machines. */
+  'partial-partition': {
+    readonly these: readonly string[]
+    readonly those: readonly string[]
+    readonly stops: BlockDirection
+    readonly forMs: number
+  }
   flap: { readonly machine: string; readonly times: number; readonly everyMs: number }
   'slow-path': { readonly machine: string; readonly latencyMs: number; readonly forMs: number }
   loss: { readonly machine: string; readonly share: number; readonly forMs: number }
@@ -31,6 +38,30 @@ export const PATH_FAULTS: Recipes<{
       const others = [...cluster.machines.keys()].filter(name => !machines.includes(name))
       lasts(forMs, cut(cluster, machines, others, stops))
     },
+  },
+  'partial-partition': {
+    draw(draw) {
+      const { centrals, topology } = draw
+      const all = [
+        ...centrals,
+        ...(centrals.length > 1 ? ['log'] : []),
+        'admin',
+        ...topology.nodes.map(({ name }) => name),
+      ]
+      const these = draw.some(all, draw.pick(centrals))
+      const others = all.filter(name => !these.includes(name))
+      if (others.length === 0) return undefined
+      return {
+        these,
+        those: draw.some(others),
+        stops: draw.pick(BLOCK_DIRECTIONS),
+        forMs: draw.around(12_000),
+      }
+    },
+    describe: ({ these, those, stops, forMs }) =>
+      `${BLOCK_DESCRIPTIONS[stops]} ${these.join(', ')} and only ${those.join(', ')} for ${seconds(forMs)}`,
+    inject: ({ cluster, lasts }, { these, those, stops, forMs }) =>
+      lasts(forMs, cut(cluster, these, those, stops)),
   },
   flap: {
     draw: draw => ({ machine: draw.machine(), times: 2 + draw.integer(8), everyMs: draw.around(800) }),

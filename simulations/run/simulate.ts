@@ -179,7 +179,10 @@ class Simulation {
     this.#injector.heal()
     const lost = new Set(this.#plan.lost)
     for (const machine of lost) this.#cluster.losePermanently(machine)
-    await this.#world.run(RESPONSES_MS_MAX, () => this.#admins.underWay === 0)
+    await this.#world.run(
+      RESPONSES_MS_MAX,
+      () => this.#admins.underWay === 0 && !this.#cluster.central.isForwarding,
+    )
     // An operation still in progress may have replaced a lost machine.
     for (const machine of lost) this.#cluster.losePower(machine)
     const unanswered = this.#admins.underWay

@@ -5,6 +5,7 @@ import { Datagrams } from './datagrams.ts'
 import { KnownProofs } from './known-proofs.ts'
 import type { LinkListener } from './link-listener.ts'
 import type { StreamListener } from './simulated-gossip.ts'
+import type { SimulatedRelay } from './simulated-relay.ts'
 import type { World } from './world.ts'
 
 /** Network conditions in one direction between two machines. */
@@ -39,6 +40,8 @@ export class Network {
   readonly #paths = new Map<string, Map<string, Path>>()
   /** Link listeners by address. */
   readonly listeners = new Map<string, LinkListener>()
+  /** The link ports of centrals that share a log, by address. */
+  readonly relays = new Map<string, SimulatedRelay>()
   /** Machines whose link connections are redirected, with the target address. */
   readonly detours = new Map<string, string>()
   /** UDP, which only gossip uses. `streamListeners` holds gossip's TCP listeners by `IP:PORT`. */

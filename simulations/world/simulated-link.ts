@@ -10,6 +10,7 @@ import {
 import type { Network } from './network.ts'
 import { Pipe } from './pipe.ts'
 import type { EndOfProgram, Program } from './program.ts'
+import type { SimulatedRelay } from './simulated-relay.ts'
 
 /** Maximum size of link control messages, such as heartbeats, which still fit in a jammed link. */
 const SMALL_BYTES_MAX = 80
@@ -27,7 +28,7 @@ export class SimulatedLink implements Link {
   readonly #network: Network
   #peer: SimulatedLink | undefined
   #identity: object = this
-  #out: Pipe | undefined
+  #out: Pick<Pipe, 'send'> | undefined
   #resolveClosed: (reason: Error | undefined) => void = () => {}
   #handler: LinkHandler | undefined
   #isClosing = false
@@ -56,11 +57,12 @@ export class SimulatedLink implements Link {
     network: Network,
     near: { readonly program: Program; readonly publicKey: PublicKey },
     far: { readonly program: Program; readonly publicKey: PublicKey; readonly address: string },
+    relay?: SimulatedRelay,
   ): { near: SimulatedLink; far: SimulatedLink } {
     const nearEnd = new SimulatedLink(network, near.program, far.publicKey, far.address)
     const farEnd = new SimulatedLink(network, far.program, near.publicKey, `${near.program.machine.name}:1`)
-    nearEnd.#join(farEnd)
-    farEnd.#join(nearEnd)
+    nearEnd.#join(farEnd, relay)
+    farEnd.#join(nearEnd, relay)
     farEnd.#identity = nearEnd
     return { near: nearEnd, far: farEnd }
   }
@@ -114,10 +116,13 @@ export class SimulatedLink implements Link {
     return ends.map(({ machine }) => machine.name).find(name => troubles.isJammed(name, this.#openedAtMs))
   }
 
-  #join(peer: SimulatedLink): void {
+  #join(peer: SimulatedLink, relay: SimulatedRelay | undefined): void {
     this.#peer = peer
     // If a program dies while its machine stays up, the OS closes the link.
-    this.#out = new Pipe(this.#network, this.#owner, peer.#owner, () => peer.#sendEnd())
+    const onPeerGone = (): void => peer.#sendEnd()
+    this.#out =
+      relay?.pipe(this.#owner, peer.#owner, onPeerGone, () => peer.#onPeerEnd()) ??
+      new Pipe(this.#network, this.#owner, peer.#owner, onPeerGone)
   }
 
   #sendEnd(): void {

@@ -2,7 +2,9 @@ import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { AppendRequest, JournalHead, JournalRecord } from '../../runtime/journal/journal.ts'
 import { MemoryJournal } from '../../runtime/journal/memory-journal.ts'
 import type { JournalFollower, SharedJournal } from '../../runtime/journal/shared-journal.ts'
+import type { LogService } from '../../runtime/journal/stream/log-service.ts'
 import { StreamJournal } from '../../runtime/journal/stream/stream-journal.ts'
+import type { CentralRolesOptions } from '../../runtime/server/central/high-availability/central-roles.ts'
 import type { Machine } from './machine.ts'
 import type { Network } from './network.ts'
 import type { Program } from './program.ts'
@@ -21,12 +23,20 @@ const RETRY_MS = 300
  */
 export type SharedLogKind = 'plain' | 'stream'
 
+/** One central's access to the log. */
+export interface OpenLog {
+  readonly journal: SharedJournal
+  readonly service: CentralRolesOptions['service']
+}
+
 /** A log on its own machine, which any number of centrals reach over the network. */
 export class SharedLog {
   readonly store: JournalStore
   readonly machine: Machine
   readonly network: Network
   readonly subscriptions = new Set<Subscription>()
+  /** Listeners for broadcasts, for the `plain` kind. */
+  readonly listeners = new Set<(message: Uint8Array) => void>()
 
   /** The log service, for the `stream` kind. */
   readonly service: SimulatedLog | undefined
@@ -39,15 +49,19 @@ export class SharedLog {
   }
 
   /** Opens the log for one run of a central. */
-  openFor(program: Program): SharedJournal {
-    if (this.service === undefined) return new SharedLogClient(this, program)
-    const journal = openSimulatedStreamJournal(this.service, program)
+  openFor(program: Program): OpenLog {
+    if (this.service === undefined) {
+      const client = new SharedLogClient(this, program)
+      return { journal: client, service: monitored(client, () => client.head()) }
+    }
+    const connection = new LogConnection(this.service, program)
+    const journal = openSimulatedStreamJournal(this.service, program, connection)
     const append = journal.append.bind(journal)
     journal.append = request => {
       this.store.onAppendRequested(request, program)
       return append(request)
     }
-    return journal
+    return { journal, service: monitored(connection, () => connection.get('status', 'leader')) }
   }
 
   appended(): void {
@@ -65,6 +79,25 @@ export class SharedLog {
 
   isCutFrom(name: string): boolean {
     return !this.machine.isUp || this.network.isBlocked(name, this.machine.name)
+  }
+}
+
+/** The log has a quorum if its leader responds to `ping`. It denies no permission, and reports no storage use. */
+function monitored(
+  client: Pick<LogService, 'broadcast' | 'listen'>,
+  ping: () => Promise<unknown>,
+): OpenLog['service'] {
+  return {
+    broadcast: message => client.broadcast(message),
+    listen: listener => client.listen(listener),
+    status: () =>
+      ping().then(
+        () => ({ hasQuorum: true, detail: 'the log responds' }),
+        () => ({ hasQuorum: undefined, detail: 'the log does not respond' }),
+      ),
+    usage: async () => undefined,
+    writeFailure: undefined,
+    watchPermissions: () => ({ missing: [], stop() {} }),
   }
 }
 
@@ -133,6 +166,25 @@ class SharedLogClient implements SharedJournal {
 
   beat(epoch: number, lastSeq?: number): Promise<void> {
     return this.#request(async () => this.#log.beat(epoch, lastSeq))
+  }
+
+  broadcast(message: Uint8Array): Promise<void> {
+    return this.#request(async () => {
+      for (const listener of this.#log.listeners) listener(message)
+    })
+  }
+
+  listen(onMessage: (message: Uint8Array) => void): () => void {
+    const { network, machine, listeners } = this.#log
+    const near = this.#program.machine.name
+    const listener = (message: Uint8Array): void =>
+      void this.#program.later(network.linkDelayMs(machine.name, near), () => {
+        if (!this.#log.isCutTo(near)) onMessage(message)
+      })
+    const stop = (): void => void listeners.delete(listener)
+    listeners.add(listener)
+    this.#program.onEnd(stop)
+    return stop
   }
 
   async close(): Promise<void> {
@@ -229,7 +281,11 @@ function silent(): KonorError {
 }
 
 /** Opens the production shared journal on the simulated log service, for one run of a central. */
-export function openSimulatedStreamJournal(service: SimulatedLog, program: Program): StreamJournal {
+export function openSimulatedStreamJournal(
+  log: SimulatedLog,
+  program: Program,
+  service: LogConnection = new LogConnection(log, program),
+): StreamJournal {
   const { clock, random, logger, faults } = program
-  return new StreamJournal({ service: new LogConnection(service, program), clock, random, logger, faults })
+  return new StreamJournal({ service, clock, random, logger, faults })
 }

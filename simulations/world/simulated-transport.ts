@@ -5,11 +5,14 @@ import type { Machine } from './machine.ts'
 import type { Network } from './network.ts'
 import type { Program } from './program.ts'
 import { SimulatedLink } from './simulated-link.ts'
+import type { SimulatedRelay } from './simulated-relay.ts'
 
 /** Interval between dial attempts during a partition, until the dial times out. */
 const DIAL_RETRY_MS = 1_000
 /** Delay before trying a name's next address, as in Node's Happy Eyeballs. */
 const NEXT_ADDRESS_MS = 250
+/** The connect timeout of `LinkRelay`. */
+const RELAY_TIMEOUT_MS = 3_000
 /** First ephemeral port. */
 const FIRST_FREE_PORT = 40_000
 
@@ -94,7 +97,8 @@ class Dial {
       if (!this.#network.canConnect(near, far)) return void world.after(NEXT_ADDRESS_MS, next)
       const { address } = this.#options
       const there = `${far.name}${address.slice(address.lastIndexOf(':'))}`
-      if (this.#network.listeners.get(there) !== undefined) return this.#arrive(far, there)
+      if (this.#network.listeners.has(there) || this.#network.relays.has(there))
+        return this.#arrive(far, there)
       world.after(this.#network.linkDelayMs(far.name, near), next)
     })
   }
@@ -110,11 +114,28 @@ class Dial {
     })
   }
 
-  #arrive(far: Machine, address: string): void {
+  /** Continues the connection from a relay to its target. */
+  #passOn(relay: SimulatedRelay, close: () => void): void {
+    const { machine } = relay.program
+    const address = relay.target()
+    const far = address === undefined ? undefined : this.#network.machineAt(address)
+    if (address === undefined || far === undefined) return close()
+    if (!this.#network.canConnect(machine.name, far)) return void relay.program.later(RELAY_TIMEOUT_MS, close)
+    relay.program.later(this.#network.linkDelayMs(machine.name, far.name), () => {
+      if (this.#isOver || !this.#program.isAlive) return
+      if (this.#network.listeners.has(address)) this.#arrive(far, address, relay)
+      else close()
+    })
+  }
+
+  #arrive(far: Machine, address: string, via?: SimulatedRelay): void {
     const { remotePublicKey, keyPair, asKey, handler } = this.#options
     const listener = this.#network.listeners.get(address)
     const backMs = this.#network.linkDelayMs(far.name, this.#program.machine.name)
     const answer = (act: () => void): void => void this.#program.later(backMs, act)
+    const relay = listener === undefined ? this.#network.relays.get(address) : undefined
+    const close = (): void => answer(() => this.#refuse('KONOR_LINK_UNREACHABLE', 'connection closed'))
+    if (relay !== undefined) return relay.program.enter(() => this.#passOn(relay, close))
     if (listener === undefined)
       return answer(() => this.#refuse('KONOR_LINK_UNREACHABLE', 'connection refused'))
     if (listener.isFull) return answer(() => this.#refuse('KONOR_LINK_REFUSED', 'connection limit reached'))
@@ -125,6 +146,7 @@ class Dial {
       this.#network,
       { program: this.#program, publicKey: asKey ?? keyPair.publicKey },
       { program: listener.program, publicKey, address },
+      via,
     )
     farEnd.announce(() => {
       if (this.#isOver) return near.close()

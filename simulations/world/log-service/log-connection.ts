@@ -91,6 +91,7 @@ export class LogConnection implements LogService, LogSubscriber {
 
   async broadcast(message: Uint8Array): Promise<void> {
     const { service } = this
+    if (!this.program.isAlive) return
     service.world.after(this.#outboundDelayMs(), () => {
       if (service.isCutFrom(this.#machine) || service.isOnOldSide(this.#machine)) return
       for (const subscriber of service.subscribers) subscriber.onBroadcast(message)
