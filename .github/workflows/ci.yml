@@ -46,3 +46,19 @@ jobs:
       - if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
         # A hosted runner has neither cgroup v1 nor Pulumi. Without CI, those tests are skipped by name.
         run: env -u CI npm run test:full
+
+  # Measures the simulator, and takes too long to share the time limit of the tests.
+  mutate:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    container:
+      image: node:20-bookworm
+      options: --init
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: git config --global --add safe.directory "$PWD"
+      - run: npm install --no-audit --no-fund
+      - run: npm run mutate -- --jobs "$(nproc)"

@@ -1,7 +1,13 @@
 import type { JobView } from '../../runtime/core/contract/views.ts'
 import type { Control } from '../../runtime/core/contract/control.ts'
 import { exceededLimits } from '../checkers/bounds-and-damage.ts'
-import { gatherEvidence, readRecords, readRestores, type Violation } from '../checkers/evidence.ts'
+import {
+  type Evidence,
+  gatherEvidence,
+  readRecords,
+  readRestores,
+  type Violation,
+} from '../checkers/evidence.ts'
 import { unreportedStaleness } from '../checkers/known-staleness.ts'
 import { violatedGuarantees } from '../checkers/guarantees.ts'
 import { type StateSample, statesOf } from '../checkers/same-fold.ts'
@@ -58,6 +64,8 @@ export interface SimulationResult {
   readonly stormAtMs: number
   /** Builds the run's trace on demand. */
   readonly traceLines: () => readonly TraceLine[]
+  /** Returns every record that was ever durable, and every snapshot that a process saw. */
+  readonly observed: () => Pick<Evidence, 'records' | 'sightings'>
   readonly events: number
   readonly virtualMs: number
   readonly records: number
@@ -122,6 +130,10 @@ class Simulation {
       traceMarks: this.#world.trace.marks,
       stormAtMs: this.#stormAtMs,
       traceLines: () => this.#buildTrace(),
+      observed: () => ({
+        records: [...readRecords(this.#cluster), ...readRestores(this.#cluster).flatMap(({ lost }) => lost)],
+        sightings: this.#cluster.sightings,
+      }),
       events: this.#world.events,
       virtualMs: this.#world.nowMs,
       records: records.length,
