@@ -24,6 +24,9 @@ const everywhere = () => true
 const inTests = (path: string) => path.endsWith('.test.ts')
 const outsideTestKit = (path: string) => !path.startsWith('simulations/kit/')
 
+/** The parser, the trace export that cuts a reason after its code, and the errors of the NATS client. */
+const MAY_MATCH_REASONS = /\/(?:parse-cause|rollout-spans|connect-nats)\.ts$/
+
 const RULES: readonly SourceRule[] = [
   {
     pattern: UNFINISHED,
@@ -55,6 +58,14 @@ const RULES: readonly SourceRule[] = [
     within: 'code',
     appliesTo: path => !/\bimports\.ts$/.test(path),
     advice: 'use a descriptive name without `I…` or `…Impl`',
+  },
+  {
+    pattern:
+      /\b(?:reason|waitsFor|said)\??\.(?:includes|startsWith|endsWith|match)\(['`/]|\.(?:test|exec)\([\w.?]*\b(?:reason|waitsFor|said)\b/g,
+    within: 'text',
+    appliesTo: path =>
+      path.startsWith('runtime/') && !path.includes('.test.') && !MAY_MATCH_REASONS.test(path),
+    advice: 'decide on the `cause`, not on the sentence: see docs/reference/causes.md',
   },
 ]
 

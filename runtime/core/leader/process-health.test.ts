@@ -91,6 +91,8 @@ for (const [name, policy] of Object.entries(POLICIES))
     await scenario.wait(MINUTE)
     t.regex(waitsFor(), /shop on . crashed after the change .*\(to roll back, run konor job undo \S+\./)
     t.notRegex(waitsFor(), /forget/)
+    const processes = [{ node: first, process: 'shop' }]
+    t.deepEqual(viewOf(scenario.core).rollout?.waitCause, { code: 'blocked', processes })
     await scenario.core.submit(ADMIN, 'forget-process', { node: first, process: 'shop' })
     await scenario.wait(MINUTE / 2)
     await report(scenario, first, crashed)

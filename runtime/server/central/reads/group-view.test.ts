@@ -149,7 +149,8 @@ test('rejecting the committed revision degrades the group', async t => {
   t.is(cluster.reads.group('g').state, 'steady')
   await cluster.report('n3', 'g', 1, 'rejected')
   t.like(cluster.reads.group('g'), { state: 'degraded', counts: { nodes: 3, live: 3, applied: 2 } })
-  t.regex(cluster.reads.group('g').reason ?? '', /1 node rejected/)
+  const nodes = [{ node: 'n3', code: 'rejected' }]
+  t.deepEqual(cluster.reads.group('g').cause, { code: 'committed-rejected', nodes })
   await cluster.report('n2', 'g', 1, 'rejected')
   t.is(
     cluster.reads.group('g').reason,
@@ -206,17 +207,21 @@ async function startGroup(policy = 'eventual') {
     edit: async (set: Record<string, string>) =>
       (await writes.changeEntries({ path: '/a', set, remove: [] }, ADMIN)).id,
     stands: () => reads.group('web').wentBack,
+    jobOf: (id: string) => reads.job(id),
   }
 }
 
 test('a rolled back change is reported until another change commits', async t => {
-  const { core, edit, stands: rolledBack } = await startGroup()
+  const { core, edit, jobOf, stands: rolledBack } = await startGroup()
   t.is(rolledBack(), undefined)
   const bad = await edit({ greeting: 'bad' })
   t.is(rolledBack(), undefined, 'it is under way')
   await core.rejected('web', 2, 'n1')
   await core.applied('web', 3, 'n1')
   t.like(rolledBack(), { job: bad, outcome: 'rolled-back', revision: 2, reason: 'rejected: n1: bad' })
+  const cause = { code: 'rejected', nodes: [{ node: 'n1', code: 'rejected' }] }
+  t.deepEqual(rolledBack()?.cause, cause)
+  t.deepEqual(jobOf(bad).groups[0]?.cause, cause)
   // A pipeline that reapplies its manifests changes nothing.
   await core.apply(declare('bad'))
   t.like(rolledBack(), { job: bad })

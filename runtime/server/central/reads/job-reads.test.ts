@@ -81,7 +81,7 @@ test('a queued job reports what it waits for', async t => {
   await cluster.leader.do({ instructions: [send(CLUSTER, { type: 'FREEZE', by: 'key/admin' })] })
   t.true(cluster.reads.frozen())
   const frozen = cluster.reads.job(await cluster.apply('h'))
-  t.is(frozen.state, 'queued')
+  t.like(frozen, { state: 'queued', cause: { code: 'frozen' } })
   t.regex(frozen.reason ?? '', /^frozen since .* UTC by key\/admin \(to continue, run konor thaw\)$/)
   t.is(cluster.reads.group('h').frozen, `job ${frozen.id} is waiting: ${frozen.reason}`)
 })
