@@ -162,4 +162,13 @@ export const FAILURE_SCENARIOS: readonly Scenario[] = [
     ],
     lastsS: 40,
   },
+  {
+    name: 'leader-reaches-only-the-log',
+    shows: 'a leader that reaches only the log stays the leader',
+    about:
+      'The cluster has three centrals. The leader needs only the log to keep its role, so neither follower takes over. The followers cannot forward the write, and the node goes offline. The change is accepted after the partition ends.',
+    topology: { ...webCluster(1, EVENTUAL), centrals: 3, log: 'stream' },
+    events: [fault(1, { kind: 'leader-alone', forMs: 90_000 }), change(2, 'alice', 1)],
+    lastsS: 100,
+  },
 ]
