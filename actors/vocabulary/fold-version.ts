@@ -5,7 +5,7 @@ import { KonorError } from './errors/konor-error.ts'
  * change that could fold the same records to different bytes. Each record stores its fold version and always replays
  * under it. The tests replay a golden journal for every version.
  */
-export const FOLD_VERSION = 17
+export const FOLD_VERSION = 18
 
 /**
  * Maps each behaviour change to the first fold version that has it. Code that preserves old behaviour compares against
@@ -145,7 +145,11 @@ export const SINCE = {
   /** Groups measure how long their values run, and roll a change out again if it committed while nodes were silent. */
   groupsMeasureRuns: 16,
 
-  // Version 17.
+  // Version 17 changes no behaviour.
+
+  // Version 18.
+  /** A queued job cannot be canceled after an earlier job has begun to deliver its change. */
+  deliveredJobsStay: 18,
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

@@ -5,6 +5,7 @@ import { type JobContext, outcomeIn, type PathScope } from '../../../actors/job/
 import { configSetAddress } from '../../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
+import { includesVersion } from '../../../actors/vocabulary/revision.ts'
 import { contextAt, contextOf, isDone } from '../kernel/actor-record.ts'
 import type { ActorIndex, StateView } from '../kernel/kernel-state.ts'
 import { changedKeys, withEdit } from '../manifest/edit-entries.ts'
@@ -65,6 +66,23 @@ export function mayStillDeliver(view: StateView, job: JobContext, group: string)
     one =>
       one.job === job.id && one.kind !== 'restore' && one.outcome !== 'pending' && one.isWithdrawn !== true,
   )
+}
+
+/** Returns a group that has a queued job's change, because an earlier job's rollout included it. */
+export function earlyDelivery(
+  view: StateView,
+  job: JobContext,
+): { readonly group: string; readonly by: string } | undefined {
+  const versions =
+    job.outcomes.length > 0 ? [] : job.touched.map(path => [path, versionOfJob(view, job.id, path)] as const)
+  for (const group of job.groups) {
+    const { candidate, committed } = groupNamed(view, group) ?? {}
+    const revision = [committed, candidate].find(one =>
+      versions.some(([path, own]) => own !== undefined && includesVersion(one?.pins[path], own.version)),
+    )
+    if (revision) return { group, by: revision.job }
+  }
+  return undefined
 }
 
 export function versionsAt(view: StateView, path: string): readonly VersionEntry[] {

@@ -18,6 +18,7 @@ import { storeReceipt, replayedResult } from './idempotency.ts'
 import { notFound, refuse } from './refusals.ts'
 import { variantFields } from '../../../../actors/vocabulary/layering.ts'
 import { ROLLED_BACK_WHILE_WAITING } from '../../../../actors/wait/statechart.ts'
+import { earlyDelivery } from '../job-scope.ts'
 import { waitOf, stopWaits } from './waits.ts'
 
 /**
@@ -187,6 +188,14 @@ export const cancelCommand: CommandHandler = (view, input, _, position) => {
     const by = contextOf(record).supersededBy
     const message = `job ${by} has taken over the changes of job ${job}: cancel that job, or run konor job undo ${by}`
     return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { job, supersededBy: by }, audit)
+  }
+  const delivery =
+    position.foldVersion >= SINCE.deliveredJobsStay && !isDone(record)
+      ? earlyDelivery(view, contextOf(record))
+      : undefined
+  if (delivery !== undefined) {
+    const message = `job ${delivery.by} has already delivered the changes of job ${job} to ${delivery.group}: to remove them, run konor job undo ${job}`
+    return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { job, ...delivery }, audit)
   }
   return {
     audit,
