@@ -83,7 +83,9 @@ export function compileJob(preparation: Preparation, request: CompileRequest): C
   const pins = request.delivery && new PartialPins(preparation, request.delivery, sets)
   const unordered = compileUnordered(preparation, request, pins)
   const { order, ...compiled } =
-    request.skipsWait === true ? { ...unordered, order: [] } : ordered(preparation, declared, unordered)
+    request.skipsWait === true
+      ? { ...unordered, order: [] }
+      : ordered(preparation, declared, unordered, request.delivery)
   refuseTooWide(view, declared, compiled.groupPlans)
   const planBytes = encodePlan(compiled.plan)
   const before = new Map(compiled.groupPlans.flatMap(plan => predecessorsOf(view, plan)))

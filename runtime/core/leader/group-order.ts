@@ -14,7 +14,8 @@ import type { Compiled } from '../planner/planning.ts'
 import type { GroupOrder } from '../../../actors/vocabulary/group-order.ts'
 import { isSameAfter } from './commands/group-changes.ts'
 import { contextOf } from '../kernel/actor-record.ts'
-import { changeOfJob, pathsOfJob } from './job-scope.ts'
+import { changeOfJob, jobsChanging, jobsRelayering, mayStillDeliver, pathsOfJob } from './job-scope.ts'
+import type { Delivery } from './partial-pins.ts'
 import type { Preparation } from './preparation.ts'
 
 /** Looks up groups as they will be declared after these documents are applied. */
@@ -37,8 +38,15 @@ export function ordered(
   preparation: Preparation,
   declared: readonly GroupDocument[],
   compiled: Compiled,
+  delivery: Delivery | undefined,
 ): Compiled & { readonly order: readonly GroupOrder[] } {
-  const lookUp = groupsAfter(preparation.view, declared)
+  const declaredGroup = groupsAfter(preparation.view, declared)
+  const lookUp = (name: string): OrderedGroup | undefined => {
+    const group = declaredGroup(name)
+    return group && !group.pins && awaitsFirstRevision(preparation.view, name, delivery)
+      ? { ...group, pins: {} }
+      : group
+  }
   const order = orderOf(compiled.groupPlans, lookUp, plan => [
     ...stoppedNeeds(preparation, plan, compiled),
     ...stoppedLayerNeeds(preparation.view, plan, compiled, lookUp),
@@ -47,6 +55,18 @@ export function ordered(
   const evidence = new EvidencePlanner(preparation, compiled)
   const complete = order.map(one => evidence.complete(one, lookUp(one.group)?.after))
   return { ...compiled, plan: withOrder(compiled.plan, order), order: complete }
+}
+
+/** Returns whether an earlier job still delivers a group's first revision. A later change must then soak as usual. */
+function awaitsFirstRevision(view: StateView, group: string, delivery: Delivery | undefined): boolean {
+  const { job, ended } = delivery ?? {}
+  const relayering = jobsRelayering(view, group)
+  // This job takes over the one that creates the group.
+  if (relayering.some(({ id }) => ended?.has(id))) return false
+  const paths = groupNamed(view, group)?.sets ?? []
+  return [...relayering, ...paths.flatMap(path => jobsChanging(view, path))]
+    .filter(({ id, createdSeq }) => createdSeq < (job?.createdSeq ?? Infinity) && ended?.has(id) !== true)
+    .some(one => one.groups.includes(group) && mayStillDeliver(view, one, group))
 }
 
 /** Returns the groups that come before a group once these documents are applied. */

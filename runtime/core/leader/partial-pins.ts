@@ -95,8 +95,10 @@ export class PartialPins {
   firstPinFor(group: string, upstream: readonly string[], path: string, head: Pin): Pin {
     const { view } = this.#preparation
     const passing = upstream.length === 0 ? [] : this.#othersAt(path).filter(job => isPassing(job, upstream))
-    const [oldest] = passing
-      .flatMap(job => job.groups.filter(name => mayStillDeliver(view, job, name)))
+    const behind = passing.flatMap(job => job.groups.filter(name => mayStillDeliver(view, job, name)))
+    // While the job waited, an upstream group may have rolled back a later change.
+    const hasWaited = this.#delivery.job.createdSeq !== Infinity
+    const [oldest] = [...behind, ...(hasWaited ? upstream : [])]
       .flatMap(name => groupNamed(view, name)?.committed?.pins[path] ?? [])
       .sort((a, b) => a.version - b.version)
     if (oldest === undefined) return head

@@ -112,7 +112,7 @@ export class EvidencePlanner {
 
   complete(order: GroupOrder, after: After | undefined): GroupOrder {
     // A first revision has nothing to fall back to, so it waits for no evidence.
-    if (this.#plans.get(order.group)?.base === null) return order
+    if (this.#plans.get(order.group)?.base === null && order.soakMs === 0) return order
     const upstream = order.upstream.map(({ group }) => group)
     const direct = upstream.filter(group => after?.groups.includes(group))
     const untested = this.#untested(order.group, upstream)
