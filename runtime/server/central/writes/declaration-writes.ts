@@ -26,6 +26,7 @@ import {
   rulesChanged,
   existingValueWarnings,
   moduleWarnings,
+  repeatWarnings,
   withWarnings,
 } from './warnings.ts'
 import { jobRequest, submitJob, type WritesContext } from './writes-context.ts'
@@ -79,6 +80,11 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
       return withWarnings(job, [
         ...mistakes,
         ...losses,
+        ...repeatWarnings(
+          leader.view,
+          job,
+          sets.map(({ path }) => path),
+        ),
         ...layerWarnings(prepared?.from, readerOf(leader.view, caller.principal)),
         ...idleSelectors(leader.view, documents),
         ...moduleWarnings(leader, caller.principal, documents),
@@ -98,6 +104,7 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
       const job = await submitJob(context, submission, preparation => (prepared = prepare(preparation)))
       return withWarnings(job, [
         ...stoppedWarnings(prepared),
+        ...repeatWarnings(leader.view, job, [change.path]),
         ...layerWarnings(prepared?.from, readerOf(leader.view, caller.principal)),
         ...(await plainSecretsLeft(leader, [{ path: change.path, entries: change.set }])),
       ])

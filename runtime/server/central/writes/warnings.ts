@@ -1,6 +1,7 @@
-import type { DiffView } from '../../../core/contract/views.ts'
+import type { DiffView, JobView } from '../../../core/contract/views.ts'
 import { declaredDocument, declaredSet } from '../../../core/leader/documents-to-changes.ts'
 import type { SealingLeader, Leader } from '../../../core/leader/leader.ts'
+import { jobsChanging } from '../../../core/leader/job-scope.ts'
 import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
@@ -24,6 +25,19 @@ const SCAN_BATCH_SIZE = 500
 interface SetOf {
   readonly path: string
   readonly entries: Readonly<Record<string, unknown>>
+}
+
+/** A write that changes nothing succeeds at once, even if an earlier job has not yet delivered its values. */
+export function repeatWarnings(view: StateView, job: JobView, paths: readonly string[]): readonly string[] {
+  if (job.groups.length > 0) return []
+  const open = new Set(paths.flatMap(path => jobsChanging(view, path).map(({ id }) => id)))
+  open.delete(job.id)
+  return [...open]
+    .slice(0, NAMED_MAX)
+    .map(
+      id =>
+        `this write changes nothing, but job ${id} is still delivering an earlier change: to wait for it, run konor wait job/${id} --for=succeeded`,
+    )
 }
 
 /** Returns one warning per path for unsealed entries that look like secrets. */
