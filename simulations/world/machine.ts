@@ -35,8 +35,9 @@ export class Machine {
     return this.#baseMs + (this.world.nowMs - this.#sinceMs) * this.#rate
   }
 
+  /** A whole number, as on a real machine. The calendar accepts no other. */
   wallMs(): number {
-    return this.world.clock.wallMs() + this.#wallOffMs
+    return Math.floor(this.world.clock.wallMs() + this.#wallOffMs)
   }
 
   /** Converts a delay on this machine's clock to true time. */
