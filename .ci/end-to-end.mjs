@@ -19,6 +19,7 @@ const AT_ONCE = 3
 const TESTS = [
   ['go', 'runtime/go/modules'],
   ['go', 'agent/go/modules'],
+  ['simulator', 'simulations/run/simulate-sweep'],
   ['helm', 'agent/engines/kubernetes/helm'],
   [
     'helm',

@@ -1,3 +1,5 @@
+import { ROLLOUT_CANARIES } from './rollout-canaries.ts'
+
 /** A seeded fault for mutation testing: a small mistake that a hurried review would miss. Canaries never ship. */
 export interface Canary {
   readonly name: string
@@ -386,4 +388,5 @@ export const CANARIES: readonly Canary[] = [
     noticedBy: 'runtime/core/leader/immediate-jobs',
     title: 'an urgent change passes the order*',
   },
+  ...ROLLOUT_CANARIES,
 ]

@@ -3,7 +3,6 @@ import type { Sighting } from '../cluster/simulated-process.ts'
 import { immediateJobs } from './declared-jobs.ts'
 import { everWritten, type Evidence, revisionsIn, type Violation, asViolations } from './evidence.ts'
 import { variantOfNode, markerKeyOf } from '../cluster/topology.ts'
-import { selects } from '../../actors/vocabulary/node-labels.ts'
 
 /**
  * Checks guarantee 2. Every snapshot that a process sees is one complete revision that its policy had already allowed.
@@ -43,9 +42,16 @@ function foreignOverrides({ topology, sightings }: Evidence): string[] {
   return sightings.flatMap(sighting => {
     const { group, values } = sighting.snapshot
     const { overrides = [] } = topology.groups.find(({ name }) => name === group) ?? {}
-    const { labels = {} } = topology.nodes.find(({ name }) => name === sighting.node) ?? {}
+    const { labels = {}, laterLabels = labels } =
+      topology.nodes.find(({ name }) => name === sighting.node) ?? {}
     return overrides
-      .filter(({ where, set }) => markerKeyOf(set) in values && !selects({ labels: where }, { labels }))
+      .filter(
+        ({ where, set }) =>
+          markerKeyOf(set) in values &&
+          [labels, laterLabels].every(own =>
+            Object.entries(where).some(([name, value]) => own[name] !== value),
+          ),
+      )
       .map(({ set }) => `${describeSighting(sighting)}, with the override ${set} of other nodes`)
   })
 }
@@ -62,7 +68,9 @@ function forbiddenRevisions({ topology, sightings, ...evidence }: Evidence): str
   for (const { atMs, outputs } of everWritten(evidence))
     for (const { type, data } of outputs) {
       const [group, revision] = [String(data['group']), String(data['revision'])]
-      const opens = type === 'group.committed' || (type === 'rollout.started' && !strong.has(group))
+      const opens =
+        type === 'group.committed' ||
+        (type === 'rollout.started' && (!strong.has(group) || data['policy'] === 'eventual'))
       if (opens && !sinceMs.has(`${group}@${revision}`)) sinceMs.set(`${group}@${revision}`, atMs)
     }
   return sightings

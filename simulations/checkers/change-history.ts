@@ -7,6 +7,8 @@ import type { Evidence, ReadRecord } from './evidence.ts'
 export const PROMPT_MS = 900
 /** Links and sockets may take this long to reconnect after a fault has ended. */
 const RECOVERY_MS = 15_000
+/** A restart after the storm takes less than this. */
+const RESTART_MS = 2_000
 
 /** A journal event. `group`, `job` and `revision` are empty or 0 if it has none. */
 export interface JournalEvent {
@@ -53,6 +55,7 @@ export class ChangeHistory {
   readonly jobs: readonly AcceptedJob[]
   readonly writes: readonly Write[]
   readonly immediate: ReadonlySet<string>
+  readonly #byTypes = new Map<string, readonly JournalEvent[]>()
   readonly #values = new Map<string, Snapshot['values']>()
 
   constructor(evidence: Evidence) {
@@ -65,7 +68,7 @@ export class ChangeHistory {
       const end = this.events.find(({ type, job }) => type === 'job.ended' && job === id)
       const { operation } = evidence.answers.find(({ job }) => job === id) ?? {}
       const ending = { endSeq: end?.seq ?? Infinity, endMs: end?.atMs ?? Infinity }
-      const isEdit = edits.has(id) && operation?.kind !== 'undo-job'
+      const isEdit = edits.has(id) && operation?.kind !== 'undo-job' && operation?.kind !== 'recover'
       return { id, seq, atMs, operation, ...ending, state: end && String(end.data['state']), isEdit }
     })
     this.writes = this.jobs.flatMap(job => {
@@ -77,16 +80,19 @@ export class ChangeHistory {
       this.#values.set(`${snapshot.group}@${snapshot.revision}`, snapshot.values)
   }
 
-  ofType(...types: readonly string[]): JournalEvent[] {
-    return this.events.filter(({ type }) => types.includes(type))
+  ofType(...types: readonly string[]): readonly JournalEvent[] {
+    const key = types.join()
+    const events = this.#byTypes.get(key) ?? this.events.filter(({ type }) => types.includes(type))
+    this.#byTypes.set(key, events)
+    return events
   }
 
-  eventsOf({ id }: AcceptedJob, ...types: readonly string[]): JournalEvent[] {
+  eventsOf({ id }: Pick<AcceptedJob, 'id'>, ...types: readonly string[]): JournalEvent[] {
     return this.ofType(...types).filter(({ job }) => job === id)
   }
 
   /** Returns the groups that a job's caller sees it affect. */
-  groupsOf({ id }: AcceptedJob): string[] {
+  groupsOf({ id }: Pick<AcceptedJob, 'id'>): string[] {
     return this.evidence.jobs.find(job => job.id === id)?.groups.map(({ group }) => group) ?? []
   }
 
@@ -118,7 +124,11 @@ export class ChangeHistory {
 
   /** Returns whether a fault may have delayed a message or a decision in this period. */
   hasFaults(fromMs: number, untilMs: number): boolean {
-    return this.evidence.spans.some(
+    // The run itself may restart central after the storm.
+    const restarts = this.ofType('leader.claimed')
+      .slice(1)
+      .map(({ atMs }) => ({ fromMs: atMs - RESTART_MS, toMs: atMs + RECOVERY_MS }))
+    return [...this.evidence.spans, ...restarts].some(
       span => span.fromMs <= untilMs && (span.toMs ?? Infinity) + RECOVERY_MS >= fromMs,
     )
   }

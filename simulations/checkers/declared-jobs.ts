@@ -5,6 +5,8 @@ interface DeclaredJob {
   readonly id: string
   readonly edits?: readonly unknown[]
   readonly skipsWait?: true
+  readonly onFailure?: 'keep' | 'rollback-all'
+  readonly replaces?: readonly string[]
   readonly immediate?: 'undo' | 'urgent'
 }
 

@@ -9,6 +9,8 @@ export function evidenceOf(given: Partial<Evidence>): Evidence {
   const admins = { answers: [], replies: [], operations: [], repetitions: [], jobs: [] }
   const nodes = { wire: [], rebuilt: [], sightings: [], fallbacks: [], gossip: { lives: [], sightings: [] } }
   const world = {
+    reactions: [],
+    views: [],
     received: [],
     absences: [],
     programs: [],

@@ -6,12 +6,13 @@ import type { CentralReply } from '../cluster/central-log.ts'
 import type { Cluster, Fallback } from '../cluster/cluster.ts'
 import type { GossipSighting, MemberLife } from '../cluster/gossip-log.ts'
 import type { FailedStart } from '../cluster/simulated-central.ts'
-import type { Sighting } from '../cluster/simulated-process.ts'
+import type { Reaction, Sighting } from '../cluster/simulated-process.ts'
 import type { Received } from '../cluster/simulated-receiver.ts'
 import type { Topology } from '../cluster/topology.ts'
 import type { FaultSpan } from '../faults/fault.ts'
 import type { OperationResult } from '../workload/admins.ts'
 import type { Repetition } from '../workload/edge-operations.ts'
+import type { ViewSample } from '../workload/on-call.ts'
 import type { KeyOperation } from '../workload/register-race.ts'
 import type { ProgramLife } from '../world/program.ts'
 import type { StateSample } from './same-fold.ts'
@@ -65,6 +66,9 @@ export interface Evidence {
   /** Machines that restarted with an empty disk. */
   readonly rebuilt: readonly { readonly node: string; readonly atMs: number }[]
   readonly sightings: readonly Sighting[]
+  readonly reactions: readonly Reaction[]
+  /** What the API showed during the run. */
+  readonly views: readonly ViewSample[]
   readonly fallbacks: readonly Fallback[]
   /** Gossip members' lifetimes and their observations of each other, in true time. */
   readonly gossip: { readonly lives: readonly MemberLife[]; readonly sightings: readonly GossipSighting[] }
@@ -86,15 +90,25 @@ export interface Violation {
 /** Evidence that is recorded outside the cluster. */
 export type Notes = Pick<
   Evidence,
-  'answers' | 'operations' | 'repetitions' | 'wire' | 'jobs' | 'spans' | 'states' | 'foldsFrom' | 'isFork'
+  | 'answers'
+  | 'operations'
+  | 'repetitions'
+  | 'wire'
+  | 'jobs'
+  | 'spans'
+  | 'states'
+  | 'foldsFrom'
+  | 'isFork'
+  | 'views'
 >
 
 export function gatherEvidence(cluster: Cluster, notes: Notes): Evidence {
-  const { topology, sightings, fallbacks, rebuilt, gossip, world, central, receiver } = cluster
+  const { topology, sightings, reactions, fallbacks, rebuilt, gossip, world, central, receiver } = cluster
   return {
     ...notes,
     topology,
     sightings,
+    reactions,
     fallbacks,
     rebuilt,
     gossip,

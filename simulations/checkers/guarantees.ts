@@ -3,17 +3,25 @@ import { allowedRevisions } from './allowed-revisions.ts'
 import { announcedRollbacks } from './announced-rollbacks.ts'
 import { auditedChanges } from './audited-changes.ts'
 import { noDamageUsed, intactHashChain } from './bounds-and-damage.ts'
+import { completeRollbacks } from './complete-rollbacks.ts'
 import { conflictsWait } from './conflicts-wait.ts'
 import { effectsOnce } from './effects-once.ts'
 import type { Evidence, Violation } from './evidence.ts'
 import { freshReads } from './fresh-reads.ts'
+import { honestGroups } from './honest-groups.ts'
+import { honestJobs } from './honest-jobs.ts'
 import { immediateUndos } from './immediate-undos.ts'
 import { quorumCommits } from './quorum-commits.ts'
 import { liveNodes } from './live-nodes.ts'
+import { needlessStops } from './needless-stops.ts'
 import { newGroups } from './new-groups.ts'
 import { oneWriter } from './one-writer.ts'
+import { policyLimits } from './policy-limits.ts'
+import { policyProgress } from './policy-progress.ts'
+import { releasedValues } from './released-values.ts'
 import { replacedValues } from './replaced-values.ts'
 import { returningNodes } from './returning-nodes.ts'
+import { rolloutControls } from './rollout-controls.ts'
 import { sameFold } from './same-fold.ts'
 import { soakEvidence } from './soak-evidence.ts'
 import { untestedKeys } from './untested-keys.ts'
@@ -51,6 +59,14 @@ const EXTERNAL_CHECKERS: readonly Checker[] = [
   replacedValues,
   immediateUndos,
   urgentChanges,
+  policyLimits,
+  policyProgress,
+  rolloutControls,
+  needlessStops,
+  completeRollbacks,
+  releasedValues,
+  honestGroups,
+  honestJobs,
 ]
 
 /**

@@ -78,6 +78,11 @@ class GossipChecker {
       if (this.#isDisturbed(NETWORK_FAULTS, fromMs, dueMs) || this.#isDisturbed(CLOCK_FAULTS, fromMs, dueMs))
         return []
       if (gossip.lives.some(other => wasPaused(other, fromMs, dueMs))) return []
+      // A member whose probes mostly fail doubts its own network, and slows down.
+      const present = gossip.lives.filter(
+        ({ atMs, program }) => atMs <= goneMs && (program.toMs ?? Infinity) >= fromMs,
+      )
+      if (present.filter(({ program }) => program.toMs === goneMs).length * 2 > present.length) return []
       return gossip.lives
         .filter(other => other.id !== life.id && isHealthy(other, goneMs - SETTLED_MS, dueMs))
         .filter(

@@ -1,5 +1,4 @@
-import type { GroupPlan } from '../cluster/topology.ts'
-import { immediateJobs } from './declared-jobs.ts'
+import { policyChain } from '../cluster/topology.ts'
 import { type Evidence, type ReadRecord, type Violation, asViolations } from './evidence.ts'
 import { reportedGroups } from './wire-history.ts'
 
@@ -10,34 +9,36 @@ import { reportedGroups } from './wire-history.ts'
  * survives a power loss.
  */
 export function quorumCommits({ topology, records, wire }: Evidence): Violation[] {
-  const immediate = immediateJobs(records)
+  /** `GROUP REVISION` of the rollouts that ran under `eventual` instead of the group's policy. */
+  const plain = new Set<string>()
   const members = new Members()
   /** Maps `GROUP REVISION PHASE` to the nodes that reported it. */
   const reporters = new Map<string, Set<string>>()
+  /** For each `GROUP NODE`, whether its last report listed no process. */
+  const isUnread = new Map<string, boolean>()
   const premature = records.flatMap(read => {
     for (const { route, body } of read.inputs)
-      if (route === 'report')
-        for (const { group, progress } of reportedGroups(body))
-          if (progress !== null) {
-            const key = `${group} ${progress.revision} ${progress.phase}`
-            reporters.set(key, (reporters.get(key) ?? new Set()).add(String(body['node'])))
-          }
+      for (const { group, progress, programs, processes } of route === 'report' ? reportedGroups(body) : []) {
+        const node = String(body['node'])
+        isUnread.set(`${group} ${node}`, (programs?.length ?? processes) === 0)
+        const key = `${group} ${progress?.revision} ${progress?.phase}`
+        reporters.set(key, (reporters.get(key) ?? new Set()).add(node))
+      }
+    for (const { type, data } of read.outputs)
+      if (type === 'rollout.started' && data['policy'] === 'eventual')
+        plain.add(`${String(data['group'])} ${String(data['revision'])}`)
     const before = members.copy()
     members.apply(read)
-    return commitsIn(read).flatMap(({ group, revision, job }) => {
+    return commitsIn(read).flatMap(({ group, revision }) => {
       const { policy } = topology.groups.find(({ name }) => name === group) ?? {}
-      const uses = policy && (immediate.has(job) ? lastOf(policy) : policy).uses
+      const uses = plain.has(`${group} ${revision}`) ? 'eventual' : policy && policyChain(policy).at(-1)?.uses
       const required = [...(before.get(group) ?? [])].filter(node => members.of(group).has(node))
       const phases = uses === 'strong' ? ['staged', 'activated', 'applied'] : ['applied']
       const ready = required.filter(node =>
         phases.some(phase => reporters.get(`${group} ${revision} ${phase}`)?.has(node)),
       )
-      // If any node has a process that reads the group, only such nodes decide. A node that joined later has one.
-      const readers = required.filter(
-        node =>
-          topology.nodes.find(({ name }) => name === node)?.processes.some(one => one.group === group) ??
-          true,
-      )
+      // If any node has a process that reads the group, only such nodes decide.
+      const readers = required.filter(node => isUnread.get(`${group} ${node}`) !== true)
       const deciding = readers.length || required.length
       const least = uses === 'eventual' ? Math.ceil(deciding / 3) : Math.min(1, required.length)
       const needed = uses === 'strong' ? required.length : least
@@ -55,20 +56,13 @@ export function quorumCommits({ topology, records, wire }: Evidence): Violation[
   return asViolations(3, [...premature, ...notDurable])
 }
 
-/** Returns the last policy of a chain. An urgent change skips the others. */
-function lastOf(policy: GroupPlan['policy']): GroupPlan['policy'] {
-  const next = policy.with['then'] as GroupPlan['policy'] | undefined
-  return next === undefined ? policy : lastOf(next)
-}
-
 /** Returns a record's commits, except those that restore content, which need no acknowledgements. */
-function commitsIn({ outputs }: ReadRecord): Record<'group' | 'revision' | 'job', string>[] {
+function commitsIn({ outputs }: ReadRecord): Record<'group' | 'revision', string>[] {
   return outputs
     .filter(({ type, data }) => type === 'group.committed' && !RESTORING.has(String(data['kind'])))
     .map(({ data }) => ({
       group: String(data['group']),
       revision: String(data['revision']),
-      job: String(data['job']),
     }))
 }
 

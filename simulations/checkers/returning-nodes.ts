@@ -24,6 +24,8 @@ export function returningNodes(evidence: Evidence): Violation[] {
 }
 
 function skippedPolicy(history: ChangeHistory, write: Write, { group, seq }: JournalEvent): string[] {
+  // Nodes had nothing else to run before a group's first revision.
+  if (history.commitBefore(group, seq) === undefined) return []
   const membership = history.ofType(...MEMBERSHIP).filter(one => one.group === group)
   const before = new Map(membership.filter(one => one.seq <= seq).map(one => [one.data['node'], one.type]))
   const isEmpty = [...before.values()].every(type => /absent|left/.test(type))

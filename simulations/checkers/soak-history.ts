@@ -50,8 +50,10 @@ export class SoakHistory extends ChangeHistory {
   hadProcess(group: string, { atMs }: AcceptedJob): boolean {
     const sinceMs = atMs - NOTICE_MS
     return this.runsIn(group).some(
-      ({ node, fromMs, toMs }) =>
-        fromMs <= sinceMs && toMs >= sinceMs && this.isConnected(node, group, sinceMs, atMs),
+      ({ node, fromMs, toMs, life }) =>
+        fromMs <= sinceMs &&
+        toMs >= (life.end === 'exit' ? atMs : sinceMs) &&
+        this.isConnected(node, group, sinceMs, atMs),
     )
   }
 

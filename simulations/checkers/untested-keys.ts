@@ -1,3 +1,4 @@
+import { groupsBefore } from '../cluster/topology.ts'
 import { nameOf, timeOf, type Write } from './change-history.ts'
 import { asViolations, type Evidence, type Violation } from './evidence.ts'
 import { type Passage, SoakHistory } from './soak-history.ts'
@@ -31,7 +32,9 @@ function problemsOf(history: SoakHistory, passage: Passage, write: Write, key: s
     ({ name, sets }) => group.after?.groups.includes(name) === true && sets.includes(write.path),
   )
   const runs = upstream.flatMap(({ name }) => history.runsIn(name))
-  const wasSeen = runs.some(({ snapshot }) => snapshot.values[key] === write.value)
+  const wasSeen = groupsBefore(topology, group.name)
+    .flatMap(name => history.runsIn(name))
+    .some(({ snapshot }) => snapshot.values[key] === write.value)
   // Processes that existed may have been removed later, or a user may have stopped waiting for them.
   const couldRun = runs.length > 0 && !upstream.every(({ name }) => isHiddenIn(history, name, write, key))
   if (upstream.length === 0 || wasSeen || couldRun) return []

@@ -6,7 +6,7 @@ const CLOCK_TOLERANCE = 0.9
 
 /**
  * Guarantee 16: if a job starts a rollout in a group and in a group before it, the earlier group committed that job's
- * change at least the soak time before. Rollbacks and a group's first revision are exempt.
+ * change at least the soak time before. Rollbacks, skipped waits and a group's first revision are exempt.
  */
 export function upstreamFirst({ topology, records }: Evidence): Violation[] {
   const events = records.flatMap(({ outputs, atMs }) => outputs.map(one => ({ ...one, atMs })))
@@ -17,12 +17,25 @@ export function upstreamFirst({ topology, records }: Evidence): Violation[] {
       .map(({ body }) => body['job'] as { readonly id?: string; readonly skipsWait?: true } | undefined)
       .flatMap(job => (job?.skipsWait === true ? [job.id] : [])),
   )
+  const isSkipped = (group: string, atMs: number, job: string): boolean =>
+    events.some(
+      ({ type, data, atMs: skippedMs }) =>
+        type === 'audit' &&
+        data['action'] === 'rollout.skip-wait' &&
+        data['resource'] === `group/${group}` &&
+        Object(data['detail']).job === job &&
+        skippedMs <= atMs,
+    )
   return starts.flatMap(start => {
     const { group, job } = start.data as { readonly group: string; readonly job: string }
     const after = topology.groups.find(({ name }) => name === group)?.after
-    const commits = events.slice(0, events.indexOf(start)).filter(({ type }) => type === 'group.committed')
-    if (after === undefined || exempt.has(job) || !commits.some(({ data }) => data['group'] === group))
-      return []
+    const earlier = events.slice(0, events.indexOf(start))
+    const commits = earlier.filter(({ type }) => type === 'group.committed')
+    const last = earlier.findLast(
+      ({ type, data }) => data['group'] === group && (type === 'group.committed' || type === 'group.deleted'),
+    )
+    if (after === undefined || exempt.has(job) || last?.type !== 'group.committed') return []
+    if (isSkipped(group, start.atMs, job)) return []
     const latestMs = start.atMs - durationMs(after.soak ?? '0s') * CLOCK_TOLERANCE
     return after.groups
       .filter(upstream => starts.some(({ data }) => data['job'] === job && data['group'] === upstream))

@@ -23,7 +23,7 @@ interface Advance {
 /**
  * Guarantee 13: no wave starts and nothing commits while a process on the candidate has been up for less than the bake.
  * Without faults, the bake is the time just before the advance. A fault can delay the report of a later restart, so
- * under faults any earlier whole bake counts. An undo and an urgent change have no bake.
+ * under faults any earlier whole bake counts. An undo, an urgent change and `rollout keep` have no bake.
  */
 export function wholeBakes(evidence: Evidence): Violation[] {
   return advancesOf(evidence).flatMap(advance => {
@@ -48,7 +48,7 @@ function advancesOf({ topology, records }: Evidence): Advance[] {
   return records.flatMap(({ outputs, atMs }, index) =>
     outputs.flatMap(({ type, data }): Advance[] => {
       const [group, revision] = [String(data['group']), Number(data['revision'])]
-      if (type === 'rollout.started' && !immediate.has(String(data['job'])))
+      if (type === 'rollout.started' && !immediate.has(String(data['job'])) && data['policy'] !== 'eventual')
         starts.set(`${group}@${revision}`, index)
       const start = starts.get(`${group}@${revision}`)
       const policy = bakingPolicy(topology.groups.find(({ name }) => name === group)?.policy)
@@ -84,7 +84,7 @@ interface Run {
 
 /** The uninterrupted runs on the candidate of each `NODE/PROCESS` that the advance has to wait for. */
 function uptimesOf({ topology, sightings, programs }: Evidence, advance: Advance): Map<string, Run[]> {
-  const { group, revision, atMs } = advance
+  const { group, revision, startedMs, atMs } = advance
   const awaited = awaitedProcesses(advance)
   const runs = new Map<string, Run[]>()
   for (const { node, process: copy, snapshot, atMs: fromMs } of sightings) {
@@ -93,6 +93,9 @@ function uptimesOf({ topology, sightings, programs }: Evidence, advance: Advance
     const name = `${node}/${plan?.process ?? copy}`
     const life = programs.findLast(one => one.name === `${node}/${copy}` && one.fromMs <= fromMs)
     if (!awaited.has(name) || life === undefined) continue
+    // A process that first starts during the rollout and exits cleanly may be a one-off command.
+    if (!runs.has(name) && life.end === 'exit' && life.fromMs > startedMs && (life.toMs ?? atMs) < atMs)
+      continue
     runs.set(name, joined(runs.get(name) ?? [], { fromMs, toMs: Math.min(life.toMs ?? atMs, atMs) }))
   }
   return runs

@@ -21,7 +21,8 @@ export class CentralLog {
   }
 
   replied(atMs: number, value: unknown): void {
-    const isJob = typeof value === 'object' && value !== null && 'id' in value && 'plan' in value
+    const isJob =
+      typeof value === 'object' && value !== null && 'id' in value && 'groups' in value && 'plan' in value
     if (isJob) this.replies.push({ atMs, job: String(value.id) })
   }
 }

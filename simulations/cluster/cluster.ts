@@ -6,6 +6,7 @@ import { Machine } from '../world/machine.ts'
 import { Network } from '../world/network.ts'
 import { Program } from '../world/program.ts'
 import type { World } from '../world/world.ts'
+import { behaviourOf } from './behaviour.ts'
 import { GossipLog } from './gossip-log.ts'
 import { Centrals } from './centrals.ts'
 import { adminCaller } from './simulated-central.ts'
@@ -13,11 +14,14 @@ import { SimulatedReceiver } from './simulated-receiver.ts'
 import { SimulatedAgent } from './simulated-agent.ts'
 import { type Behaviour, type Reaction, SimulatedProcess, type Sighting } from './simulated-process.ts'
 import { STALE_MACHINE, StaleCentral } from './stale-central.ts'
+import { namespaceDocuments, USERS } from './teams.ts'
 import {
   type NodePlan,
   type Topology,
   tokenRequestOf,
   groupDocument,
+  layersOf,
+  policyChain,
   markerKeyOf,
   manifestDocument,
 } from './topology.ts'
@@ -101,6 +105,19 @@ export class Cluster {
       control.apply([{ file: 'topology', text: this.#manifests() }], {}, caller('begin')),
     )
     for (const node of this.topology.nodes) await this.join(node)
+    if (this.topology.teams !== undefined) await this.#declareTeams()
+  }
+
+  async #declareTeams(): Promise<void> {
+    for (const { name, team } of Object.values(USERS))
+      await this.requestWithRetry(control => control.createApiKey({ name, teams: [team] }, caller(name)))
+    const files = [{ file: 'teams', text: namespaceDocuments(this.topology) }]
+    await this.requestWithRetry(control => control.apply(files, {}, caller('teams')))
+  }
+
+  #hasChecks(group: string): boolean {
+    const { policy } = this.topology.groups.find(({ name }) => name === group) ?? {}
+    return policy !== undefined && policyChain(policy).some(one => 'checks' in one.with)
   }
 
   /** Creates join tokens and adds the node. */
@@ -122,6 +139,7 @@ export class Cluster {
     this.machines.get(machineName)?.powerOff()
     const machine = this.machine(machineName)
     const agent = new SimulatedAgent(this.network, machine, tokens, node.name, this.gossip)
+    agent.isOlder = node.isOlder === true
     this.agents.set(machineName, agent)
     agent.start()
     this.addProcesses(node, machine)
@@ -138,7 +156,9 @@ export class Cluster {
         ...(shared === undefined ? {} : { process: shared }),
         settleMs: SETTLE_MS,
         restartMs: RESTART_MS,
-        behaviour: behaviour ?? (({ values }) => behaviourOf(values['behave'], shared ?? name)),
+        behaviour: behaviour ?? (({ values }) => behaviourOf(values, machine.name, shared ?? name)),
+        reportsHealth: node.isOlder !== true,
+        reportsErrors: this.#hasChecks(group),
         onSighting: sighting => this.sightings.push(sighting),
         onReaction: reaction => this.reactions.push(reaction),
       })
@@ -226,12 +246,7 @@ export class Cluster {
   }
 
   #manifests(): string {
-    const sets = new Set(
-      this.topology.groups.flatMap(({ sets: own, overrides = [] }) => [
-        ...own,
-        ...overrides.map(({ set }) => set),
-      ]),
-    )
+    const sets = new Set(this.topology.groups.flatMap(layersOf))
     const documents = [
       ...this.topology.groups.map(({ name, policy }) =>
         manifestDocument('Policy', { name: `p-${name}` }, policy),
@@ -253,11 +268,4 @@ function isRetryable(error: unknown): boolean {
   return (
     typeof error === 'object' && error !== null && 'spec' in error && Object(error.spec).retryable === true
   )
-}
-
-/** Parses a behaviour for all processes (`reject`, `hang`, …) or for one process (`reject:NAME`). */
-function behaviourOf(value: unknown, process: string): Behaviour {
-  const [behaviour, only] = typeof value === 'string' ? value.split(':') : []
-  if (only !== undefined && only !== process) return 'accept'
-  return (behaviour ?? 'accept') as Behaviour
 }

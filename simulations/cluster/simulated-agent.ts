@@ -7,6 +7,7 @@ import { Program } from '../world/program.ts'
 import { createSimulatedTransport } from '../world/simulated-transport.ts'
 import type { GossipLog } from './gossip-log.ts'
 import { agentGossip } from './gossip-ports.ts'
+import { olderTransport } from './older-agent.ts'
 
 /** The agent's data directory and socket on its machine. */
 export const DATA_DIR = '/var/lib/konor'
@@ -25,6 +26,8 @@ export class SimulatedAgent {
   #running: RunningAgent | undefined
   /** The error that made the last run exit. */
   failure: unknown
+  /** As in `NodePlan`. Applies from the next start. */
+  isOlder = false
 
   /**
    * `node` is the requested node name. `key`, if set, makes the simulated transport authenticate the agent's links
@@ -92,6 +95,7 @@ export class SimulatedAgent {
 
   async #open(program: Program): Promise<void> {
     const { machine, clock, random, logger, faults } = program
+    const transport = createSimulatedTransport(this.#network, program, this.#key)
     try {
       const running = await startAgent({
         dataDir: DATA_DIR,
@@ -100,7 +104,7 @@ export class SimulatedAgent {
         labels: {},
         socketPath: SOCKET_PATH,
         version: 'simulated',
-        transport: createSimulatedTransport(this.#network, program, this.#key),
+        transport: this.isOlder ? olderTransport(transport) : transport,
         clock,
         random,
         logger,

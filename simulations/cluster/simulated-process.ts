@@ -3,6 +3,7 @@ import type { Snapshot } from '../../agent/sdk/snapshot.ts'
 import type { Machine } from '../world/machine.ts'
 import { Program } from '../world/program.ts'
 import { SOCKET_PATH } from './simulated-agent.ts'
+import { ERROR_METRIC } from './topology.ts'
 
 /**
  * How a process reacts to a change. As in a real program, the values that it reads decide.
@@ -11,6 +12,8 @@ import { SOCKET_PATH } from './simulated-agent.ts'
  * - `crash-later`: accepts the change and crashes later, in every run.
  * - `crash-slowly`: the same, under a supervisor whose backoff is too slow for the boot-loop guard.
  * - `fail-probe`: that supervisor stops it cleanly each time, as for a failed liveness probe.
+ * - `unhealthy`: accepts the change, and reports that it is unhealthy while it runs it.
+ * - `errors`, `mute`: accepts the change, and reports a high error rate or none at all.
  */
 export type Behaviour =
   | 'accept'
@@ -24,6 +27,9 @@ export type Behaviour =
   | 'crash-later'
   | 'crash-slowly'
   | 'fail-probe'
+  | 'unhealthy'
+  | 'errors'
+  | 'mute'
 
 /** A snapshot that a process observed. */
 export interface Sighting {
@@ -33,14 +39,16 @@ export interface Sighting {
   readonly snapshot: Snapshot
 }
 
-/** A process's reaction to a change notification. */
+/** A process's reaction to a revision. */
 export interface Reaction {
   readonly atMs: number
   readonly node: string
   readonly process: string
   readonly group: string
-  readonly activation: number
+  readonly revision: number
   readonly behaviour: Behaviour
+  /** `start` is the process's first snapshot, and `change` includes a later crash. */
+  readonly phase: 'start' | 'prepare' | 'change'
 }
 
 export interface ProcessOptions {
@@ -50,6 +58,8 @@ export interface ProcessOptions {
   readonly process?: string
   readonly settleMs: number
   readonly behaviour: (snapshot: Snapshot) => Behaviour
+  readonly reportsHealth?: boolean
+  readonly reportsErrors?: boolean
   /** Called with every snapshot that the process sees, in order. */
   readonly onSighting: (sighting: Sighting) => void
   /** Called when each reaction starts. */
@@ -140,21 +150,39 @@ export class SimulatedProcess {
       this.#recordReaction(program, client.snapshot, 'crash-loop')
       return program.kill('crash')
     }
+    this.#recordReaction(program, client.snapshot, this.options.behaviour(client.snapshot), 'start')
     this.#mayDieLater(program, client, client.snapshot)
+    this.#reportHealth(client, client.snapshot)
+    if (this.options.reportsErrors === true) this.#reportErrors(program, client)
     this.#registerPrepare(program, client)
     client.onChange(change => {
       const { next } = change
       this.#recordSighting(program, next)
       this.#mayDieLater(program, client, next)
+      this.#reportHealth(client, next)
       return this.#react(program, next)
     })
     // A second listener that accepts every change.
     client.onChange(() => undefined)
   }
 
+  #reportHealth(client: SocketClient, snapshot: Snapshot): void {
+    if (this.options.reportsHealth === true)
+      client.reportHealth(this.options.behaviour(snapshot) !== 'unhealthy', 'its probe fails')
+  }
+
+  #reportErrors(program: Program, client: SocketClient): void {
+    program.clock.startTimer(REPORT_MS, () => {
+      const behaviour = this.options.behaviour(client.snapshot)
+      if (behaviour !== 'mute') client.report(ERROR_METRIC, behaviour === 'errors' ? 1 : 0)
+      this.#reportErrors(program, client)
+    })
+  }
+
   #registerPrepare(program: Program, client: SocketClient): void {
     client.onPrepare(({ next }) => {
       const behaviour = this.options.behaviour(next)
+      this.#recordReaction(program, next, behaviour, 'prepare')
       if (behaviour === 'refuse-to-prepare') throw new Error('this value cannot be prepared')
       return behaviour === 'slow-to-prepare' ? slowListener(program) : undefined
     })
@@ -194,9 +222,14 @@ export class SimulatedProcess {
     })
   }
 
-  #recordReaction(program: Program, { group, activation }: Snapshot, behaviour: Behaviour): void {
+  #recordReaction(
+    program: Program,
+    { group, revision }: Snapshot,
+    behaviour: Behaviour,
+    phase: Reaction['phase'] = 'change',
+  ): void {
     const { world, name: node } = program.machine
-    const about = { node, process: this.options.name, group, activation, behaviour }
+    const about = { node, process: this.options.name, group, revision, behaviour, phase }
     if (program.isAlive) this.options.onReaction?.({ atMs: world.nowMs, ...about })
   }
 
@@ -207,6 +240,7 @@ export class SimulatedProcess {
   }
 }
 
+const REPORT_MS = 2_000
 /** Usually, but not always, short enough for three crashes within the agent's counting window. */
 const LIFETIME_MS_MEAN = 1_200
 const LIFETIME_MS_MAX = 30_000

@@ -14,10 +14,45 @@ export interface GroupPlan {
   /** The cluster starts without the group. A `declare-group` operation creates it. */
   readonly isDeclaredLater?: true
   readonly overrides?: readonly Override[]
-  readonly policy: {
-    readonly uses: 'strong' | 'eventual' | 'gradual' | 'canary' | 'constrained'
-    readonly with: Readonly<Record<string, unknown>>
-  }
+  readonly merge?: 'deep'
+  /** The group's selector. */
+  readonly nodes?: Override['where']
+  /** A ConfigSet that a `relayer` operation adds as the last of `sets`, or removes. */
+  readonly spareSet?: string
+  readonly policy: PolicyPlan
+}
+
+export interface PolicyPlan {
+  readonly uses: 'strong' | 'eventual' | 'gradual' | 'canary' | 'constrained'
+  readonly with: Readonly<Record<string, unknown>>
+}
+
+/** A path that several groups may share. */
+export const SHARED_PATH = '/shared'
+/** The metric that processes report if their group's policy has checks. */
+export const ERROR_METRIC = 'errorRate'
+/** The second minute of a run, and two ways to close a calendar for it. */
+export const CLOSED_PERIOD = { fromMs: 60_000, toMs: 120_000 }
+export const CLOSED_CALENDARS: readonly PolicyPlan['with'][] = [
+  { windows: [{ from: '00:02', to: '00:01' }] },
+  { freezes: [{ from: '2025-01-01T00:01', to: '2025-01-01T00:02' }] },
+]
+
+/** Returns a policy and those that follow it through `then`. */
+export function policyChain(policy: PolicyPlan): PolicyPlan[] {
+  const next = policy.with['then'] as PolicyPlan | undefined
+  return next === undefined ? [policy] : [policy, ...policyChain(next)]
+}
+
+/** Returns a group's direct and indirect upstream groups. */
+export function groupsBefore(topology: Topology, group: string): string[] {
+  const { after } = topology.groups.find(({ name }) => name === group) ?? {}
+  return (after?.groups ?? []).flatMap(name => [name, ...groupsBefore(topology, name)])
+}
+
+/** Returns every path that a group may layer, from the lowest to the highest. */
+export function layersOf({ sets, spareSet, overrides = [] }: GroupPlan): string[] {
+  return [...sets, ...(spareSet === undefined ? [] : [spareSet]), ...overrides.map(({ set }) => set)]
 }
 
 /**
@@ -36,6 +71,10 @@ export interface NodePlan {
   readonly groups: readonly string[]
   /** Token labels, which select overrides. */
   readonly labels?: Override['where']
+  /** The labels that a `relabel` operation gives the node. */
+  readonly laterLabels?: Override['where']
+  /** The agent speaks the link protocol of an earlier release, and its processes report no health. */
+  readonly isOlder?: true
   readonly processes: readonly ProcessPlan[]
 }
 
@@ -43,6 +82,8 @@ export interface NodePlan {
 export interface Topology {
   readonly groups: readonly GroupPlan[]
   readonly nodes: readonly NodePlan[]
+  /** Gives the first two groups' own paths to two teams. The first team's Namespace may require approvals. */
+  readonly teams?: { readonly approvals: number }
   /** Number of centrals. Defaults to 1. Several centrals share one log. */
   readonly centrals?: number
   /** Kind of the shared log. Defaults to `plain`. */
@@ -67,13 +108,23 @@ export function markerKeyOf(path: string): string {
 
 /** Returns a suffix that is equal for nodes that must receive the same bundles, and empty without token labels. */
 export function variantOfNode({ nodes }: Topology, node: string): string {
-  const { labels } = nodes.find(({ name }) => name === node) ?? {}
+  const { labels, laterLabels } = nodes.find(({ name }) => name === node) ?? {}
+  if (laterLabels !== undefined) return ` for ${node}`
   return labels === undefined ? '' : ` for ${labelsText({ labels })}`
 }
 
 /** Returns a group's manifest. Its policy is declared separately, as `p-NAME`. */
-export function groupDocument({ name, sets, overrides, after, absentAfter }: GroupPlan): string {
-  return manifestDocument('Group', { name }, { sets, overrides, policy: `p-${name}`, after, absentAfter })
+export function groupDocument({
+  name,
+  sets,
+  overrides,
+  merge,
+  nodes,
+  after,
+  absentAfter,
+}: GroupPlan): string {
+  const spec = { sets, overrides, merge, nodes, policy: `p-${name}`, after, absentAfter }
+  return manifestDocument('Group', { name }, spec)
 }
 
 /** Returns one document of a manifest file. */

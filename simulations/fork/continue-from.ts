@@ -56,6 +56,7 @@ function optionsOf(seed: number, faults: ForkFaults): SimulationOptions {
     deedCount: 0,
     contentionCount: 0,
     correctionCount: 0,
+    releaseCount: 0,
     centrals: 1,
   } as const
   if (faults === 'none') return optionsOfSeed(seed, { ...own, faults: [], faultCount: 0 })

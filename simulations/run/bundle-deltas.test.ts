@@ -34,6 +34,7 @@ test.serial('all guarantees hold while changes travel as deltas under crashes an
       deedCount: 16,
       contentionCount: 0,
       correctionCount: 0,
+      releaseCount: 0,
     })
     const plan = drawPlan(options)
     const operations = plan.operations.map(one =>

@@ -1,5 +1,6 @@
 import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
-import type { GroupPlan, NodePlan, Topology } from '../cluster/topology.ts'
+import { type GroupPlan, type NodePlan, SHARED_PATH, type Topology } from '../cluster/topology.ts'
+import { drawFleet } from './draw-fleet.ts'
 import { POLICY_CHOICES, type PolicyChoice, type SimulationOptions } from './simulation-options.ts'
 
 const GROUP_NAMES = ['web', 'ledger', 'mail', 'search'] as const
@@ -13,12 +14,23 @@ const ORDERED_ONE_IN = 3
 const UNSTAGED_ONE_IN = 6
 /** Extends half of a pipeline's soaks, so that central notices an outage before they end. */
 const LONG_SOAK_S = 8
-/** A path that several groups may share. */
-const SHARED = '/shared'
 
 /** Draws a run's cluster: groups with varied policies and short timeouts, their nodes, and the nodes' processes. */
 export function drawTopology(random: SeededRandom, options: SimulationOptions): Topology {
-  const groups = GROUP_NAMES.slice(0, options.groups).map((name, index) => ({
+  const names = GROUP_NAMES.slice(0, options.groups)
+  const members = (options.releaseCount > 0 ? drawFleet : drawPlainFleet)(random, names, options)
+  const { gossip, checkpointRecords, centrals, log, receivers } = options
+  const drawn = { ...members, centrals, log, checkpointRecords }
+  return { ...drawn, ...(centrals === 1 ? { receivers } : {}), ...(gossip === 'off' ? {} : { gossip }) }
+}
+
+/** Draws the cluster of a run without releases, which uses none of the features. */
+function drawPlainFleet(
+  random: SeededRandom,
+  names: readonly string[],
+  options: SimulationOptions,
+): Pick<Topology, 'groups' | 'nodes'> {
+  const groups = names.map((name, index) => ({
     ...drawGroup(random.fork(name), name, index, options),
     ...drawOrder(random.fork(`order ${name}`), index),
     ...(options.correctionCount > 0 && drawStage(random.fork(`stage ${name}`), name, index)),
@@ -26,9 +38,7 @@ export function drawTopology(random: SeededRandom, options: SimulationOptions): 
   const nodes = Array.from({ length: options.nodes }, (_, index) =>
     drawNode(random.fork(`node ${index}`), `n${index + 1}`, groups, options.processes),
   )
-  const { gossip, checkpointRecords, centrals, log, receivers } = options
-  const drawn = { groups, nodes, centrals, log, checkpointRecords }
-  return { ...drawn, ...(centrals === 1 ? { receivers } : {}), ...(gossip === 'off' ? {} : { gossip }) }
+  return { groups, nodes }
 }
 
 function drawOrder(random: SeededRandom, index: number): Pick<GroupPlan, 'after'> {
@@ -41,7 +51,7 @@ function drawStage(random: SeededRandom, name: string, index: number): Partial<G
   if (random.integer(UNSTAGED_ONE_IN) === 0) return {}
   const soakS = 2 + random.integer(8) + random.pick([0, LONG_SOAK_S])
   const after = { groups: GROUP_NAMES.slice(index - 1, index), soak: `${soakS}s` }
-  return { sets: [SHARED, `/${name}`], ...(index > 0 && { after }) }
+  return { sets: [SHARED_PATH, `/${name}`], ...(index > 0 && { after }) }
 }
 
 function drawGroup(
@@ -54,7 +64,7 @@ function drawGroup(
   const chosen = policies.length === POLICY_CHOICES.length ? undefined : random.fork('policy').pick(policies)
   const isIn = (choices: readonly PolicyChoice[], byChance: boolean): boolean =>
     chosen === undefined ? byChance : choices.includes(chosen)
-  const sets = random.fraction() < 0.5 ? [SHARED, `/${name}`] : [`/${name}`]
+  const sets = random.fraction() < 0.5 ? [SHARED_PATH, `/${name}`] : [`/${name}`]
   const seconds = (least: number, spread: number): string =>
     `${Math.max(1, Math.round((least + random.integer(spread)) / haste))}s`
   const common = { prepareTimeout: seconds(2, 10), applyTimeout: seconds(4, 20) }

@@ -7,9 +7,16 @@ import { drawContentions } from '../workload/contention.ts'
 import { drawCorrections } from '../workload/corrections.ts'
 import type { AdminOperation } from '../workload/admin-operation.ts'
 import { drawOperations } from '../workload/draw-operations.ts'
+import { drawReleases } from '../workload/draw-releases.ts'
 import { drawOutages } from '../workload/soak-operations.ts'
 import { drawTopology } from './draw-topology.ts'
 import type { SimulationOptions } from './simulation-options.ts'
+
+/** Idle time before planned events, because a central that has just started delays its timers. */
+export const REST_MS = 30_000
+
+/** One job may pass three groups, each with several checked waves. */
+const PIPELINE_MS_MAX = 600_000
 
 /** All external events of a run, fixed before it starts. A plan is drawn from a seed or written by hand. */
 export interface RunPlan {
@@ -26,6 +33,8 @@ export interface RunPlan {
   readonly stormMs: number
   /** Machines that are lost permanently after the storm. */
   readonly lost: readonly string[]
+  /** An engineer watches the groups, and acts on each rollout that waits for a person. */
+  readonly hasOnCall?: boolean
   /** Disables timing jitter, for readable traces. */
   readonly isSteady?: boolean
   /**
@@ -62,9 +71,11 @@ export function drawPlan(options: SimulationOptions): RunPlan {
       ...bulk,
       ...corrections,
       ...drawOutages(random.fork('outages'), topology, corrections),
+      ...drawReleases(random.fork('releases'), topology, options),
     ]
       .filter(isIn)
       .toSorted((a, b) => a.atMs - b.atMs),
+    ...(options.releaseCount > 0 && { restMs: REST_MS, hasOnCall: true, settleTimeoutMs: PIPELINE_MS_MAX }),
     stormMs,
     lost: topology.nodes.slice(0, options.lost).map(({ name }) => name),
     finale: 'one-more-change',

@@ -1,5 +1,7 @@
-import type { JobView } from '../../runtime/core/contract/views.ts'
+import type { GroupView, JobView } from '../../runtime/core/contract/views.ts'
+import type { Caller } from '../../runtime/core/contract/caller.ts'
 import type { Control } from '../../runtime/core/contract/control.ts'
+import { impossibleStates } from '../checkers/actor-states.ts'
 import { exceededLimits } from '../checkers/bounds-and-damage.ts'
 import {
   type Evidence,
@@ -10,6 +12,7 @@ import {
 } from '../checkers/evidence.ts'
 import { unreportedStaleness } from '../checkers/known-staleness.ts'
 import { violatedGuarantees } from '../checkers/guarantees.ts'
+import { misreportedValues } from '../checkers/reported-values.ts'
 import { type StateSample, statesOf } from '../checkers/same-fold.ts'
 import { recordWire, type WireEntry } from '../checkers/wire-history.ts'
 import { Cluster } from '../cluster/cluster.ts'
@@ -24,6 +27,7 @@ import {
   type OperationCount,
   type OperationKind,
 } from '../workload/admin-operation.ts'
+import { OnCall } from '../workload/on-call.ts'
 import { runTrace } from '../trace/run-trace.ts'
 import type { TraceLine } from '../world/trace-log.ts'
 import { LivelockError } from '../world/event-budget.ts'
@@ -66,6 +70,8 @@ export interface SimulationResult {
   readonly traceLines: () => readonly TraceLine[]
   /** Returns every record that was ever durable, and every snapshot that a process saw. */
   readonly observed: () => Pick<Evidence, 'records' | 'sightings'>
+  /** What the checkers examined. Undefined if the run ended before they ran. */
+  readonly evidence: Evidence | undefined
   readonly events: number
   readonly virtualMs: number
   readonly records: number
@@ -96,12 +102,16 @@ class Simulation {
   readonly #cluster: Cluster
   readonly #injector: Injector
   readonly #admins: Admins
+  readonly #onCall: OnCall
+  /** Acts after the storm. With Namespaces, only the root key may do everything. */
+  readonly #operator: Caller
   readonly #wire: readonly WireEntry[]
   readonly #states: StateSample[] = []
   /** Violations that were observed during the run. */
   readonly #seen: Violation[] = []
   readonly #plan: RunPlan
   #stormAtMs = 0
+  #evidence: Evidence | undefined
 
   constructor(options: SimulationOptions, plan: RunPlan) {
     this.#options = options
@@ -112,6 +122,8 @@ class Simulation {
     this.#cluster = new Cluster(this.#world, plan.topology)
     this.#injector = new Injector(this.#cluster)
     this.#admins = new Admins(this.#cluster)
+    this.#onCall = new OnCall(this.#cluster, this.#admins)
+    this.#operator = adminCaller(plan.topology.teams === undefined ? 'calm' : 'admin')
     for (const central of this.#cluster.central.all) central.onLeads = () => this.#sampleStates()
   }
 
@@ -134,6 +146,7 @@ class Simulation {
         records: [...readRecords(this.#cluster), ...readRestores(this.#cluster).flatMap(({ lost }) => lost)],
         sightings: this.#cluster.sightings,
       }),
+      evidence: this.#evidence,
       events: this.#world.events,
       virtualMs: this.#world.nowMs,
       records: records.length,
@@ -183,11 +196,14 @@ class Simulation {
     this.#injector.schedule(faults)
     this.#admins.schedule(operations)
     this.#watch()
+    this.#onCall.interferes = this.#options.features.includes('controls')
+    if (this.#plan.hasOnCall === true) this.#onCall.watch()
     this.#sampleStatesLater()
     await this.#world.run(stormMs)
     if (this.#plan.finale === 'one-more-change')
       this.#world.record('world', 'all faults ended, and all stopped components restarted', 'turn')
     this.#admins.stop()
+    this.#onCall.interferes = false
     this.#injector.heal()
     const lost = new Set(this.#plan.lost)
     for (const machine of lost) this.#cluster.losePermanently(machine)
@@ -206,23 +222,25 @@ class Simulation {
 
   /** Waits for the cluster to settle, applies one more change to every group, and waits again. */
   async #calm(lost: ReadonlySet<string>): Promise<Violation[]> {
-    await this.#untilAnswered(this.#request('thaw', control => control.thaw(adminCaller('calm'))))
+    await this.#untilAnswered(this.#request('thaw', control => control.thaw(this.#operator)))
     // A run from a journal must show which jobs wait for a user, so do not resume them.
-    if (this.#plan.origin === undefined) await this.#resumeAll()
+    if (this.#plan.origin === undefined) {
+      await this.#untilAnswered(this.#resumeAll(() => true))
+      this.#resumeLater()
+    }
     // An agent that central rejected is as lost as a machine without power.
     const hasFailedAgent = [...this.#cluster.agents.values()].some(({ failure }) => failure !== undefined)
-    if (lost.size > 0 || hasFailedAgent || this.#plan.operations.some(isSupervisedLoop))
-      this.#abortTimedOutLater()
+    const stopsProcesses = this.#plan.operations.some(one => one.kind === 'outage' || isSupervisedLoop(one))
+    if (lost.size > 0 || hasFailedAgent || stopsProcesses) this.#abortTimedOutLater()
     const options = { timeoutMs: this.#plan.settleTimeoutMs, isUnattended: this.#plan.origin !== undefined }
     const first = await awaitCalm(this.#cluster, lost, options)
     if (first.length > 0 || this.#plan.finale === 'settle') return first
+    this.#seen.push(...(await misreportedValues(this.#cluster)))
     this.#world.record('world', 'final change to every group', 'turn')
     const paths = new Set(this.#cluster.topology.groups.flatMap(({ sets }) => sets))
     for (const path of paths) {
       const change = { path, set: { left: 'last', right: 'last', behave: 'accept' }, remove: [] }
-      await this.#untilAnswered(
-        this.#request(path, control => control.changeEntries(change, adminCaller('calm'))),
-      )
+      await this.#untilAnswered(this.#request(path, control => control.changeEntries(change, this.#operator)))
     }
     if (this.#options.restartsInCalm) await this.#restartCentral()
     return awaitCalm(this.#cluster, lost, options)
@@ -242,7 +260,7 @@ class Simulation {
       const view = this.#cluster.central.composed?.leader.view
       const wrong = [
         ...unreportedStaleness(this.#cluster),
-        ...(view === undefined ? [] : exceededLimits(view)),
+        ...(view === undefined ? [] : [...exceededLimits(view), ...impossibleStates(view)]),
       ]
       const at = `at ${(this.#world.nowMs / 1_000).toFixed(3)} s`
       if (this.#seen.length === 0)
@@ -263,22 +281,32 @@ class Simulation {
   }
 
   /** Resumes paused rollouts, which would block other jobs forever. */
-  async #resumeAll(): Promise<void> {
-    for (const { name, state } of this.#cluster.central.control?.groups({ limit: 100 }).items ?? [])
-      if (state === 'paused')
-        await this.#untilAnswered(
-          this.#request(name, control => control.rollout(name, 'resume', adminCaller('calm'))),
-        )
+  async #resumeAll(isDue: (group: GroupView) => boolean): Promise<void> {
+    const groups = this.#cluster.central.control?.groups({ limit: 100 }).items ?? []
+    const paused = groups.filter(group => group.state === 'paused' && isDue(group))
+    await Promise.all(
+      paused.map(({ name }) =>
+        this.#request(name, control => control.rollout(name, 'resume', this.#operator)),
+      ),
+    )
   }
 
-  /** A lost node or a restart loop pauses a rollout by design. An admin aborts it when a job waits behind it. */
+  /** An interrupted rollout that a user had paused starts again as paused. */
+  #resumeLater(): void {
+    this.#world.after(STATES_MS, () => {
+      void this.#resumeAll(({ cause }) => cause?.code === 'paused-by-user')
+      this.#resumeLater()
+    })
+  }
+
+  /** A lost node or process pauses a rollout by design. An admin aborts it when a job waits behind it. */
   #abortTimedOutLater(): void {
     this.#world.after(STATES_MS, () => {
       const { control } = this.#cluster.central
       const isBlocking = control?.jobs({ limit: 1_000 }).items.some(isBlocked) === true
       for (const { name, reason } of isBlocking ? control.groups({ limit: 100 }).items : [])
         if (reason === 'progress-timeout')
-          void this.#request(name, leader => leader.rollout(name, 'abort', adminCaller('calm')))
+          void this.#request(name, leader => leader.rollout(name, 'abort', this.#operator))
       this.#abortTimedOutLater()
     })
   }
@@ -320,9 +348,11 @@ class Simulation {
       spans: this.#injector.spans,
       jobs: composed?.control.jobs({ limit: 1_000 }).items ?? [],
       states: this.#states,
+      views: this.#onCall.samples,
       isFork: origin !== undefined,
       foldsFrom: origin?.fork.checkpoints.at(-1),
     })
+    this.#evidence = evidence
     const strange = answers.filter(({ refusal }) => refusal?.startsWith('an unexpected exception') === true)
     return [
       ...strange.map(({ operation, refusal }) => ({

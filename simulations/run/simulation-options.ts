@@ -2,6 +2,7 @@ import { CHECKPOINT_RECORDS } from '../../runtime/server/central/operations/jour
 import type { PresetName } from '../../runtime/network/gossip/core/config.ts'
 import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import { FAULT_KINDS, type FaultKind } from '../faults/fault.ts'
+import { type Feature, FEATURES } from './features.ts'
 import type { SharedLogKind } from '../world/simulated-shared-journal.ts'
 import { OPERATION_KINDS, type DrawnOperationKind } from '../workload/admin-operation.ts'
 
@@ -36,6 +37,10 @@ export interface SimulationOptions {
   readonly contentionCount: number
   /** Number of writes that admins then replace, undo or overtake. With any, most groups form a pipeline. */
   readonly correctionCount: number
+  /** Number of writes that use the features, each with the operations that follow it. */
+  readonly releaseCount: number
+  /** The features of the cluster and of the releases. A run without releases uses none. */
+  readonly features: readonly Feature[]
   /** Gossip preset for central and agents, or `off`. */
   readonly gossip: (typeof GOSSIP_CHOICES)[number]
   /** One more in this many values is large enough to be sent in chunks. */
@@ -82,6 +87,12 @@ const LARGE_CHOICES = [200, 200, 200, 3]
 const LOSING_NODES_MIN = 3
 /** One in this many runs is large and long. */
 const LARGE_ONE_IN = 32
+const RELEASES_SHARE = 0.65
+/** Long enough for a closed calendar to open again. */
+const RELEASES_MS = 100_000
+/** One in this many runs with releases has a large fleet. */
+const FLEET_ONE_IN = 12
+const FLEET_NODES_MAX = 30
 const SMALL_SHARE = 0.33
 /** The options that a small run scales down. */
 const SCALED_OPTIONS = [
@@ -118,10 +129,46 @@ export function optionsOfSeed(seed: number, given: Partial<SimulationOptions> = 
     haste: random.fraction() < 0.5 ? 1 : 2 + random.integer(HASTE_MAX - 1),
     restartsInCalm: random.fraction() < 0.5,
     correctionCount: 0,
+    releaseCount: 0,
+    features: [],
     only: null,
   }
   const corrections = drawCorrectionOptions(new SeededRandom(`corrections ${seed}`))
-  return { ...mostlySmall(drawn, random), ...corrections, ...given }
+  const storm = { ...mostlySmall(drawn, random), ...corrections }
+  return { ...storm, ...drawReleaseOptions(new SeededRandom(`releases ${seed}`), storm), ...given }
+}
+
+/**
+ * Turns some runs into a series of releases. Most of those have no faults and no unrelated operations, because only an
+ * undisturbed rollout has to meet its deadlines.
+ */
+function drawReleaseOptions(random: SeededRandom, storm: SimulationOptions): Partial<SimulationOptions> {
+  if (random.fraction() >= RELEASES_SHARE) return {}
+  const quiet = { faultCount: 0, deedCount: 0, contentionCount: 0, correctionCount: 0, lost: 0 }
+  const { faultCount, deedCount, correctionCount } = storm
+  const noise = random.pick([
+    {},
+    {},
+    {},
+    {},
+    { faultCount },
+    { faultCount: 2, deedCount },
+    { correctionCount },
+  ])
+  const nodes =
+    random.integer(FLEET_ONE_IN) === 0 ? 10 + random.integer(FLEET_NODES_MAX - 9) : 3 + random.integer(4)
+  const isDistributed = 'faultCount' in noise && nodes < 10
+  return {
+    ...quiet,
+    ...noise,
+    ...(!isDistributed && { gossip: 'off', centrals: 1, receivers: 0 }),
+    nodes,
+    groups: nodes < 10 ? random.pick([1, 2, 2, 3]) : 1 + random.integer(2),
+    processes: 1,
+    stormMs: RELEASES_MS,
+    releaseCount: 4 + random.integer(5),
+    features: FEATURES.filter(() => random.fraction() < KIND_SHARE),
+  }
 }
 
 /**
@@ -175,6 +222,7 @@ const COUNTS: Readonly<Record<string, readonly [least: number, most: number]>> =
   deedCount: [0, 10_000],
   contentionCount: [0, 1_000],
   correctionCount: [0, 1_000],
+  releaseCount: [0, 1_000],
   largeOneIn: [1, 1_000_000],
   lost: [0, 1_000],
   receivers: [0, 10],
@@ -213,6 +261,7 @@ export function readOption(text: string): Partial<SimulationOptions> | undefined
   if (name === 'restartsInCalm' && (value === 'true' || value === 'false'))
     return { [name]: value === 'true' }
   const kinds = value === 'none' ? [] : value.split('+')
+  if (name === 'features') return listOf(FEATURES, kinds, 'features')
   if (name === 'faults') return listOf(FAULT_KINDS, kinds, 'faults')
   if (name === 'policies' && value !== 'none') return listOf(POLICY_CHOICES, kinds, 'policies')
   return name === 'deeds' ? listOf(OPERATION_KINDS, kinds, 'deeds') : undefined

@@ -24,6 +24,7 @@ export async function playScenario(scenario: Scenario): Promise<SimulationResult
     gossip: gossip === 'wan' ? 'off' : gossip,
     contentionCount: 0,
     correctionCount: 0,
+    releaseCount: 0,
     centrals: 1,
     lost: plan.lost.length,
   })
@@ -51,7 +52,7 @@ export function formatScenario(
     ...wrapped(about),
     '',
     ...wrapped(
-      `Setup: central and the nodes ${nodes}, each with a process \`app\`. ${groups.join(' ')} Job 1 declared them, and all nodes run revision 1.`,
+      `Setup: central and the nodes ${nodes}, each with a process \`app\`. ${groups.join(' ')} Job 1 declared them.`,
     ),
     '',
     renderTrace(linesSinceStorm(result), { digits: 1 }).replaceAll(ID, '…').replaceAll(DIGEST, '$1…'),

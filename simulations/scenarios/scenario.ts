@@ -1,6 +1,6 @@
 import type { GroupPlan, NodePlan, Topology } from '../cluster/topology.ts'
 import type { Fault, FaultDetail } from '../faults/fault.ts'
-import type { RunPlan } from '../run/run-plan.ts'
+import { REST_MS, type RunPlan } from '../run/run-plan.ts'
 import type { AdminOperation, OperationDetail } from '../workload/admin-operation.ts'
 
 /** A scenario event, timed in seconds after cluster startup. */
@@ -20,9 +20,6 @@ export interface Scenario {
   /** Duration until all faults end. */
   readonly lastsS: number
 }
-
-/** Idle time before a scenario starts, because a newly started cluster marks no node offline. */
-const REST_MS = 30_000
 
 /** Builds a scenario's plan, without random draws or timing jitter. */
 export function planOf({ name, topology, events, lastsS }: Scenario): RunPlan {

@@ -239,7 +239,8 @@ function contents(together: readonly Output[]): string {
 
 function ending({ state, reason, groups }: Data): string {
   const outcomes = ((groups ?? []) as unknown as readonly Data[]).map(
-    ({ group, outcome, revision }) => `${text(group)} ${text(outcome)} at revision ${text(revision)}`,
+    ({ group, outcome, revision }) =>
+      `${text(group)} ${text(outcome)}${revision === null ? '' : ` at revision ${text(revision)}`}`,
   )
   const why = outcomes.length > 0 ? outcomes.join(', ') : short(reason)
   return why === '' ? text(state) : `${text(state)}: ${why}`

@@ -1,5 +1,5 @@
 import { everWritten, type Evidence, type ReadRecord } from '../checkers/evidence.ts'
-import type { Reaction, Sighting } from '../cluster/simulated-process.ts'
+import type { Reaction } from '../cluster/simulated-process.ts'
 import type { TraceLine } from '../world/trace-log.ts'
 import { journalLines } from './journal-lines.ts'
 
@@ -15,8 +15,7 @@ const REACTION_VERBS: Readonly<Partial<Record<Reaction['behaviour'], string>>> =
 }
 
 /** The inputs of a run's trace. */
-export type TraceSources = Pick<Evidence, 'records' | 'restores' | 'topology' | 'sightings'> & {
-  readonly reactions: readonly Reaction[]
+export type TraceSources = Pick<Evidence, 'records' | 'restores' | 'topology' | 'sightings' | 'reactions'> & {
   /** Omits records up to this sequence number, which the reader already knows. Jobs then retain their IDs. */
   readonly afterSeq?: number
 }
@@ -45,26 +44,12 @@ function processLines({ reactions, sightings }: Pick<TraceSources, 'reactions' |
       }
     })
   const behaved = reactions.flatMap(reaction => {
-    const { atMs, node, process, group, behaviour } = reaction
+    const { atMs, node, process, group, revision, behaviour, phase } = reaction
     const verb = REACTION_VERBS[behaviour]
-    if (verb === undefined) return []
-    const revision = revisionOf(reaction, sightings)
-    return [{ atMs, who: `${node}/${process}`, what: `${verb} revision ${revision ?? '?'} of ${group}` }]
+    if (verb === undefined || phase !== 'change') return []
+    return [{ atMs, who: `${node}/${process}`, what: `${verb} revision ${revision} of ${group}` }]
   })
   return [...stale, ...behaved]
-}
-
-function revisionOf(
-  { node, process, group, activation }: Reaction,
-  sightings: readonly Sighting[],
-): number | undefined {
-  return sightings.find(
-    ({ snapshot, ...one }) =>
-      one.node === node &&
-      one.process === process &&
-      snapshot.group === group &&
-      snapshot.activation === activation,
-  )?.snapshot.revision
 }
 
 const JOB_ID = /(?:job[ /])?\b([0-9a-hjkmnp-tv-z]{26})\b/g

@@ -2,6 +2,7 @@ import type { Behaviour } from '../cluster/simulated-process.ts'
 import type { BulkDetail } from './bulk.ts'
 import type { ContentionDetail } from './contention.ts'
 import type { CorrectionDetail } from './corrections.ts'
+import type { ReleaseDetail } from './releases.ts'
 import type { SoakDetail } from './soak-operations.ts'
 import type { OperationResult } from './admins.ts'
 
@@ -31,6 +32,7 @@ export type OperationDetail =
   | BulkDetail
   | CorrectionDetail
   | SoakDetail
+  | ReleaseDetail
   | {
       readonly kind: 'change'
       readonly path: string
@@ -87,10 +89,10 @@ export type OperationDetail =
 export type OperationKind = OperationDetail['kind']
 
 export type OperationOf<Kind extends OperationKind> = Extract<AdminOperation, { readonly kind: Kind }>
-/** The kinds that a swarm draws. Contention, bulk, corrections and outages are drawn separately. */
+/** The kinds that a swarm draws. Contention, bulk, corrections, outages and releases are drawn separately. */
 export type DrawnOperationKind = Exclude<
   OperationKind,
-  (ContentionDetail | BulkDetail | CorrectionDetail | SoakDetail)['kind']
+  (ContentionDetail | BulkDetail | CorrectionDetail | SoakDetail | ReleaseDetail)['kind']
 >
 
 /** All kinds, in the order in which a swarm draws them. Append new kinds at the end. */

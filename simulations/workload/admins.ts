@@ -8,6 +8,7 @@ import { growLarge } from './bulk.ts'
 import { contend, raiseAlarm, writeFromOldState } from './contend.ts'
 import type { AdminOperation, OperationOf } from './admin-operation.ts'
 import { describeOperation } from './describe-operation.ts'
+import { performRelease } from './releases.ts'
 import { runOnTarget } from './run-on-target.ts'
 import {
   requestTwice,
@@ -33,6 +34,8 @@ type Outcome = Pick<OperationResult, 'job' | 'index' | 'refusal' | 'warnings'>
 /** The result of one operation, as its admin sees it. */
 export interface OperationResult {
   readonly operation: AdminOperation
+  /** When the operation began and ended, in true time. */
+  readonly period?: { readonly fromMs: number; readonly toMs: number }
   /** The job that the operation created. */
   readonly job?: string
   /** `TIMELINE-SEQ` of the record that accepted the operation. */
@@ -81,7 +84,7 @@ export class Admins {
   schedule(operations: readonly AdminOperation[]): void {
     for (const operation of operations)
       this.#cluster.world.after(operation.atMs, () => {
-        if (!this.#isOver) void this.#do(operation)
+        if (!this.#isOver) void this.run(operation)
       })
   }
 
@@ -90,7 +93,8 @@ export class Admins {
     this.#isOver = true
   }
 
-  async #do(operation: AdminOperation): Promise<void> {
+  /** Runs one operation now, even after `stop`. */
+  async run(operation: AdminOperation): Promise<void> {
     const { world } = this.#cluster
     const askedAtMs = world.nowMs
     const who = operation.by ?? 'admin'
@@ -98,7 +102,7 @@ export class Admins {
     this.#underWay++
     const outcome = await this.#outcome(operation)
     this.#underWay--
-    this.answers.push({ operation: operation, ...outcome })
+    this.answers.push({ operation, period: { fromMs: askedAtMs, toMs: world.nowMs }, ...outcome })
     this.#traceResponse(who, operation, askedAtMs, outcome)
   }
 
@@ -108,7 +112,7 @@ export class Admins {
     const { job, refusal, warnings = [] } = outcome
     for (const warning of warnings) world.record(who, `${id} got a warning: ${warning}`)
     if (refusal !== undefined) world.record(who, `${id} was rejected: ${refusal}`)
-    else if (kind !== 'outage' && world.nowMs - askedAtMs > SOON_MS)
+    else if (kind !== 'outage' && kind !== 'silence' && world.nowMs - askedAtMs > SOON_MS)
       world.record(who, `${id} was accepted${job === undefined ? '' : `: job ${job}`}`)
     else world.trace.note(world.nowMs, `${id} ${job ?? ''}`, who)
   }
@@ -141,6 +145,14 @@ export class Admins {
         return declareGroup(this.#context, operation)
       case 'get-job':
         return traceJob(this.#context, operation, this.#jobOf(operation.of))
+      case 'release':
+      case 'recover':
+      case 'cancel-job':
+      case 'rollback-soak':
+      case 'relayer':
+      case 'relabel':
+      case 'silence':
+        return performRelease(this.#context, operation, id => this.#jobOf(id))
       case 'race':
         return this.#races.race(operation)
       case 'twice':
@@ -250,5 +262,7 @@ export class Admins {
 }
 
 function isJob(answer: unknown): answer is JobView {
-  return typeof answer === 'object' && answer !== null && 'id' in answer && 'plan' in answer
+  return (
+    typeof answer === 'object' && answer !== null && 'id' in answer && 'groups' in answer && 'plan' in answer
+  )
 }

@@ -46,6 +46,17 @@ const SENTENCES: { readonly [Kind in OperationKind]?: Sentence<Kind> } = {
   'declare-group': ({ group }) => `creates the group ${group}`,
   'skip-wait': ({ group }) => `skips the wait of ${group}`,
   'get-job': ({ of }) => `reads the job of ${of}`,
+  release: ({ path, key, field, value, how }) =>
+    how === 'remove'
+      ? `removes ${key} from ${path}`
+      : `sets ${field === undefined ? key : `${key}.${field}`} in ${path} to "${value}" (${how})`,
+  recover: ({ of, group, how }) =>
+    `waits for the job of ${of}, and then runs ${how}${how === 'undo' ? '' : ` in ${group}`}`,
+  'cancel-job': ({ of, mode }) => `cancels the job of ${of} (${mode})`,
+  'rollback-soak': ({ group, duringSoakOf }) => `rolls back ${group}, once ${duringSoakOf} waits for a soak`,
+  relayer: ({ group }) => `adds or removes a layer of ${group}`,
+  relabel: ({ node }) => `gives ${node} other labels`,
+  silence: ({ nodes, forMs }) => `powers off ${nodes.join(', ')} for ${Number((forMs / 1_000).toFixed(1))} s`,
   'retry-job': () => 'retries a job',
 }
 

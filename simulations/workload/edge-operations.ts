@@ -1,7 +1,7 @@
 import type { Control } from '../../runtime/core/contract/control.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { RetryingRequest } from './admins.ts'
-import { tokenRequestOf } from '../cluster/topology.ts'
+import { groupDocument, tokenRequestOf } from '../cluster/topology.ts'
 import type { OperationOf } from './admin-operation.ts'
 
 export interface AdminContext {
@@ -72,16 +72,10 @@ export async function redeclare(
     'delete',
   )
   await wait(operation.forMs)
-  const { name, sets, after } = plan
-  const manifest = JSON.stringify({
-    apiVersion: 'konorkestra/v1',
-    kind: 'Group',
-    metadata: { name },
-    spec: { sets, policy: `p-${name}`, after },
-  })
+  const { name } = plan
   await ask(
     operation,
-    (control, caller) => control.apply([{ file: operation.id, text: manifest }], {}, caller),
+    (control, caller) => control.apply([{ file: operation.id, text: groupDocument(plan) }], {}, caller),
     'again',
   )
   const member = cluster.topology.nodes.find(({ groups }) => groups.includes(name))

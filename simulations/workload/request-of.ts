@@ -1,6 +1,7 @@
 import type { Caller } from '../../runtime/core/contract/caller.ts'
 import type { Control } from '../../runtime/core/contract/control.ts'
 import type { AdminOperation, OperationOf } from './admin-operation.ts'
+import type { ReleaseDetail } from './releases.ts'
 import { manifestDocument } from '../cluster/topology.ts'
 
 export type AdminRequest<Answer = unknown> = (control: Control, caller: Caller) => Promise<Answer>
@@ -29,6 +30,7 @@ type SingleRequestOperation = Exclude<
       | 'outage'
       | 'declare-group'
       | 'get-job'
+      | ReleaseDetail['kind']
   }
 >
 

@@ -70,7 +70,8 @@ export async function causeOutage(context: AdminContext, operation: OperationOf<
   cluster.world.record(by, `${id}: the outage of ${group} ends`)
 }
 
-async function awaitSoak({ cluster, wait }: AdminContext, group: string): Promise<boolean> {
+/** Returns whether the group waited for a soak within a limited time. */
+export async function awaitSoak({ cluster, wait }: AdminContext, group: string): Promise<boolean> {
   for (let polls = 0; polls < POLLS_MAX; polls++) {
     const groups = cluster.central.control?.groups({ limit: 100 }).items ?? []
     if (groups.some(({ name, waiting }) => name === group && waiting?.until !== undefined)) return true

@@ -8,6 +8,7 @@ import type { Figure } from '../figure.ts'
 /** One central, 50 agents and 100 processes for an hour, with a change every three minutes and ten faults. */
 const LARGE: Partial<SimulationOptions> = {
   centrals: 1,
+  releaseCount: 0,
   nodes: 50,
   groups: 2,
   processes: 2,

@@ -5,10 +5,10 @@ import { simulate } from './simulate.ts'
 import { optionsOfSeed } from './simulation-options.ts'
 
 const isFull = process.env['KONOR_TEST'] === 'full'
-/** The default run uses 24 seeds. Regression tests pin the bugs found earlier. */
-const SEEDS = isFull ? 1_000 : 24
+/** The mutation score depends on the first 100 seeds. Scenarios pin the bugs found earlier. */
+const SEEDS = isFull ? 1_000 : 100
 /** Each batch of seeds is one test, so that a slow machine still shows progress. */
-const SEEDS_EACH = isFull ? 20 : 12
+const SEEDS_EACH = 10
 
 const sweep = new Sweep()
 

@@ -1,0 +1,52 @@
+import { groupsBefore } from '../cluster/topology.ts'
+import { type JournalEvent, timeOf } from './change-history.ts'
+import { asViolations, type Evidence, type Violation } from './evidence.ts'
+import { RolloutHistory, stepName } from './rollout-history.ts'
+
+/**
+ * Guarantee 20: nothing stops a change without a cause. A group that waits loses a change only to a user or to an
+ * earlier failure. A node that rejects a retry has tried it again.
+ */
+export function needlessStops(evidence: Evidence): Violation[] {
+  const history = new RolloutHistory(evidence)
+  return asViolations(20, [
+    ...history.ofType('rollout.stopped').flatMap(stop => stoppedWait(history, stop)),
+    ...history.ofType('subscription.rejected').flatMap(rejection => untriedRetry(history, rejection)),
+  ])
+}
+
+function stoppedWait(history: RolloutHistory, stop: JournalEvent): string[] {
+  const { topology, reactions, programs } = history.evidence
+  const { group, job, seq, atMs } = stop
+  if (history.isRequested(stop) || history.hasFaults(0, atMs)) return []
+  const related = new Set([...groupsBefore(topology, group), ...history.groupsOf({ id: job })])
+  // An earlier failure may have left a version behind that this change needs.
+  const hasFailure = history.events.some(
+    one => one.seq <= seq && one !== stop && related.has(one.group) && isSetback(one),
+  )
+  const hasHarm = reactions.some(
+    one => one.atMs <= atMs && related.has(one.group) && one.behaviour !== 'accept',
+  )
+  const hasCrash = programs.some(({ end, toMs = Infinity }) => end !== 'exit' && toMs <= atMs)
+  const hasCanceled = history.jobs.some(({ state, endSeq }) => state === 'cancelled' && endSeq <= seq)
+  return hasFailure || hasHarm || hasCrash || hasCanceled
+    ? []
+    : [`job ${job} was stopped before ${group} ${timeOf(atMs)}, although nothing had failed`]
+}
+
+function isSetback({ type, data }: JournalEvent): boolean {
+  if (type === 'group.committed') return data['kind'] === 'rollback'
+  return ['rollout.undone', 'rollout.stopped', 'group.deleted'].includes(type)
+}
+
+function untriedRetry(history: RolloutHistory, { group, revision, atMs, data }: JournalEvent): string[] {
+  const step = history.steps.find(one => one.group.name === group && one.revision === revision)
+  const [accepted] = step === undefined ? [] : history.eventsOf({ id: step.start.job }, 'job.accepted')
+  if (step === undefined || accepted?.data['kind'] !== 'retry') return []
+  const node = String(data['node'])
+  const period = { fromMs: step.start.atMs, toMs: atMs }
+  const wasTried = history.reactionsIn({ ...step, toMs: atMs }).some(one => one.node === node)
+  return wasTried || !history.hasStableNodes(group, period) || history.unsteadyNodes(group, period).has(node)
+    ? []
+    : [`${node} rejected the retry ${stepName(step)} ${timeOf(atMs)} without trying it`]
+}

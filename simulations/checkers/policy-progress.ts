@@ -1,0 +1,166 @@
+import type { Behaviour } from '../cluster/simulated-process.ts'
+import { type JournalEvent, PROMPT_MS, timeOf } from './change-history.ts'
+import { asViolations, type Evidence, type Violation } from './evidence.ts'
+import { calendarOpensAt, failsAt, needsPromotion, nodesIn, reachOf, toleratedIn } from './policy-terms.ts'
+import type { Period } from './process-runs.ts'
+import {
+  activePeriods,
+  hasWaves,
+  isAdvance,
+  optionMs,
+  RolloutHistory,
+  type Step,
+  stepName,
+} from './rollout-history.ts'
+import { CLOCK_TOLERANCE } from './soak-history.ts'
+
+type ActivePeriod = ReturnType<typeof activePeriods>[number]
+
+/** A policy decides within this time after its wait has ended. */
+const DECISION_MS = 2 * PROMPT_MS
+/** Behaviours that fail no node. */
+const HARMLESS: readonly Behaviour[] = ['accept', 'errors', 'mute']
+
+/**
+ * Guarantee 20: a change that its policy allows advances on time, and reaches the nodes that its wave names. Every
+ * pause and every rollback has a cause that the policy names.
+ */
+export function policyProgress(evidence: Evidence): Violation[] {
+  const history = new RolloutHistory(evidence)
+  const checks = [late, tooFewNodes, pastItsTimeout, stoppedWithoutCause]
+  const problems = history.steps.flatMap(step =>
+    activePeriods(step)
+      .filter(period => history.isUndisturbed({ fromMs: step.start.atMs, toMs: period.toMs }))
+      .flatMap(period => checks.flatMap(check => check(history, step, period) ?? []))
+      .map(problem => `${stepName(step)} ${problem}`),
+  )
+  return asViolations(20, problems)
+}
+
+/** Returns the nodes whose processes may have failed on the candidate. */
+function suspects(history: RolloutHistory, step: Step): Set<string> {
+  const harmed = history.reactionsIn(step).filter(({ behaviour }) => !HARMLESS.includes(behaviour))
+  const unsteady = history.unsteadyNodes(step.group.name, { fromMs: step.start.atMs, toMs: step.toMs })
+  return new Set([...harmed.map(({ node }) => node), ...unsteady])
+}
+
+/** Returns whether the group is steady, and its nodes accepted the candidate or rejected it within the budget. */
+function isAcceptable(history: RolloutHistory, step: Step, { toMs }: Period): boolean {
+  const reactions = history.reactionsIn(step)
+  const failed = new Set(reactions.filter(one => failsAt(step, one) === one.atMs).map(({ node }) => node))
+  return (
+    history.isSteady(step.group.name, { fromMs: step.start.atMs, toMs }) &&
+    suspects(history, step).size === failed.size &&
+    failed.size <= toleratedIn(history, step) &&
+    (failed.size === 0 || reactions.some(({ node }) => !failed.has(node)))
+  )
+}
+
+function late(history: RolloutHistory, step: Step, period: ActivePeriod): string | undefined {
+  if (!isAcceptable(history, step, period) || isEmptyWave(history, step)) return undefined
+  const behaviours = new Set(history.reactionsIn(step).map(({ behaviour }) => behaviour))
+  const isFailing = 'checks' in step.policy.with && behaviours.has('errors')
+  if (!isFailing && (needsPromotion(step) || mayLackData(history, step))) return undefined
+  const bakedMs = period.fromMs + optionMs(step, 'bake', 0) + optionMs(step, 'every', 0)
+  // The calendar may close while the policy decides.
+  const opensMs = calendarOpensAt(step, bakedMs + DECISION_MS)
+  const allowedMs = opensMs > bakedMs + DECISION_MS ? opensMs : calendarOpensAt(step, bakedMs)
+  const dueMs = (isFailing ? bakedMs : allowedMs) + DECISION_MS
+  return period.toMs > dueMs
+    ? `had not ended ${timeOf(dueMs)}, although nothing was left to wait for`
+    : undefined
+}
+
+/** A wave by label may match no node. */
+function isEmptyWave(history: RolloutHistory, step: Step): boolean {
+  return typeof reachOf(step) === 'object' && history.reactionsIn(step).length === 0
+}
+
+function mayLackData(history: RolloutHistory, step: Step): boolean {
+  const reactions = history.reactionsIn(step)
+  const isMute = reactions.length === 0 || reactions.some(({ behaviour }) => behaviour === 'mute')
+  return 'checks' in step.policy.with && isMute
+}
+
+function tooFewNodes(history: RolloutHistory, step: Step, period: ActivePeriod): string | undefined {
+  const reach = reachOf(step)
+  if (!hasWaves(step.policy) || typeof reach === 'object' || period.toMs - period.fromMs < PROMPT_MS)
+    return undefined
+  if (!history.isSteady(step.group.name, { fromMs: step.start.atMs, toMs: period.toMs })) return undefined
+  const { length } = history.readersOf(step)
+  const wanted = Math.min(length, nodesIn(reach, length))
+  // Nodes that an earlier policy or rollout chose count toward the wave, even if they have no process.
+  const inherits = step.earlier !== undefined || history.mayCorrect(step)
+  const { size } = inherits
+    ? history.offeredIn(step)
+    : new Set(history.reactionsIn(step).map(({ node }) => node))
+  return size < wanted ? `reached only ${size} of its ${wanted} nodes ${timeOf(period.toMs)}` : undefined
+}
+
+/** The shortest time after which a step may time out. */
+function timeoutMs(step: Step): number {
+  return Math.min(...['progressTimeout', 'silenceTimeout', 'stageTimeout'].map(name => optionMs(step, name)))
+}
+
+/** Whatever nodes do, a step that waits for neither a person nor the calendar ends or pauses within its timeouts. */
+function pastItsTimeout(_: RolloutHistory, step: Step, { fromMs, toMs }: ActivePeriod): string | undefined {
+  const unbounded = ['promote', 'windows', 'freezes', 'checks', 'silenceTimeout']
+  if (unbounded.some(name => name in step.policy.with)) return undefined
+  // A wave applies, bakes, and has another bake and timeout for processes that restarted.
+  const rebakeMs = hasWaves(step.policy) ? 2 * optionMs(step, 'bake') + timeoutMs(step) : 0
+  const dueMs = fromMs + timeoutMs(step) + rebakeMs + DECISION_MS
+  return toMs > dueMs ? `had neither ended nor paused ${timeOf(dueMs)}` : undefined
+}
+
+function stoppedWithoutCause(history: RolloutHistory, step: Step, period: ActivePeriod): string | undefined {
+  const { end } = period
+  if (end === undefined || end.type === 'group.deleted' || history.isRequested(end)) return undefined
+  const isPause = end.type === 'rollout.paused'
+  if (!isPause && isAdvance(end)) return undefined
+  const hasCause = isPause ? mayPause(history, step, period) : mayRollBack(history, step, period, end)
+  return hasCause ? undefined : `${isPause ? 'paused' : 'rolled back'} ${timeOf(period.toMs)} without a cause`
+}
+
+function hasTimedOut(history: RolloutHistory, step: Step, period: Period): boolean {
+  const isWaiting = !isAcceptable(history, step, period) || isEmptyWave(history, step)
+  return isWaiting && period.toMs - period.fromMs >= timeoutMs(step) * CLOCK_TOLERANCE
+}
+
+function mayPause(history: RolloutHistory, step: Step, period: Period): boolean {
+  const { uses, with: options } = step.policy
+  const pauses =
+    uses === 'strong' ? options['onStageTimeout'] === 'pause' : options['onTimeout'] !== 'rollback'
+  // A paused rollout that another job interrupted starts again, and stays paused.
+  const isRestart =
+    period.toMs === step.start.atMs && history.eventsOf({ id: step.start.job }, 'rollout.undone').length > 0
+  return isRestart || (pauses && hasTimedOut(history, step, period))
+}
+
+function mayRollBack(history: RolloutHistory, step: Step, period: Period, end: JournalEvent): boolean {
+  const { uses, with: options } = step.policy
+  const { size } = suspects(history, step)
+  const isStable = history.hasStableNodes(step.group.name, { fromMs: step.start.atMs, toMs: period.toMs })
+  const isSteady = history.isSteady(step.group.name, { fromMs: step.start.atMs, toMs: period.toMs })
+  const tolerated = isStable && (isSteady || uses !== 'eventual') ? toleratedIn(history, step) : 0
+  const hasErrors = history.reactionsIn(step).some(({ behaviour }) => behaviour === 'errors')
+  const isInconclusive =
+    options['onInconclusive'] === 'rollback' && (!isSteady || size > 0 || mayLackData(history, step))
+  const onTimeout = uses === 'strong' ? (options['onStageTimeout'] ?? 'rollback') : options['onTimeout']
+  // With `rollback-all`, a failure in another group ends or interrupts this rollout. So does an immediate job.
+  const hasFailedSibling = history
+    .ofType('rollout.undone', 'rollout.stopped')
+    .some(
+      ({ job, group, seq }) => group !== end.group && (job === end.job ? seq <= end.seq : seq === end.seq),
+    )
+  const isInterrupted = history.jobs.some(
+    ({ id, seq, endSeq }) => history.immediate.has(id) && seq <= end.seq && endSeq >= end.seq,
+  )
+  return (
+    size > tolerated ||
+    ('checks' in options && (hasErrors || isInconclusive)) ||
+    (hasTimedOut(history, step, period) &&
+      (onTimeout === 'rollback' || (onTimeout !== 'pause' && size > 0))) ||
+    hasFailedSibling ||
+    isInterrupted
+  )
+}

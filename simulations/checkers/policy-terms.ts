@@ -1,0 +1,73 @@
+/* What a policy's options promise, as the guide to policies states it. No function here calls the product. */
+import type { Reaction } from '../cluster/simulated-process.ts'
+import { CLOSED_PERIOD } from '../cluster/topology.ts'
+import { hasWaves, optionMs, type RolloutHistory, type Step } from './rollout-history.ts'
+import { NOTICE_MS } from './soak-history.ts'
+
+type Amount = number | string
+type Freeze = Readonly<Record<'from' | 'to', string>>
+type Reach = Amount | { readonly where: { readonly region: string } } | { readonly count: number }
+
+export function reachOf({ policy, wave }: Step): Reach {
+  const { waves = [], cohort } = policy.with as { readonly waves?: readonly Reach[]; readonly cohort?: Reach }
+  return cohort ?? waves[wave - 1] ?? '100%'
+}
+
+export function isLastWave({ policy, wave }: Step): boolean {
+  return policy.uses === 'gradual' && wave === (policy.with['waves'] as readonly unknown[]).length
+}
+
+/** Returns how many of `total` nodes a number or a percentage selects. */
+export function nodesIn(amount: Amount, total: number, round = Math.ceil): number {
+  return typeof amount === 'number' ? amount : round((total * Number.parseInt(amount, 10)) / 100)
+}
+
+/** Returns how many nodes may reject the candidate without a rollback. */
+export function toleratedIn(history: RolloutHistory, step: Step): number {
+  const { uses, with: options } = step.policy
+  const { failureBudget = uses === 'gradual' ? '10%' : 0, quorum = 'majority' } = options as Record<
+    string,
+    Amount
+  >
+  if (hasWaves(step.policy)) return nodesIn(failureBudget, history.offeredIn(step).size, Math.floor)
+  if (uses !== 'eventual') return uses === 'strong' ? 0 : Infinity
+  const { length } = history.readersOf(step)
+  const needed = quorum === 'majority' ? Math.floor(length / 2) + 1 : nodesIn(quorum, length)
+  return length - Math.max(needed, Math.ceil(length / 3))
+}
+
+/** Returns whether the next wave waits for `konor rollout promote`. */
+export function needsPromotion(step: Step): boolean {
+  const { promote } = step.policy.with
+  return !isLastWave(step) && (promote === 'manual' || (promote === 'once' && step.wave === 1))
+}
+
+/** Returns the first moment from `atMs` at which the calendar lets a step end. It does not delay a commit. */
+export function calendarOpensAt(step: Step, atMs: number): number {
+  const { windows, freezes = [] } = step.policy.with as {
+    readonly windows?: unknown
+    readonly freezes?: readonly Freeze[]
+  }
+  const closed = [
+    ...(windows === undefined ? [] : [CLOSED_PERIOD]),
+    ...freezes.map(({ from, to }) => ({ fromMs: runTimeOf(from), toMs: runTimeOf(to) })),
+  ]
+  return isLastWave(step)
+    ? atMs
+    : (closed.find(({ fromMs, toMs }) => fromMs <= atMs && atMs < toMs)?.toMs ?? atMs)
+}
+
+/** Every run begins at midnight. */
+function runTimeOf(time: string): number {
+  return Date.parse(`${time}Z`) - Date.UTC(2025, 0, 1)
+}
+
+/** Returns when a reaction has failed its node for certain, or undefined if it may not. */
+export function failsAt(step: Step, { behaviour, phase, atMs }: Reaction): number | undefined {
+  if (phase === 'prepare') return behaviour === 'refuse-to-prepare' ? atMs : undefined
+  if (phase === 'start') return undefined
+  if (behaviour === 'reject') return atMs
+  const allowsNoCrash = step.policy.with['maxRestarts'] === 0 && atMs >= step.from.atMs
+  if (behaviour === 'crash-loop' || (behaviour === 'crash' && allowsNoCrash)) return atMs + NOTICE_MS
+  return behaviour === 'hang' ? atMs + optionMs(step, 'applyTimeout') : undefined
+}

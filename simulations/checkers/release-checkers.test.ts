@@ -1,0 +1,131 @@
+import test from 'ava'
+import { CLOSED_CALENDARS } from '../cluster/topology.ts'
+import { simulate } from '../run/simulate.ts'
+import { optionsOfSeed } from '../run/simulation-options.ts'
+import { operation, planOf, webCluster } from '../scenarios/scenario.ts'
+import { completeRollbacks } from './complete-rollbacks.ts'
+import type { Evidence } from './evidence.ts'
+import { honestGroups } from './honest-groups.ts'
+import { honestJobs } from './honest-jobs.ts'
+import { needlessStops } from './needless-stops.ts'
+import { policyLimits } from './policy-limits.ts'
+import { policyProgress } from './policy-progress.ts'
+import { releasedValues } from './released-values.ts'
+import { rolloutControls } from './rollout-controls.ts'
+
+// Each test takes the evidence of one correct run, and changes the policy or what was observed.
+
+const OPTIONS = { waves: [2, '100%'], bake: '4s', failureBudget: 1, progressTimeout: '20s' }
+
+function set(atS: number, key: string, value: string) {
+  return operation(atS, 'alice', { kind: 'release', path: '/web', key, value, how: 'set' })
+}
+
+const plan = planOf({
+  name: 'releases',
+  shows: '',
+  about: '',
+  topology: webCluster(4, { uses: 'gradual', with: OPTIONS }),
+  events: [
+    set(2, 'limit', 'd1!reject@n1'),
+    set(14, 'limit', 'd2!reject@n1+n2+n3+n4'),
+    set(32, 'limit', 'd3'),
+    operation(33, 'bob', { kind: 'control', group: 'web', action: 'pause' }),
+    operation(36, 'bob', { kind: 'control', group: 'web', action: 'resume' }),
+  ],
+  lastsS: 50,
+})
+const result = await simulate(optionsOfSeed(1, { features: [] }), { ...plan, hasOnCall: true })
+const run = result.evidence as Evidence
+
+function under(options: object): Evidence {
+  return { ...run, topology: webCluster(4, { uses: 'gradual', with: { ...OPTIONS, ...options } }) }
+}
+
+function withOutputs(change: (outputs: Evidence['records'][number]['outputs']) => typeof outputs): Evidence {
+  return { ...run, records: run.records.map(read => ({ ...read, outputs: change(read.outputs) })) }
+}
+
+function textOf(violations: readonly { readonly what: string }[]): string {
+  return violations.map(({ what }) => what).join('\n')
+}
+
+test('the unchanged run commits twice, rolls back once and violates nothing', t => {
+  t.deepEqual(result.violations, [])
+  t.deepEqual(result.jobs.map(({ state }) => state).toSorted(), [
+    'failed',
+    'succeeded',
+    'succeeded',
+    'succeeded',
+  ])
+})
+
+test('a rollout must keep to the limits of its policy', t => {
+  t.regex(textOf(policyLimits(under({ waves: [1, '100%'] }))), /ran on 2 nodes .* may reach only 1/)
+  t.regex(textOf(policyLimits(under({ failureBudget: 0 }))), /1 failed nodes and tolerates 0/)
+  t.regex(textOf(policyLimits(under({ promote: 'manual' }))), /without a promotion/)
+  t.regex(textOf(policyLimits(under({ ...CLOSED_CALENDARS[0] }))), /while its calendar was closed/)
+})
+
+test('a rollout must advance when its policy allows it', t => {
+  t.regex(textOf(policyProgress(under({ bake: '1s' }))), /nothing was left to wait for/)
+  t.regex(textOf(policyProgress(under({ waves: [3, '100%'] }))), /reached only 2 of its 3 nodes/)
+  t.regex(textOf(policyProgress(under({ failureBudget: 4 }))), /rolled back .* without a cause/)
+})
+
+test('a wait must not be stopped while nothing has failed', t => {
+  const stop = {
+    type: 'rollout.stopped',
+    address: 'wait/web',
+    data: { group: 'web', job: 'none', reason: 'none' },
+  }
+  const evidence = withOutputs(outputs =>
+    outputs.some(({ type }) => type === 'rollout.wave') ? [...outputs, stop] : outputs,
+  )
+  t.regex(textOf(needlessStops(evidence)), /although nothing had failed/)
+})
+
+test('an accepted control must have its effect', t => {
+  const evidence = withOutputs(outputs => outputs.filter(({ type }) => type !== 'rollout.paused'))
+  t.regex(textOf(rolloutControls(evidence)), /accepted rollout.pause .* no effect/)
+})
+
+test('a rollback must restore the earlier values', t => {
+  const evidence = withOutputs(outputs => outputs.filter(({ data }) => data['kind'] !== 'restore'))
+  t.regex(textOf(completeRollbacks(evidence)), /no revision restored the earlier values/)
+})
+
+test('processes must run a value that succeeded, and none that was rolled back', t => {
+  const sightings = run.sightings.map(one =>
+    one.snapshot.values['limit'] === 'd3'
+      ? {
+          ...one,
+          snapshot: { ...one.snapshot, values: { ...one.snapshot.values, limit: 'd2!reject@n1+n2+n3+n4' } },
+        }
+      : one,
+  )
+  const text = textOf(releasedValues({ ...run, sightings }))
+  t.regex(text, /d3 succeeded, but/)
+  t.regex(text, /d2 was rolled-back in web, but/)
+})
+
+test('a canceled job must start no rollout', t => {
+  const last = result.jobs[0]?.id
+  const data = { action: 'job.cancel', outcome: 'accepted', resource: `job/${last}`, detail: {} }
+  const evidence = withOutputs(outputs =>
+    outputs.some(({ type }) => type === 'rollout.undone')
+      ? [...outputs, { type: 'audit', address: '', data }]
+      : outputs,
+  )
+  t.regex(textOf(rolloutControls(evidence)), /was canceled .* but rolled out in web/)
+})
+
+test('the API must show a pause in the group and in the job', t => {
+  const views = run.views.map(sample => ({
+    ...sample,
+    groups: sample.groups.map(one => (one.state === 'paused' ? { ...one, state: 'rolling' as const } : one)),
+    jobs: sample.jobs.map(one => (one.state === 'paused' ? { ...one, state: 'running' as const } : one)),
+  }))
+  t.regex(textOf(honestGroups({ ...run, views })), /web showed/)
+  t.regex(textOf(honestJobs({ ...run, views })), /did not show the pause/)
+})

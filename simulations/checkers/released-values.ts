@@ -1,0 +1,158 @@
+import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import { textsIn } from '../cluster/behaviour.ts'
+import type { Sighting } from '../cluster/simulated-process.ts'
+import { ownedPath, USERS } from '../cluster/teams.ts'
+import { type GroupPlan, layersOf, markerKeyOf } from '../cluster/topology.ts'
+import type { OperationOf } from '../workload/admin-operation.ts'
+import { SECRET_MARK } from '../workload/draw-releases.ts'
+import { describeSighting } from './allowed-revisions.ts'
+import { type AcceptedJob, ChangeHistory } from './change-history.ts'
+import { asViolations, type Evidence, type Violation } from './evidence.ts'
+
+type Release = OperationOf<'release'>
+
+/** A release that central accepted. */
+interface Accepted {
+  readonly release: Release
+  readonly job: AcceptedJob
+}
+
+/**
+ * Follows each released value to the processes that read it. A job that succeeded has had its effect, until someone
+ * changes the key (guarantee 21). A value that a group rolled back does not return unasked (22). A write that its
+ * author may not make is refused (14), and the journal never has the plaintext of a sealed value (15).
+ */
+export function releasedValues(evidence: Evidence): Violation[] {
+  const history = new ReleaseHistory(evidence)
+  const perGroup = (check: typeof withoutEffect): string[] =>
+    history.accepted.flatMap(one =>
+      evidence.topology.groups.flatMap(group => check(history, one, group).slice(0, 1)),
+    )
+  return [
+    ...asViolations(21, [...perGroup(withoutEffect), ...wrongLayers(evidence)]),
+    ...asViolations(22, perGroup(returnedUnasked)),
+    ...asViolations(14, forbiddenWrites(evidence)),
+    ...asViolations(15, plaintexts(evidence)),
+  ]
+}
+
+class ReleaseHistory extends ChangeHistory {
+  readonly releases: readonly Release[]
+  readonly accepted: readonly Accepted[]
+
+  constructor(evidence: Evidence) {
+    super(evidence)
+    this.releases = evidence.answers.flatMap(({ operation }) =>
+      operation.kind === 'release' ? [operation] : [],
+    )
+    this.accepted = this.jobs.flatMap(job =>
+      job.operation?.kind === 'release' ? [{ release: job.operation, job }] : [],
+    )
+  }
+
+  /** Returns the releases that the texts in a value came from. */
+  sourcesOf(value: CborValue | undefined): Release[] {
+    return textsIn(value).flatMap(text => this.releases.filter(one => one.value === text))
+  }
+
+  /** Returns the sightings of a group's revisions that were issued between two records. */
+  sightingsOf(group: string, afterSeq: number, untilSeq: number): Sighting[] {
+    const issued = this.ofType('rollout.started', 'group.committed').filter(one => one.group === group)
+    const seqOf = (revision: number): number => issued.find(one => one.revision === revision)?.seq ?? 0
+    return this.evidence.sightings.filter(
+      ({ snapshot }) =>
+        snapshot.group === group &&
+        seqOf(snapshot.revision) > afterSeq &&
+        seqOf(snapshot.revision) < untilSeq,
+    )
+  }
+}
+
+function withoutEffect(history: ReleaseHistory, { release, job }: Accepted, group: GroupPlan): string[] {
+  const { path, key, field, value, how } = release
+  // A write whose response was lost has no known operation.
+  const isRival = ({ operation }: AcceptedJob): boolean =>
+    operation === undefined ||
+    (operation.kind === 'release' && operation.path === path && operation.key === key)
+  const rival = history.jobs.find(one => one.seq > job.seq && isRival(one))
+  const untilSeq = Math.min(rival?.seq ?? Infinity, history.onlyEditsUntil(job.seq))
+  const { revision = Infinity } = history.commitBefore(group.name, job.endSeq + 1) ?? {}
+  const wasDeleted = history
+    .ofType('group.deleted')
+    .some(one => one.group === group.name && one.seq <= job.endSeq)
+  if (job.state !== 'succeeded' || untilSeq <= job.endSeq || wasDeleted) return []
+  // A write that only repeats an unfinished job succeeds at once, and must name that job.
+  const { warnings = [] } = history.evidence.answers.find(one => one.job === job.id) ?? {}
+  if (history.openAt(job).some(({ id }) => warnings.some(warning => warning.includes(id)))) return []
+  const isAbove = (other: Release): boolean =>
+    layersOf(group).indexOf(other.path) > layersOf(group).indexOf(path)
+  return history
+    .sightingsOf(group.name, 0, untilSeq)
+    .filter(({ snapshot }) => snapshot.revision >= revision && markerKeyOf(path) in snapshot.values)
+    .filter(({ snapshot: { values } }) => {
+      const sources = history.sourcesOf(values[key])
+      if (sources.some(one => one.path === path && one !== release)) return true
+      if (how === 'remove' || textsIn(values[key]).includes(value)) return false
+      return !sources.some(one => isAbove(one) && (group.merge !== 'deep' || one.field === field))
+    })
+    .map(
+      sighting =>
+        `${release.id} succeeded, but ${describeSighting(sighting)} with ${key}=${JSON.stringify(sighting.snapshot.values[key])}`,
+    )
+}
+
+/** Without `merge: deep`, a map comes from one write. Each release writes a map with one field. */
+function wrongLayers({ topology, sightings }: Evidence): string[] {
+  return sightings
+    .filter(({ snapshot }) => topology.groups.find(({ name }) => name === snapshot.group)?.merge !== 'deep')
+    .filter(({ snapshot }) => textsIn(snapshot.values['db']).length > 1)
+    .map(sighting => `${describeSighting(sighting)} with a merged map`)
+}
+
+function returnedUnasked(history: ReleaseHistory, { release, job }: Accepted, group: GroupPlan): string[] {
+  const view = history.evidence.jobs.find(({ id }) => id === job.id)
+  const { outcome = 'unchanged' } = view?.groups.find(one => one.group === group.name) ?? {}
+  // A replaced job reports the outcome of its successor.
+  if (['committed', 'unchanged', 'pending'].includes(outcome) || view?.supersededBy !== undefined) return []
+  // A group's first revision has the newest version of each path, unless an upstream group rolled it back.
+  const failedUpstream = view?.groups.some(
+    one => group.after?.groups.includes(one.group) && one.outcome === 'rolled-back',
+  )
+  if (failedUpstream !== true && history.commitBefore(group.name, job.endSeq) === undefined) return []
+  return history
+    .sightingsOf(group.name, job.endSeq, history.onlyEditsUntil(job.seq))
+    .filter(({ snapshot }) => textsIn(snapshot.values[release.key]).includes(release.value))
+    .map(
+      sighting =>
+        `${release.id} was ${outcome} in ${group.name}, but ${describeSighting(sighting)} with its value`,
+    )
+}
+
+function forbiddenWrites({ topology, answers, sightings, jobs }: Evidence): string[] {
+  const { editor, publisher, outsider } = USERS
+  const isAllowed = ({ path, by, how }: Release): boolean => {
+    if (path === ownedPath(topology, outsider)) return by === outsider.name
+    if (path !== ownedPath(topology, editor)) return true
+    return topology.teams?.approvals === 0 ? by !== outsider.name : how === 'request'
+  }
+  return answers.flatMap(({ operation, job }) => {
+    if (operation.kind !== 'release' || isAllowed(operation)) return []
+    const isSeen = sightings.some(({ snapshot }) =>
+      textsIn(snapshot.values[operation.key]).includes(operation.value),
+    )
+    const who = operation.by ?? publisher.name
+    // A write that changes nothing needs no approval.
+    const hasRollout = jobs.some(({ id, groups }) => id === job && groups.length > 0)
+    return hasRollout || isSeen
+      ? [`${who} may not write ${operation.path} alone, but ${operation.id} took effect`]
+      : []
+  })
+}
+
+function plaintexts({ records }: Evidence): string[] {
+  return records
+    .filter(({ record }) =>
+      [record.payload, record.outputs].some(bytes => Buffer.from(bytes).includes(SECRET_MARK)),
+    )
+    .map(({ record }) => `record ${record.seq} contains the plaintext of a sealed value`)
+}

@@ -1,0 +1,222 @@
+import { durationMs } from '../../actors/vocabulary/duration.ts'
+import type { Behaviour, Reaction } from '../cluster/simulated-process.ts'
+import { type GroupPlan, policyChain, type PolicyPlan } from '../cluster/topology.ts'
+import { ChangeHistory, type JournalEvent } from './change-history.ts'
+import { declaredJobs } from './declared-jobs.ts'
+import type { Evidence } from './evidence.ts'
+import type { Period } from './process-runs.ts'
+import { NOTICE_MS } from './soak-history.ts'
+import { desireIn } from './wire-history.ts'
+
+/** The part of a rollout between two decisions of its policy: one wave, or a whole policy without waves. */
+export interface Step {
+  readonly group: GroupPlan
+  readonly revision: number
+  readonly policy: PolicyPlan
+  /** Counts from 1 in each policy, and is 0 in a policy without waves. */
+  readonly wave: number
+  /** The rollout's `rollout.started` event. */
+  readonly start: JournalEvent
+  readonly from: JournalEvent
+  /** The next wave, hand-over, commit or rollback. Undefined if the run ended first. */
+  readonly to: JournalEvent | undefined
+  readonly toMs: number
+  /** The step's `rollout.paused` and `rollout.resumed` events. */
+  readonly pauses: readonly JournalEvent[]
+  readonly earlier: Step | undefined
+}
+
+const DECISIONS = ['rollout.wave', 'rollout.handed-over', 'group.committed', 'rollout.undone']
+const MEMBERSHIP = [
+  'subscription.joined',
+  'subscription.returned',
+  'subscription.left',
+  'subscription.absent',
+]
+const NODE_EVENTS = [...MEMBERSHIP, 'node.liveness', 'node.draining', 'node.removed']
+/** A central that has just started delays its timers. */
+const START_MS = 26_000
+/** An agent that has just started waits this long for processes. */
+const AGENT_START_MS = 6_000
+/** A process with one of these behaviours may not respond to later revisions either. */
+const LASTING: readonly Behaviour[] = ['hang', 'slow', 'slow-to-prepare']
+
+/** Divides each rollout under its group's own policy into steps, and adds what processes did during each. */
+export class RolloutHistory extends ChangeHistory {
+  readonly steps: readonly Step[]
+  readonly #corrections: ReadonlySet<string>
+
+  constructor(evidence: Evidence) {
+    super(evidence)
+    this.#corrections = new Set(
+      declaredJobs(evidence.records).flatMap(({ id, replaces }) => (replaces ? [id] : [])),
+    )
+    this.steps = this.ofType('rollout.started').flatMap(start => {
+      const group = evidence.topology.groups.find(({ name }) => name === start.group)
+      const isOwn = start.data['policy'] === `p-${start.group}` && !this.immediate.has(start.job)
+      return group !== undefined && isOwn ? this.#stepsOf(start, group) : []
+    })
+  }
+
+  /** Returns whether a user's request was accepted in a record. With `action`, it must be that control of the group. */
+  isRequested({ seq, group }: JournalEvent, action?: string): boolean {
+    return this.ofType('audit').some(
+      ({ seq: own, data }) =>
+        own === seq &&
+        data['outcome'] === 'accepted' &&
+        (action === undefined ||
+          (data['action'] === `rollout.${action}` && data['resource'] === `group/${group}`)),
+    )
+  }
+
+  /** Returns the step that a group was in after a record. */
+  stepAt(group: string, seq: number): Step | undefined {
+    return this.steps.find(
+      one => one.group.name === group && one.from.seq <= seq && seq < (one.to?.seq ?? Infinity),
+    )
+  }
+
+  /** Returns the reactions to a step's revision until the step ended. */
+  reactionsIn({ group, revision, toMs }: Step): Reaction[] {
+    return this.evidence.reactions.filter(
+      one => one.group === group.name && one.revision === revision && one.atMs <= toMs,
+    )
+  }
+
+  /** Returns the nodes that central had sent the candidate to by the end of a step. */
+  offeredIn({ group, revision, toMs }: Step): Set<string> {
+    const offers = this.evidence.wire.filter(({ t, isSent, atMs, body }) => {
+      if (t !== 'desire' || !isSent || atMs >= toMs) return false
+      return desireIn(body).group === group.name && desireIn(body).candidate?.revision === revision
+    })
+    return new Set(offers.map(({ to }) => to))
+  }
+
+  /** Returns the members of a group after a record. */
+  membersAt(group: string, seq: number): string[] {
+    const events = this.ofType(...MEMBERSHIP).filter(one => one.group === group && one.seq <= seq)
+    const last = new Map(events.map(({ type, data }) => [String(data['node']), type]))
+    return [...last].filter(([, type]) => /joined|returned/.test(type)).map(([node]) => node)
+  }
+
+  /** Returns the members on which a process had read the group when a step began. */
+  readersOf({ group, from }: Step): string[] {
+    const own = this.evidence.reactions.filter(one => one.group === group.name && one.atMs <= from.atMs)
+    return this.membersAt(group.name, from.seq).filter(node => own.some(one => one.node === node))
+  }
+
+  /** Returns whether no fault and no freeze can have delayed a decision of central. */
+  isUndisturbed({ fromMs, toMs }: Period): boolean {
+    const last = this.ofType('cluster.frozen', 'cluster.thawed').findLast(({ atMs }) => atMs <= toMs)
+    const wasFrozen = last !== undefined && (last.type === 'cluster.frozen' || last.atMs >= fromMs)
+    return fromMs > START_MS && !wasFrozen && !this.hasFaults(fromMs, toMs)
+  }
+
+  /** Returns whether a step may deliver a correction, which starts on every node that has the replaced value. */
+  mayCorrect({ start }: Step): boolean {
+    return this.jobs.some(
+      ({ id, seq, endSeq }) => seq <= start.seq && start.seq <= endSeq && this.#corrections.has(id),
+    )
+  }
+
+  /** Returns whether, in addition, the group kept its nodes from just before the period, and each was connected. */
+  hasStableNodes(group: string, { fromMs, toMs }: Period): boolean {
+    const sinceMs = fromMs - NOTICE_MS
+    const events = this.ofType(...NODE_EVENTS).filter(
+      one => one.atMs <= toMs && [group, ''].includes(one.group),
+    )
+    const nodes = new Set(events.filter(one => one.group === group).map(({ data }) => String(data['node'])))
+    const members = this.membersAt(group, events.at(-1)?.seq ?? 0)
+    return (
+      this.isUndisturbed({ fromMs, toMs }) &&
+      members.length > 0 &&
+      !events.some(({ atMs, data }) => atMs >= sinceMs && nodes.has(String(data['node']))) &&
+      members.every(node => this.isConnected(node, group, sinceMs - AGENT_START_MS, toMs))
+    )
+  }
+
+  /** Returns whether, in addition, each process of the group stayed up and responsive. */
+  isSteady(group: string, period: Period): boolean {
+    return this.hasStableNodes(group, period) && this.unsteadyNodes(group, period).size === 0
+  }
+
+  /** Returns the nodes on which a process of the group was down, restarted or unresponsive in a period. */
+  unsteadyNodes(group: string, { fromMs, toMs }: Period): Set<string> {
+    const own = this.evidence.reactions.filter(one => one.group === group && one.atMs <= toMs)
+    const unsteady = own.filter(({ node, process, atMs, behaviour }) => {
+      const life = this.evidence.programs.findLast(
+        one => one.name === `${node}/${process}` && one.fromMs <= toMs,
+      )
+      if (life === undefined || life.fromMs > fromMs - NOTICE_MS || (life.toMs ?? Infinity) <= toMs)
+        return true
+      return LASTING.includes(behaviour) && atMs >= life.fromMs
+    })
+    return new Set(unsteady.map(({ node }) => node))
+  }
+
+  #stepsOf(start: JournalEvent, group: GroupPlan): Step[] {
+    const { revision } = start
+    const chain = policyChain(group.policy)
+    const steps: Step[] = []
+    let open = { from: start, policy: chain.shift() ?? group.policy, wave: 0, pauses: [] as JournalEvent[] }
+    const close = (to: JournalEvent | undefined): void => {
+      // The time before a policy's first wave is no step.
+      if (open.wave === 0 && hasWaves(open.policy)) return
+      const toMs = to?.atMs ?? this.evidence.endMs
+      steps.push({ ...open, group, revision, start, to, toMs, earlier: steps.at(-1) })
+    }
+    for (const event of this.events.slice(this.events.indexOf(start) + 1)) {
+      if (event.group !== group.name) continue
+      if (event.type === 'rollout.paused' || event.type === 'rollout.resumed') open.pauses.push(event)
+      if (event.type !== 'group.deleted' && !(DECISIONS.includes(event.type) && event.revision === revision))
+        continue
+      close(event)
+      if (!isAdvance(event) || event.type === 'group.committed') return steps
+      const policy = event.type === 'rollout.wave' ? open.policy : (chain.shift() ?? open.policy)
+      open = { from: event, policy, wave: Number(event.data['wave'] ?? 0), pauses: [] }
+    }
+    close(undefined)
+    return steps
+  }
+}
+
+export function hasWaves({ uses }: PolicyPlan): boolean {
+  return uses === 'gradual' || uses === 'canary'
+}
+
+/** Returns whether an event lets the candidate go further. */
+export function isAdvance(event: JournalEvent | undefined): event is JournalEvent {
+  return event !== undefined && event.type !== 'rollout.undone' && event.type !== 'group.deleted'
+}
+
+/** Returns a duration option of a step's policy, or `otherwise` if the policy does not set it. */
+export function optionMs({ policy }: Step, name: string, otherwise = Infinity): number {
+  const value = policy.with[name]
+  return typeof value === 'string' ? durationMs(value) : otherwise
+}
+
+export function isPausedAt({ pauses }: Step, atMs: number): boolean {
+  return pauses.findLast(one => one.atMs <= atMs)?.type === 'rollout.paused'
+}
+
+export function isPausedAfter({ pauses }: Step, seq: number): boolean {
+  return pauses.findLast(one => one.seq <= seq)?.type === 'rollout.paused'
+}
+
+/** Returns the periods in which a step was not paused, each with the event that ended it. */
+export function activePeriods({
+  from,
+  to,
+  toMs,
+  pauses,
+}: Step): (Period & { readonly end?: JournalEvent | undefined })[] {
+  return [from, ...pauses].flatMap(({ type, atMs }, index) => {
+    const end = pauses[index] ?? to
+    return type === 'rollout.paused' ? [] : [{ fromMs: atMs, toMs: end?.atMs ?? toMs, end }]
+  })
+}
+
+/** Names a step for a violation message. */
+export function stepName({ group, revision, policy, wave }: Step): string {
+  return `${group.name}@${revision} (${policy.uses}${wave === 0 ? '' : `, wave ${wave}`})`
+}
