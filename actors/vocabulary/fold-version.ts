@@ -148,7 +148,7 @@ export const SINCE = {
   // Version 17 changes no behaviour.
 
   // Version 18.
-  /** A queued job cannot be canceled after an earlier job has begun to deliver its change. */
+  /** A queued job cannot be canceled if an earlier job's rollout includes all its changes. */
   deliveredJobsStay: 18,
 } as const
 

@@ -68,21 +68,31 @@ export function mayStillDeliver(view: StateView, job: JobContext, group: string)
   )
 }
 
-/** Returns a group that has a queued job's change, because an earlier job's rollout included it. */
+/**
+ * Returns the groups that already have changes of a job that has not started, because an earlier job's rollout included
+ * them. `isWhole` means that the job has nothing else to deliver.
+ */
 export function earlyDelivery(
   view: StateView,
   job: JobContext,
-): { readonly group: string; readonly by: string } | undefined {
-  const versions =
-    job.outcomes.length > 0 ? [] : job.touched.map(path => [path, versionOfJob(view, job.id, path)] as const)
-  for (const group of job.groups) {
-    const { candidate, committed } = groupNamed(view, group) ?? {}
-    const revision = [committed, candidate].find(one =>
-      versions.some(([path, own]) => own !== undefined && includesVersion(one?.pins[path], own.version)),
-    )
-    if (revision) return { group, by: revision.job }
-  }
-  return undefined
+): { readonly groups: readonly string[]; readonly isWhole: boolean } {
+  const versions = job.touched.flatMap(path => {
+    const own = job.outcomes.length === 0 ? versionOfJob(view, job.id, path) : undefined
+    return own === undefined ? [] : [{ path, version: own.version }]
+  })
+  const parts = job.groups.flatMap(group => {
+    const { sets = [], candidate, committed } = groupNamed(view, group) ?? {}
+    return versions
+      .filter(({ path }) => sets.includes(path))
+      .map(({ path, version }) => ({
+        group,
+        isThere: [committed, candidate].some(one => includesVersion(one?.pins[path], version)),
+      }))
+  })
+  const groups = [...new Set(parts.filter(({ isThere }) => isThere).map(({ group }) => group))]
+  const hasMore =
+    job.relayered.length > 0 || job.stacks !== undefined || parts.some(({ isThere }) => !isThere)
+  return { groups, isWhole: groups.length > 0 && !hasMore }
 }
 
 export function versionsAt(view: StateView, path: string): readonly VersionEntry[] {

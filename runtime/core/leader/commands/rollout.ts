@@ -193,9 +193,9 @@ export const cancelCommand: CommandHandler = (view, input, _, position) => {
     position.foldVersion >= SINCE.deliveredJobsStay && !isDone(record)
       ? earlyDelivery(view, contextOf(record))
       : undefined
-  if (delivery !== undefined) {
-    const message = `job ${delivery.by} has already delivered the changes of job ${job} to ${delivery.group}: to remove them, run konor job undo ${job}`
-    return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { job, ...delivery }, audit)
+  if (delivery?.isWhole === true) {
+    const message = `job ${job} was not cancelled, because an earlier job's rollout includes its changes: to remove them, run konor job undo ${job}`
+    return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { job, groups: delivery.groups }, audit)
   }
   return {
     audit,

@@ -10,8 +10,9 @@ import { policyNamed } from '../../../core/leader/compile-job.ts'
 import { settleField } from '../../../core/leader/immediate-jobs.ts'
 import { prepareUndo, undoOf } from '../../../core/leader/prepare-undo.ts'
 import { previewingCaller, previewJob } from './preview-writes.ts'
-import { withWarnings } from './warnings.ts'
-import { contextOf } from '../../../core/kernel/actor-record.ts'
+import { named, withWarnings } from './warnings.ts'
+import { contextAt, contextOf } from '../../../core/kernel/actor-record.ts'
+import { earlyDelivery } from '../../../core/leader/job-scope.ts'
 import { groupRecord } from '../reads/group-reads.ts'
 import { stateText } from '../reads/lookup.ts'
 import { withBlobs } from './preview.ts'
@@ -126,6 +127,13 @@ async function cancelJob(
   const body = { job: id, mode, idempotency: idempotencyOf(caller) }
   await submitPlain(context, caller, 'cancel', body)
   const job = context.reads.job(id)
+  const { view } = context.leader
+  const stored = contextAt(view, jobAddress(id))
+  const { groups = [] } = stored === undefined ? {} : earlyDelivery(view, stored)
+  if (groups.length > 0) {
+    const warning = `job ${id} was cancelled, but an earlier job's rollout includes its changes for ${named(groups, 20)}. To remove them, run konor job undo ${id}`
+    return { ...job, warnings: [warning] }
+  }
   if (mode === 'abort-and-observe' || job.finishedAt !== undefined) return job
   // Only groups that waited for others were stopped.
   const fate = job.groups.some(({ cause }) => cause?.code === 'cancelled')
