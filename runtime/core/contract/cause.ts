@@ -35,7 +35,7 @@ export type Cause =
       readonly code: 'blocked'
       readonly processes: readonly { readonly node: string; readonly process: string }[]
     }
-  | { readonly code: 'frozen' | 'paused-by-user' | 'process-waiting' | 'needs-flag' }
+  | { readonly code: 'upstream-failed' | 'frozen' | 'paused-by-user' | 'process-waiting' | 'needs-flag' }
 
 export const causeSchema = narrow<Cause>(
   object(

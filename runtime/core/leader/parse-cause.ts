@@ -17,6 +17,11 @@ const REJECTIONS: readonly (readonly [RegExp, RejectionCode])[] = [
 
 const SENTENCES: readonly (readonly [RegExp, Cause])[] = [
   [/^paused by an admin$/, { code: 'paused-by-user' }],
+  [
+    /^upstream group \S+ (?:rolled back|did not commit|does not run|is degraded|was deleted)/,
+    { code: 'upstream-failed' },
+  ],
+  [/^\S+ on \S+ crashed (?:once|\d+ times) during the soak in upstream group /, { code: 'upstream-failed' }],
   [/^the cluster is frozen$/, { code: 'frozen' }],
   [/^progress-timeout: a connected process did not acknowledge the change$/, { code: 'unacknowledged' }],
   [/^\d+ nodes? rejected (?:the committed revision|what is committed)$/, { code: 'committed-rejected' }],

@@ -251,7 +251,16 @@ function outcomesOf(view: StateView, job: JobContext, state: JobState): readonly
   // The job is not replanned yet or ended before any rollout. Report the groups that it would have rolled out.
   const outcome = state === 'failed' ? 'failed' : state === 'cancelled' ? 'aborted' : 'pending'
   if (job.kind === 'delete-group' || state === 'succeeded') return []
-  return plannedGroups(job).map(group => ({ group, revision: null, outcome, ...untestedField(job, group) }))
+  const cause = causeField(
+    state === 'cancelled' ? (parseCause(job.reason) ?? { code: 'cancelled' }) : undefined,
+  )
+  return plannedGroups(job).map(group => ({
+    group,
+    revision: null,
+    outcome,
+    ...cause,
+    ...untestedField(job, group),
+  }))
 }
 
 function untestedField(job: JobContext, group: string): Pick<GroupOutcome, 'untested'> {
