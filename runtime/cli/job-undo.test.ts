@@ -73,3 +73,17 @@ test('the waiter of a replaced job follows its successor, and gets its outcome a
   t.regex((await konor(`wait job/${id} --for=succeeded`)).err, note)
   t.deepEqual(await values(), { pool: 12 })
 })
+
+test('--wait on a repeated write follows the job that still rolls the value out', async t => {
+  const { first, konor, set } = await startShop(t)
+  const window = '{ freezes: [{ from: "2000-01-01", to: "2999-01-01" }] }'
+  const closed = manifests(
+    `Policy closed { uses: constrained, with: ${window} }`,
+    'Group shop { sets: [/shop], policy: closed }',
+  )
+  await first('POST', 'apply', closed, { prefer: 'wait=20' })
+  const rolling = await set({ pool: 20 }, 'wait=0')
+  const { code, err } = await konor('config set /shop pool=20 --wait --timeout 1s')
+  t.not(code, 0)
+  t.true(err.includes(`job ${rolling} is still running`), err)
+})

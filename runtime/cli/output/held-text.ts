@@ -34,31 +34,43 @@ export function discardCommand({ name, wentBack }: GroupView): string {
 interface HeldPath extends HeldView {
   readonly group: string
   readonly discard: string
+  /** The version is in the group's candidate. Central's warning names its job. */
+  readonly isRolling?: true
 }
 
 /**
- * Finds applied ConfigSets that a group has rolled back or still has queued. Applying an unchanged manifest does
- * nothing, but the user expects it to run.
+ * Finds applied ConfigSets that a group has rolled back or not yet committed. Applying an unchanged manifest
+ * does nothing, but the user expects it to run.
  */
 export async function findHeld(client: Client, job: JobView, body: Body): Promise<readonly HeldPath[]> {
   const rolling = new Set(
     job.groups.filter(({ outcome }) => outcome !== 'unchanged').map(({ group }) => group),
   )
   const groups = await client.list<GroupView>('/api/v1/groups')
-  const holding = groups.filter(({ name, held }) => held.length > 0 && !rolling.has(name))
+  const holding = groups.filter(({ name }) => !rolling.has(name)).flatMap(heldPathsOf)
   if (holding.length === 0) return []
   const { sets } = await client.write<DiffView>('POST', '/api/v1/diff', { body })
   const declared = new Set(sets.map(({ path }) => path))
-  return holding.flatMap(heldPathsOf).filter(({ path }) => declared.has(path))
+  return holding.filter(({ path }) => declared.has(path))
 }
 
 function heldPathsOf(group: GroupView): readonly HeldPath[] {
-  return group.held.map(one => ({ ...one, group: group.name, discard: discardCommand(group) }))
+  const { name, held, committed, candidate, rollout } = group
+  const rolling = Object.entries(candidate?.pins ?? {})
+    .filter(
+      ([path, { digest }]) =>
+        committed?.pins[path]?.digest !== digest && !held.some(one => one.path === path),
+    )
+    .flatMap(([path, { version: head }]) => {
+      const pinned = committed?.pins[path]?.version ?? null
+      return rollout === undefined ? [] : [{ path, pinned, head, job: rollout.job, isRolling: true as const }]
+    })
+  return [...held, ...rolling].map(one => ({ ...one, group: name, discard: discardCommand(group) }))
 }
 
 /**
- * Prints the job of an edit. An edit that repeats a queued value is a no-op, so this names the job that delivers the
- * value, and `--wait` follows that job.
+ * Prints the job of an edit. An edit that repeats an uncommitted value is a no-op, so this names the job that delivers
+ * the value, and `--wait` follows that job.
  */
 export async function finishEdit(
   session: Session,
@@ -74,9 +86,14 @@ export async function finishEdit(
       ? []
       : await client.list<GroupView>('/api/v1/groups')
   const edited = `/${path.replaceAll(/^\/+|\/+$/g, '')}`
-  const queued = groups.flatMap(heldPathsOf).filter(one => one.path === edited && one.job !== undefined)
-  if (options.wait === true) await refuseHeld(session, client, queued)
-  else printHeld(session, queued)
+  const found = groups.flatMap(heldPathsOf).filter(one => one.path === edited)
+  // The job may have been rolled back since the edit.
+  if (options.wait === true) await refuseHeld(session, client, found)
+  else
+    printHeld(
+      session,
+      found.filter(one => one.job !== undefined),
+    )
   await finishWrite(session, client, job, options)
 }
 
@@ -87,7 +104,8 @@ export function printHeld({ io }: Pick<Session, 'io'>, held: readonly HeldPath[]
       io.note(`${group}: ${heldText(one)}`)
       io.note(`  retry the rollout with: konor rollout retry ${group}`)
       if (one.pinned !== null) io.note(`  or discard the change with: ${one.discard}`)
-    } else io.note(`${group}: version ${head} of ${path} is already queued in job ${job}`)
+    } else if (one.isRolling !== true)
+      io.note(`${group}: version ${head} of ${path} is already queued in job ${job}`)
   }
 }
 

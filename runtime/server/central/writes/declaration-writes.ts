@@ -159,7 +159,14 @@ async function importEntries(
     const edited = changes.map(change => editedSet(preparation, change))
     return prepareApply(preparation, submission, edited, changes.map(pathRequestOf))
   })
-  return withWarnings(job, await plainSecretsLeft(context.leader, named))
+  return withWarnings(job, [
+    ...repeatWarnings(
+      context.leader.view,
+      job,
+      changes.map(({ path }) => path),
+    ),
+    ...(await plainSecretsLeft(context.leader, named)),
+  ])
 }
 
 /** Prepares the deletion of a declared resource. Rejects it while a document references the resource. */

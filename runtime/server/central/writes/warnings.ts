@@ -1,7 +1,7 @@
 import type { DiffView, JobView } from '../../../core/contract/views.ts'
 import { declaredDocument, declaredSet } from '../../../core/leader/documents-to-changes.ts'
 import type { SealingLeader, Leader } from '../../../core/leader/leader.ts'
-import { jobsChanging } from '../../../core/leader/job-scope.ts'
+import { jobsChanging, versionOfJob } from '../../../core/leader/job-scope.ts'
 import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
@@ -27,16 +27,18 @@ interface SetOf {
   readonly entries: Readonly<Record<string, unknown>>
 }
 
-/** A write that changes nothing succeeds at once, even if an earlier job has not yet delivered its values. */
+/** A job does not wait for a path that it leaves unchanged, even if an earlier job has not yet delivered that path. */
 export function repeatWarnings(view: StateView, job: JobView, paths: readonly string[]): readonly string[] {
-  if (job.groups.length > 0) return []
-  const open = new Set(paths.flatMap(path => jobsChanging(view, path).map(({ id }) => id)))
-  open.delete(job.id)
-  return [...open]
+  return paths
+    .flatMap(path => {
+      const open = jobsChanging(view, path)
+      const isOwn = versionOfJob(view, job.id, path) !== undefined || open.some(({ id }) => id === job.id)
+      return isOwn ? [] : open.map(({ id }) => ({ path, id }))
+    })
     .slice(0, NAMED_MAX)
     .map(
-      id =>
-        `this write changes nothing, but job ${id} is still delivering an earlier change: to wait for it, run konor wait job/${id} --for=succeeded`,
+      ({ path, id }) =>
+        `${path} is unchanged, but job ${id} is still delivering an earlier change of it: to wait for that job, run konor wait job/${id} --for=succeeded`,
     )
 }
 
