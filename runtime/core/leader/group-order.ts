@@ -3,7 +3,7 @@
 import type { JobContext } from '../../../actors/job/context.ts'
 import { durationMs } from '../../../actors/vocabulary/duration.ts'
 import { EvidencePlanner } from './soak-evidence.ts'
-import { stoppedLayerNeeds, stoppedNeeds } from './stopped-changes.ts'
+import { stoppedLayerNeeds, stoppedNeeds, upstreamParts } from './stopped-changes.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { cycleThrough, UPSTREAM_GROUPS_MAX, upstreamOf } from '../kinds/group/order.ts'
 import { type OrderedGroup, orderOf, withOrder } from '../planner/order.ts'
@@ -41,32 +41,40 @@ export function ordered(
   delivery: Delivery | undefined,
 ): Compiled & { readonly order: readonly GroupOrder[] } {
   const declaredGroup = groupsAfter(preparation.view, declared)
+  const earlier = new Map(
+    compiled.groupPlans
+      .filter(({ base }) => base === null)
+      .map(({ group }) => [group, jobsBefore(preparation.view, group, delivery)] as const),
+  )
+  const awaiting = new Set([...earlier].flatMap(([group, { length }]) => (length > 0 ? [group] : [])))
   const lookUp = (name: string): OrderedGroup | undefined => {
     const group = declaredGroup(name)
-    return group && !group.pins && awaitsFirstRevision(preparation.view, name, delivery)
-      ? { ...group, pins: {} }
-      : group
+    return group && awaiting.has(name) ? { ...group, pins: {} } : group
   }
   const order = orderOf(compiled.groupPlans, lookUp, plan => [
+    // If this job starts first, it also delivers the earlier jobs' part of the first revision.
+    ...(earlier.get(plan.group) ?? []).flatMap(job => upstreamParts(job, plan.group)),
     ...stoppedNeeds(preparation, plan, compiled),
     ...stoppedLayerNeeds(preparation.view, plan, compiled, lookUp),
   ])
   if (order.length === 0) return { ...compiled, order }
   const evidence = new EvidencePlanner(preparation, compiled)
-  const complete = order.map(one => evidence.complete(one, lookUp(one.group)?.after))
+  const complete = order.map(one =>
+    evidence.complete(one, lookUp(one.group)?.after, awaiting.has(one.group) ? delivery : undefined),
+  )
   return { ...compiled, plan: withOrder(compiled.plan, order), order: complete }
 }
 
-/** Returns whether an earlier job still delivers a group's first revision. A later change must then soak as usual. */
-function awaitsFirstRevision(view: StateView, group: string, delivery: Delivery | undefined): boolean {
+/** Returns the earlier jobs that may still deliver a group's first revision. A later change must soak as usual. */
+function jobsBefore(view: StateView, group: string, delivery: Delivery | undefined): readonly JobContext[] {
   const { job, ended } = delivery ?? {}
   const relayering = jobsRelayering(view, group)
   // This job takes over the one that creates the group.
-  if (relayering.some(({ id }) => ended?.has(id))) return false
+  if (relayering.some(({ id }) => ended?.has(id))) return []
   const paths = groupNamed(view, group)?.sets ?? []
-  return [...relayering, ...paths.flatMap(path => jobsChanging(view, path))]
+  return [...new Set([...relayering, ...paths.flatMap(path => jobsChanging(view, path))])]
     .filter(({ id, createdSeq }) => createdSeq < (job?.createdSeq ?? Infinity) && ended?.has(id) !== true)
-    .some(one => one.groups.includes(group) && mayStillDeliver(view, one, group))
+    .filter(one => one.groups.includes(group) && mayStillDeliver(view, one, group))
 }
 
 /** Returns the groups that come before a group once these documents are applied. */

@@ -12,9 +12,11 @@ import { type JobContext, outcomeIn } from '../../../actors/job/context.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import type { Pin } from '../../../actors/vocabulary/revision.ts'
 import type { Blob } from '../../journal/journal.ts'
+import type { StateView } from '../kernel/kernel-state.ts'
 import { canonicalForm } from '../manifest/canonical-entries.ts'
 import { changedKeys } from '../manifest/edit-entries.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
+import { groupsBehindHead } from './baseline.ts'
 import { pinnedEntries } from './committed-values.ts'
 import { declaredSet, versionOfKey } from './documents-to-changes.ts'
 import {
@@ -96,11 +98,13 @@ export class PartialPins {
     const { view } = this.#preparation
     const passing = upstream.length === 0 ? [] : this.#othersAt(path).filter(job => isPassing(job, upstream))
     const behind = passing.flatMap(job => job.groups.filter(name => mayStillDeliver(view, job, name)))
-    // While the job waited, an upstream group may have rolled back a later change.
+    // While the job waited, an upstream group may have rolled back a later change, or begun its soak.
     const hasWaited = this.#delivery.job.createdSeq !== Infinity
-    const [oldest] = [...behind, ...(hasWaited ? upstream : [])]
-      .flatMap(name => groupNamed(view, name)?.committed?.pins[path] ?? [])
-      .sort((a, b) => a.version - b.version)
+    const held = hasWaited ? groupsBehindHead(view, path).filter(name => upstream.includes(name)) : []
+    const [oldest] = [
+      ...[...behind, ...held].flatMap(name => groupNamed(view, name)?.committed?.pins[path] ?? []),
+      ...passing.flatMap(job => (job.groups.includes(group) ? pinBefore(view, job, path) : [])),
+    ].sort((a, b) => a.version - b.version)
     if (oldest === undefined) return head
     for (const job of passing)
       if (!job.groups.includes(group) || outcomeIn(job.outcomes, group)?.reason === 'group-deleted')
@@ -175,6 +179,13 @@ export class PartialPins {
   #load(pin: Pin): Entries {
     return this.#entries.get(pin.digest) ?? pinnedEntries(this.#preparation, pin)
   }
+}
+
+function pinBefore(view: StateView, job: JobContext, path: string): readonly Pin[] {
+  const own = versionOfJob(view, job.id, path)?.version ?? 0
+  return versionsAt(view, path)
+    .filter(({ version, deleted }) => version === own - 1 && !deleted)
+    .map(({ version, digest }) => ({ version, digest }))
 }
 
 /** A job that started before fold version 16 cannot take another group. */

@@ -19,6 +19,7 @@ import { layerEntries, sameValue } from '../planner/resolve-bundle.ts'
 import { type LayerStack, layersFor } from '../planner/resolve-variants.ts'
 import { pinnedEntries, sameAt, valueIn } from './committed-values.ts'
 import { changeOfJob, names, pathsOfJob } from './job-scope.ts'
+import type { Delivery } from './partial-pins.ts'
 import type { Preparation } from './preparation.ts'
 import { groupNamed } from './state-queries.ts'
 import type { StepExecutor } from './step-runner.ts'
@@ -110,14 +111,16 @@ export class EvidencePlanner {
     this.#plans = new Map(groupPlans.map(one => [one.group, one]))
   }
 
-  complete(order: GroupOrder, after: After | undefined): GroupOrder {
+  /** @param later Set if the group has no revision yet, and an earlier job delivers its first. */
+  complete(order: GroupOrder, after: After | undefined, later?: Delivery): GroupOrder {
     // A first revision has nothing to fall back to, so it waits for no evidence.
-    if (this.#plans.get(order.group)?.base === null && order.soakMs === 0) return order
+    if (this.#plans.get(order.group)?.base === null && later === undefined) return order
     const upstream = order.upstream.map(({ group }) => group)
     const direct = upstream.filter(group => after?.groups.includes(group))
-    const untested = this.#untested(order.group, upstream)
+    const untested = this.#untested(order.group, upstream, later)
     // If only an indirect group tests some key, the soak depends on that group too.
-    const isDirectEnough = direct.length > 0 && this.#untested(order.group, direct).length <= untested.length
+    const isDirectEnough =
+      direct.length > 0 && this.#untested(order.group, direct, later).length <= untested.length
     const groups = (isDirectEnough ? direct : upstream).filter(group => this.#hostsOf(group).length > 0)
     return {
       ...order,
@@ -128,10 +131,15 @@ export class EvidencePlanner {
   }
 
   /** A path that no upstream group uses has values of the group's own, which need no upstream test. */
-  #untested(group: string, upstream: readonly string[]): readonly string[] {
+  #untested(group: string, upstream: readonly string[], later: Delivery | undefined): readonly string[] {
     const explanation = this.#explanations.get(group)
     const hasProcess = upstream.some(name => this.#hostsOf(name).length > 0)
-    const keys = (explanation ? changesIn(explanation) : []).flatMap(change => {
+    const changes = (explanation ? changesIn(explanation) : []).map(change => {
+      // Without a revision to compare with, every key of the group differs.
+      const own = later && (later.changeOf(change.path) ?? { keys: new Set<string>() })
+      return own ? { ...change, keys: change.keys.filter(key => names(own, key)) } : change
+    })
+    const keys = changes.flatMap(change => {
       if (!hasProcess) return change.keys
       const users = upstream.filter(name =>
         this.#stackOf(name).layers.some(({ path }) => path === change.path),

@@ -130,7 +130,8 @@ function isCarried(stopped: Entries, running: Entries, planned: Entries): boolea
   })
 }
 
-function upstreamParts(job: JobContext, group: string): readonly Upstream[] {
+/** Returns what a job needs each of a group's upstream groups to run. */
+export function upstreamParts(job: JobContext, group: string): readonly Upstream[] {
   return (orderIn(job, group)?.upstream ?? []).map(({ group: name }) => {
     const pins = planIn(job, name)?.pins ?? {}
     return {
