@@ -110,7 +110,7 @@ function pastItsGates(history: RolloutHistory, step: Step): string | undefined {
   const previous = history.commitBefore(group.name, from.seq)
   // A revision that committed while the group had no node does not count.
   const before = history.steps.find(one => one.group === group && one.revision === previous?.revision)
-  const beganMs = before && history.readersOf(before).length > 0 ? before.toMs : -Infinity
+  const beganMs = before && history.offeredIn({ ...before, toMs }).size > 0 ? before.toMs : -Infinity
   const isTooSoon = toMs - beganMs < optionMs(step, 'every', 0) * CLOCK_TOLERANCE
   return isTooSoon ? `advanced ${timeOf(toMs)}, too soon after the previous rollout` : undefined
 }

@@ -149,9 +149,7 @@ function mayRollBack(history: RolloutHistory, step: Step, period: Period, end: J
   // With `rollback-all`, a failure in another group ends or interrupts this rollout. So does an immediate job.
   const hasFailedSibling = history
     .ofType('rollout.undone', 'rollout.stopped')
-    .some(
-      ({ job, group, seq }) => group !== end.group && (job === end.job ? seq <= end.seq : seq === end.seq),
-    )
+    .some(({ job, group, seq }) => group !== end.group && seq <= end.seq && history.isAtomicAt(job, end.seq))
   const isInterrupted = history.jobs.some(
     ({ id, seq, endSeq }) => history.immediate.has(id) && seq <= end.seq && endSeq >= end.seq,
   )

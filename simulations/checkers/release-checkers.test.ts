@@ -120,6 +120,15 @@ test('a canceled job must start no rollout', t => {
   t.regex(textOf(rolloutControls(evidence)), /was canceled .* but rolled out in web/)
 })
 
+test('the journal must not store the plaintext of a sealed value', t => {
+  const answers = run.answers.map(one =>
+    one.operation.kind === 'release'
+      ? { ...one, operation: { ...one.operation, how: 'seal' as const } }
+      : one,
+  )
+  t.regex(textOf(releasedValues({ ...run, answers })), /plaintext of the sealed value of d1/)
+})
+
 test('the API must show a pause in the group and in the job', t => {
   const views = run.views.map(sample => ({
     ...sample,

@@ -4,7 +4,6 @@ import type { Sighting } from '../cluster/simulated-process.ts'
 import { ownedPath, USERS } from '../cluster/teams.ts'
 import { type GroupPlan, layersOf, markerKeyOf } from '../cluster/topology.ts'
 import type { OperationOf } from '../workload/admin-operation.ts'
-import { SECRET_MARK } from '../workload/draw-releases.ts'
 import { describeSighting } from './allowed-revisions.ts'
 import { type AcceptedJob, ChangeHistory } from './change-history.ts'
 import { asViolations, type Evidence, type Violation } from './evidence.ts'
@@ -114,6 +113,12 @@ function returnedUnasked(history: ReleaseHistory, { release, job }: Accepted, gr
   const { outcome = 'unchanged' } = view?.groups.find(one => one.group === group.name) ?? {}
   // A replaced job reports the outcome of its successor.
   if (['committed', 'unchanged', 'pending'].includes(outcome) || view?.supersededBy !== undefined) return []
+  // A cancellation must name a group whose rollout already includes the value.
+  const isNamed = history.evidence.answers.some(
+    ({ job: id, operation, warnings = [] }) =>
+      id === job.id && operation !== release && warnings.some(text => text.includes(group.name)),
+  )
+  if (isNamed) return []
   // A group's first revision has the newest version of each path, unless an upstream group rolled it back.
   const failedUpstream = view?.groups.some(
     one => group.after?.groups.includes(one.group) && one.outcome === 'rolled-back',
@@ -133,7 +138,7 @@ function forbiddenWrites({ topology, answers, sightings, jobs }: Evidence): stri
   const isAllowed = ({ path, by, how }: Release): boolean => {
     if (path === ownedPath(topology, outsider)) return by === outsider.name
     if (path !== ownedPath(topology, editor)) return true
-    return topology.teams?.approvals === 0 ? by !== outsider.name : how === 'request'
+    return topology.teams?.approvals === 0 ? by !== outsider.name : how === 'request' && by !== outsider.name
   }
   return answers.flatMap(({ operation, job }) => {
     if (operation.kind !== 'release' || isAllowed(operation)) return []
@@ -149,10 +154,13 @@ function forbiddenWrites({ topology, answers, sightings, jobs }: Evidence): stri
   })
 }
 
-function plaintexts({ records }: Evidence): string[] {
-  return records
-    .filter(({ record }) =>
-      [record.payload, record.outputs].some(bytes => Buffer.from(bytes).includes(SECRET_MARK)),
-    )
-    .map(({ record }) => `record ${record.seq} contains the plaintext of a sealed value`)
+function plaintexts({ records, blobs, answers }: Evidence): string[] {
+  const stored = [...records.flatMap(({ record }) => [record.payload, record.outputs]), ...blobs]
+  return answers.flatMap(({ operation }) =>
+    operation.kind === 'release' &&
+    operation.how === 'seal' &&
+    stored.some(bytes => Buffer.from(bytes).includes(operation.value))
+      ? [`the journal contains the plaintext of the sealed value of ${operation.id}`]
+      : [],
+  )
 }

@@ -47,9 +47,13 @@ export function advancesAfter(
   stopper: AcceptedJob,
 ): string[] {
   const untilSeq = history.onlyEditsUntil(stopper.seq)
+  // A user who restores the previous version asks for the value again.
+  const isRestored = history.jobs.some(
+    ({ seq, operation }) => seq > stopper.seq && operation?.kind === 'undo-config',
+  )
   return history
     .ofType('rollout.started', 'rollout.wave', 'rollout.handed-over', 'group.committed')
-    .filter(({ seq, job }) => seq > stopper.seq && (seq < untilSeq || job === write.id))
+    .filter(({ seq, job }) => seq > stopper.seq && (seq < untilSeq || (job === write.id && !isRestored)))
     .flatMap(event => {
       const { type, group, revision, atMs } = event
       // A group that has committed the value keeps it until the later job arrives.

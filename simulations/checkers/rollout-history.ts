@@ -45,12 +45,15 @@ const LASTING: readonly Behaviour[] = ['hang', 'slow', 'slow-to-prepare']
 export class RolloutHistory extends ChangeHistory {
   readonly steps: readonly Step[]
   readonly #corrections: ReadonlySet<string>
+  readonly #atomic: ReadonlySet<string>
 
   constructor(evidence: Evidence) {
     super(evidence)
-    this.#corrections = new Set(
-      declaredJobs(evidence.records).flatMap(({ id, replaces }) => (replaces ? [id] : [])),
+    const declared = declaredJobs(evidence.records)
+    this.#atomic = new Set(
+      declared.flatMap(({ id, onFailure }) => (onFailure === 'rollback-all' ? [id] : [])),
     )
+    this.#corrections = new Set(declared.flatMap(({ id, replaces }) => (replaces ? [id] : [])))
     this.steps = this.ofType('rollout.started').flatMap(start => {
       const group = evidence.topology.groups.find(({ name }) => name === start.group)
       const isOwn = start.data['policy'] === `p-${start.group}` && !this.immediate.has(start.job)
@@ -110,6 +113,11 @@ export class RolloutHistory extends ChangeHistory {
     const last = this.ofType('cluster.frozen', 'cluster.thawed').findLast(({ atMs }) => atMs <= toMs)
     const wasFrozen = last !== undefined && (last.type === 'cluster.frozen' || last.atMs >= fromMs)
     return fromMs > START_MS && !wasFrozen && !this.hasFaults(fromMs, toMs)
+  }
+
+  /** Returns whether a job has `rollback-all`, and had not ended before a record. */
+  isAtomicAt(job: string, seq: number): boolean {
+    return this.#atomic.has(job) && this.jobs.some(({ id, endSeq }) => id === job && endSeq >= seq)
   }
 
   /** Returns whether a step may deliver a correction, which starts on every node that has the replaced value. */

@@ -228,10 +228,7 @@ class Simulation {
       await this.#untilAnswered(this.#resumeAll(() => true))
       this.#resumeLater()
     }
-    // An agent that central rejected is as lost as a machine without power.
-    const hasFailedAgent = [...this.#cluster.agents.values()].some(({ failure }) => failure !== undefined)
-    const stopsProcesses = this.#plan.operations.some(one => one.kind === 'outage' || isSupervisedLoop(one))
-    if (lost.size > 0 || hasFailedAgent || stopsProcesses) this.#abortTimedOutLater()
+    this.#abortTimedOutLater(lost)
     const options = { timeoutMs: this.#plan.settleTimeoutMs, isUnattended: this.#plan.origin !== undefined }
     const first = await awaitCalm(this.#cluster, lost, options)
     if (first.length > 0 || this.#plan.finale === 'settle') return first
@@ -300,14 +297,18 @@ class Simulation {
   }
 
   /** A lost node or process pauses a rollout by design. An admin aborts it when a job waits behind it. */
-  #abortTimedOutLater(): void {
+  #abortTimedOutLater(lost: ReadonlySet<string>): void {
     this.#world.after(STATES_MS, () => {
       const { control } = this.#cluster.central
-      const isBlocking = control?.jobs({ limit: 1_000 }).items.some(isBlocked) === true
+      // An agent that central rejected is as lost as a machine without power.
+      const hasFailedAgent = [...this.#cluster.agents.values()].some(({ failure }) => failure !== undefined)
+      const stopsProcesses = this.#plan.operations.some(one => one.kind === 'outage' || isSupervisedLoop(one))
+      const mayTimeOut = lost.size > 0 || hasFailedAgent || stopsProcesses
+      const isBlocking = mayTimeOut && control?.jobs({ limit: 1_000 }).items.some(isBlocked) === true
       for (const { name, reason } of isBlocking ? control.groups({ limit: 100 }).items : [])
         if (reason === 'progress-timeout')
           void this.#request(name, leader => leader.rollout(name, 'abort', this.#operator))
-      this.#abortTimedOutLater()
+      this.#abortTimedOutLater(lost)
     })
   }
 

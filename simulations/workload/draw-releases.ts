@@ -8,7 +8,7 @@ import type { SimulationOptions } from '../run/simulation-options.ts'
 import type { AdminOperation, OperationDetail, OperationOf } from './admin-operation.ts'
 
 /** Marks the plaintext of a sealed value, so that a checker can search for it. */
-export const SECRET_MARK = '~secret'
+const SECRET_MARK = '~secret'
 const FOLLOW_UPS_MAX = 3
 /** The longest gap before a follow-up. It fits within a pipeline, a wave, or the time that nodes take to apply. */
 const GAPS_MS = [9_000, 9_000, 2_500, 2_500, 12]
@@ -106,7 +106,14 @@ function drawAuthor({ random, topology }: Series, path: string): Partial<Write> 
   const direct = { by: random.pick([publisher, publisher, editor, outsider]).name }
   if (topology.teams?.approvals === 0) return direct
   const request = { by: editor.name, how: 'request' } as const
-  return random.pick([request, request, request, { by: publisher.name, how: 'self-approved' }, direct])
+  return random.pick([
+    request,
+    request,
+    request,
+    { ...request, by: outsider.name },
+    { by: publisher.name, how: 'self-approved' },
+    direct,
+  ])
 }
 
 /** Returns `write` for another write to the same path. */

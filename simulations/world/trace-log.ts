@@ -44,7 +44,9 @@ export function createTraceLogger(program: Pick<Program, 'name' | 'machine' | 'i
 }
 
 function textOf(fields: object): string {
-  const texts = Object.entries(fields).map(([name, value]) => `${name}=${valueText(value)}`)
+  const texts = Object.entries(fields)
+    .filter(([, value]) => value !== undefined)
+    .map(([name, value]) => `${name}=${valueText(value)}`)
   return texts.length === 0 ? '' : ` (${texts.join(' ')})`
 }
 

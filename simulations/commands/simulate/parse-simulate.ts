@@ -1,6 +1,7 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { parseDuration } from '../../../actors/vocabulary/duration.ts'
 import { FAULT_KINDS } from '../../faults/fault.ts'
+import { FEATURES } from '../../run/features.ts'
 import { OPERATION_KINDS } from '../../workload/admin-operation.ts'
 import {
   GOSSIP_CHOICES,
@@ -75,6 +76,7 @@ const KINDS: ReadonlyMap<string, readonly string[]> = new Map<string, readonly s
   ['operations', OPERATION_KINDS],
   ['deeds', OPERATION_KINDS],
   ['policies', POLICY_CHOICES],
+  ['features', FEATURES],
   ['gossip', GOSSIP_CHOICES],
 ])
 
