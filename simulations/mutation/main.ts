@@ -2,7 +2,8 @@ import { writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { jobsOf, seedsOf } from '../commands/simulate/parse-simulate.ts'
 import { programCommit } from '../commands/simulate/render-run.ts'
-import { FOUND_VERDICTS, type Judgement, runBaseline, runMutant, VERDICTS } from './run-mutants.ts'
+import { judgeAll } from './judge-all.ts'
+import { FOUND_VERDICTS, type Judgement, runBaseline, VERDICTS } from './run-mutants.ts'
 import { allSites, describeSite, drawSites, FOLDERS, type Site, type SiteView, viewOf } from './sites.ts'
 
 // Measures the share of mechanical mutants that the simulator finds. The README of this folder describes the method.
@@ -79,18 +80,20 @@ async function measure({ seed, drawn, seeds, jobs, out }: Request): Promise<void
 
   const mutants: (SiteView & Judgement)[] = []
   const head = { commit: programCommit(), seed, seeds, skippedSeeds: broken.map(one => one.seed) }
-  const queue = drawn.values()
-  const work = async (): Promise<void> => {
-    for (const site of queue) {
-      const mutant = { ...viewOf(site), ...(await runMutant(site, baseline)) }
-      mutants.push(mutant)
-      console.log(`${describeSite(mutant)}  ${describeJudgement(mutant)}`)
-      // Write after each mutant, so that an interrupted run keeps its results.
-      const report = { ...head, sites: sites.length, counts: countsOf(mutants), mutants }
-      if (out !== undefined) writeFileSync(out, `${JSON.stringify(report, null, 2)}\n`)
-    }
+  const report = (site: Site, judgement: Judgement): void => {
+    const mutant = { ...viewOf(site), ...judgement }
+    mutants.push(mutant)
+    console.log(`${describeSite(mutant)}  ${describeJudgement(mutant)}`)
+    // Write after each mutant, so that an interrupted run keeps its results.
+    const all = { ...head, sites: sites.length, counts: countsOf(mutants), mutants }
+    if (out !== undefined) writeFileSync(out, `${JSON.stringify(all, null, 2)}\n`)
   }
-  await Promise.all(Array.from({ length: jobs }, work))
+  await judgeAll(
+    drawn,
+    baseline.filter(({ failure }) => failure === undefined),
+    jobs,
+    report,
+  )
   console.log(summaryOf(countsOf(mutants), mutants.length))
 }
 

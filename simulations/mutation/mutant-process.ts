@@ -10,7 +10,8 @@ import type { SimulationResult } from '../run/simulate.ts'
 export interface Trial {
   /** The text of the replaced modules by URL. It may call `globalThis.reachedSites.add(ID)`. */
   readonly sources: Readonly<Record<string, string>>
-  readonly seeds: readonly { readonly seed: number; readonly cpuMsMax: number }[]
+  /** With `runHash`, the trial stops after a seed whose run has another hash. */
+  readonly seeds: readonly { readonly seed: number; readonly cpuMsMax: number; readonly runHash?: string }[]
   readonly stopsAtFailure: boolean
 }
 
@@ -21,7 +22,7 @@ export interface Step {
   /** IDs of the instrumented sites that were evaluated. */
   readonly reached: readonly string[]
   readonly cpuMs: number
-  /** Hash of the trace and of all journal records. */
+  /** Hash of the trace, all journal records and `seenHash`. */
   readonly runHash?: string
   /** Hash of the snapshots that processes saw, with their times. */
   readonly seenHash?: string
@@ -38,11 +39,13 @@ const watchdog = new Worker(new URL('watchdog.js', import.meta.url))
 watchdog.unref()
 register('./replace-modules.js', import.meta.url, { data: trial.sources })
 
-if (await step({}, LOAD_CPU_MS_MAX, () => loadSimulator().then(() => ({})))) {
+const load = await step({}, LOAD_CPU_MS_MAX, () => loadSimulator().then(() => ({})))
+if (load.failure === undefined) {
   const run = await loadSimulator()
-  for (const { seed, cpuMsMax } of trial.seeds) {
-    const hasPassed = await step({ seed }, cpuMsMax, async () => outcomeOf(await run(seed)))
-    if (!process.connected || (!hasPassed && trial.stopsAtFailure)) break
+  for (const { seed, cpuMsMax, runHash } of trial.seeds) {
+    const outcome = await step({ seed }, cpuMsMax, async () => outcomeOf(await run(seed)))
+    const isUnexpected = outcome.failure !== undefined || (runHash ?? outcome.runHash) !== outcome.runHash
+    if (!process.connected || (isUnexpected && trial.stopsAtFailure)) break
   }
 }
 process.exit()
@@ -53,12 +56,12 @@ async function loadSimulator(): Promise<(seed: number) => Promise<SimulationResu
   return seed => simulateCaught(optionsOfSeed(seed, {}))
 }
 
-/** Does the work, reports it to the parent, and returns whether it passed. */
+/** Does the work, reports it to the parent, and returns its outcome. */
 async function step(
   which: Pick<Step, 'seed'>,
   cpuMsMax: number,
   work: () => Promise<Outcome>,
-): Promise<boolean> {
+): Promise<Outcome> {
   watchdog.postMessage(cpuMsMax, [])
   reachedSites.clear()
   const before = process.cpuUsage()
@@ -66,7 +69,7 @@ async function step(
   const { user, system } = process.cpuUsage(before)
   const report: Step = { ...which, ...outcome, reached: [...reachedSites], cpuMs: (user + system) / 1_000 }
   await new Promise(resolve => process.send?.(report, undefined, undefined, resolve))
-  return outcome.failure === undefined
+  return outcome
 }
 
 function outcomeOf({ violations: [first], commits, traceHash, observed }: SimulationResult): Outcome {
@@ -77,5 +80,5 @@ function outcomeOf({ violations: [first], commits, traceHash, observed }: Simula
   const run = createHash('sha256').update(traceHash)
   for (const { record } of records) run.update(record.payload).update(record.outputs)
   const seenHash = createHash('sha256').update(JSON.stringify(sightings)).digest('hex')
-  return { runHash: run.digest('hex'), seenHash }
+  return { runHash: run.update(seenHash).digest('hex'), seenHash }
 }

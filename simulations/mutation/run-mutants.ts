@@ -1,5 +1,6 @@
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
+import { groupBy } from '../../runtime/lib/ports/group-by.ts'
 import type { Step, Trial } from './mutant-process.ts'
 import { instrumented, mutated } from './operators.ts'
 import { compiledText, compiledUrl, type Site } from './sites.ts'
@@ -49,14 +50,31 @@ export async function runBaseline(
   return (await Promise.all(shares)).flat().toSorted((a, b) => (a.seed ?? 0) - (b.seed ?? 0))
 }
 
-/** Runs a mutant on the seeds that pass in the baseline and evaluate its site, until one fails. */
+/** Runs a mutant on the seeds that evaluate its site, until one fails. `baseline` has only seeds that pass. */
 export async function runMutant(site: Site, baseline: readonly Step[]): Promise<Judgement> {
-  const seeds = baseline
-    .filter(({ failure, reached }) => failure === undefined && reached.includes(site.id))
-    .map(({ seed = 0, cpuMs }) => ({ seed, cpuMsMax: SPARE_CPU_MS + CPU_FACTOR * cpuMs }))
+  const seeds = baseline.filter(({ reached }) => reached.includes(site.id)).map(limitOf)
   if (seeds.length === 0) return { verdict: 'unreached' }
-  const sources = { [compiledUrl(site.file).href]: mutated(compiledText(site.file), site) }
-  return judge(await runTrial({ sources, seeds, stopsAtFailure: true }), baseline)
+  return judge(await runTrial({ sources: sourcesOf([site]), seeds, stopsAtFailure: true }), baseline)
+}
+
+/** Runs mutants together, and returns the index of the first seed that does not run as in the baseline, or -1. */
+export async function firstDifference(sites: readonly Site[], baseline: readonly Step[]): Promise<number> {
+  const seeds = baseline.map(step => ({ ...limitOf(step), runHash: step.runHash ?? '' }))
+  const [, ...steps] = await runTrial({ sources: sourcesOf(sites), seeds, stopsAtFailure: true })
+  return baseline.findIndex(({ runHash }, index) => steps[index]?.runHash !== runHash)
+}
+
+function limitOf({ seed = 0, cpuMs }: Step): Trial['seeds'][number] {
+  return { seed, cpuMsMax: SPARE_CPU_MS + CPU_FACTOR * cpuMs }
+}
+
+function sourcesOf(sites: readonly Site[]): Trial['sources'] {
+  return Object.fromEntries(
+    [...groupBy(sites, ({ file }) => file)].map(([file, own]) => [
+      compiledUrl(file).href,
+      own.toSorted((a, b) => b.start - a.start).reduce(mutated, compiledText(file)),
+    ]),
+  )
 }
 
 export function judge(steps: readonly Ended[], baseline: readonly Step[]): Judgement {
@@ -69,7 +87,7 @@ export function judge(steps: readonly Ended[], baseline: readonly Step[]): Judge
     steps.find(step =>
       hashes.some(hash => step[hash] !== baseline.find(one => one.seed === step.seed)?.[hash]),
     )?.seed
-  const [first, seenSeed] = [firstOther('runHash', 'seenHash'), firstOther('seenHash')]
+  const [first, seenSeed] = [firstOther('runHash'), firstOther('seenHash')]
   if (first === undefined) return { verdict: 'same' }
   return { verdict: 'differs', seed: first, ...(seenSeed !== undefined && { seenSeed }) }
 }
