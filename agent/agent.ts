@@ -1,4 +1,5 @@
 import { resolve } from 'node:path'
+import { ownNetwork } from '../runtime/network/gossip/udp/own-addresses.ts'
 import { KonorError } from '../actors/vocabulary/errors/konor-error.ts'
 import { isName, NAME_LENGTH_MAX } from '../actors/vocabulary/names.ts'
 import { decodeToken, type Token } from '../actors/vocabulary/token.ts'
@@ -188,7 +189,7 @@ class Agent implements RunningAgent {
       ...(heartbeat === undefined ? {} : { heartbeat }),
       onProbed: (reached, roundTripMs) => this.#vitals?.probed(reached, roundTripMs),
       onSuspected: member => this.#central.onSuspected(member),
-      ...(startGossip === undefined ? {} : { startHost: startGossip }),
+      ...(startGossip === undefined ? { ownNetwork } : { startHost: startGossip }),
     })
     const [groups, membership] = [this.groups, this.#membership]
     membership.onHost(host => host.serve(PEER_REQUEST, payload => this.#peers.answer(payload)))

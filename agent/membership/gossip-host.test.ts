@@ -1,3 +1,4 @@
+import type { NetworkInterfaceInfo } from 'node:os'
 import test from 'ava'
 import * as fc from 'fast-check'
 import { createKeyring } from '../../runtime/network/gossip/wire/keyring.ts'
@@ -62,4 +63,26 @@ test('an invalid key leaves the primary key unchanged', t => {
   const keyring = createKeyring([first])
   t.throws(() => syncKeyring(keyring, [new Uint8Array(3)]), { code: 'KONOR_GOSSIP_KEY_INVALID' })
   t.deepEqual(keyring.state, createKeyring([first]).state)
+})
+
+test('a node whose address changed while central is unreachable binds its new address', t => {
+  const info = (cidr: string) =>
+    ({
+      address: cidr.split('/')[0],
+      cidr,
+      family: 'IPv4',
+      internal: cidr.startsWith('127.'),
+    }) as NetworkInterfaceInfo
+  const others = { lo: [info('127.0.0.1/8')], docker0: [info('172.17.0.1/16')] }
+  const defaultRoute = 'eth0\t00000000\t010200C0\t0003\t0\t0\t0\t00000000'
+  const first = (last: string, eth0: readonly string[], routes = '', chosen?: string) => {
+    const network = { interfaces: { ...others, eth0: eth0.map(info) }, routes }
+    return whereToBind({ chosen, last, localHost: undefined, network })[0]
+  }
+  t.deepEqual(first('10.0.0.5:4000', ['10.0.0.9/24']), { bind: '10.0.0.9:7602' })
+  t.deepEqual(first('10.0.0.5:4000', ['192.0.2.5/24'], defaultRoute), { bind: '192.0.2.5:7602' })
+  t.is(first('10.0.0.5:4000', ['10.0.0.9/24'], '', '0.0.0.0:4000')?.advertise, '10.0.0.9:4000')
+  t.deepEqual(first('10.0.0.5:4000', ['10.0.0.9/24', '10.0.0.5/24']), { bind: '10.0.0.5:4000' })
+  t.deepEqual(first('127.0.0.2:4000', ['10.0.0.9/24'], defaultRoute), { bind: '127.0.0.2:4000' })
+  t.deepEqual(first('10.0.0.5:4000', []), { bind: '10.0.0.5:4000' }, 'it never moves to a container bridge')
 })

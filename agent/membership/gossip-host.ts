@@ -17,6 +17,7 @@ import {
   parseGossipAddress,
   readGossipAddress,
 } from '../../runtime/network/gossip/udp/gossip-address.ts'
+import { currentHost, type OwnNetwork } from '../../runtime/network/gossip/udp/own-addresses.ts'
 
 type Parts = 'address' | 'keyring' | 'stats' | 'join' | 'leave' | 'describe' | 'request' | 'serve' | 'close'
 type EnvelopeParts = 'serveEnvelopes' | 'requestEnvelope'
@@ -106,6 +107,8 @@ export interface BindingHints {
   readonly last: string | null
   /** The local address of the link to central. Undefined before the first link. */
   readonly localHost: string | undefined
+  /** The machine's current interfaces. If omitted, the known address is assumed to be current. */
+  readonly network?: OwnNetwork | undefined
 }
 
 /**
@@ -113,9 +116,11 @@ export interface BindingHints {
  * local address of the link, because an interface that reaches central also reaches the other members. It tries the
  * previous port, then the default, then any. Throws `KONOR_GOSSIP_ADDRESS` for an invalid `--gossip`.
  */
-export function whereToBind({ chosen, last, localHost }: BindingHints): readonly Binding[] {
+export function whereToBind({ chosen, last, localHost, network }: BindingHints): readonly Binding[] {
   const former = last === null ? undefined : readGossipAddress(last)
-  const host = localHost ?? former?.host
+  const known = localHost ?? former?.host
+  // The machine's address can change while no link to central reveals the new one.
+  const host = known === undefined || network === undefined ? known : currentHost(known, network)
   if (chosen !== undefined) {
     const place = parseGossipAddress(chosen)
     if (!isWildcard(place)) return [{ bind: chosen }]

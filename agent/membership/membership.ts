@@ -2,6 +2,7 @@ import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canoni
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { MemberEvent } from '../../runtime/network/gossip/core/step.ts'
+import type { OwnNetwork } from '../../runtime/network/gossip/udp/own-addresses.ts'
 import { UdpHost } from '../../runtime/network/gossip/udp/udp-host.ts'
 import {
   createMemberIdentity,
@@ -49,6 +50,8 @@ export interface MembershipOptions {
   onSuspected?(member: string): void
   /** Defaults to real sockets. */
   readonly startHost?: StartGossipHost
+  /** Returns the machine's current interfaces. */
+  readonly ownNetwork?: () => OwnNetwork
 }
 
 /** The gossip configuration that central wants for this node. */
@@ -273,7 +276,8 @@ export class Membership {
   }
 
   #bindingsOf({ address }: StoredGossip): ReturnType<typeof whereToBind> {
-    return whereToBind({ chosen: this.#options.bind, last: address, localHost: this.#localHost })
+    const { bind: chosen, ownNetwork } = this.#options
+    return whereToBind({ chosen, last: address, localHost: this.#localHost, network: ownNetwork?.() })
   }
 
   /** Persists the desired configuration and the member addresses if they changed. */

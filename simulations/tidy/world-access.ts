@@ -57,6 +57,7 @@ export const ADAPTERS: Readonly<Record<string, string>> = {
   'runtime/lib/git': 'copies of Git repositories on a disk',
   'runtime/network/gossip/udp/gossip-address.ts': 'parses IP addresses',
   'runtime/network/gossip/udp/node-sockets.ts': 'the sockets and the event loop of a gossip member',
+  'runtime/network/gossip/udp/own-addresses.ts': "the machine's interfaces and routes",
   'runtime/inspector': 'runs in browsers',
   'runtime/journal/backup.ts': 'copies of the journal on a disk',
   'runtime/journal/compact.ts': 'archived segments on a disk',

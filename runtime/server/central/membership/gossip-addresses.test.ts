@@ -1,6 +1,7 @@
 import type { NetworkInterfaceInfo } from 'node:os'
 import test from 'ava'
-import { gossipAddresses, ownAddresses } from './gossip-addresses.ts'
+import { ownAddresses } from '../../../network/gossip/udp/own-addresses.ts'
+import { gossipAddresses } from './gossip-addresses.ts'
 
 test('only a wildcard address, in any notation, is advertised as the --advertise host', async t => {
   t.deepEqual(await gossipAddresses('10.0.0.1:7602', 'konor.example:7601'), { bind: '10.0.0.1:7602' })

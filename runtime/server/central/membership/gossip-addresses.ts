@@ -1,13 +1,12 @@
 import { lookup } from 'node:dns/promises'
 import { isIP, isIPv6 } from 'node:net'
-import { readFileSync } from 'node:fs'
-import { type NetworkInterfaceInfo, networkInterfaces } from 'node:os'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import {
   formatGossipAddress,
   isWildcard,
   parseGossipAddress,
 } from '../../../network/gossip/udp/gossip-address.ts'
+import { ownAddresses, ownNetwork } from '../../../network/gossip/udp/own-addresses.ts'
 import { parseLinkAddress } from '../../../network/links/link.ts'
 import { isLoopback } from '../../../core/contract/rest-terms.ts'
 
@@ -78,54 +77,4 @@ async function addressOf(name: string, family: 0 | 4, machine: HostNetwork): Pro
  */
 function outwardAddress(loopback: string, family: 0 | 4, machine: HostNetwork): string {
   return machine.addresses().find(own => family === 0 || isIP(own) === 4) ?? loopback
-}
-
-const ROUTE_IS_UP = 1
-
-/** The machine's interfaces and routing table. */
-export interface OwnNetwork {
-  readonly interfaces: Readonly<Record<string, readonly NetworkInterfaceInfo[] | undefined>>
-  /** The contents of `/proc/net/route` on Linux. Empty elsewhere. */
-  readonly routes: string
-}
-
-function ownNetwork(): OwnNetwork {
-  return { interfaces: networkInterfaces(), routes: readRoutes() }
-}
-
-/**
- * Returns the addresses at which other machines may reach this one, one per interface, preferring IPv4. If an
- * interface has the default route, returns only its address, which excludes container bridges.
- */
-export function ownAddresses({ interfaces, routes }: OwnNetwork): readonly string[] {
-  const outward = interfaces[defaultInterface(routes) ?? '']
-  const [address] = reachable(outward ?? [])
-  if (address !== undefined) return [address]
-  return Object.values(interfaces).flatMap(found => reachable(found ?? []).slice(0, 1))
-}
-
-function reachable(found: readonly NetworkInterfaceInfo[]): string[] {
-  const others = found.filter(({ internal, address }) => !internal && !/^(fe80:|169\.254\.)/i.test(address))
-  const of = (family: string) => others.filter(one => one.family === family).map(({ address }) => address)
-  return [...of('IPv4'), ...of('IPv6')]
-}
-
-/** Returns the interface of the default route with the lowest metric. */
-function defaultInterface(routes: string): string | undefined {
-  return routes
-    .split('\n')
-    .map(line => line.trim().split(/\s+/))
-    .filter(
-      ([, to, , flags, , , , mask]) =>
-        /^0+$/.test(`${to}${mask}`) && (Number(`0x${flags}`) & ROUTE_IS_UP) > 0,
-    )
-    .toSorted((one, other) => Number(one[6]) - Number(other[6]))[0]?.[0]
-}
-
-function readRoutes(): string {
-  try {
-    return readFileSync('/proc/net/route', 'utf8')
-  } catch {
-    return ''
-  }
 }
