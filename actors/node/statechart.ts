@@ -7,6 +7,9 @@ import { creationAt } from '../vocabulary/fold-version.ts'
 
 export type LivenessState = 'alive' | 'suspect' | 'offline' | 'left'
 
+/** Why a live node has no working link. `lost`: it has none. `stalling`: its links open, and then stop delivering. */
+export type LinkFault = 'lost' | 'stalling'
+
 export interface NodeContext {
   readonly name: string
   /** The node's identity: its hex-encoded public key. */
@@ -23,6 +26,8 @@ export interface NodeContext {
   readonly version: string
   /** The agent's `--name`, if it differs from the node's name. */
   readonly refusedName?: string | undefined
+  /** Only reads and alerts use it. Rollouts count the node as live. `sinceMs` is the wall-clock time of the record. */
+  readonly linkFault?: { readonly kind: LinkFault; readonly sinceMs: number } | undefined
   /** The last reported subscription phase, by group. */
   readonly groups: Readonly<Record<string, string>>
   /** By group, the non-operator whose token added the node while any caller could join that group. */
@@ -55,6 +60,7 @@ type NodeEvent =
   | { readonly type: 'REPORT'; readonly report: NodeReport }
   | { readonly type: 'GROUP_PHASE'; readonly group: string; readonly phase: string }
   | { readonly type: 'LIVENESS'; readonly to: LivenessState }
+  | { readonly type: 'LINK_CHANGED'; readonly fault: LinkFault | null }
   | { readonly type: 'DRAIN' }
   | { readonly type: 'UNDRAIN' }
   | { readonly type: 'REMOVE' }
@@ -105,6 +111,7 @@ export const nodeStatechart = defineStatechart<NodeContext>()({
       LEAVE_GROUP: { actions: ['forgetGroup', 'removeSubscription'] },
       BIND: { actions: 'noteBound' },
       OPEN_JOINS: { actions: 'noteOpenJoins' },
+      LINK_CHANGED: { actions: ['setLinkFault', 'announceLink'] },
     },
     states: {
       lifecycle: {
@@ -200,6 +207,9 @@ export const nodeStatechart = defineStatechart<NodeContext>()({
       labels: { ...labels, ...bound.labels },
     }),
     noteOpenJoins: (_, { openJoins }: On<NodeEvent, 'OPEN_JOINS'>) => ({ openJoins }),
+    setLinkFault: (_, { fault, at }: On<NodeEvent, 'LINK_CHANGED'>) => ({
+      linkFault: fault === null ? undefined : { kind: fault, sinceMs: at.wallMs },
+    }),
     noteSince: (_, { at }: Liveness) => ({ sinceMs: at.wallMs }),
   },
   instructions: {
@@ -218,6 +228,8 @@ export const nodeStatechart = defineStatechart<NodeContext>()({
       send(subscriptionAddress(group, name), { type: 'REMOVE' }),
     announce: ({ name }, { to: now }: Liveness) => emit('node.liveness', { node: name, liveness: now }),
     announceAlive: ({ name }) => emit('node.liveness', { node: name, liveness: 'alive' }),
+    announceLink: ({ name }, { fault }: On<NodeEvent, 'LINK_CHANGED'>) =>
+      emit('node.link', { node: name, fault }),
     tellOffline: context => sendToSubscriptions(context, { type: 'LIVENESS', offline: true }),
     tellOnline: context => sendToSubscriptions(context, { type: 'LIVENESS', offline: false }),
     drainSubscriptions: context => [

@@ -885,6 +885,8 @@ export interface Node {
     /** managed files that were changed or deleted outside konor run */
     readonly drifted?: ReadonlyArray<string>
   }>
+  /** why a live node has no working link to central. `stalling` links open and then stop delivering, which suggests an MTU black hole */
+  readonly linkFault?: "lost" | "stalling"
   /** true if central removes the node after it stops */
   readonly ephemeral?: boolean
   /** the token labels among `labels`. Group selectors match only these */

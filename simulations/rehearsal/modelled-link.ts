@@ -24,6 +24,7 @@ export class ModelledLink implements DesiredStateReceiver, MonitoredLink {
   readonly groups: DesiredStateReceiver['groups'] = new Map()
   readonly accepts = {}
   readonly link: Link
+  pongs = 0
   readonly #options: ModelledLinkOptions
   readonly #underWay: (() => void)[] = []
   /** Messages that are held by a partition. */
@@ -63,7 +64,9 @@ export class ModelledLink implements DesiredStateReceiver, MonitoredLink {
     return false
   }
 
-  probe(): void {}
+  probe(): void {
+    if (this.#cutAtMs === undefined) this.pongs++
+  }
 
   giveUp(): void {
     this.#options.onGivenUp(this)

@@ -24,6 +24,7 @@ export const nodeColumns: readonly Column<NodeView>[] = [
   { title: 'NAME', cell: node => node.name },
   { title: 'LIFECYCLE', cell: node => node.lifecycle },
   { title: 'LIVENESS', cell: node => node.liveness },
+  { title: 'LINK', cell: node => node.linkFault, sparse: true },
   { title: 'GROUPS', cell: node => node.groups.map(({ group }) => group).join(',') },
   {
     title: 'VERSION',

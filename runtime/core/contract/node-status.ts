@@ -23,6 +23,12 @@ export const NODE_ROLLOUT_STATUSES = [
 
 export type NodeRolloutStatus = (typeof NODE_ROLLOUT_STATUSES)[number]
 
+/** Completes a sentence whose subject is a node with this `linkFault`. */
+export const LINK_FAULT_TEXTS = {
+  lost: 'has no link to central',
+  stalling: 'has a link that keeps stalling, probably because of an MTU black hole',
+} as const
+
 const TROUBLES = new Set<NodeRolloutStatus>(['refused', 'gone', 'offline', 'stale', 'suspect'])
 
 export function isTrouble(status: NodeRolloutStatus): boolean {

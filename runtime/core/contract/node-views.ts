@@ -42,6 +42,11 @@ export const nodeSchema = object(
     processes: array(object({ group: text(), ...processFields }, optionalProcessFields)),
   },
   {
+    linkFault: {
+      ...oneOf('lost', 'stalling'),
+      description:
+        'why a live node has no working link to central. `stalling` links open and then stop delivering, which suggests an MTU black hole',
+    },
     ephemeral: flag('true if central removes the node after it stops'),
     /** The agent reports the other labels itself. */
     bound: {

@@ -21,6 +21,7 @@ import { createTokenMint } from './writes/token-mint.ts'
 import { type ServerRegistry } from './module.ts'
 import type { SourceControl } from '../../core/contract/source-views.ts'
 import { mergeParts } from './merge-parts.ts'
+import { linkFaults } from '../../monitoring/health/link-faults.ts'
 import { driftedFiles } from '../../monitoring/health/watch-drifted-files.ts'
 
 export interface ComposedCentral {
@@ -93,7 +94,7 @@ export async function composeLeader(
   if (history.recoveryControl) return { ...parts, control: history.recoveryControl(writes, opened.kernel) }
   const controllers = leading.flatMap(module => module.startControllers?.(context) ?? [])
   const ofModules = controllers.flatMap(({ conditions = [] }) => conditions)
-  const own = [otherVersions(version, clock), driftedFiles, ...ofModules]
+  const own = [otherVersions(version, clock), driftedFiles, ...linkFaults(clock), links.clones, ...ofModules]
   const health = analytics.start(leader, boundMs, own.concat(history.conditions, options.conditions ?? []))
   closers.push(() => health.stop())
   const control: Control = {

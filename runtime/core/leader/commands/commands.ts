@@ -37,6 +37,7 @@ import { createKeyCommand, revokeKeyCommand, rotateRootKeyCommand } from './keys
 import {
   drainNodeCommand,
   helloCommand,
+  linkFaultsCommand,
   livenessCommand,
   removeNodeCommand,
   reportCommand,
@@ -96,6 +97,7 @@ const COMMANDS = {
   claim: { scope: 'system', apply: claimCommand },
   effect: { scope: 'system', apply: effectCommand },
   forget: { scope: 'system', apply: forgetCommand },
+  'link-faults': { scope: 'system', apply: linkFaultsCommand },
   liveness: { scope: 'system', apply: livenessCommand },
   meet: { scope: 'system', apply: meetCommand },
   receiver: { scope: 'system', apply: receiverCommand },

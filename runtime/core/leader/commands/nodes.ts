@@ -7,7 +7,7 @@ import {
 import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
 import type { NodeReport } from '../../../../actors/vocabulary/report.ts'
 import { type Instruction, send } from '../../../../actors/vocabulary/instruction.ts'
-import type { LivenessState, NodeContext } from '../../../../actors/node/statechart.ts'
+import type { LinkFault, LivenessState, NodeContext } from '../../../../actors/node/statechart.ts'
 import { isAbsent, type SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
 import { bakeRulesOf } from '../../../../policies/kit/bake-options.ts'
 import { contextAt, contextOf, liveAt } from '../../kernel/actor-record.ts'
@@ -75,6 +75,17 @@ export const livenessCommand: CommandHandler = (_, input) => {
   return {
     reply: null,
     instructions: changes.map(({ node, to }) => send(nodeAddress(node), { type: 'LIVENESS', to })),
+  }
+}
+
+/** Records or clears the link fault of each node. */
+export const linkFaultsCommand: CommandHandler = (_, input) => {
+  const { changes } = input.body as unknown as {
+    changes: readonly { node: string; fault: LinkFault | null }[]
+  }
+  return {
+    reply: null,
+    instructions: changes.map(({ node, fault }) => send(nodeAddress(node), { type: 'LINK_CHANGED', fault })),
   }
 }
 

@@ -1648,6 +1648,24 @@ func (e NodeLifecycle) Valid() bool {
 	}
 }
 
+// Defines values for NodeLinkFault.
+const (
+	NodeLinkFaultLost     NodeLinkFault = "lost"
+	NodeLinkFaultStalling NodeLinkFault = "stalling"
+)
+
+// Valid indicates whether the value is a known member of the NodeLinkFault enum.
+func (e NodeLinkFault) Valid() bool {
+	switch e {
+	case NodeLinkFaultLost:
+		return true
+	case NodeLinkFaultStalling:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for NodeLiveness.
 const (
 	NodeLivenessAlive   NodeLiveness = "alive"
@@ -4859,6 +4877,9 @@ type Node struct {
 	ID        string            `json:"id"`
 	Labels    map[string]string `json:"labels"`
 	Lifecycle NodeLifecycle     `json:"lifecycle"`
+
+	// LinkFault why a live node has no working link to central. `stalling` links open and then stop delivering, which suggests an MTU black hole
+	LinkFault *NodeLinkFault    `json:"linkFault,omitempty"`
 	Liveness  NodeLiveness      `json:"liveness"`
 	Name      string            `json:"name"`
 	Platform  map[string]string `json:"platform"`
@@ -4912,6 +4933,9 @@ type NodeGroupsVia string
 
 // NodeLifecycle defines model for Node.Lifecycle.
 type NodeLifecycle string
+
+// NodeLinkFault why a live node has no working link to central. `stalling` links open and then stop delivering, which suggests an MTU black hole
+type NodeLinkFault string
 
 // NodeLiveness defines model for Node.Liveness.
 type NodeLiveness string

@@ -1,3 +1,4 @@
+import { LINK_FAULT_TEXTS } from '../../../core/contract/node-status.ts'
 import { labelsText } from '../../../../actors/vocabulary/node-labels.ts'
 import type { NodeHealthView } from '../../../core/contract/analytics-views.ts'
 import type { NodeView } from '../../../core/contract/views.ts'
@@ -39,6 +40,7 @@ export function NodePage({ name }: { readonly name: string }) {
             {found.bound !== undefined && (
               <p>Token labels: {labelsText(found.bound)}. Group selectors match only these labels.</p>
             )}
+            {found.linkFault !== undefined && <p>The node {LINK_FAULT_TEXTS[found.linkFault]}.</p>}
             {found.refusedName !== undefined && (
               <p>
                 The agent runs with --name {found.refusedName}, but a node keeps the name that it joined with.

@@ -36,6 +36,10 @@ interface KindText {
 }
 
 const KINDS: Readonly<Record<string, KindText>> = {
+  'cloned-node': {
+    title: 'two agents run as one node',
+    advice: 'Stop the copy, or start it with an empty data directory, a new token and a different name.',
+  },
   'conflicting-deployment': {
     title: 'GitOps delivery conflicts with a change in Git',
     advice:
@@ -95,11 +99,21 @@ const KINDS: Readonly<Record<string, KindText>> = {
     advice: 'Finish the agent upgrade. Run konor get nodes -o wide to see the versions.',
   },
   'source-behind': { title: 'source is out of sync' },
+  'stalling-links': {
+    title: 'links to central keep stalling',
+    advice:
+      'Check the MTU and packet loss between these nodes and central. Allow ICMP, or clamp the TCP MSS.',
+  },
   test: { title: 'test notification', advice: 'Nothing.' },
   'undone-upgrade': {
     title: 'offer upgrade failed',
     advice:
       'Fix the module and apply the offer again. If the module was not the cause, run konor rollout retry offer/NAME.',
+  },
+  'unlinked-nodes': {
+    title: 'nodes have no link to central',
+    advice:
+      "These nodes serve stale values. Check their agents' logs, and that they can reach central's link port.",
   },
   'unlooked-deployments': {
     title: 'drift checks are failing',

@@ -13,6 +13,7 @@ import type { Logger } from '../../../lib/ports/logger.ts'
 import { HEARTBEAT_MS, OFFLINE_AFTER_MS, SUSPECT_AFTER_MS } from '../membership/detection-bound.ts'
 import type { LinkMembership } from '../membership/link-membership.ts'
 import { ChunkLimiter } from './chunk-limiter.ts'
+import { ClonedNodes } from './cloned-nodes.ts'
 import { createCommittedProofs } from './committed-proofs.ts'
 import { DesiredStateFeed } from './desired-state-feed.ts'
 import {
@@ -55,6 +56,7 @@ class AgentLinks implements SessionHost<AgentSession> {
   readonly redeems: RedeemLimiter
   readonly chunks: ChunkLimiter
   readonly facts: ReconnectBatcher
+  readonly clones: ClonedNodes
   readonly counters = { refused: 0, reports: 0 }
   readonly #options: LinkHostOptions
   /** Every open link with its sequence number, oldest first. */
@@ -95,6 +97,7 @@ class AgentLinks implements SessionHost<AgentSession> {
       sendGroups: one => sendGroups(this, one),
     })
     this.facts = new ReconnectBatcher(leader, clock)
+    this.clones = new ClonedNodes(clock)
     this.redeems = new RedeemLimiter(clock)
     const blobs = createBlobServer({
       getBlob: digest => leader.getBlob(digest),
@@ -205,7 +208,9 @@ class AgentLinks implements SessionHost<AgentSession> {
       })
     })
     // If the agent has moved, its old link closes or stays silent.
-    return this.#welcomed.get(node) === older && older.lastSeenAtMs > askedAtMs
+    const isTaken = this.#welcomed.get(node) === older && older.lastSeenAtMs > askedAtMs
+    if (isTaken) this.clones.rejected(node, [older.remoteHost, session.remoteHost])
+    return isTaken
   }
 
   /** For an older agent only the host is known, and many agents share one behind a relay or a swarm. */
@@ -323,6 +328,8 @@ export interface LinkHost {
   /** The bound address. */
   readonly address: string
   readonly stats: LinkHostStats
+  /** The alert condition for agents that share a node's key. */
+  readonly clones: ClonedNodes
   /** Whether the node has a welcomed link now. */
   connected(node: string): boolean
   /** Returns false if the node is not connected. */
@@ -353,6 +360,7 @@ export async function createLinkHost(options: LinkHostOptions): Promise<LinkHost
     get stats() {
       return links.stats
     },
+    clones: links.clones,
     connected: node => links.isLinked(node),
     send: (node, message) => links.send(node, message),
     keyStages: () => links.keyStages(),

@@ -1,7 +1,7 @@
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOfBytes } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { traceIdOf } from '../../../../actors/vocabulary/trace-id.ts'
-import type { LivenessState } from '../../../../actors/node/statechart.ts'
+import type { LinkFault, LivenessState } from '../../../../actors/node/statechart.ts'
 import type { Absence } from '../../../core/leader/commands/absence.ts'
 import type { Input } from '../../../core/kernel/input.ts'
 import type { AgentHello, Redeem, ReportMessage } from '../../../network/links/protocol.ts'
@@ -9,6 +9,11 @@ import type { AgentHello, Redeem, ReportMessage } from '../../../network/links/p
 export interface LivenessChange {
   readonly node: string
   readonly to: LivenessState
+}
+
+export interface LinkFaultChange {
+  readonly node: string
+  readonly fault: LinkFault | null
 }
 
 /** Only the digest of the token's secret enters the input. */
@@ -33,6 +38,11 @@ export function reportInput({ seq, groups, traceparent }: ReportMessage, node: s
 export function livenessInput(changes: readonly LivenessChange[]): Input {
   const body = { changes: changes.map(({ node, to }) => ({ node, to })) }
   return { route: 'liveness', by: 'system', scopes: ['system'], body }
+}
+
+export function linkFaultsInput(changes: readonly LinkFaultChange[]): Input {
+  const body = { changes: changes.map(({ node, fault }) => ({ node, fault })) }
+  return { route: 'link-faults', by: 'system', scopes: ['system'], body }
 }
 
 export function absenceInput(absent: readonly Absence[]): Input {

@@ -8,19 +8,16 @@ import { judgeLiveness, type LivenessVerdict } from '../membership/judge-livenes
 import type { MemberOfNode } from '../membership/link-membership.ts'
 import { AbsenceWatch } from './absence-watch.ts'
 import { type LivenessChange, livenessInput } from './inputs.ts'
+import { LinkFaultWatch, type ProbedLink } from './link-fault-watch.ts'
 import { LINK_ANSWER_MS, LIVENESS_MESSAGES_MAX, LIVENESS_RECORD_INTERVAL_MS } from './link-host-options.ts'
 import { NodeEvidence } from './node-evidence.ts'
 import type { ObservedTime } from './observed-time.ts'
 
 /** A welcomed link that is monitored for silence. */
-export interface MonitoredLink {
+export interface MonitoredLink extends ProbedLink {
   readonly node: string
   /** Observed time of the last message. */
   readonly lastSeenAtMs: number
-  /** True while central has paused reading. Silence then does not count against the node. */
-  readonly isHeld: boolean
-  /** Sends a ping. */
-  probe(): void
   /** Closes the link because it stayed silent. */
   giveUp(silentMs: number): void
 }
@@ -75,6 +72,7 @@ export class LivenessMonitor {
   readonly #open = new Set<string>()
   readonly #disputed = new Set<string>()
   readonly #absences: AbsenceWatch
+  readonly #linkFaults: LinkFaultWatch
   readonly #accusesFromMs: number
   #publishedAtMs = -Infinity
   #publishing = false
@@ -85,6 +83,7 @@ export class LivenessMonitor {
   constructor(options: LivenessOptions) {
     this.#options = options
     this.#absences = new AbsenceWatch(options)
+    this.#linkFaults = new LinkFaultWatch({ ...options, livenessOf: node => this.#journaled(node) })
     this.#accusesFromMs = options.time.nowMs() + options.accusesAfterMs
     for (const record of options.leader.view.list('node')) this.nodeChanged(contextOf(record).name)
     this.#absences.inherit()
@@ -98,6 +97,7 @@ export class LivenessMonitor {
   /** The node was welcomed on a link. */
   up(node: string): void {
     this.#of(node).welcomed(this.#options.time.nowMs())
+    this.#linkFaults.linkChanged(node)
     // `hello` marked the node alive, but an in-flight change may have been folded after it.
     this.#open.add(node)
   }
@@ -105,6 +105,7 @@ export class LivenessMonitor {
   /** The node's link closed. `lastSeenAtMs` is the observed time of its last message. */
   down(node: string, lastSeenAtMs: number): void {
     this.#of(node).lost(this.#options.time.nowMs(), lastSeenAtMs)
+    this.#linkFaults.linkChanged(node)
     this.#open.add(node)
     this.#publishSoon()
   }
@@ -141,6 +142,7 @@ export class LivenessMonitor {
       return
     }
     const isMissing = this.#options.linkOf(node) === undefined
+    if (isMissing) this.#linkFaults.expect(node)
     if (journaled === 'suspect' || (journaled === 'alive' && isMissing)) this.#open.add(node)
   }
 
@@ -158,7 +160,9 @@ export class LivenessMonitor {
     this.#cancelJudge()
     if (suspicious) this.#judgeAfter(GRACE_TURNS)
     else this.#publish()
-    if (!this.#stopped) this.#absences.check(this.#mayAccuse())
+    if (this.#stopped) return
+    this.#absences.check(this.#mayAccuse())
+    this.#linkFaults.check(this.#mayAccuse())
   }
 
   stop(): void {

@@ -63,8 +63,10 @@ class LivenessModel {
     }))
     const leader = {
       view: this.#state,
-      submitFact: (_: Input, anew: () => Input) =>
+      submitFact: ({ route }: Input, anew: () => Input) =>
         new Promise<Recorded>((resolve, reject) => {
+          // Link faults have their own tests, and do not affect liveness.
+          if (route === 'link-faults') return resolve({ body: null, timeline: 1, seq: 1 })
           this.#waiting.push(() => {
             if (this.isFull) return reject(new Error('there is no room'))
             this.#write((anew().body as unknown as { changes: LivenessChange[] }).changes)
@@ -124,6 +126,7 @@ class LivenessModel {
       node,
       lastSeenAtMs: this.#time.nowMs(),
       isHeld: false,
+      pongs: 0,
       probe: () => void this.#clock.startTimer(1, receive),
       giveUp: () => this.cut(agent),
     }

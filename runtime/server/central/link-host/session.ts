@@ -50,6 +50,7 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
   waitsSinceMs: number
   /** Newest gossip key stage that the agent has acknowledged. */
   keyStage = 0
+  pongs = 0
   /** Copied from `hello`. */
   accepts: DesiredStateReceiver['accepts'] = {}
   #isEnded = false
@@ -102,8 +103,8 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
     const isOfHistory = code === 'KONOR_LINK_LOOKING' || code === 'KONOR_LINK_OTHER_HISTORY'
     const claim = isOfHistory ? claimsOf(this.#host.leader.view).at(-1) : undefined
     // The history guard logs these once, because the agents reconnect every few seconds.
-    if (!isOfHistory)
-      this.#host.logger.warn({ code, node: this.node, from: this.link.remoteAddress }, 'closed a link')
+    const node = this.node || (this.#identity() ?? '')
+    if (!isOfHistory) this.#host.logger.warn({ code, node, from: this.link.remoteAddress }, 'closed a link')
     this.send({ t: 'refused', code, message, final: true, ...(about && { about }), ...(claim && { claim }) })
     this.link.close(new KonorError(code, message))
   }
@@ -170,6 +171,7 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
       case 'ping':
         return this.send(acceptPing(this.#host, node, message))
       case 'pong':
+        this.pongs++
         this.keyStage = Math.max(this.keyStage, message.n)
         return
       case 'measured':

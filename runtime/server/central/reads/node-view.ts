@@ -1,4 +1,5 @@
-import { groupAddress, subscriptionAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { groupAddress, nodeAddress, subscriptionAddress } from '../../../../actors/vocabulary/addresses.ts'
+import type { LinkFault } from '../../../../actors/node/statechart.ts'
 import { versionSkew } from '../../../core/contract/version-skew.ts'
 import type { NodeView } from '../../../core/contract/views.ts'
 import { type ActorRecord, contextAt, contextOf, valueOf } from '../../../core/kernel/actor-record.ts'
@@ -30,6 +31,7 @@ export function nodeView(view: StateView, record: ActorRecord<'node'>, centralVe
     lifecycle,
     liveness: livenessOf(record),
     since: isoTime(node.sinceMs),
+    ...(node.linkFault && { linkFault: node.linkFault.kind }),
     labels: node.labels,
     ...(node.bound && { bound: node.bound }),
     platform: node.platform,
@@ -51,12 +53,19 @@ export function stagedOf({ active, progress }: SubscriptionContext): Revision | 
   return progress.revision
 }
 
-/** Whether the node serves a revision while offline, or one that is neither committed nor the candidate. */
-export function isStale(view: StateView, { group, active, offline }: SubscriptionContext): boolean {
+export function linkFaultOf(view: StateView, node: string): LinkFault | undefined {
+  return contextAt(view, nodeAddress(node))?.linkFault?.kind
+}
+
+/**
+ * Whether the node serves a revision while it is offline or has no working link, or one that is neither committed nor
+ * the candidate.
+ */
+export function isStale(view: StateView, { group, node, active, offline }: SubscriptionContext): boolean {
   if (active === null) return false
   const wanted = contextAt(view, groupAddress(group))
   const current = active === wanted?.committed?.revision || active === wanted?.candidate?.revision
-  return offline || !current
+  return offline || !current || linkFaultOf(view, node) !== undefined
 }
 
 /** Whether processes read the group on this node. Supports older agents, which report only a count. */

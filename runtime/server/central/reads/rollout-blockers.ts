@@ -1,5 +1,6 @@
 import type { RolloutContext } from '../../../../actors/rollout/context.ts'
 import { isAbsent, type SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
+import { isOffered } from '../../../../actors/vocabulary/cohort.ts'
 import { phaseFor } from '../../../../actors/vocabulary/counts.ts'
 import type { ProcessReport } from '../../../../actors/vocabulary/report.ts'
 import type { Revision } from '../../../../actors/vocabulary/revision.ts'
@@ -8,6 +9,8 @@ import { stopCommand } from '../../../core/contract/stop-command.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
 import type { Cause } from '../../../core/contract/cause.ts'
+import { LINK_FAULT_TEXTS } from '../../../core/contract/node-status.ts'
+import { linkFaultOf } from './node-view.ts'
 
 /** Maximum blockers named in one sentence. The rest are counted. */
 const NAMED_MAX = 3
@@ -29,21 +32,24 @@ interface Blocker {
 }
 
 /**
- * Describes the nodes and processes that have the candidate and block its rollout, with the command that ends the
- * wait.
+ * Describes the nodes and processes that block a rollout, with the command that ends the wait.
  * @param isBakeOver The bake time has passed, so every process that is still baking blocks the rollout.
+ * @param hasReportedProblems The rollout's counters show a node that is offline, lacks a process or is baking.
  */
 export function rolloutBlockers(
   view: StateView,
   rollout: RolloutContext,
   isBakeOver: boolean,
+  hasReportedProblems: boolean,
 ): Explanation | undefined {
   const blockers = view
     .listBelow(`sub/${rollout.group}/`)
     .filter(record => isIn(record, 'following'))
     .map(record => contextOf(record))
-    .filter(sub => !['pending', 'rejected'].includes(phaseFor(sub, rollout)))
-    .flatMap(sub => blockersOn(sub, rollout, isBakeOver))
+    .flatMap(
+      sub =>
+        linkBlocker(view, sub, rollout) ?? (hasReportedProblems ? blockersOn(sub, rollout, isBakeOver) : []),
+    )
     .toSorted((one, other) => rankOf(one) - rankOf(other))
   const [first] = blockers
   if (first === undefined) return undefined
@@ -58,11 +64,30 @@ function rankOf({ isSuspect, remedy }: Blocker): number {
   return isSuspect === true ? 0 : remedy === undefined ? 2 : 1
 }
 
+/** Names a node that owes a report and cannot send it. What it last reported about its processes is outdated. */
+function linkBlocker(
+  view: StateView,
+  sub: SubscriptionContext,
+  rollout: RolloutContext,
+): Blocker | undefined {
+  const { node, offline, owes } = sub
+  const fault = offline ? undefined : linkFaultOf(view, node)
+  if (fault === undefined || !isOffered(rollout.cohort, node)) return undefined
+  const phase = phaseFor(sub, rollout)
+  if (phase === 'rejected' || (phase === 'applied' && owes === undefined)) return undefined
+  return {
+    text: `node ${node} ${LINK_FAULT_TEXTS[fault]}`,
+    remedy: `check its network. To continue without it, run konor node drain ${node}`,
+  }
+}
+
 function blockersOn(
-  { group, node, offline, known = [], rebakeMs }: SubscriptionContext,
+  sub: SubscriptionContext,
   rollout: RolloutContext,
   isBakeOver: boolean,
 ): readonly Blocker[] {
+  if (['pending', 'rejected'].includes(phaseFor(sub, rollout))) return []
+  const { group, node, offline, known = [], rebakeMs } = sub
   const candidate = rollout.revision
   if (offline)
     return [
@@ -105,7 +130,7 @@ function blockersOn(
         },
       ]
     if (baking && restarts > 0) return [{ text: restarted }]
-    return baking && isBakeOver ? [{ text: `${process} on ${node} started late` }] : []
+    return baking && isBakeOver ? [{ text: `${process} on ${node} has not reported a full bake` }] : []
   }
   const blockers = processes.flatMap(one =>
     blockersOf(one).map(blocker => ({ ...blocker, subject: { node, process: one.process } })),

@@ -34,26 +34,30 @@ export function waitsFor(
     return parts.length === 0 ? undefined : { text: parts.join(': '), cause: blockers?.cause }
   }
   if (need.done >= need.nodes) return undefined
-  if (context.offered?.nodes === 0)
-    return {
-      text:
-        context.counts.nodes === 0
-          ? 'the group has no nodes: the rollout continues when a node joins'
-          : `no node matched the labels of this wave when it started (to abort, run konor rollout abort ${context.group})`,
-    }
+  if (context.offered?.nodes === 0) return { text: emptyWaveText(view, context) }
   if (blockers !== undefined) return { ...blockers, text: `${progressText(need)}: ${blockers.text}` }
   return { text: need.able < need.nodes ? unreachableQuorumText(need, context, absent) : progressText(need) }
 }
 
-/** Checks the counters first, to avoid scanning the nodes. */
+function emptyWaveText(view: StateView, { group, revision, counts }: PolicyContext): string {
+  if (counts.nodes === 0) return 'the group has no nodes: the rollout continues when a node joins'
+  const to = contextAt(view, rolloutAddress(group, revision))?.cohort?.to
+  // A wave with `where` includes offline nodes. Every other wave skips them.
+  const why =
+    typeof to === 'object' && ('where' in to || counts.offline === 0)
+      ? 'no node matched the labels of this wave when it started'
+      : `no node is available for this wave: ${counts.offline} of ${counts.nodes} ${areOrIs(counts.offline)} offline`
+  return `${why} (to abort, run konor rollout abort ${group})`
+}
+
 function blockersOf(
   view: StateView,
   { group, revision, counts }: PolicyContext,
   isBakeOver: boolean,
 ): Explanation | undefined {
-  if (offeredOffline(counts) + (counts.missing ?? 0) + (counts.baking ?? 0) === 0) return undefined
+  const hasReportedProblems = offeredOffline(counts) + (counts.missing ?? 0) + (counts.baking ?? 0) > 0
   const rollout = contextAt(view, rolloutAddress(group, revision))
-  return rollout && rolloutBlockers(view, rollout, isBakeOver)
+  return rollout && rolloutBlockers(view, rollout, isBakeOver, hasReportedProblems)
 }
 
 function described(
