@@ -10,7 +10,7 @@ import {
   type SqlRow,
   type SqlValue,
 } from './connection.ts'
-import { pack, unpack } from './delta-chain.ts'
+import { pack, unpack } from '../delta/pack.ts'
 
 /** A checkpoint in stored form. It is prepared outside the queue, because compressing a large state is slow. */
 export interface StoredCheckpoint {

@@ -11,7 +11,8 @@ import { sampleBlob, sampleDraft } from '../sample-records.test.kit.ts'
 import { SqliteJournal } from '../sqlite-journal.ts'
 import { temporaryDirectory } from '../temporary-directory.test.kit.ts'
 import { verifyJournal } from '../verify-journal.ts'
-import { CHAIN_BLOBS_MAX, pack, unpack } from './delta-chain.ts'
+import { pack, unpack } from '../delta/pack.ts'
+import { CHAIN_BLOBS_MAX } from '../delta/skip-delta.ts'
 
 const KEYS = 300
 

@@ -1,17 +1,10 @@
-import { promisify } from 'node:util'
-import { deflateRaw, deflateRawSync, inflateRaw, inflateRawSync } from 'node:zlib'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
-import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { pack, unpack } from '../delta/pack.ts'
+import { applyEncodedDelta, nextDelta, placeOf } from '../delta/skip-delta.ts'
 import { damagedJournal } from '../journal-errors.ts'
 import { BLOB_BYTES_MAX } from '../journal.ts'
 import { bytesIn, type Connection, numberIn, type SqlRow } from './connection.ts'
-import { deltaOf } from './delta.ts'
-import { applyDelta, type Delta } from '../../../actors/vocabulary/canonical/byte-delta.ts'
 
-/** Maximum number of blobs derived from one full blob. This limits the reach of damage to that blob. */
-export const CHAIN_BLOBS_MAX = 1_024
 /** Smaller blobs are never stored as deltas, because the row overhead exceeds the saving. */
 export const DELTA_BYTES_MIN = 128
 /** Smaller blobs are not compressed, because starting zlib takes longer than writing their row. */
@@ -43,24 +36,17 @@ export async function startDeltaChain(digest: Uint8Array, bytes: Uint8Array): Pr
 
 /**
  * Returns the chain for a blob stored as a delta against a member of `line`, which is the chain of a similar blob.
- * Uses skip-deltas: the base of place n is n without its lowest set bit, so a read takes at most ten steps across a
- * thousand versions. Returns undefined if storing the blob in full is better.
+ * Returns undefined if storing the blob in full is better.
  */
 export async function extendDeltaChain(
   line: DeltaChain,
   digest: Uint8Array,
   bytes: Uint8Array,
 ): Promise<DeltaChain | undefined> {
-  const place = (line.at(-1)?.place ?? 0) + 1
-  const baseIndex = line.findIndex(blob => blob.place === (place & (place - 1)))
-  const base = line[baseIndex]
-  if (base === undefined || place >= CHAIN_BLOBS_MAX) return undefined
-  const difference = deltaOf(base.bytes, bytes)
-  if (difference === undefined) return undefined
-  const encoded = encodeCanonical([place, ...difference])
-  const packed = await pack(encoded)
-  if (packed.length >= bytes.length / 2) return undefined
-  return [...line.slice(0, baseIndex + 1), lazyBlob(base, encoded, { digest, place, packed })]
+  const delta = await nextDelta(line, bytes)
+  if (delta === undefined) return undefined
+  const { base, place, encoded, packed } = delta
+  return [...line.slice(0, line.indexOf(base) + 1), lazyBlob(base, encoded, { digest, place, packed })]
 }
 
 /** Retains only the delta, so that a cached chain needs little more memory than its first blob. */
@@ -69,7 +55,7 @@ function lazyBlob(base: ChainBlob, encoded: Uint8Array, stored: Omit<ChainBlob, 
     ...stored,
     deltaBytes: encoded.length,
     get bytes() {
-      return applyDelta(base.bytes, (decodeCanonical(encoded) as Delta).slice(1))
+      return applyEncodedDelta(base.bytes, encoded)
     },
   }
 }
@@ -120,9 +106,10 @@ async function unpacked(key: number, stored: Uint8Array): Promise<Uint8Array> {
 
 function fromDelta(line: DeltaChain, key: number, encoded: Uint8Array): Pick<ChainBlob, 'place' | 'bytes'> {
   try {
-    const [place, ...difference] = decodeCanonical(encoded) as readonly CborValue[]
-    const bytes = applyDelta(line.at(-1)?.bytes ?? new Uint8Array(), difference as Delta)
-    return { place: Number(place), bytes }
+    return {
+      place: placeOf(encoded),
+      bytes: applyEncodedDelta(line.at(-1)?.bytes ?? new Uint8Array(), encoded),
+    }
   } catch (cause) {
     throw damaged(key, cause)
   }
@@ -130,49 +117,4 @@ function fromDelta(line: DeltaChain, key: number, encoded: Uint8Array): Pick<Cha
 
 function damaged(key: number, cause?: unknown): KonorError {
   return damagedJournal(`cannot reconstruct blob row ${key}`, { key }, cause)
-}
-
-const deflate = promisify(deflateRaw)
-const inflate = promisify(inflateRaw)
-
-/** Smaller inputs are processed synchronously, which is faster than a round trip through the thread pool. */
-const SYNC_BYTES_MAX = 4_096
-
-/** Compressing this few bytes saves about twenty, and takes longer than all their other processing. */
-const UNCOMPRESSED_BYTES_MAX = 128
-
-/** Compresses bytes for storage, as raw DEFLATE. */
-export async function pack(bytes: Uint8Array): Promise<Uint8Array> {
-  if (bytes.length <= UNCOMPRESSED_BYTES_MAX) return uncompressedBlock(bytes)
-  // Copy, as in `unpack`. The small window saves zlib from clearing most of its memory first.
-  if (bytes.length > SYNC_BYTES_MAX) return new Uint8Array(await deflate(bytes))
-  return new Uint8Array(deflateRawSync(bytes, { windowBits: 13, memLevel: 5, chunkSize: 2_048 }))
-}
-
-const BLOCK_HEAD_BYTES = 5
-
-/** Returns the header of a final uncompressed block (RFC 1951, 3.2.4), for a length below 256. */
-function blockHead(length: number): number[] {
-  return [1, length, 0, 0xff - length, 0xff]
-}
-
-function uncompressedBlock(bytes: Uint8Array): Uint8Array {
-  const block = new Uint8Array(BLOCK_HEAD_BYTES + bytes.length)
-  block.set(blockHead(bytes.length))
-  block.set(bytes, BLOCK_HEAD_BYTES)
-  return block
-}
-
-/** Reverses `pack`. Rejects if the bytes are damaged or expand beyond `bytesMax`. */
-export async function unpack(packed: Uint8Array, bytesMax: number): Promise<Uint8Array> {
-  const block = packed.subarray(BLOCK_HEAD_BYTES)
-  const isUncompressed =
-    block.length <= Math.min(UNCOMPRESSED_BYTES_MAX, bytesMax) &&
-    blockHead(block.length).every((byte, at) => packed[at] === byte)
-  if (isUncompressed) return new Uint8Array(block)
-  const options = { maxOutputLength: Math.max(1, bytesMax) }
-  const bytes =
-    packed.length <= SYNC_BYTES_MAX ? inflateRawSync(packed, options) : await inflate(packed, options)
-  // Copy, because zlib returns a view of a larger buffer, which a small blob would keep in memory.
-  return new Uint8Array(bytes)
 }

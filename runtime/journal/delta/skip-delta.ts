@@ -1,0 +1,52 @@
+import { applyDelta, type Delta } from '../../../actors/vocabulary/canonical/byte-delta.ts'
+import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
+import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
+import { deltaOf } from './delta.ts'
+import { pack } from './pack.ts'
+
+/** Maximum number of blobs derived from one full blob. This limits the reach of damage to that blob. */
+export const CHAIN_BLOBS_MAX = 1_024
+
+/** A reconstructed blob and its position in its delta chain. The blob at place 0 is stored in full. */
+export interface PlacedBlob {
+  readonly place: number
+  readonly bytes: Uint8Array
+}
+
+export interface SkipDelta<Base> {
+  readonly base: Base
+  readonly place: number
+  /** The canonical CBOR of the place, followed by the steps of the delta. */
+  readonly encoded: Uint8Array
+  /** `encoded`, compressed for storage. */
+  readonly packed: Uint8Array
+}
+
+/**
+ * Encodes `bytes` as a delta against a member of `line`, which lists the bases of a similar blob and then that blob.
+ * Uses skip-deltas: the base of place n is n without its lowest set bit, so a read takes at most ten steps across a
+ * thousand versions. Returns undefined if storing the blob in full is better.
+ */
+export async function nextDelta<Base extends PlacedBlob>(
+  line: readonly Base[],
+  bytes: Uint8Array,
+): Promise<SkipDelta<Base> | undefined> {
+  const place = (line.at(-1)?.place ?? 0) + 1
+  const base = line.find(blob => blob.place === (place & (place - 1)))
+  if (base === undefined || place >= CHAIN_BLOBS_MAX) return undefined
+  const difference = deltaOf(base.bytes, bytes)
+  if (difference === undefined) return undefined
+  const encoded = encodeCanonical([place, ...difference])
+  const packed = await pack(encoded)
+  return packed.length < bytes.length / 2 ? { base, place, encoded, packed } : undefined
+}
+
+/** Returns the place of the blob that a `SkipDelta.encoded` produces. Throws if it is malformed. */
+export function placeOf(encoded: Uint8Array): number {
+  return Number((decodeCanonical(encoded) as Delta)[0])
+}
+
+/** Applies a `SkipDelta.encoded`. Throws if it is malformed or does not fit the base. */
+export function applyEncodedDelta(base: Uint8Array, encoded: Uint8Array): Uint8Array {
+  return applyDelta(base, (decodeCanonical(encoded) as Delta).slice(1))
+}
