@@ -35,6 +35,8 @@ export interface CopyableJournal extends Journal {
 export interface CopySource {
   readonly journal: CopyableJournal
   blobDigests(): AsyncIterable<Digest> | Iterable<Digest>
+  /** Whether a listed blob without content is a remnant of garbage collection, which no retained record needs. */
+  isCollected?(digest: Digest): Promise<boolean>
   /** Whether a leader is still writing to the journal. Omitted if none can. */
   hasLeader?(): Promise<boolean>
 }
@@ -150,7 +152,7 @@ async function copyRecords(from: Journal, to: Journal, afterSeq: number, toSeq: 
 
 /** Record-to-blob references are unknown here, so all blobs are retained until the whole copied history is dropped. */
 async function copyBlobs(
-  { journal, blobDigests }: CopySource,
+  { journal, blobDigests, isCollected }: CopySource,
   to: CopyableJournal,
   { wanted, there }: CopyBounds,
 ): Promise<number> {
@@ -169,6 +171,7 @@ async function copyBlobs(
   }
   for await (const digest of missingOf(blobDigests(), keep)) {
     const bytes = await journal.getBlob(digest)
+    if (bytes === undefined && (await isCollected?.(digest)) === true) continue
     if (bytes === undefined) throw await missingBlobError(journal, digest)
     batch.push({ digest, bytes })
     sizeBytes += bytes.length

@@ -3,7 +3,7 @@ import { type Digest, digestOfBytes } from '../../actors/vocabulary/canonical/di
 import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
 import type { Blob, Journal } from './journal.ts'
 import { cutSeqFor, type History, LIVE_RECORDS_MIN, sweepBlobs } from './retention.ts'
-import { fillJournal, readAll, sampleBlob, sampleDraft } from './sample-records.test.kit.ts'
+import { fillJournal, readAll, sampleBlob, sampleDraft, sampleVersions } from './sample-records.test.kit.ts'
 import { throwsCode } from './throws-code.test.kit.ts'
 
 /** Returns the history of an empty journal for one test, and a function that reopens it. */
@@ -118,5 +118,20 @@ function sweepConformance(test: Declare, makeHistory: MakeHistory): void {
     const gone = await Promise.all([dead, largeDead].map(({ digest }) => journal.getBlob(digest)))
     t.deepEqual(gone, [undefined, undefined])
     t.is((await sweepBlobs(history, anchorSeq, noPause)).removed, 0, 'a second sweep finds nothing')
+  })
+
+  test('retains the delta bases of blobs in the anchor state and of blobs after it', async t => {
+    const { history, reopen } = await makeHistory(t)
+    const { journal } = history
+    const [idle, busy] = [sampleVersions('idle', 8), sampleVersions('busy', 8)]
+    await appendWithBlobs(journal, ...idle, ...busy.slice(0, -1))
+    const anchorSeq = await checkpointWithBlobs(journal, ...idle.slice(-1))
+    await appendWithBlobs(journal, ...busy.slice(-1))
+    await fillJournal(journal, LIVE_RECORDS_MIN, 512)
+    t.is(await dropHistory(history), anchorSeq)
+    await journal.close()
+    const { journal: again } = await reopen()
+    for (const { digest } of [...idle.slice(-1), ...busy.slice(-1)])
+      t.is(digestOfBytes((await again.getBlob(digest)) ?? new Uint8Array()), digest)
   })
 }

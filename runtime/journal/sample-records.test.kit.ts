@@ -1,5 +1,6 @@
 import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
+import { SeededRandom } from '../lib/ports/seeded-random.ts'
 import type { Blob, Journal, JournalHead, JournalRecord, RecordDraft } from './journal.ts'
 
 /** Creates a draft for tests and benchmarks whose varying fields derive from `n`. */
@@ -25,6 +26,23 @@ export function sampleBlob(n: number, sizeBytes = 1_000): Blob {
   const bytes = new Uint8Array(sizeBytes).fill(n)
   new DataView(bytes.buffer).setUint32(0, n)
   return { digest: digestOfBytes(bytes), bytes }
+}
+
+/** Returns the version after `blob`, in which `changedBytes` bytes that hardly compress derive from `label`. */
+export function nextVersion(blob: Blob, label: string, changedBytes = 200): Blob {
+  const random = new SeededRandom(label)
+  const bytes = Uint8Array.from(blob.bytes)
+  bytes.set(random.bytes(changedBytes), random.integer(bytes.length - changedBytes))
+  return { digest: digestOfBytes(bytes), bytes, like: blob.digest }
+}
+
+/** Creates successive versions of one blob. Each sets `like` to its predecessor. */
+export function sampleVersions(label: string, count: number, sizeBytes = 20_000): [Blob, ...Blob[]] {
+  const bytes = new SeededRandom(label).bytes(sizeBytes)
+  let blob: Blob = { digest: digestOfBytes(bytes), bytes }
+  const blobs: [Blob, ...Blob[]] = [blob]
+  while (blobs.length < count) blobs.push((blob = nextVersion(blob, `${label} ${blobs.length}`)))
+  return blobs
 }
 
 /** Appends `count` records in batches of `batch`, numbered from the head's sequence number. */

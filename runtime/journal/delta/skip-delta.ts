@@ -43,7 +43,9 @@ export async function nextDelta<Base extends PlacedBlob>(
 
 /** Returns the place of the blob that a `SkipDelta.encoded` produces. Throws if it is malformed. */
 export function placeOf(encoded: Uint8Array): number {
-  return Number((decodeCanonical(encoded) as Delta)[0])
+  const [place] = decodeCanonical(encoded) as Delta
+  if (typeof place !== 'number') throw new RangeError('a delta must start with its place')
+  return place
 }
 
 /** Applies a `SkipDelta.encoded`. Throws if it is malformed or does not fit the base. */

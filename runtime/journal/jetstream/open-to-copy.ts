@@ -4,7 +4,7 @@ import type { Clock } from '../../lib/ports/clock.ts'
 import { type CopySource, unfinishedCopy } from '../copy-journal.ts'
 import { decodeBeat } from '../stream/stream-message.ts'
 import type { LogService } from '../stream/log-service.ts'
-import { BLOB_PREFIX } from '../stream/stream-blobs.ts'
+import { BLOB_PREFIX, isCollected } from '../stream/stream-blobs.ts'
 import { StreamJournal } from '../stream/stream-journal.ts'
 import { awaitJetStream, type JetStreamPorts } from './open-jetstream.ts'
 import type { NatsAddress } from './nats-address.ts'
@@ -42,6 +42,7 @@ async function openStream(address: NatsAddress, ports: JetStreamPorts) {
     async *blobDigests(): AsyncGenerator<Digest> {
       for (const name of await service.keys(BLOB_PREFIX)) if (isDigest(name)) yield name
     },
+    isCollected: digest => isCollected(service, digest),
   }
   try {
     const isUnfinished = await journal.isUnfinishedCopy()

@@ -87,7 +87,7 @@ test('rejects messages from another program or a later version', async t => {
   for (const [code, bytes] of [
     ['KONOR_JOURNAL_CORRUPT', Uint8Array.of(1, 2, 3)],
     ['KONOR_JOURNAL_CORRUPT', encodeCanonical(['hello'])],
-    ['KONOR_JOURNAL_NEWER_FORMAT', encodeCanonical([2, 'anything'])],
+    ['KONOR_JOURNAL_NEWER_FORMAT', encodeCanonical([3, 'anything'])],
   ] as const) {
     const service = new MemoryLogService()
     await service.publish({ messageId: 'foreign', expectedSeq: 0, bytes })
@@ -115,7 +115,7 @@ test('skips a damaged checkpoint and rejects a damaged blob', async t => {
   t.is((await journal.getCheckpoint())?.seq, 4)
   const state = digestOfBytes(new Uint8Array(1_046_528).fill(4))
   for (const [key, value] of log.values)
-    if (key === `state.${state}` || key === `blob.${blob.digest}` || key.startsWith('part.'))
+    if (key === `state.${state}` || key === `blob.${blob.digest}` || /^chain\.\w+\./.test(key))
       value.bytes.set([9], 5)
   t.is((await journal.getCheckpoint())?.seq, 2)
   for (const { digest } of [blob, large])

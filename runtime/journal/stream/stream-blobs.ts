@@ -2,66 +2,136 @@ import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.
 import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
 import { type Digest, digestOfBytes, isDigest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
-import { damagedBlob } from '../journal-errors.ts'
-import type { Blob } from '../journal.ts'
+import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { unpack } from '../delta/pack.ts'
+import { applyEncodedDelta, type PlacedBlob, placeOf } from '../delta/skip-delta.ts'
+import { corruptJournal, damagedBlob } from '../journal-errors.ts'
+import { BLOB_BYTES_MAX } from '../journal.ts'
+import { arrayOf } from '../record-rows.ts'
+import { chainKey, isRetired } from './chain-mark.ts'
+import { type ChainPointer, type Piece, pointerIn } from './chain-pointer.ts'
 import type { LogService } from './log-service.ts'
 import type { StreamValues, TreeRef } from './stream-values.ts'
 
 /**
- * Key prefix for parts of blobs and of records too large for a message. Parts are content-addressed and may be shared.
+ * Key prefix for parts of records too large for a message, and of blobs outside a delta chain. Parts are
+ * content-addressed and may be shared.
  */
 export const PART_PREFIX = 'part'
 export const BLOB_PREFIX = 'blob'
-/** Number of blobs in flight. Servers sync concurrent writes together. */
-const CONCURRENT_BLOBS = 32
 
-/** Stores blobs durably. After one fails, no further blob is started. */
-export async function storeBlobs(values: StreamValues, blobs: readonly Blob[]): Promise<void> {
-  const waiting = sharedIterator(blobs)
-  const storeNext = async (): Promise<void> => {
-    // A loop that throws closes the shared generator, which stops the other loops.
-    for (const blob of waiting) await storeBlob(values, blob)
+/** What the value under a blob's key holds. */
+export type BlobContent =
+  | { readonly kind: 'bytes'; readonly bytes: Uint8Array }
+  | { readonly kind: 'tree'; readonly tree: TreeRef }
+  | { readonly kind: 'chain'; readonly pointer: ChainPointer }
+
+/** A reconstructed member of a delta chain, and the piece that produces it. */
+export interface ChainMember extends PlacedBlob {
+  readonly piece: Piece
+}
+
+export function blobKey(digest: Digest): string {
+  return `${BLOB_PREFIX}.${digest}`
+}
+
+/** Returns the value for a blob outside any chain. Stores a large blob's parts, so that a reader finds them all. */
+export async function unchainedValue(values: StreamValues, bytes: Uint8Array): Promise<Uint8Array> {
+  if (bytes.length <= values.partBytesMax) return encodeCanonical([bytes])
+  const { digest, depth } = await values.storeTree(PART_PREFIX, bytes)
+  return encodeCanonical([digest, depth])
+}
+
+/** Returns undefined if the value is not a valid blob. */
+export function contentOf(value: Uint8Array): BlobContent | undefined {
+  let fields: readonly CborValue[]
+  try {
+    fields = arrayOf(decodeCanonical(value))
+  } catch (thrown) {
+    if (isKonorError(thrown)) return undefined
+    throw thrown
   }
-  await Promise.all(Array.from({ length: Math.min(CONCURRENT_BLOBS, blobs.length) }, storeNext))
+  const [top, depth] = fields
+  if (top instanceof Uint8Array) return { kind: 'bytes', bytes: top }
+  if (typeof top === 'string' && isDigest(top) && typeof depth === 'number')
+    return { kind: 'tree', tree: { digest: top, depth } }
+  const pointer = pointerIn(fields)
+  return pointer && { kind: 'chain', pointer }
 }
 
-function* sharedIterator(blobs: readonly Blob[]): Generator<Blob, void> {
-  yield* blobs
-}
-
-/** Stores a blob under its digest. A large blob's parts are stored first, so that a reader finds them all. */
-async function storeBlob(values: StreamValues, { digest, bytes }: Blob): Promise<void> {
-  if (bytes.length <= values.partBytesMax) return await values.store(keyOf(digest), encodeCanonical([bytes]))
-  const { digest: top, depth } = await values.storeTree(PART_PREFIX, bytes)
-  await values.store(keyOf(digest), encodeCanonical([top, depth]))
-}
-
-/** Returns undefined for a missing blob. Throws `KONOR_JOURNAL_CORRUPT` on a digest mismatch. */
-export async function loadBlob(values: StreamValues, digest: Digest): Promise<Uint8Array | undefined> {
-  const named = await values.load(keyOf(digest))
-  if (named === undefined) return undefined
-  const content = contentOf(named)
+/**
+ * Returns undefined for a missing or collected blob. Throws `KONOR_JOURNAL_CORRUPT` on a digest mismatch, and if a
+ * delta base is damaged or missing.
+ */
+export async function loadBlob(
+  service: LogService,
+  values: StreamValues,
+  digest: Digest,
+): Promise<Uint8Array | undefined> {
+  const value = await values.load(blobKey(digest))
+  if (value === undefined) return undefined
+  const content = contentOf(value)
   if (content === undefined) throw damagedBlob(digest)
-  const bytes = content instanceof Uint8Array ? content : await values.loadTree(PART_PREFIX, content)
+  if (content.kind === 'chain') {
+    const found = await loadChain(values, content.pointer, digest)
+    if (found !== undefined || (await isRetired(service, content.pointer.chainId))) return found?.bytes
+    throw corruptJournal(`blob ${digest} is damaged: a part of its delta chain is missing`, { digest })
+  }
+  const bytes = content.kind === 'bytes' ? content.bytes : await values.loadTree(PART_PREFIX, content.tree)
   if (digestOfBytes(bytes) !== digest) throw damagedBlob(digest)
   return bytes
 }
 
-/** Reads the tree of a large blob from the leader. Returns undefined for a small or missing blob. */
-export async function treeOfBlob(service: LogService, digest: Digest): Promise<TreeRef | undefined> {
-  const named = await service.get(keyOf(digest), 'leader')
-  const content = named === undefined ? undefined : contentOf(named.bytes)
-  return content instanceof Uint8Array ? undefined : content
+/** Whether a blob's key outlived its chain. No retained record references such a blob, and a later sweep removes it. */
+export async function isCollected(service: LogService, digest: Digest): Promise<boolean> {
+  const content = await storedContent(service, digest)
+  return content?.kind === 'chain' && (await isRetired(service, content.pointer.chainId))
 }
 
-/** Returns undefined if the value is not a valid blob. */
-function contentOf(named: Uint8Array): Uint8Array | TreeRef | undefined {
-  const [top, depth] = decodeCanonical(named) as readonly CborValue[]
-  if (top instanceof Uint8Array) return top
-  if (typeof top !== 'string' || !isDigest(top) || typeof depth !== 'number') return undefined
-  return { digest: top, depth }
+/** Reads a blob's value from the leader. Returns undefined if it is missing or invalid. */
+export async function storedContent(service: LogService, digest: Digest): Promise<BlobContent | undefined> {
+  const value = await service.get(blobKey(digest), 'leader')
+  return value && contentOf(value.bytes)
 }
 
-function keyOf(digest: Digest): string {
-  return `${BLOB_PREFIX}.${digest}`
+/**
+ * Reconstructs and verifies a blob. `members` lists its bases and then the blob. Returns undefined if a part is still
+ * missing after `forMs`. Throws `KONOR_JOURNAL_CORRUPT` on damage.
+ */
+export async function loadChain(
+  values: StreamValues,
+  { chainId, pieces }: ChainPointer,
+  digest: Digest,
+  forMs?: number,
+): Promise<{ readonly bytes: Uint8Array; readonly members: readonly ChainMember[] } | undefined> {
+  const load = async (piece: Piece) => ({
+    piece,
+    stored: piece instanceof Uint8Array ? piece : await values.findTree(chainKey(chainId), piece, forMs),
+  })
+  const loaded = await Promise.all(pieces.map(load))
+  const members: ChainMember[] = []
+  try {
+    for (const { piece, stored } of loaded) {
+      if (stored === undefined) return undefined
+      const base = members.at(-1)
+      if (base === undefined) members.push({ piece, place: 0, bytes: stored })
+      else members.push(derivedMember(base, piece, await unpack(stored, BLOB_BYTES_MAX)))
+    }
+    const bytes = members.at(-1)?.bytes
+    if (bytes !== undefined && digestOfBytes(bytes) === digest) return { bytes, members }
+  } catch (cause) {
+    throw corruptJournal(`blob ${digest} is damaged: a delta does not fit its base`, { digest }, cause)
+  }
+  throw damagedBlob(digest)
+}
+
+/** Retains only the delta, so that a chain needs little more memory than its first blob. */
+export function derivedMember(base: ChainMember, piece: Piece, encoded: Uint8Array): ChainMember {
+  return {
+    piece,
+    place: placeOf(encoded),
+    get bytes() {
+      return applyEncodedDelta(base.bytes, encoded)
+    },
+  }
 }

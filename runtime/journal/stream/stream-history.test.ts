@@ -49,10 +49,10 @@ test('repeated truncation keeps the number of messages and values constant', asy
     await dropHistory(journal.history)
     sizes.push({ messages: log.messages.length - log.firstSeq + 1, values: log.values.size })
   }
-  // The two values are the checkpoint list and the anchor's state.
+  // The values are the checkpoint list, the anchor's state and the tombstone of the large blob's chain.
   t.deepEqual(
     sizes,
-    [1, 2, 3].map(() => ({ messages: 3, values: 2 })),
+    [1, 2, 3].map(() => ({ messages: 3, values: 3 })),
   )
 })
 

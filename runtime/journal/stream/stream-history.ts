@@ -1,11 +1,12 @@
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import type { Journal } from '../journal.ts'
 import type { YieldPoint, History, SweepResult } from '../retention.ts'
+import { CHAIN_PREFIX, chainKey, retireChain } from './chain-mark.ts'
 import { findMessage, readKnownFrom } from './read-messages.ts'
 import type { KeyedValue, LogService } from './log-service.ts'
 import type { Waits } from './retry-budget.ts'
 import { retryWhileUnreachable, unreachable } from './service-error.ts'
-import { BLOB_PREFIX, PART_PREFIX, treeOfBlob } from './stream-blobs.ts'
+import { BLOB_PREFIX, contentOf, PART_PREFIX, storedContent } from './stream-blobs.ts'
 import { STATE_PREFIX, type StreamCheckpoints } from './stream-checkpoints.ts'
 import { decodeMessage } from './stream-message.ts'
 import type { StreamValues } from './stream-values.ts'
@@ -64,8 +65,8 @@ export class StreamHistory implements History {
   }
 
   /**
-   * An append rewrites every blob that it references, so a value's revision shows when it was last referenced. Removal
-   * is conditional on the observed revision, so a value that is rewritten meanwhile survives.
+   * An append rewrites every blob that it references and the mark of its chain, so a value's revision shows when it
+   * was last referenced. Removal is conditional on the revision, so a value that is rewritten meanwhile survives.
    */
   async collectBlobs(
     liveDigests: ReadonlySet<Digest>,
@@ -74,18 +75,36 @@ export class StreamHistory implements History {
   ): Promise<SweepResult> {
     const swept = { removed: 0, removedBytes: 0 }
     const parts: Stored[] = []
-    for await (const { key, revision, bytes } of this.#valuesBefore(anchorSeq, between)) {
-      const [prefix, digest] = key.split('.')
+    const chains = new Map<string, Stored[]>()
+    const needed = new Set<string>()
+    const lastRevision = await this.#revisionBefore(anchorSeq)
+    for await (const { key, revision, bytes } of this.#valuesUpTo(lastRevision, between)) {
+      const [prefix, name = ''] = key.split('.')
       const stored = { key, revision, sizeBytes: bytes.length }
       if (prefix === PART_PREFIX) parts.push(stored)
+      if (prefix === CHAIN_PREFIX) {
+        if (!chains.has(name)) chains.set(name, [])
+        if (key !== chainKey(name)) chains.get(name)?.push(stored)
+      }
       // Left by a crash. All listed checkpoints were stored after the anchor's record.
       if (prefix === STATE_PREFIX) swept.removedBytes += await this.#remove(stored)
-      if (prefix !== BLOB_PREFIX || liveDigests.has(digest as Digest)) continue
+      if (prefix !== BLOB_PREFIX) continue
+      if (liveDigests.has(name as Digest)) {
+        // The later read of this blob may reach a stale leader that lacks it.
+        const content = contentOf(bytes)
+        if (content?.kind === 'chain') needed.add(chainKey(content.pointer.chainId))
+        continue
+      }
       swept.removedBytes += await this.#remove(stored)
       swept.removed++
     }
     // Remove parts after blobs, so that a crash leaves no blob without its parts.
-    const needed = parts.length === 0 ? new Set() : await this.#partsOf(liveDigests, between)
+    if (parts.length > 0 || chains.size > 0) await this.#addNeeded(liveDigests, needed, between)
+    for (const [index, [chainId, chainParts]] of [...chains].entries()) {
+      if (!needed.has(chainKey(chainId)) && (await this.#retire(chainId, chainParts, lastRevision)))
+        for (const part of chainParts) parts.push(part)
+      if ((index + 1) % VALUES_PER_BATCH === 0) await between()
+    }
     for (const [index, part] of parts.entries()) {
       if (!needed.has(part.key)) swept.removedBytes += await this.#remove(part)
       if ((index + 1) % VALUES_PER_BATCH === 0) await between()
@@ -93,13 +112,26 @@ export class StreamHistory implements History {
     return swept
   }
 
-  /** Yields the values that were last stored before the append that contains the anchor's record. */
-  async *#valuesBefore(anchorSeq: number, between: YieldPoint): AsyncGenerator<KeyedValue> {
+  /** Returns whether the chain's parts may be removed. A mark or tombstone without parts needs no new tombstone. */
+  async #retire(chainId: string, parts: readonly Stored[], lastRevision: number): Promise<boolean> {
+    const { service, waits } = this.#parts
+    if (parts.length > 0)
+      return await retryWhileUnreachable(waits.begin(), () => retireChain(service, chainId, lastRevision))
+    await this.#remove({ key: chainKey(chainId), revision: lastRevision, sizeBytes: 0 })
+    return false
+  }
+
+  /** Returns a revision below all values that were stored with the anchor's record or later. */
+  async #revisionBefore(anchorSeq: number): Promise<number> {
     const { service, waits } = this.#parts
     await this.journal.head()
     const messageSeq = await findMessage(service, anchorSeq, this.#parts.lastMessageSeq(), waits)
     const [raw] = await readKnownFrom(service, messageSeq, 1, waits)
-    const lastRevision = raw === undefined ? 0 : decodeMessage(raw).valuesAfter
+    return raw === undefined ? 0 : decodeMessage(raw).valuesAfter
+  }
+
+  async *#valuesUpTo(lastRevision: number, between: YieldPoint): AsyncGenerator<KeyedValue> {
+    const { waits } = this.#parts
     for (let afterRevision = 0; afterRevision < lastRevision;) {
       for (const value of await retryWhileUnreachable(waits.begin(), () =>
         this.#valuesAfter(afterRevision),
@@ -119,19 +151,20 @@ export class StreamHistory implements History {
     return values
   }
 
-  /** Returns the keys of all parts of these blobs. */
-  async #partsOf(digests: ReadonlySet<Digest>, between: YieldPoint): Promise<ReadonlySet<string>> {
+  /** Adds the keys of these blobs' parts and chain marks to `needed`. */
+  async #addNeeded(digests: ReadonlySet<Digest>, needed: Set<string>, between: YieldPoint): Promise<void> {
     const { service, values, waits } = this.#parts
-    const needed = new Set<Digest>()
+    const parts = new Set<Digest>()
     for (const [index, digest] of [...digests].entries()) {
       await retryWhileUnreachable(waits.begin(), async () => {
-        const tree = await treeOfBlob(service, digest)
-        if (tree !== undefined && !(await values.collect(PART_PREFIX, tree, needed)))
+        const content = await storedContent(service, digest)
+        if (content?.kind === 'chain') needed.add(chainKey(content.pointer.chainId))
+        if (content?.kind === 'tree' && !(await values.collect(PART_PREFIX, content.tree, parts)))
           throw unreachable(`NATS did not return the parts of blob ${digest}`)
       })
       if ((index + 1) % VALUES_PER_BATCH === 0) await between()
     }
-    return new Set([...needed].map(digest => `${PART_PREFIX}.${digest}`))
+    for (const digest of parts) needed.add(`${PART_PREFIX}.${digest}`)
   }
 
   async #remove({ key, revision, sizeBytes }: Stored): Promise<number> {

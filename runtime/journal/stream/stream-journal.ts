@@ -20,7 +20,8 @@ import { followStream } from './follow-stream.ts'
 import { ENVELOPE_BYTES_MAX, type LogService } from './log-service.ts'
 import { Waits } from './retry-budget.ts'
 import { unlessUnreachable } from './service-error.ts'
-import { loadBlob, PART_PREFIX, storeBlobs } from './stream-blobs.ts'
+import { storeBlobs } from './store-blobs.ts'
+import { loadBlob, PART_PREFIX } from './stream-blobs.ts'
 import { StreamCheckpoints } from './stream-checkpoints.ts'
 import { verifyMessage } from './stream-end.ts'
 import { StreamHistory } from './stream-history.ts'
@@ -51,6 +52,7 @@ export class StreamJournal implements SharedJournal, CopyableJournal {
   readonly history: History
   readonly #service: LogService
   readonly #waits: Waits
+  readonly #random: Random
   readonly #values: StreamValues
   readonly #checkpoints: StreamCheckpoints
   readonly #writer: StreamWriter
@@ -68,6 +70,7 @@ export class StreamJournal implements SharedJournal, CopyableJournal {
     this.#service = service
     this.#faults = faults ?? noFaults
     this.#logger = logger ?? silentLogger
+    this.#random = random
     this.#waits = new Waits(clock, random)
     this.#values = new StreamValues(service, this.#waits)
     this.#checkpoints = new StreamCheckpoints(service, this.#values, this.#waits)
@@ -172,7 +175,7 @@ export class StreamJournal implements SharedJournal, CopyableJournal {
 
   async getBlob(digest: Digest): Promise<Uint8Array | undefined> {
     this.#assertOpen()
-    return await loadBlob(this.#values, digest)
+    return await loadBlob(this.#service, this.#values, digest)
   }
 
   async getCheckpoint(atSeq?: number): Promise<Checkpoint | undefined> {
@@ -229,7 +232,7 @@ export class StreamJournal implements SharedJournal, CopyableJournal {
     const { chain } = tail.end
     const records = chainRecords(chain, request.records)
     this.#valuesAfter ??= this.#values.newestRevision
-    await storeBlobs(this.#values, request.blobs)
+    await storeBlobs(this.#values, this.#random, request.blobs)
     await this.#publish(chain, records, () => this.#check(request))
     return tail.head
   }

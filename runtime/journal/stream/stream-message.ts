@@ -10,7 +10,12 @@ import { arrayOf, recordInRow } from '../record-rows.ts'
 import type { LogMessage } from './log-service.ts'
 import type { TreeRef } from './stream-values.ts'
 
-const FORMAT = 1
+/**
+ * Format 2 has the fields of format 1. It stops earlier versions, which would report blobs in delta chains as damaged.
+ */
+const FORMAT = 2
+/** Followers write barriers too, and an upgraded follower must not stop a leader of an earlier version. */
+const BARRIER_FORMAT = 1
 /** Maximum nesting of part lists, far more than the largest append needs. */
 const TREE_DEPTH_MAX = 4
 
@@ -56,7 +61,7 @@ export function encodeMessage(
   const { seq, hash, timeline, epoch, timeMs } = base
   const content: CborValue = body.kind === 'rows' ? body.rows : [body.ref.digest, body.ref.depth]
   return encodeCanonical([
-    FORMAT,
+    count === 0 ? BARRIER_FORMAT : FORMAT,
     [seq, hash, timeline, epoch, timeMs],
     count,
     body.kind,
@@ -84,7 +89,7 @@ export function decodeMessage({ seq, messageId, bytes }: LogMessage): StreamMess
     )
   const base = baseOf(arrayOf(end))
   const body = bodyOf(kind, content)
-  if (format !== FORMAT || base === undefined || body === undefined || !isCount(count))
+  if ((format !== 1 && format !== FORMAT) || base === undefined || body === undefined || !isCount(count))
     throw damagedMessage(seq, 'it does not belong to this journal')
   if (body.kind === 'rows' && arrayOf(body.rows).length !== count)
     throw damagedMessage(seq, `it does not contain the ${count} records that it declares`)

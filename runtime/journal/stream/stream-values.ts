@@ -1,8 +1,10 @@
+import { concatBytes } from '../../../actors/vocabulary/canonical/byte-delta.ts'
 import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
+import type { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { corruptJournal } from '../journal-errors.ts'
-import { ENVELOPE_BYTES_MAX, type LogService } from './log-service.ts'
+import { ENVELOPE_BYTES_MAX, type LogService, type LogValue } from './log-service.ts'
 import type { RetryBudget, Waits } from './retry-budget.ts'
-import { full, unlessUnreachable, unreachable } from './service-error.ts'
+import { full, retryWhileUnreachable, unlessUnreachable, unreachable } from './service-error.ts'
 
 /**
  * How long to retry a value before it counts as missing. Retries go to the leader. A partitioned NATS server acts as a
@@ -74,6 +76,26 @@ export class StreamValues {
     return Uint8Array.from(Buffer.concat(parts))
   }
 
+  /** Like `loadTree`, but returns undefined if a part counts as missing, as in `load`. */
+  async findTree(
+    prefix: string,
+    { digest, depth }: TreeRef,
+    forMs?: number,
+  ): Promise<Uint8Array | undefined> {
+    const key = `${prefix}.${digest}`
+    const bytes = await this.load(key, forMs)
+    if (bytes === undefined) return undefined
+    if (digestOfBytes(bytes) !== digest) throw damagedValue(key, digest)
+    if (depth === 0) return concatBytes([bytes])
+    const parts: Uint8Array[] = []
+    for (const child of digestsIn(bytes)) {
+      const part = await this.findTree(prefix, { digest: child, depth: depth - 1 }, forMs)
+      if (part === undefined) return undefined
+      parts.push(part)
+    }
+    return concatBytes(parts)
+  }
+
   /**
    * Removes the parts of `dropped` that no tree in `kept` shares. Removes nothing if a list of `kept` cannot be read.
    * Skips values stored after `upToRevision`, and does not retry a failed removal.
@@ -115,12 +137,40 @@ export class StreamValues {
     throw unreachable('NATS is not accepting writes, and nothing was written')
   }
 
+  /** Reads a value from the leader before a write. The result may be stale. */
+  current(
+    key: string,
+    retryBudget = this.#waits.begin(STORE_RETRY_BUDGET_MS),
+  ): Promise<LogValue | undefined> {
+    return retryWhileUnreachable(retryBudget, () => this.#service.get(key, 'leader'))
+  }
+
+  /**
+   * Updates one value by compare-and-swap, and retries until a write is confirmed or `change` returns undefined. A
+   * write that arrives late cannot replace a newer one.
+   */
+  async update(
+    key: string,
+    change: (stored: LogValue | undefined) => Promise<Uint8Array | undefined>,
+  ): Promise<void> {
+    const retryBudget = this.#waits.begin(STORE_RETRY_BUDGET_MS)
+    do {
+      const stored = await this.current(key, retryBudget)
+      const bytes = await change(stored)
+      if (bytes === undefined) return
+      const outcome = await this.#service.put(key, bytes, stored?.revision ?? 0)
+      if (outcome.kind === 'stored') return this.#saw(outcome)
+      if (outcome.kind === 'full') throw full()
+    } while (await retryBudget.pause())
+    throw unreachable('NATS is not accepting writes, and nothing was written')
+  }
+
   /**
    * Loads a value that may not exist. A miss on a replica is inconclusive, so this retries, and reports the value as
    * missing only after a final read from the leader. Throws `KONOR_JOURNAL_UNREACHABLE` if no server responds.
    */
-  async load(key: string): Promise<Uint8Array | undefined> {
-    const found = await this.#find(key, this.#waits.begin(MISSING_AFTER_MS))
+  async load(key: string, forMs = MISSING_AFTER_MS): Promise<Uint8Array | undefined> {
+    const found = await this.#find(key, this.#waits.begin(forMs))
     return found ?? (await this.#service.get(key, 'leader'))?.bytes
   }
 
@@ -133,7 +183,7 @@ export class StreamValues {
     const key = `${prefix}.${digest}`
     const bytes = await this.#find(key, retryBudget)
     if (bytes === undefined) throw unreachable(`no NATS replica returned the value ${key}`)
-    if (digestOfBytes(bytes) !== digest) throw corruptJournal(`the value ${key} is damaged`, { digest })
+    if (digestOfBytes(bytes) !== digest) throw damagedValue(key, digest)
     if (depth === 0) return onPart(bytes)
     for (const child of digestsIn(bytes))
       await this.#walk(prefix, { digest: child, depth: depth - 1 }, retryBudget, onPart)
@@ -155,6 +205,10 @@ export class StreamValues {
   #saw({ revision }: { readonly revision: number }): void {
     this.#newestRevision = Math.max(this.#newestRevision, revision)
   }
+}
+
+function damagedValue(key: string, digest: Digest): KonorError {
+  return corruptJournal(`the value ${key} is damaged`, { digest })
 }
 
 function digestsIn(level: Uint8Array): Digest[] {

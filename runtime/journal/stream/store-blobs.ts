@@ -1,0 +1,163 @@
+import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
+import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { Random } from '../../lib/ports/random.ts'
+import { CHAIN_BLOBS_MAX, nextDelta } from '../delta/skip-delta.ts'
+import type { Blob } from '../journal.ts'
+import { chainKey, createMark, renewMark } from './chain-mark.ts'
+import { encodePointer } from './chain-pointer.ts'
+import type { LogValue } from './log-service.ts'
+import {
+  blobKey,
+  type ChainMember,
+  contentOf,
+  derivedMember,
+  loadChain,
+  unchainedValue,
+} from './stream-blobs.ts'
+import type { StreamValues } from './stream-values.ts'
+
+/** Smaller blobs are stored in full with one request, because a chain needs several. */
+export const CHAINED_BYTES_MIN = 4_096
+/** A delta is stored in the pointers that use it if all its copies fit this size. A value of its own costs more. */
+const INLINE_DELTA_BYTES_MAX = 512
+const CHAIN_ID_BYTES = 8
+/** Number of blobs in flight. Servers sync concurrent writes together. */
+const CONCURRENT_BLOBS = 32
+
+/** A blob's bases and then the blob, in a chain that the current append has protected. */
+interface Line {
+  readonly chainId: string
+  /** The number of appends that have used the chain. */
+  readonly uses: number
+  readonly members: readonly ChainMember[]
+}
+
+/** The value for a blob's key, whose parts are durable. */
+interface Prepared {
+  readonly value: Uint8Array
+  readonly line?: Line
+}
+
+/**
+ * Stores the blobs of one append durably, as deltas where `like` allows it (ADR 55). After one fails, no further blob
+ * is started.
+ */
+export async function storeBlobs(
+  values: StreamValues,
+  random: Random,
+  blobs: readonly Blob[],
+): Promise<void> {
+  const distinct = [...new Map(blobs.map(blob => [blob.digest, blob])).values()]
+  const writer = new BlobWriter(values, random, new Set(distinct.map(({ like }) => like)))
+  await forEachConcurrently(distinct, blob => writer.store(blob))
+}
+
+async function forEachConcurrently(
+  blobs: readonly Blob[],
+  act: (blob: Blob) => Promise<void>,
+): Promise<void> {
+  const waiting = sharedIterator(blobs)
+  const work = async (): Promise<void> => {
+    // A loop that throws closes the shared generator, which stops the other loops.
+    for (const blob of waiting) await act(blob)
+  }
+  await Promise.all(Array.from({ length: Math.min(CONCURRENT_BLOBS, blobs.length) }, work))
+}
+
+function* sharedIterator(blobs: readonly Blob[]): Generator<Blob, void> {
+  yield* blobs
+}
+
+/** Lives for one append. It reads every base back instead of caching it, so that it never builds on a damaged one. */
+class BlobWriter {
+  readonly #values: StreamValues
+  readonly #random: Random
+  readonly #likes: ReadonlySet<Digest | undefined>
+  /** The blobs of this append that others in it are similar to. */
+  readonly #earlier = new Map<Digest, Promise<Prepared>>()
+  /** The result of `renewMark` by chain, so that the blobs of one append do not compete for a mark. */
+  readonly #renewals = new Map<string, Promise<number | undefined>>()
+
+  constructor(values: StreamValues, random: Random, likes: ReadonlySet<Digest | undefined>) {
+    this.#values = values
+    this.#random = random
+    this.#likes = likes
+  }
+
+  async store(blob: Blob): Promise<void> {
+    const key = blobKey(blob.digest)
+    if (blob.bytes.length < CHAINED_BYTES_MIN)
+      return await this.#values.store(key, await unchainedValue(this.#values, blob.bytes))
+    const preparing = this.#prepare(blob, blob.like && this.#earlier.get(blob.like))
+    if (this.#likes.has(blob.digest)) this.#earlier.set(blob.digest, preparing)
+    const { value } = await preparing
+    await this.#values.update(key, async stored => {
+      if (stored === undefined || Buffer.compare(stored.bytes, value) === 0) return value
+      return (await this.#prepareAgain(blob, stored)).value
+    })
+  }
+
+  async #prepare(blob: Blob, earlier: Promise<Prepared> | undefined): Promise<Prepared> {
+    const stored = await this.#values.current(blobKey(blob.digest))
+    if (stored !== undefined) return await this.#prepareAgain(blob, stored)
+    const similar = earlier === undefined ? await this.#similarLine(blob) : (await earlier).line
+    const line = (similar && (await this.#extend(similar, blob))) ?? (await this.#startChain(blob))
+    const pieces = line.members.map(({ piece }) => piece)
+    return { line, value: encodePointer({ chainId: line.chainId, pieces }) }
+  }
+
+  /**
+   * A stored blob never moves to another chain. Otherwise the late write of a deposed leader could move an
+   * acknowledged blob to a chain that no retained append protects. A damaged blob is repaired outside any chain.
+   */
+  async #prepareAgain({ digest, bytes }: Blob, stored: LogValue): Promise<Prepared> {
+    const line = await this.#protectedLine(digest, stored)
+    return line ? { line, value: stored.bytes } : { value: await unchainedValue(this.#values, bytes) }
+  }
+
+  async #similarLine({ like }: Blob): Promise<Line | undefined> {
+    if (like === undefined) return undefined
+    const stored = await this.#values.current(blobKey(like))
+    return stored && (await this.#protectedLine(like, stored))
+  }
+
+  /** Renews the blob's chain and then verifies the blob. Returns undefined unless it is an intact chain member. */
+  async #protectedLine(digest: Digest, stored: LogValue): Promise<Line | undefined> {
+    const content = contentOf(stored.bytes)
+    if (content?.kind !== 'chain') return undefined
+    const { chainId } = content.pointer
+    const renewal = this.#renewals.get(chainId) ?? renewMark(this.#values, chainId)
+    this.#renewals.set(chainId, renewal)
+    const uses = await renewal
+    if (uses === undefined) return undefined
+    try {
+      // Storing the blob in full is faster than waiting for a missing part.
+      const found = await loadChain(this.#values, content.pointer, digest, 0)
+      return found && { chainId, uses, members: found.members }
+    } catch (thrown) {
+      const isUnreadable = isKonorError(thrown, 'KONOR_JOURNAL_UNREACHABLE')
+      if (isUnreadable || isKonorError(thrown, 'KONOR_JOURNAL_CORRUPT')) return undefined
+      throw thrown
+    }
+  }
+
+  async #extend(line: Line, { bytes }: Blob): Promise<Line | undefined> {
+    // A chain is collected as a whole. Each undo starts a branch, so places alone would not limit its size.
+    if (line.uses > CHAIN_BLOBS_MAX) return undefined
+    const delta = await nextDelta(line.members, bytes)
+    if (delta === undefined) return undefined
+    const { base, place, encoded, packed } = delta
+    // A delta is used by as many blobs as it skips.
+    const isInline = packed.length * (place - base.place) <= INLINE_DELTA_BYTES_MAX
+    const piece = isInline ? packed : await this.#values.storeTree(chainKey(line.chainId), packed)
+    const bases = line.members.slice(0, line.members.indexOf(base) + 1)
+    return { ...line, members: [...bases, derivedMember(base, piece, encoded)] }
+  }
+
+  async #startChain({ bytes }: Blob): Promise<Line> {
+    const chainId = Buffer.from(this.#random.bytes(CHAIN_ID_BYTES)).toString('hex')
+    await createMark(this.#values, chainId)
+    const piece = await this.#values.storeTree(chainKey(chainId), bytes)
+    return { chainId, uses: 1, members: [{ piece, place: 0, bytes }] }
+  }
+}
