@@ -14,6 +14,7 @@ import { inspectorBench } from './benches/inspector.ts'
 import { kernelBench } from './benches/kernel.ts'
 import { languagesBench } from './benches/languages.ts'
 import { logBench } from './benches/log.ts'
+import { logBytesBench } from './benches/log-bytes.ts'
 import { mapBench } from './benches/map.ts'
 import { readsBench } from './benches/reads.ts'
 import { rehearsalBench } from './benches/rehearsal.ts'
@@ -33,6 +34,7 @@ export const allBenches: readonly Bench[] = [
   decodeBench,
   writesBench,
   logBench,
+  logBytesBench,
   changeBench,
   sameJobBench,
   dataSizeBench,
