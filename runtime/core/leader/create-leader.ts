@@ -2,6 +2,7 @@ import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { type CommandOrder, compareOrder } from '../../../actors/vocabulary/command-order.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { newTimeline } from '../../journal/new-timeline.ts'
+import { undecided } from '../contract/problem.ts'
 import type { Input, Reply } from '../kernel/input.ts'
 import type { Seals } from '../../lib/sealing/seals.ts'
 import type { AppendRequest, Journal } from '../../journal/journal.ts'
@@ -21,6 +22,8 @@ export const INPUTS_WAITING_MAX = 10_000
 const CONTROLS_WAITING_MAX = 1_000
 /** Maximum number of inputs per append (group commit). */
 const BATCH_MAX = 512
+const LOST_ROLE = 'this central stopped being the leader while it wrote'
+
 /** Starts the leader. The journal's head must already have this leader's epoch. */
 export function createLeader(options: LeaderOptions): RunningLeader {
   return new EmbeddedLeader(options)
@@ -224,7 +227,9 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
       // No part of the batch is durable, so its draft is discarded. A conflict is not the request's fault: another
       // central has written, and can accept the request.
       const isConflict = isKonorError(cause, 'KONOR_JOURNAL_CONFLICT')
-      const rejection = isConflict ? noLeader('another central has written to the journal') : cause
+      const rejection = isConflict
+        ? noLeader('another central has written to the journal')
+        : this.#explain(cause)
       for (const { replies, refused } of pending)
         for (const { waiting } of [...replies, ...refused]) waiting.reject(rejection)
       // Nothing was written, and the next batch may be smaller.
@@ -238,7 +243,7 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
     }
     // The records are durable, but another central may be the leader now. Callers must get the outcome from that
     // central.
-    if (this.#isDeposed) throw noLeader('another central may be the leader')
+    if (this.#isDeposed) throw undecided(LOST_ROLE)
     this.#options.onAppended?.({
       durationMs: this.#options.clock.monotonicMs() - startedMs,
       bytes: pending.reduce(
@@ -254,6 +259,12 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
     faults.hit('engine.before-reply')
     for (const record of pending) this.#publish(record)
     this.#deadlines.arm()
+  }
+
+  /** An append that outlasted the leader may have been stored. */
+  #explain(cause: unknown): unknown {
+    const isOpen = isKonorError(cause, 'KONOR_JOURNAL_AMBIGUOUS') && this.#stopped !== undefined
+    return isOpen || isKonorError(cause, 'KONOR_JOURNAL_CLOSED') ? undecided(LOST_ROLE) : cause
   }
 
   #publish({ position, outputs, changed, replies, refused, draft }: PendingRecord): void {
