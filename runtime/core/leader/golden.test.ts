@@ -356,6 +356,8 @@ async function generateJournal(): Promise<string> {
   ]
   await runner.run(steps)
   await runner.heal()
+  for (const fault of ['lost', null])
+    await core.submit(SYSTEM, 'link-faults', { changes: [{ node: 'n1', fault }] })
   await recordSince3(core)
   await recordSince4(core)
   await recordUsers(core)
