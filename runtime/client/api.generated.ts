@@ -136,6 +136,7 @@ export interface Central {
   readonly since: string
   /** why this central cannot become the leader now */
   readonly unable?: string
+  readonly unreached?: ReadonlyArray<string>
 }
 
 export interface Check {

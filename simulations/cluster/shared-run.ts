@@ -1,12 +1,22 @@
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { Caller } from '../../runtime/core/contract/caller.ts'
 import type { Control } from '../../runtime/core/contract/control.ts'
 import type { Centrals } from '../../runtime/server/api/api-context.ts'
-import { Forwarder, type LeaderResponse, type Unsent } from '../../runtime/server/api/forwarder.ts'
+import {
+  Forwarder,
+  type LeaderResponse,
+  type RequestTraits,
+  type Unsent,
+} from '../../runtime/server/api/forwarder.ts'
 import type { Metrics } from '../../runtime/server/api/metrics/create-metrics.ts'
 import {
   CentralRoles,
   type CentralRolesOptions,
 } from '../../runtime/server/central/high-availability/central-roles.ts'
+import {
+  PROBE_TIMED_OUT,
+  type ProbeFailure,
+} from '../../runtime/server/central/high-availability/peer-probes.ts'
 import type { Network } from '../world/network.ts'
 import { Pipe } from '../world/pipe.ts'
 import type { Program } from '../world/program.ts'
@@ -26,7 +36,13 @@ const NO_METRICS: Metrics = {
 }
 
 /** The handler of an admin request. It gets `centrals` if there are several. */
-export type Work<T> = (control: Control, centrals?: Centrals) => Promise<T>
+export type Work<T> = ((control: Control, centrals?: Centrals) => Promise<T>) &
+  Partial<Pick<RequestTraits, 'bypassesLeader'>>
+
+export function handOver(caller: Caller, to: string | undefined): Work<unknown> {
+  const work: Work<unknown> = async (_, centrals) => centrals?.handOver(caller, to)
+  return Object.assign(work, { bypassesLeader: true })
+}
 
 type Response<T> = LeaderResponse & ({ readonly value: T } | { readonly error: unknown })
 
@@ -56,6 +72,7 @@ export class SharedRun {
       logger,
       metrics: NO_METRICS,
       serverBytesMax: undefined,
+      probe: (_, address, signal) => this.#probe(address, signal),
     })
     this.#forwarder = new Forwarder({
       centrals: this.roles.centrals,
@@ -67,7 +84,14 @@ export class SharedRun {
 
   /** Serves or forwards a request. Every request counts as a write. */
   async serve<T>(work: Work<T>, isForwarded = false): Promise<T> {
-    const traits = { isWrite: true, isForLeader: true, needsJournal: true, isUnmet: false, isForwarded }
+    const traits = {
+      isWrite: true,
+      isForLeader: true,
+      needsJournal: true,
+      isUnmet: false,
+      isForwarded,
+      bypassesLeader: work.bypassesLeader === true,
+    }
     if (this.#forwarder.isLocal(traits)) return work(this.roles.control, this.roles.centrals)
     this.forwarding++
     const response = await this.#forwarder
@@ -80,10 +104,25 @@ export class SharedRun {
   async #respond<T>(work: Work<T>): Promise<Response<T>> {
     try {
       const value = await this.serve(work, true)
-      return { value, index: this.roles.control.index(), isNoLeader: false }
+      return { value, index: this.roles.control.index(), unavailable: undefined }
     } catch (error) {
-      return { error, index: undefined, isNoLeader: isKonorError(error, 'KONOR_ENGINE_NO_LEADER') }
+      const isUnavailable = isKonorError(error) && [429, 503].includes(error.spec.status)
+      return { error, index: undefined, unavailable: isUnavailable ? error.code : undefined }
     }
+  }
+
+  /** Both ports of a central respond if a connection can be opened. */
+  #probe(address: string, signal: AbortSignal): Promise<ProbeFailure | undefined> {
+    const { network, program, runAt } = this.#options
+    const [near, far] = [program.machine.name, address.replace('http://', '').replace(/:.*/, '')]
+    return new Promise(resolve => {
+      signal.addEventListener('abort', () => resolve(PROBE_TIMED_OUT))
+      program.later(network.linkDelayMs(near, far) + network.linkDelayMs(far, near), () => {
+        const machine = network.machineAt(`${far}:`)
+        if (machine === undefined || !network.canConnect(near, machine)) return
+        resolve(runAt(far) === undefined ? { code: 'ECONNREFUSED', reason: 'connection refused' } : undefined)
+      })
+    })
   }
 
   /** A partition fails a new connection. On an open one, it holds the request or the response until it ends. */

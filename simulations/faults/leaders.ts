@@ -1,5 +1,6 @@
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import type { Cluster } from '../cluster/cluster.ts'
+import { handOver } from '../cluster/shared-run.ts'
 import { adminCaller } from '../cluster/simulated-central.ts'
 import { USUAL_APPEND_MS } from '../world/simulated-journal.ts'
 import { type Recipes, seconds } from './recipe.ts'
@@ -112,7 +113,7 @@ export const LEADER_FAULTS: Recipes<{
       lasts(HAND_OVER_MS, () => {})
       const caller = { ...adminCaller('hand-over'), idempotencyKey: id, requestDigest: digestOf(id) }
       central
-        .request(admin, async (_, centrals) => centrals?.handOver(caller, to ?? undefined))
+        .request(admin, handOver(caller, to ?? undefined))
         .catch((error: unknown) => world.record('admin', `${id} was rejected: ${String(error)}`))
     },
   },

@@ -164,9 +164,10 @@ export const FAILURE_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: 'leader-reaches-only-the-log',
-    shows: 'a leader that reaches only the log stays the leader',
+    shows: 'a leader that reaches only the log hands over',
     about:
-      'The cluster has three centrals. The leader needs only the log to keep its role, so neither follower takes over. The followers cannot forward the write, and the node goes offline. The change is accepted after the partition ends.',
+      'The cluster has three centrals. The followers cannot reach the leader, and report that through the log. The ' +
+      'leader hands over to one of them, and the change rolls out during the partition.',
     topology: { ...webCluster(1, EVENTUAL), centrals: 3, log: 'stream' },
     events: [fault(1, { kind: 'leader-alone', forMs: 90_000 }), change(2, 'alice', 1)],
     lastsS: 100,

@@ -24,7 +24,8 @@ export function declareCentrals(program: CliCommand): void {
       await session.print({
         data,
         names: data.items.map(({ name }) => `central/${name}`),
-        text: isWide => renderTable(data.items, centralColumns, isWide) + data.items.map(unableLine).join(''),
+        text: isWide =>
+          renderTable(data.items, centralColumns, isWide) + data.items.map(problemLines).join(''),
       })
     })
   declareHandOver(subcommand)
@@ -87,6 +88,9 @@ function declareHandOver(centrals: CliCommand): void {
     })
 }
 
-function unableLine({ name, unable }: CentralView): string {
-  return unable === undefined ? '' : `${name} cannot become the leader: ${unable}\n`
+function problemLines({ name, unable, unreached }: CentralView): string {
+  return (
+    (unable === undefined ? '' : `${name} cannot become the leader: ${unable}\n`) +
+    (unreached === undefined ? '' : `${name} cannot reach ${unreached.join(' and ')}\n`)
+  )
 }

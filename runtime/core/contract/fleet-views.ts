@@ -125,7 +125,10 @@ export const centralSchema = object(
     /** When it entered its role. */
     since: time,
   },
-  { unable: text('why this central cannot become the leader now') },
+  {
+    unable: text('why this central cannot become the leader now'),
+    unreached: array(text('a central that this one cannot reach')),
+  },
 )
 export interface CentralView extends Infer<typeof centralSchema> {}
 

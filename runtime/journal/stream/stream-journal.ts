@@ -213,6 +213,12 @@ export class StreamJournal implements SharedJournal, CopyableJournal {
     )
   }
 
+  /** Fails all pending operations instead of waiting for their retries. A pending append may or may not be stored. */
+  abandon(): void {
+    this.#waits.close()
+    this.#service.close().catch(() => {})
+  }
+
   async close(): Promise<void> {
     this.#isClosed = true
     for (const stop of this.#followers) stop()

@@ -14,6 +14,7 @@ import type { Rehearsals } from '../../core/rehearsals/rehearsals.ts'
 import type { PageFiles } from './page-files.ts'
 import type { Metrics } from './metrics/create-metrics.ts'
 import type { Sessions } from './sessions/sessions.ts'
+import type { Unsent } from './forwarder.ts'
 
 /** Visually distinguishes one environment from another. */
 export interface Environment {
@@ -35,7 +36,13 @@ export interface Centrals {
   seal(text: string): string
   /** Returns the reason why no central can write now, if known, so that writes can fail fast. */
   refusal(): KonorError | undefined
-  /** Call on the leader. Hands over to `to`, or to any other central, and resolves when that central leads. */
+  /** Returns why this follower cannot reach the leader, if its probes have failed for several seconds. */
+  unreachedLeader(): Unsent | undefined
+  /** Whether a shutdown has stopped waiting for pending requests. */
+  isAbandoned(): boolean
+  /** Returns for how long this central may have lacked changes, or undefined if it is current. */
+  staleMs(): number | undefined
+  /** Hands over to `to`, or to any other central, and resolves when that central leads. */
   handOver(caller: Caller, to: string | undefined): Promise<HandOverView>
 }
 

@@ -18,7 +18,7 @@ interface ConsistencyQuery {
 /**
  * Provides read consistency. `?index=` delays a request until this replica has folded that record, and `?fresh=true`
  * until it has folded a new barrier. Every response has the replica's position in `Konor-Index`, so a client that
- * passes it on gets monotonic reads.
+ * passes it on gets monotonic reads. `Konor-Stale` has the seconds for which the replica has not kept up with a leader.
  */
 export function keepConsistent(app: FastifyInstance, { control, centrals }: ApiContext): void {
   app.addHook('preHandler', async (request, reply) => {
@@ -41,7 +41,11 @@ export function keepConsistent(app: FastifyInstance, { control, centrals }: ApiC
   })
   app.addHook('onSend', async (_request, reply, payload) => {
     // A forwarded response already has the leader's index.
-    if (!reply.hasHeader('Konor-Index')) reply.header('Konor-Index', control.index())
+    if (!reply.hasHeader('Konor-Index')) {
+      reply.header('Konor-Index', control.index())
+      const staleMs = centrals?.staleMs()
+      if (staleMs !== undefined) reply.header('Konor-Stale', Math.round(staleMs / 1_000))
+    }
     if (control.health().role === 'looking') reply.header('Konor-Role', 'looking')
     return payload
   })

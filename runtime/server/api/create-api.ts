@@ -17,6 +17,8 @@ export interface Api {
   listen(address: string, tls?: TlsFiles): Promise<string>
   /** Stops accepting requests, ends event streams, and lets in-flight responses finish. */
   close(): Promise<void>
+  /** Closes all connections at once. A silent client would otherwise block `close`. */
+  disconnect(): void
 }
 
 /** Creates central's REST API on top of `Control`. */
@@ -60,6 +62,9 @@ export async function createApi(dependencies: ApiDependencies): Promise<Api> {
       closing.abort()
       for (const stop of renewals.splice(0)) stop()
       await Promise.all(apps.map(app => app.close()))
+    },
+    disconnect() {
+      for (const app of apps) app.server.closeAllConnections()
     },
   }
 }

@@ -52,7 +52,7 @@ interface HttpResponse extends LeaderResponse {
 }
 
 function traitsOf(request: FastifyRequest): RequestTraits {
-  const { answeredBy, needsNoJournal } = request.routeOptions.config
+  const { answeredBy, needsNoJournal, bypassesLeader = false } = request.routeOptions.config
   const forLeader = isForLeader(request)
   return {
     isWrite: !READING.has(request.method),
@@ -60,6 +60,7 @@ function traitsOf(request: FastifyRequest): RequestTraits {
     needsJournal: forLeader && answeredBy !== 'leader' && needsNoJournal !== true,
     isForwarded: request.headers[FORWARDED_HEADER] !== undefined,
     isUnmet: request.isUnmet,
+    bypassesLeader,
   }
 }
 
@@ -101,13 +102,19 @@ async function send(
     const index = status < 300 ? (answered.get('konor-index') ?? undefined) : undefined
     const head = { status, headers: answered, index }
     if (answer.body !== null && answered.get('content-type')?.startsWith('text/event-stream') === true)
-      return { ...head, isNoLeader: false, body: Readable.fromWeb(answer.body as ReadableStream) }
+      return { ...head, unavailable: undefined, body: Readable.fromWeb(answer.body as ReadableStream) }
     // Buffer the whole response first, because the leader may fail midway.
     const whole = Buffer.from(await answer.arrayBuffer())
-    return { ...head, isNoLeader: status === 503 && whole.includes('KONOR_ENGINE_NO_LEADER'), body: whole }
+    return { ...head, unavailable: unavailabilityIn(status, whole), body: whole }
   } catch (thrown) {
     return unsentBy(thrown, url.origin) ?? 'unanswered'
   }
+}
+
+/** A proxy in front of the leader returns no problem document. */
+function unavailabilityIn(status: number, body: Buffer): string | undefined {
+  if (status !== 503 && status !== 429) return undefined
+  return /"code":"(KONOR_[A-Z_]+)"/.exec(body.toString())?.[1] ?? `HTTP_${status}`
 }
 
 function relayResponse({ status, headers, body }: HttpResponse, reply: FastifyReply): void {

@@ -1,17 +1,21 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Control } from '../../core/contract/control.ts'
 import { undecided } from '../../core/contract/problem.ts'
-import { INDEX_WAIT_MS_MAX } from '../../core/contract/rest-terms.ts'
+import { INDEX_WAIT_MS_MAX, PREFER_WAIT_SECONDS_MAX } from '../../core/contract/rest-terms.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 import type { Centrals } from './api-context.ts'
 
 /** How long a request waits for a leader. Longer than a failover. */
 const FORWARD_MS_MAX = 20_000
+/** How long a write waits for a leader that responds to probes. It covers the longest `Prefer: wait`. */
+const WRITE_MS_MAX = PREFER_WAIT_SECONDS_MAX * 1_000 + FORWARD_MS_MAX
 const PAUSE_MS = 250
+/** With these errors, the leader has lost its role or its journal, and the next leader knows the outcome. */
+const RETRIED: ReadonlySet<string | undefined> = new Set(['KONOR_ENGINE_NO_LEADER', 'KONOR_ENGINE_UNDECIDED'])
 
 export interface ForwarderOptions {
-  readonly centrals: Pick<Centrals, 'leads' | 'leaderUrl' | 'refusal'>
+  readonly centrals: Pick<Centrals, 'leads' | 'leaderUrl' | 'refusal' | 'unreachedLeader' | 'isAbandoned'>
   readonly control: Pick<Control, 'waitForIndex'>
   readonly clock: Clock
   readonly logger: Logger
@@ -27,13 +31,15 @@ export interface RequestTraits {
   readonly isForwarded: boolean
   /** It comes from a new user, whom only the leader can record. */
   readonly isUnmet: boolean
+  /** A follower that cannot reach the leader serves it itself. */
+  readonly bypassesLeader: boolean
 }
 
 export interface LeaderResponse {
   /** The leader's position after a successful request. */
   readonly index: string | undefined
-  /** The response is `KONOR_ENGINE_NO_LEADER`. */
-  readonly isNoLeader: boolean
+  /** The error code, if the leader could not serve the request for now. */
+  readonly unavailable: string | undefined
 }
 
 /** Why a request was never sent. */
@@ -67,6 +73,7 @@ export class Forwarder {
     const refusal = this.#refusal(request)
     if (refusal !== undefined) throw refusal
     if (!request.isUnmet && (centrals.leads() || !request.isForLeader)) return true
+    if (!request.isUnmet && request.bypassesLeader && centrals.unreachedLeader() !== undefined) return true
     // A leader gets here if it took the role while it was authenticating a new user.
     if (centrals.leads() || request.isForwarded) throw noLeader()
     return false
@@ -81,18 +88,33 @@ export class Forwarder {
     send: SendToLeader<Response>,
   ): Promise<Response> {
     const { control, centrals, clock } = this.#options
-    const untilMs = clock.monotonicMs() + FORWARD_MS_MAX
+    const beganMs = clock.monotonicMs()
+    const isPast = (ms: number): boolean => clock.monotonicMs() - beganMs >= ms
     for (let isSent = false; ;) {
       const url = centrals.leaderUrl()
-      const isFutile = (): boolean =>
-        this.#refusal(request) !== undefined || (centrals.leaderUrl() ?? url) !== url
+      let listedAtMs = clock.monotonicMs()
+      const isFutile = (): boolean => {
+        if (centrals.leaderUrl() !== undefined) listedAtMs = clock.monotonicMs()
+        return (
+          (this.#refusal(request) ?? centrals.unreachedLeader()) !== undefined ||
+          (centrals.leaderUrl() ?? url) !== url ||
+          // A leader that no longer broadcasts may be paused, with no successor.
+          clock.monotonicMs() - listedAtMs >= FORWARD_MS_MAX ||
+          (request.needsJournal && isPast(WRITE_MS_MAX))
+        )
+      }
       const answer =
-        url === undefined ? undefined : await abortWhenFutile(clock, isFutile, signal => send(url, signal))
+        url === undefined
+          ? undefined
+          : (centrals.unreachedLeader() ??
+            (await abortWhenFutile(clock, isFutile, signal => send(url, signal))))
       let why = noLeader()
       if (typeof answer === 'object' && 'reason' in answer) why = this.#unsent(answer)
-      // A deposed leader cannot know whether its last records were written.
-      else if (answer === 'unanswered' || answer?.isNoLeader === true) isSent ||= request.isWrite
+      // An older leader reports `KONOR_ENGINE_NO_LEADER` even if it has written the record.
+      else if (answer === 'unanswered' || RETRIED.has(answer?.unavailable)) isSent ||= request.isWrite
       else if (answer !== undefined) {
+        // This refusal does not cover the earlier attempt.
+        if (isSent && answer.unavailable !== undefined) throw undecided('the leader is unavailable')
         this.#lastLogged = ''
         if (answer.index !== undefined)
           await control.waitForIndex(answer.index, INDEX_WAIT_MS_MAX).catch(() => {})
@@ -100,18 +122,21 @@ export class Forwarder {
       }
       const lost = this.#refusal(request)
       if (lost !== undefined) throw isSent ? undecided() : lost
-      if (clock.monotonicMs() >= untilMs) throw isSent ? undecided('the leader did not respond') : why
+      if (isPast(FORWARD_MS_MAX)) throw isSent ? undecided('the leader did not respond') : why
       await new Promise<void>(resolve => void clock.startTimer(PAUSE_MS, resolve))
     }
   }
 
   #refusal({ needsJournal }: RequestTraits): KonorError | undefined {
-    return needsJournal ? this.#options.centrals.refusal() : undefined
+    const { centrals } = this.#options
+    if (centrals.isAbandoned()) return new KonorError('KONOR_ENGINE_NO_LEADER', 'this central is stopping')
+    return needsJournal ? centrals.refusal() : undefined
   }
 
   /** Logs each reason once, however many requests it affects. Returns the error to send if the failure persists. */
-  #unsent({ leaderUrl, code, reason }: Unsent): KonorError {
-    const why = `this central cannot reach the leader at ${leaderUrl}: ${reason} (${code})`
+  #unsent(unsent: Unsent): KonorError {
+    const { leaderUrl, code } = unsent
+    const why = unsentText(unsent)
     const problem = `${leaderUrl} ${code}`
     if (problem !== this.#lastLogged) this.#options.logger.warn({ leaderUrl, code }, why)
     this.#lastLogged = problem
@@ -121,7 +146,11 @@ export class Forwarder {
   }
 }
 
-/** Aborts a request when the leader changes or no central can write, because a stalled central never responds. */
+export function unsentText({ leaderUrl, code, reason }: Unsent): string {
+  return `this central cannot reach the leader at ${leaderUrl}: ${reason} (${code})`
+}
+
+/** Aborts a request when waiting has become futile, because a stalled central never responds. */
 async function abortWhenFutile<T>(
   clock: Clock,
   isFutile: () => boolean,

@@ -17,7 +17,8 @@ with a version for a compare-and-set. Send \`Idempotency-Key\` to make a write s
 does not list that header runs again when you repeat it.
 
 Every response has a \`Konor-Index\` header. Pass it as \`?index=\` to wait until a central has reached that
-position, or use \`?fresh=true\` for a linearizable read.
+position, or use \`?fresh=true\` for a linearizable read. A response with \`Konor-Stale\` comes from a central
+that has had no contact with a leader for that many seconds.
 
 You can percent-encode a whole path parameter, including its slashes.`
 

@@ -12,6 +12,8 @@ declare module 'fastify' {
     answeredBy?: 'leader' | 'each'
     /** The route is attempted even while the journal is not writable, like routes with `answeredBy: 'leader'`. */
     needsNoJournal?: boolean
+    /** A follower that cannot reach the leader handles the route itself. */
+    bypassesLeader?: boolean
     /** The route stops or undoes work, which may come from a script that exhausted the same key's rate limit. */
     hasNoRateLimit?: boolean
     /** The body may contain values to seal, so the journal must not store a digest that allows guessing them. */

@@ -53,6 +53,9 @@ export function fakeCentrals(leaderUrl?: string): Centrals {
     leaderUrl: () => leaderUrl,
     seal: text => Buffer.from(`secret ${text}`).toString('base64url'),
     refusal: () => undefined,
+    unreachedLeader: () => undefined,
+    isAbandoned: () => false,
+    staleMs: () => undefined,
     handOver: () => Promise.reject(new Error('not part of this test')),
   }
 }

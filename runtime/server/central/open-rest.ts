@@ -57,6 +57,8 @@ export interface OpenRest {
   readonly url: string
   /** Closes REST ahead of its position in `closers`. Pending responses finish. */
   close(): Promise<void>
+  /** Closes all connections at once. */
+  disconnect(): void
 }
 
 /**
@@ -80,7 +82,7 @@ export async function openRest(options: RestOptions, parts: RestParts, closers: 
   })
   const close = (): Promise<void> => api.close()
   closers.push(close)
-  return { url: await api.listen(options.http, tls), close }
+  return { url: await api.listen(options.http, tls), close, disconnect: () => api.disconnect() }
 }
 
 /**

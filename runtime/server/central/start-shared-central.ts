@@ -30,6 +30,7 @@ import { holdGossipPort } from './high-availability/held-gossip-port.ts'
 import { LinkRelay } from './high-availability/link-relay.ts'
 import { requirePermissions } from './high-availability/log-health.ts'
 import { openSharedJournal } from './high-availability/open-shared-journal.ts'
+import { probePort } from './high-availability/probe-port.ts'
 import { reachableLink, reachableUrl } from './high-availability/reachable-addresses.ts'
 import { feedRoleMetrics } from './high-availability/role-metrics.ts'
 import { SharedAdminKey } from './high-availability/shared-admin-key.ts'
@@ -42,6 +43,11 @@ import { threadReaderOption } from './writes/read-in-thread.ts'
 
 /** The first claim, after a lease timeout, bootstraps a new cluster. No API key works until then. */
 const BOOTSTRAP_POLL_MS = 50
+
+/** How long a shutdown waits for pending requests and for a handover. */
+const SHUTDOWN_MS_MAX = 8_000
+/** How long the abandoned requests then have to receive their errors. */
+const LAST_RESPONSES_MS = 1_000
 
 export interface SharedCentralOptions extends CentralOptions {
   readonly log: NatsAddress
@@ -125,6 +131,7 @@ class SharedCentral {
       logger,
       version,
       metrics: this.#metrics,
+      probe: probePort,
     })
     const { control } = this.#roles
     this.#adminKey = new SharedAdminKey({ ...options, keys, control, replica: () => this.#roles.replica })
@@ -170,8 +177,20 @@ class SharedCentral {
       gossipAddress: addresses.advertise ?? held.address,
       adminKeyFile: join(dataDir, 'admin.key'),
       control: this.#roles.control,
-      close,
+      close: () => this.#closeInTime(close, rest),
     }
+  }
+
+  /** Without NATS, each pending operation would use up its own retries. No accepted write depends on them. */
+  async #closeInTime(close: () => Promise<void>, rest: OpenRest): Promise<void> {
+    const { clock, logger } = this.#options
+    const cancelLast = clock.startTimer(SHUTDOWN_MS_MAX + LAST_RESPONSES_MS, () => rest.disconnect())
+    const cancel = clock.startTimer(SHUTDOWN_MS_MAX, () => {
+      logger.warn({}, 'shutdown is taking too long; abandoning pending requests')
+      this.#roles.abandon()
+      this.#parts.journal.abandon()
+    })
+    await close().finally(cancel).finally(cancelLast)
   }
 
   #openRest(): Promise<OpenRest> {

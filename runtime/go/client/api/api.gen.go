@@ -3159,7 +3159,8 @@ type Central struct {
 	Since time.Time `json:"since"`
 
 	// Unable why this central cannot become the leader now
-	Unable *string `json:"unable,omitempty"`
+	Unable    *string  `json:"unable,omitempty"`
+	Unreached []string `json:"unreached,omitempty"`
 
 	// URL the URL of the REST API
 	URL string `json:"url"`

@@ -77,6 +77,7 @@ function handOverRoute(app: FastifyInstance, { centrals }: ApiContext): void {
     summary: 'Hand leadership over to another central, and wait until it is the leader',
     body: closed({}, { to: text('the name of the new leader (default: any other central)') }),
     answers: { 200: handOverSchema },
+    config: { bypassesLeader: true },
     async handler(request) {
       if (centrals !== undefined) return centrals.handOver(callerOf(request), request.body.to)
       throw new KonorError(

@@ -4,20 +4,45 @@ import type { Control } from '../../../core/contract/control.ts'
 import type { SealingLeader } from '../../../core/leader/leader.ts'
 import type { LogService } from '../../../journal/stream/log-service.ts'
 import type { Centrals } from '../../api/api-context.ts'
+import type { Unsent } from '../../api/forwarder.ts'
 import { Replica, type ReplicaOptions, type ReplicaRole } from '../compose-replica.ts'
 import { WriteWatch } from '../operations/write-watch.ts'
 import type { HealthCheck } from '../reads/health-view.ts'
-import { CentralsRegistry, type CentralStatus, centralViews, leaderCheck } from './centrals-registry.ts'
+import { betterLeader } from './better-leader.ts'
+import {
+  CentralsRegistry,
+  type CentralStatus,
+  centralViews,
+  leaderCheck,
+  linkOf,
+} from './centrals-registry.ts'
 import { failFastOnLostLog } from './fail-fast-on-lost-log.ts'
 import { HandOver } from './hand-over.ts'
 import { LogHealth, type LogHealthOptions, type MonitoredLog } from './log-health.ts'
+import { PeerProbes, type ProbePort } from './peer-probes.ts'
 import { SwitchingControl } from './switching-control.ts'
+
+/**
+ * A central that became the leader this recently stays the leader, even if others cannot reach it. This limits the rate
+ * of handovers on an unstable network, and lets all centrals finish their probes after a fault.
+ */
+const TERM_MS_MIN = 20_000
+/** The centrals detect one fault at different times, so the leader acts only on a choice that has lasted this long. */
+const CHOICE_MS_MIN = 2_500
+/**
+ * An overloaded leader also misses probes, but its successor would inherit the load. After a timer that is `LAG_MS`
+ * late, the leader therefore waits for `LAG_HOLD_MS`, and at most until the choice has lasted `CHOICE_MS_MAX`.
+ */
+const LAG_MS = 500
+const LAG_HOLD_MS = 10_000
+const CHOICE_MS_MAX = 45_000
 
 export interface CentralRolesOptions extends Omit<LogHealthOptions, 'onDenied'> {
   readonly service: MonitoredLog & Pick<LogService, 'broadcast' | 'listen'>
   /** The cluster secret. */
   readonly secret: Uint8Array
   readonly version: string
+  readonly probe: ProbePort
 }
 
 /** The addresses that a central broadcasts. The host and port of `url` are its name. */
@@ -43,15 +68,32 @@ export class CentralRoles {
   readonly #writes: WriteWatch
   readonly #registry: CentralsRegistry
   readonly #switching: SwitchingControl
+  readonly #probes: PeerProbes
   #started: Started | undefined
   #roleSinceMs = 0
+  /** In monotonic time. */
+  #termFromMs = 0
+  /** The central that should lead instead of this one, and since when. */
+  #choice: { readonly name: string; readonly sinceMs: number } | undefined
+  /** The last epoch after which it left the claim to a central that more centrals reach. */
+  #deferredEpoch: number | undefined
+  #laggedAtMs = -Infinity
+  #wasStale = false
+  #isAbandoned = false
 
   constructor(options: CentralRolesOptions) {
     const { service, secret, clock, metrics, version } = options
     this.#options = options
     this.#log = new LogHealth({ ...options, onDenied: () => this.#stepDownIfDenied() })
     this.#writes = new WriteWatch(clock, metrics, () => this.#log.refusal() !== undefined)
-    this.#registry = new CentralsRegistry({ service, secret, clock, own: () => this.#status() })
+    this.#probes = new PeerProbes({ ...options, peers: () => this.#peers() })
+    this.#registry = new CentralsRegistry({
+      service,
+      secret,
+      clock,
+      own: () => this.#status(),
+      onTick: lagMs => this.#review(lagMs),
+    })
     this.#switching = new SwitchingControl({
       current: () => this.replica?.control,
       clock,
@@ -67,6 +109,9 @@ export class CentralRoles {
       seal: text =>
         createHmac('sha256', secret).update(`konorkestra/passed-on/v1\n${text}`).digest('base64url'),
       refusal: () => this.#log.refusal(),
+      unreachedLeader: () => this.#unreachedLeader(),
+      isAbandoned: () => this.#isAbandoned,
+      staleMs: () => this.#registry.staleMs,
       handOver: (caller, to) => this.#started?.handOver.request(caller, to) ?? Promise.reject(noRole()),
     }
   }
@@ -81,7 +126,10 @@ export class CentralRoles {
     const { clock } = this.#options
     const name = new URL(addresses.url).host
     const forUsers = (leader: SealingLeader): SealingLeader =>
-      failFastOnLostLog(leader, { isLost: () => this.#log.refusal() !== undefined, clock })
+      failFastOnLostLog(leader, {
+        isLost: () => this.#isAbandoned || this.#log.refusal() !== undefined,
+        clock,
+      })
     const replica = new Replica({
       ...options,
       name,
@@ -90,16 +138,21 @@ export class CentralRoles {
       onAppended: appended => this.#writes.appended(appended),
       onRefused: cause => this.#writes.refused(cause),
       leaderForUsers: forUsers,
-      // If an admin named a successor, the other centrals do not claim.
-      mayClaim: epoch =>
-        this.#log.unable === undefined && (this.#registry.successorAfter(epoch) ?? name) === name,
+      mayClaim: epoch => this.#mayClaim(name, epoch),
       healthChecks: () => this.#healthChecks(),
       onRole: role => {
         options.onRole?.(role)
         if (role !== undefined) this.#enter(role)
       },
     })
-    const handOver = new HandOver({ name, replica, registry: this.#registry, clock, forUsers })
+    const handOver = new HandOver({
+      name,
+      replica,
+      registry: this.#registry,
+      clock,
+      forUsers,
+      commands: options.registry,
+    })
     this.#started = { name, addresses, replica, handOver }
     return replica
   }
@@ -117,7 +170,13 @@ export class CentralRoles {
     await this.replica?.close()
   }
 
+  /** Fails the requests that still wait, so that a shutdown ends in time. */
+  abandon(): void {
+    this.#isAbandoned = true
+  }
+
   stop(): void {
+    this.#probes.stop()
     this.#writes.stop()
     this.#log.stop()
     this.#registry.stop()
@@ -126,6 +185,7 @@ export class CentralRoles {
   #enter(role: ReplicaRole): void {
     const composed = role === 'leads' ? this.replica?.composed : undefined
     this.#roleSinceMs = this.#options.clock.wallMs()
+    this.#termFromMs = this.#options.clock.monotonicMs()
     this.#writes.forget()
     if (composed !== undefined) this.#writes.follow(composed.leader)
     this.#switching.switched()
@@ -135,9 +195,66 @@ export class CentralRoles {
   }
 
   #stepDownIfDenied(): void {
-    if (this.#log.unable === undefined) return
+    if (this.#log.unable !== undefined) this.#stepDown()
+  }
+
+  /** A named successor claims first. So does a central that more centrals reach, but only once, as it may fail to. */
+  #mayClaim(name: string, epoch: number): boolean {
+    if (this.#log.unable !== undefined) return false
+    const successor = this.#registry.successorAfter(epoch)
+    if (successor !== undefined) return successor === name
+    if (
+      this.#deferredEpoch === epoch ||
+      betterLeader(this.#registry.list(), name, this.#registry.lastLeader) === undefined
+    )
+      return true
+    this.#deferredEpoch = epoch
+    return false
+  }
+
+  #review(lagMs: number): void {
+    if (lagMs > LAG_MS) this.#laggedAtMs = this.#options.clock.monotonicMs()
+    const isStale = this.#registry.staleMs !== undefined
+    // Event readers then reconnect, and learn of the change from the new response.
+    if (isStale !== this.#wasStale) this.#switching.switched()
+    this.#wasStale = isStale
+    this.#giveWay()
     this.#started?.handOver
-      .stepDown()
+      .serveRequests()
+      .catch((err: unknown) => this.#options.logger.warn({ err }, 'a requested handover failed'))
+  }
+
+  /** Hands over to a central that more centrals reach. */
+  #giveWay(): void {
+    const { clock, logger } = this.#options
+    const nowMs = clock.monotonicMs()
+    const own = this.#leads() ? this.#started?.name : undefined
+    const name = own === undefined ? undefined : betterLeader(this.#registry.list(), own)
+    if (name !== this.#choice?.name) this.#choice = name === undefined ? undefined : { name, sinceMs: nowMs }
+    if (this.#choice === undefined || nowMs - this.#choice.sinceMs < CHOICE_MS_MIN) return
+    const isBusy = nowMs - this.#laggedAtMs < LAG_HOLD_MS && nowMs - this.#choice.sinceMs < CHOICE_MS_MAX
+    if (isBusy || nowMs - this.#termFromMs < TERM_MS_MIN) return
+    logger.warn({ successor: name }, 'other centrals cannot reach this leader; handing over')
+    this.#stepDown(name)
+  }
+
+  #peers() {
+    const { name: own, addresses } = this.#started ?? {}
+    return this.#registry
+      .list()
+      .filter(({ name }) => name !== own)
+      .map(one => ({ name: one.name, rest: one.url, link: linkOf(one, addresses?.link ?? '') }))
+  }
+
+  #unreachedLeader(): Unsent | undefined {
+    const leader = this.#registry.leader()
+    const failure = leader && this.#probes.failure(leader.name, 'rest')
+    return leader && failure && { leaderUrl: leader.url, ...failure }
+  }
+
+  #stepDown(to?: string): void {
+    this.#started?.handOver
+      .stepDown(to)
       .catch((err: unknown) => this.#options.logger.warn({ err }, 'could not step down gracefully'))
   }
 
@@ -149,8 +266,9 @@ export class CentralRoles {
     const position = this.replica?.position
     if (this.#started === undefined || position === undefined) return undefined
     const { name, addresses, replica, handOver } = this.#started
-    const unable = this.#log.unable ?? replica.unable
-    const { successor } = handOver
+    const unable = this.#log.unable ?? replica.unable ?? (handOver.isEnding ? 'it is stopping' : undefined)
+    const { successor, unforwarded } = handOver
+    const unreached = this.#probes.unreached.filter(one => this.#registry.has(one))
     return {
       name,
       role: this.#leads() ? 'leading' : 'following',
@@ -160,12 +278,14 @@ export class CentralRoles {
       sinceMs: this.#roleSinceMs,
       ...(unable === undefined ? {} : { unable }),
       ...(successor === undefined ? {} : { successor }),
+      ...(unreached.length === 0 ? {} : { unreached }),
+      ...(unforwarded === undefined ? {} : { handOver: unforwarded }),
     }
   }
 
   #healthChecks(): readonly HealthCheck[] {
     const writes = this.#writes.check()
-    return [leaderCheck(this.#registry), ...this.#log.checks(writes.ok), writes]
+    return [leaderCheck(this.#registry, this.#unreachedLeader()), ...this.#log.checks(writes.ok), writes]
   }
 }
 

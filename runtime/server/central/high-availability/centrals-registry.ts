@@ -1,6 +1,9 @@
+import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { LogService } from '../../../journal/stream/log-service.ts'
 import type { CancelTimer, Clock } from '../../../lib/ports/clock.ts'
+import type { Caller } from '../../../core/contract/caller.ts'
 import type { CentralView } from '../../../core/contract/fleet-views.ts'
+import { type Unsent, unsentText } from '../../api/forwarder.ts'
 import type { HealthCheck } from '../reads/health-view.ts'
 import { SignedMessages } from './signed-messages.ts'
 
@@ -8,6 +11,8 @@ import { SignedMessages } from './signed-messages.ts'
 const BROADCAST_INTERVAL_MS = 1_000
 /** A central that is silent for this long is no longer listed. */
 export const FORGOTTEN_AFTER_MS = 3_000
+/** A central marks its responses as stale after this long without keeping up with a leader. */
+const STALE_AFTER_MS = 4_000
 /** Maximum addresses remembered for tokens and pages, including those of unreachable centrals. */
 const ADDRESSES_MAX = 8
 /**
@@ -35,6 +40,17 @@ export interface CentralStatus {
   readonly unable?: string
   /** During a handover, the central that should lead the next epoch. */
   readonly successor?: string
+  /** The centrals that it cannot reach, although they broadcast their status. */
+  readonly unreached?: readonly string[]
+  /** An admin's request for a handover, which it cannot forward. */
+  readonly handOver?: HandOverRequest
+}
+
+/** Valid only for the leader of `epoch`, so that a replayed message has no effect. */
+export interface HandOverRequest {
+  readonly epoch: number
+  readonly caller: Pick<Caller, 'principal' | 'scopes' | 'idempotencyKey' | 'requestDigest' | 'ip'>
+  readonly to: string
 }
 
 export interface CentralsRegistryOptions {
@@ -44,6 +60,8 @@ export interface CentralsRegistryOptions {
   readonly clock: Clock
   /** Returns this central's status, or undefined while it has no role. */
   own(): CentralStatus | undefined
+  /** Called before each periodic broadcast, with the delay of its timer. */
+  onTick?(lagMs: number): void
 }
 
 interface ReceivedStatus {
@@ -52,8 +70,8 @@ interface ReceivedStatus {
 }
 
 /**
- * Tracks the centrals of one log from their status broadcasts. It plays no part in leader election, which the log
- * decides. It provides the target for forwarded writes and the output of `konor centrals`.
+ * Tracks the centrals of one log from their status broadcasts. They influence who claims leadership, but only the
+ * log decides who leads. They also provide the target for forwarded writes and the output of `konor centrals`.
  */
 export class CentralsRegistry {
   readonly #options: CentralsRegistryOptions
@@ -64,9 +82,15 @@ export class CentralsRegistry {
   readonly #stopListening: () => void
   #cancel: CancelTimer = () => {}
   #naming: ReceivedStatus | undefined
+  /** When the newest leader status arrived whose records this central has folded. A leader receives its own. */
+  #currentAtMs: number
+  /** The oldest leader status whose records it has not folded yet. */
+  #awaited: ReceivedStatus | undefined
+  #lastLeader: string | undefined
 
   constructor(options: CentralsRegistryOptions) {
     this.#options = options
+    this.#currentAtMs = options.clock.monotonicMs()
     this.#messages = new SignedMessages('central/1', options.secret)
     this.#stopListening = options.service.listen(message => this.#receive(message))
     this.#broadcastPeriodically()
@@ -90,6 +114,15 @@ export class CentralsRegistry {
       .toSorted((a, b) => b.epoch - a.epoch)[0]
   }
 
+  has(name: string): boolean {
+    return this.#received.has(name)
+  }
+
+  /** The central that most recently reported that it leads. */
+  get lastLeader(): string | undefined {
+    return this.#lastLeader
+  }
+
   /** Returns the successor that the leader of `epoch` recently named. */
   successorAfter(epoch: number): string | undefined {
     const naming = this.#naming
@@ -105,9 +138,13 @@ export class CentralsRegistry {
    */
   leaderLinkFor({ name, link }: Pick<CentralStatus, 'name' | 'link'>): string | undefined {
     const leader = this.leader()
-    if (leader === undefined || leader.name === name) return undefined
-    // A shared name may resolve back to this central and cause a loop. Older centrals do not report `ownLink`.
-    return leader.link === link ? (leader.ownLink ?? leader.link) : leader.link
+    return leader === undefined || leader.name === name ? undefined : linkOf(leader, link)
+  }
+
+  /** Returns for how long this central may have lacked changes, or undefined if it is current. */
+  get staleMs(): number | undefined {
+    const sinceMs = this.#options.clock.monotonicMs() - this.#currentAtMs
+    return sinceMs > STALE_AFTER_MS ? sinceMs : undefined
   }
 
   /** Returns the comma-separated link addresses for agents, with this central first. */
@@ -125,7 +162,7 @@ export class CentralsRegistry {
     const status = this.#options.own()
     if (status === undefined) return
     // Best effort. The next broadcast follows shortly.
-    this.#options.service.broadcast(this.#messages.encode({ ...status })).catch(() => {})
+    this.#options.service.broadcast(this.#messages.encode(status as unknown as CborValue)).catch(() => {})
   }
 
   stop(): void {
@@ -135,7 +172,12 @@ export class CentralsRegistry {
 
   #broadcastPeriodically(): void {
     this.broadcast()
-    this.#cancel = this.#options.clock.startTimer(BROADCAST_INTERVAL_MS, () => this.#broadcastPeriodically())
+    const { clock, onTick } = this.#options
+    const dueMs = clock.monotonicMs() + BROADCAST_INTERVAL_MS
+    this.#cancel = clock.startTimer(BROADCAST_INTERVAL_MS, () => {
+      onTick?.(clock.monotonicMs() - dueMs)
+      this.#broadcastPeriodically()
+    })
   }
 
   #receive(message: Uint8Array): void {
@@ -144,9 +186,25 @@ export class CentralsRegistry {
     const received = { status, atMs: this.#options.clock.monotonicMs() }
     this.#received.set(status.name, received)
     if (status.successor !== undefined) this.#naming = received
+    if (status.role === 'leading') this.#compareWith(received)
     if (this.#links.size < ADDRESSES_MAX) this.#links.add(status.link)
     if (this.#urls.size < ADDRESSES_MAX) this.#urls.add(status.url)
   }
+
+  #compareWith(received: ReceivedStatus): void {
+    const own = this.#options.own()
+    if (own === undefined || received.status.epoch < own.epoch) return
+    this.#lastLeader = received.status.name
+    const folded = [received, this.#awaited].find(one => one !== undefined && one.status.seq <= own.seq)
+    if (folded !== undefined) this.#currentAtMs = folded.atMs
+    if (folded !== undefined || this.#awaited === undefined) this.#awaited = received
+  }
+}
+
+/** Returns the address at which a central that advertises `ownLink` reaches another central's link port. */
+export function linkOf(other: CentralStatus, ownLink: string): string {
+  // A shared name may resolve back to this central and cause a loop. Older centrals do not report `ownLink`.
+  return other.link === ownLink ? (other.ownLink ?? other.link) : other.link
 }
 
 /**
@@ -158,7 +216,7 @@ export function centralViews(
   leader: CentralStatus | undefined,
 ): readonly CentralView[] {
   const newestSeq = leader?.seq ?? Math.max(0, ...statuses.map(({ seq }) => seq))
-  return statuses.map(({ name, role, epoch, seq, url, sinceMs, unable }) => ({
+  return statuses.map(({ name, role, epoch, seq, url, sinceMs, unable, unreached }) => ({
     name,
     role,
     epoch,
@@ -166,12 +224,17 @@ export function centralViews(
     behind: Math.max(0, newestSeq - seq),
     since: new Date(sinceMs).toISOString(),
     ...(unable === undefined ? {} : { unable }),
+    ...(unreached === undefined ? {} : { unreached }),
   }))
 }
 
 /** Checks the registry for a current leader, because a follower's folded epoch does not show whether one exists. */
-export function leaderCheck(registry: Pick<CentralsRegistry, 'leader' | 'list'>): HealthCheck {
+export function leaderCheck(
+  registry: Pick<CentralsRegistry, 'leader' | 'list'>,
+  unreached?: Unsent,
+): HealthCheck {
   const leader = registry.leader()
+  if (unreached !== undefined) return { name: 'leader', ok: false, detail: unsentText(unreached) }
   if (leader !== undefined)
     return { name: 'leader', ok: true, detail: `${leader.name} is the leader, epoch ${leader.epoch}` }
   const statuses = registry.list()

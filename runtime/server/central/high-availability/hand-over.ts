@@ -1,12 +1,14 @@
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { HandOverView } from '../../../core/contract/fleet-views.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
+import { authorizeCommand } from '../../../core/leader/commands/authorize.ts'
 import { idempotencyOf, inputOf } from '../../../core/leader/input-of.ts'
 import type { SealingLeader } from '../../../core/leader/leader.ts'
+import type { Registry } from '../../../core/leader/module.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import type { Replica } from '../compose-replica.ts'
 import { isRepeated } from '../writes/writes-context.ts'
-import type { CentralsRegistry, CentralStatus } from './centrals-registry.ts'
+import type { CentralsRegistry, CentralStatus, HandOverRequest } from './centrals-registry.ts'
 
 /** How long a stopping central waits for a new leader. A normal handover takes a tenth of this. */
 const SHUTDOWN_WAIT_MS_MAX = 3_000
@@ -20,6 +22,7 @@ export interface HandOverOptions {
   readonly replica: Replica
   readonly registry: CentralsRegistry
   readonly clock: Clock
+  readonly commands: Registry
   /** See `ComposeOptions.leaderForUsers`. */
   forUsers(leader: SealingLeader): SealingLeader
 }
@@ -29,6 +32,9 @@ export class HandOver {
   readonly #options: HandOverOptions
   #isEnding = false
   #underWay: { readonly to: string | undefined } | undefined
+  #unforwarded: HandOverRequest | undefined
+  /** The last request of another central that it served. */
+  #served: string | undefined
 
   constructor(options: HandOverOptions) {
     this.#options = options
@@ -39,9 +45,28 @@ export class HandOver {
     return this.#isEnding || this.#underWay !== undefined
   }
 
-  /** The next leader, if an admin named one. */
+  get isEnding(): boolean {
+    return this.#isEnding
+  }
+
+  /** The next leader, if it is named. */
   get successor(): string | undefined {
     return this.#underWay?.to
+  }
+
+  /** The request that this follower broadcasts, because it cannot reach the leader. */
+  get unforwarded(): HandOverRequest | undefined {
+    return this.#unforwarded
+  }
+
+  /** On the leader, serves a request that a follower has broadcast. */
+  async serveRequests(): Promise<void> {
+    const { replica, registry } = this.#options
+    const epoch = replica.role === 'leads' ? replica.position?.epoch : undefined
+    const request = registry.list().find(({ handOver }) => handOver?.epoch === epoch)?.handOver
+    if (request === undefined || this.#served === JSON.stringify(request)) return
+    this.#served = JSON.stringify(request)
+    await this.request(request.caller, request.to)
   }
 
   /** Hands over before this central closes its listeners, so that writes arriving in the meantime get a response. */
@@ -62,8 +87,7 @@ export class HandOver {
   async request(caller: Caller, to: string | undefined): Promise<HandOverView> {
     const { name, replica, registry, forUsers } = this.#options
     const leader = replica.composed?.leader
-    if (leader === undefined)
-      throw new KonorError('KONOR_ENGINE_NO_LEADER', 'this central is no longer the leader')
+    if (leader === undefined) return this.#requestThroughLog(caller, to ?? name)
     const { body } = await forUsers(leader).submit(preparation => {
       // The fold rejects and audits a caller without write access.
       if (caller.scopes.includes('admin') && !isRepeated(preparation, caller))
@@ -89,6 +113,30 @@ export class HandOver {
     } finally {
       this.#underWay = undefined
     }
+  }
+
+  /** The leader authorizes and audits the request. This central checks it first, because no response comes back. */
+  async #requestThroughLog(caller: Caller, to: string): Promise<HandOverView> {
+    const { replica, registry, commands } = this.#options
+    const [leader, view] = [registry.leader(), replica.view]
+    if (leader === undefined || view === undefined)
+      throw new KonorError('KONOR_ENGINE_NO_LEADER', 'the cluster has no leader: try again')
+    const refusal = authorizeCommand({ view, registry: commands }, inputOf(caller, 'hand-over', {}))
+    if (refusal !== undefined)
+      throw new KonorError(refusal.code, refusal.message, { details: refusal.details ?? {} })
+    if (!caller.scopes.includes('admin'))
+      throw new KonorError('KONOR_ENGINE_DENIED', 'a handover needs a key with write access')
+    const { name: from, epoch } = leader
+    if (to === from) return { from, leader: from, epoch }
+    checkSuccessor(registry.list(), from, to)
+    const { principal, scopes, idempotencyKey, requestDigest, ip } = caller
+    const keys = idempotencyKey !== undefined &&
+      requestDigest !== undefined && { idempotencyKey, requestDigest }
+    this.#unforwarded = { epoch, caller: { principal, scopes, ...keys, ...(ip !== undefined && { ip }) }, to }
+    registry.broadcast()
+    const next = await this.#leaderAfter(epoch, REQUEST_WAIT_MS_MAX)
+    this.#unforwarded = undefined
+    return outcomeOf(from, to, next)
   }
 
   async #leaderAfter(epoch: number, forMs: number): Promise<CentralStatus | undefined> {
@@ -122,7 +170,7 @@ function outcomeOf(from: string, to: string | undefined, leader: CentralStatus |
   if (leader === undefined)
     throw new KonorError(
       'KONOR_ENGINE_TIMEOUT',
-      `${from} stepped down, but no central became the leader within ${REQUEST_WAIT_MS_MAX / 1_000} s: see \`konor centrals\``,
+      `no central took over from ${from} within ${REQUEST_WAIT_MS_MAX / 1_000} s: see \`konor centrals\``,
     )
   const { name, epoch } = leader
   if (to === undefined ? name !== from : name === to) return { from, leader: name, epoch }

@@ -1,0 +1,18 @@
+import type { CentralStatus } from './centrals-registry.ts'
+
+/**
+ * Returns a central that can lead and that more centrals reach than reach `name`. Each handover to it raises that
+ * number, so a lasting fault causes no cycle. An older central reports nothing, and counts as reaching all others.
+ */
+export function betterLeader(
+  statuses: readonly CentralStatus[],
+  name: string,
+  except?: string,
+): string | undefined {
+  const missedBy = (one: string): number =>
+    statuses.filter(({ unreached }) => unreached?.includes(one)).length
+  const [best] = statuses
+    .filter(one => one.unable === undefined && one.name !== except)
+    .toSorted((a, b) => missedBy(a.name) - missedBy(b.name))
+  return best !== undefined && missedBy(best.name) < missedBy(name) ? best.name : undefined
+}
