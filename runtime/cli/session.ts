@@ -48,6 +48,7 @@ export async function openSession(command: Command): Promise<Session> {
   const io = createIo(settings)
   const format = (settings.text('output') ?? 'table') as OutputFormat
   const timeoutMs = settings.durationMs('timeout')
+  let hasWarnedOfStale = false
   const connect = (url: string, credential: Credential, waitMs = REQUEST_TIMEOUT_MS): Client =>
     createClient({
       url,
@@ -59,6 +60,11 @@ export async function openSession(command: Command): Promise<Session> {
       timeoutMs: timeoutMs ?? waitMs,
       random: nodeRandom,
       trace: io.detail,
+      onStale: seconds => {
+        if (!hasWarnedOfStale)
+          io.note(`central has had no contact with a leader for ${seconds} s: this output may be out of date`)
+        hasWarnedOfStale = true
+      },
       onRecoveryMode: () =>
         io.note(
           'central is in read-only recovery mode: node and rollout status comes from its stored data and may be out of date',

@@ -4,7 +4,7 @@ import type { WaitOptions } from './wait-for-job.ts'
 
 export interface ClientOptions {
   /**
-   * The URL of one or more centrals. The client skips a central that does not respond, and contacts no unlisted one.
+   * The URL of one or more centrals. The client skips a silent or cut-off central, and contacts no unlisted one.
    */
   readonly url: string | readonly string[]
   readonly apiKey?: string | undefined
@@ -16,6 +16,8 @@ export interface ClientOptions {
   readonly retries?: number | undefined
   /** Receives each attempt and its status, but never a header or body. */
   readonly log?: ((line: string) => void) | undefined
+  /** Called when a read returns data that may be this many seconds old, because no listed central has a leader. */
+  readonly onStale?: ((seconds: number) => void) | undefined
 }
 
 export interface EventOptions {

@@ -32,6 +32,7 @@ export function createClientOn(clock: Clock, random: Random, options: ClientOpti
     clock,
     random,
     trace: options.log ?? (() => {}),
+    onStale: options.onStale,
   })
   const methods = Object.entries<Route>(ROUTES)
     .filter(([, route]) => route.answers !== 'stream')

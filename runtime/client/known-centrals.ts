@@ -19,6 +19,10 @@ export class KnownCentrals {
     return this.#urls[this.#at] ?? ''
   }
 
+  get urls(): readonly string[] {
+    return this.#urls
+  }
+
   /** All addresses, for display. */
   get names(): string {
     return this.#urls.join(', ')
@@ -27,6 +31,10 @@ export class KnownCentrals {
   /** Switches to the next central, unless a concurrent request that failed at `from` already did. */
   failOver(from: string): void {
     if (from === this.url) this.#at = (this.#at + 1) % this.#urls.length
+  }
+
+  use(url: string): void {
+    this.#at = Math.max(0, this.#urls.indexOf(url))
   }
 
   /**

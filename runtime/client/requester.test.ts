@@ -55,6 +55,13 @@ test('only retryable errors are retried, up to the limit and not before Retry-Af
   )
 })
 
+test('a later refusal does not hide a write whose outcome is unknown', async t => {
+  const central = await scripted(t, refusal('KONOR_ENGINE_UNDECIDED'), refusal('KONOR_JOURNAL_UNREACHABLE'))
+  const { client } = hastyClient(central.url, { retries: 2 })
+  await t.throwsAsync(client.putConfigPathKey(put), { code: 'KONOR_ENGINE_UNDECIDED' })
+  await t.throwsAsync(client.putConfigPathKey(put), { code: 'KONOR_JOURNAL_UNREACHABLE' })
+})
+
 test('a Retry-After beyond the timeout fails immediately', async t => {
   const central = await scripted(t, refusal('KONOR_API_RATE_LIMITED', { 'retry-after': '3600' }))
   await t.throwsAsync(hastyClient(central.url).client.getGroups(), { code: 'KONOR_API_RATE_LIMITED' })

@@ -2,6 +2,7 @@ import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Clock } from '../lib/ports/clock.ts'
 import type { Random } from '../lib/ports/random.ts'
 import { causeCode, errorOfResponse, timedOut, unexpected, unreachable, wasNeverSent } from './failures.ts'
+import { STALE_HEADER, switchToCurrent, watchCentral } from './current-central.ts'
 import { KnownCentrals } from './known-centrals.ts'
 import { RemoteError } from './remote-error.ts'
 import { backoffMs, pause, retryAfterMs, type RetryRule } from './retry-rules.ts'
@@ -26,6 +27,8 @@ export interface RequesterOptions {
   readonly trace: (line: string) => void
   /** Called once when a response comes from a central in recovery mode. */
   readonly onRecoveryMode?: () => void
+  /** Called when a read returns data that may be this many seconds old, because no central has newer data. */
+  readonly onStale?: ((seconds: number) => void) | undefined
 }
 
 export interface RequestSpec {
@@ -117,6 +120,8 @@ interface Failure {
   /** There was no response, or it was incomplete. */
   readonly isSilence: boolean
   readonly wasReset?: boolean
+  /** The requester has already switched to a better central. */
+  readonly isPassedOver?: boolean
   /** Central may have acted on the request. */
   readonly isInDoubt: boolean
   readonly retryAfter?: string | null
@@ -131,6 +136,8 @@ class Exchange<Answer> {
   readonly #endMs: number
   readonly #headers: Headers
   #index: string | undefined
+  /** The error of a write attempt that may have taken effect. */
+  #undecided: Error | undefined
 
   constructor(shared: Shared, request: RequestSpec, read: (response: Response) => Promise<Answer>) {
     const { clock, random, headers, timeoutMs } = shared.options
@@ -159,10 +166,11 @@ class Exchange<Answer> {
       const outcome = await this.#round()
       if (!('error' in outcome)) return outcome.answer
       const mayRetry = this.#request.skipsRetries !== true && failures <= retries.retriesMax
-      if (!mayRetry || !retries.helps(outcome.error) || !this.#mayRepeat(outcome)) throw outcome.error
+      if (!mayRetry || !retries.helps(outcome.error) || !this.#mayRepeat(outcome))
+        throw this.#errorOf(outcome)
       const delayMs =
         retryAfterMs(outcome.retryAfter, clock.wallMs()) + backoffMs(failures, random.fraction())
-      if (delayMs >= this.#leftMs()) throw outcome.error
+      if (delayMs >= this.#leftMs()) throw this.#errorOf(outcome)
       await pause(clock, delayMs, this.#request.signal)
     }
   }
@@ -174,11 +182,14 @@ class Exchange<Answer> {
   async #round(): Promise<{ readonly answer: Answer } | Failure> {
     const { centrals } = this.#shared
     let wasReset = false
+    let passes = centrals.count
     for (let others = centrals.count - 1; ;) {
       const asked = centrals.url
       const outcome = await this.#attempt(asked)
       if (!('error' in outcome)) return outcome
       if (outcome.isInDoubt) this.#request.onDoubt?.()
+      if ((this.#request.method ?? 'GET') !== 'GET' && isUndecided(outcome)) this.#undecided = outcome.error
+      if (outcome.isPassedOver === true && passes-- > 0) continue
       if (this.#index !== undefined && refusesIndex(outcome.error, this.#index)) {
         if (this.#shared.index === this.#index) this.#shared.index = undefined
         this.#index = undefined
@@ -208,6 +219,13 @@ class Exchange<Answer> {
     const mayPassOver = centrals.count > 1 && this.#request.happensAgain !== true
     const silentMs = mayPassOver ? this.#timeoutMs * options.retries.silentShare : Infinity
     const stopTimer = options.clock.startTimer(Math.min(this.#leftMs(), silentMs), () => late.abort())
+    let isPassedOver = false
+    const stopWatching = mayPassOver
+      ? watchCentral(this.#shared, base, () => {
+          isPassedOver = true
+          late.abort()
+        })
+      : () => {}
     options.trace(`${method} ${address}`)
     try {
       const response = await fetch(address, {
@@ -218,6 +236,11 @@ class Exchange<Answer> {
         redirect: 'manual',
         signal: signal === undefined ? late.signal : AbortSignal.any([signal, late.signal]),
       })
+      stopWatching()
+      if (method === 'GET' && (await this.#passesStale(response, base))) {
+        await response.body?.cancel()
+        return { error: timedOut(base), isSilence: true, isInDoubt: false, isPassedOver: true }
+      }
       this.#note(response)
       const isJson = response.headers.get('content-type')?.startsWith('application/json') === true
       if (response.ok || (isJson && alsoAnswers.includes(response.status)))
@@ -228,10 +251,20 @@ class Exchange<Answer> {
       return { error, retryAfter, isInDoubt, isSilence: isInDoubt && !(error instanceof RemoteError) }
     } catch (cause) {
       if (signal?.aborted === true) throw signal.reason
-      return failureOf(cause, late.signal.aborted, base, centrals.names)
+      return { ...failureOf(cause, late.signal.aborted, base, centrals.names), isPassedOver }
     } finally {
+      stopWatching()
       stopTimer()
     }
+  }
+
+  /** Switches to a current central if this response is stale. If there is none, the stale response must do. */
+  async #passesStale({ headers }: Response, base: string): Promise<boolean> {
+    const seconds = headers.get(STALE_HEADER)
+    if (seconds === null) return false
+    if (await switchToCurrent(this.#shared, base)) return true
+    this.#shared.options.onStale?.(Number(seconds))
+    return false
   }
 
   #note({ ok, status, headers }: Response): void {
@@ -244,6 +277,12 @@ class Exchange<Answer> {
     shared.onRecoveryMode = undefined
   }
 
+  /** A central that is unavailable knows nothing of an earlier attempt, so its refusal must not hide that attempt. */
+  #errorOf({ error }: Failure): Error {
+    const isUnavailable = !(error instanceof RemoteError) || [429, 503].includes(error.problem.status)
+    return isUnavailable ? (this.#undecided ?? error) : error
+  }
+
   #mayRepeat({ isInDoubt }: Failure): boolean {
     return !isInDoubt || this.#request.happensAgain !== true
   }
@@ -251,6 +290,12 @@ class Exchange<Answer> {
   #leftMs(): number {
     return this.#endMs - this.#shared.options.clock.monotonicMs()
   }
+}
+
+function isUndecided({ error, isSilence, isInDoubt }: Failure): boolean {
+  return error instanceof RemoteError
+    ? error.problem.code === 'KONOR_ENGINE_UNDECIDED'
+    : isSilence && isInDoubt
 }
 
 function failureOf(cause: unknown, isLate: boolean, base: string, allNames: string): Failure {

@@ -9,6 +9,7 @@ import type { Clock } from '../lib/ports/clock.ts'
 import { nodeRandom } from '../lib/ports/node/node-random.ts'
 import type { ClientOptions } from './client.ts'
 import { createClientOn } from './create-client.ts'
+import { PROBE_MS } from './current-central.ts'
 
 export const KEY = 'konor_the-secret-of-this-test'
 
@@ -73,6 +74,8 @@ export function hastyClient(url: ClientOptions['url'], options: Partial<ClientOp
     monotonicMs: () => nowMs,
     wallMs: () => nowMs,
     startTimer(delayMs, fire) {
+      // A probe would use up a step.
+      if (delayMs === PROBE_MS) return () => {}
       if (delayMs > PAUSE_MS_MAX) {
         timeouts.set(fire, nowMs + delayMs)
         return () => void timeouts.delete(fire)

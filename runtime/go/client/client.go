@@ -39,6 +39,8 @@ type Config struct {
 	// RetryBudget is how long a request retries while no central responds or leads. It applies only after a
 	// central has responded to this client, so a wrong address fails immediately.
 	RetryBudget time.Duration
+	// OnStale is called when a read returns data that may be this old, because no central has a leader.
+	OnStale func(age time.Duration)
 	// Patience is used when RetryBudget is zero.
 	//
 	// Deprecated: Use RetryBudget.

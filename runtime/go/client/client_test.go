@@ -230,3 +230,23 @@ func TestNamedCentralsAreNeverLessSafe(t *testing.T) {
 	}
 	expect(t, known.inTurn(), "https://localhost:1", "https://localhost:3")
 }
+
+func TestAStaleReadIsUsedOnlyIfNoCentralIsCurrent(t *testing.T) {
+	stale := func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Konor-Stale", "30")
+		answer(`"old"`)(w, r)
+	}
+	for want, second := range map[string]http.HandlerFunc{"new": answer(`"new"`), "old": cutOff} {
+		var got string
+		c := connect(t, Config{URL: play(t, stale).URL + "," + play(t, second).URL})
+		expect(t, []error{c.Get(t.Context(), "/x", nil, &got)}, nil)
+		expect(t, []string{got}, want)
+	}
+}
+
+func TestALaterRefusalDoesNotHideAnUndecidedWrite(t *testing.T) {
+	central := play(t, refuse(503, "KONOR_ENGINE_UNDECIDED", `,"retryable":true`), noLeader)
+	_, err := connect(t, Config{URL: central.URL}).API.PostFreezeWithResponse(t.Context(), nil)
+	refused, _ := errors.AsType[*RefusedError](err)
+	expect(t, []string{refused.Code}, "KONOR_ENGINE_UNDECIDED")
+}

@@ -25,7 +25,9 @@ const (
 	// preferWaitMax is how long a central holds an answer back for `Prefer: wait`.
 	preferWaitMax = time.Minute
 	awayPause     = 500 * time.Millisecond
-	eventStream   = "text/event-stream"
+	// fallbackTimeout bounds a try while a stale response is at hand.
+	fallbackTimeout = 2 * time.Second
+	eventStream     = "text/event-stream"
 )
 
 // requester carries out the requests of a client, the generated ones too.
@@ -46,13 +48,21 @@ func (r requester) Do(given *http.Request) (*http.Response, error) {
 	}
 	ctx := given.Context()
 	patientUntil := time.Now().Add(cmp.Or(r.config.RetryBudget, r.config.Patience))
+	var undecided error
 	for attempt := 1; ; attempt++ {
 		response, err := r.tryEach(asked)
 		if err == nil {
 			return response, nil
 		}
+		if refused, ok := errors.AsType[*RefusedError](err); ok && refused.Code == "KONOR_ENGINE_UNDECIDED" {
+			undecided = err
+		}
 		isPatient := r.hasAnswered.Load() && time.Now().Before(patientUntil)
 		delay, mayRepeat := asked.delayAfter(err, attempt, isPatient)
+		if !mayRepeat && undecided != nil && IsRetryable(err) {
+			// An unavailable central knows nothing of the earlier attempt.
+			return nil, undecided
+		}
 		if !mayRepeat {
 			return nil, err
 		}
@@ -112,11 +122,25 @@ func (r requester) tryEach(asked *exchange) (*http.Response, error) {
 	}
 	addresses := r.centrals.inTurn()
 	var silence error
+	var stale *http.Response
 	wasBroken := false
 	for at := 0; at < len(addresses); {
 		var response *http.Response
-		if response, silence = r.tryAt(addresses[at], asked); silence == nil {
-			return r.judge(asked, response)
+		if response, silence = r.tryAt(addresses[at], asked, stale != nil); silence == nil {
+			if !isStaleRead(response) {
+				closeBody(stale)
+				return r.judge(asked, response)
+			}
+			if stale == nil || stale.StatusCode >= http.StatusInternalServerError {
+				stale, response = response, stale
+			}
+			closeBody(response)
+			r.centrals.passOver(addresses[at])
+			at++
+			continue
+		}
+		if ctx.Err() != nil && stale != nil {
+			break
 		}
 		if ctx.Err() != nil {
 			return nil, fmt.Errorf("request to %s: %w", addresses[at], ctx.Err())
@@ -132,14 +156,34 @@ func (r requester) tryEach(asked *exchange) (*http.Response, error) {
 		r.centrals.passOver(addresses[at])
 		at++
 	}
+	if stale != nil {
+		if seconds, err := strconv.Atoi(stale.Header.Get("Konor-Stale")); err == nil && r.config.OnStale != nil {
+			r.config.OnStale(time.Duration(seconds) * time.Second)
+		}
+		return r.judge(asked, stale)
+	}
 	return nil, &UnreachableError{URLs: addresses, Err: silence}
+}
+
+// isStaleRead reports whether a central without contact to a leader served a read. Another central may be current.
+func isStaleRead(response *http.Response) bool {
+	return response.Request.Method == http.MethodGet && response.Header.Get("Konor-Stale") != ""
+}
+
+func closeBody(response *http.Response) {
+	if response != nil {
+		_ = response.Body.Close()
+	}
 }
 
 var errTooSlow = errors.New("no response in time")
 
 // tryAt asks one central. All of an answer is read here, so that one which is cut off counts as none.
-func (r requester) tryAt(address string, asked *exchange) (*http.Response, error) {
+func (r requester) tryAt(address string, asked *exchange, hasFallback bool) (*http.Response, error) {
 	timeout := r.config.Timeout
+	if hasFallback {
+		timeout = min(timeout, fallbackTimeout)
+	}
 	if asked.request.Header.Get("Prefer") != "" {
 		timeout += preferWaitMax
 	}

@@ -1,6 +1,7 @@
 import { Fragment } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import type { CentralView } from '../../core/contract/fleet-views.ts'
+import { isCutOff } from '../data/api.ts'
 import { connection, listen } from '../data/live.ts'
 import { useMoment } from '../data/moment.ts'
 import { Needs, usePolledNeeds } from '../data/needs.ts'
@@ -57,6 +58,7 @@ function Shell() {
           </p>
         )}
         <UnreachableBanner />
+        <CutOffBanner />
         <FailedOverBanner />
         <HistoricalViewBanner />
         <main id="main">{pageAt(path)}</main>
@@ -98,13 +100,34 @@ function UnreachableBanner() {
         (hasUnsent()
           ? ' This page will not fail over, because it has unsaved changes. To discard them, switch to '
           : ' If central stays unreachable, this page fails over to ')}
-      {others.map((other, at) => (
+      <FailoverLinks centrals={others} />
+    </p>
+  )
+}
+
+/** The page does not move automatically, because it cannot learn whether another central is cut off too. */
+function CutOffBanner() {
+  const others = useStore(otherCentrals)
+  if (!useStore(isCutOff)) return null
+  return (
+    <p class="banner bad" role="status">
+      This central has no contact with a leader, so this page may be out of date.
+      {others.length > 0 && ' You can switch to '}
+      <FailoverLinks centrals={others} />
+    </p>
+  )
+}
+
+function FailoverLinks({ centrals }: { readonly centrals: readonly CentralView[] }) {
+  return (
+    <>
+      {centrals.map((other, at) => (
         <Fragment key={other.url}>
-          {at > 0 && (at === others.length - 1 ? ' or ' : ', ')}
+          {at > 0 && (at === centrals.length - 1 ? ' or ' : ', ')}
           <FailoverLink central={other} />
         </Fragment>
       ))}
-    </p>
+    </>
   )
 }
 

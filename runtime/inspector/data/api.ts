@@ -1,4 +1,5 @@
 import { BASE } from './base.ts'
+import { createStore } from './store.ts'
 
 /** An error response from central (RFC 9457). */
 export interface ProblemBody {
@@ -123,9 +124,14 @@ export async function send<Body>(
   }
 }
 
+/** Whether the last response came from a central that has no contact with a leader. */
+export const isCutOff = createStore(false)
+
 async function fetchApi(path: string, init: RequestInit): Promise<Response> {
   try {
-    return await fetch(`${API}${path}`, { credentials: 'same-origin', ...init })
+    const response = await fetch(`${API}${path}`, { credentials: 'same-origin', ...init })
+    isCutOff.set(response.headers.has('Konor-Stale'))
+    return response
   } catch (cause) {
     if (init.signal?.aborted === true) throw cause
     throw new Problem(0, { title: 'central is unreachable' })
