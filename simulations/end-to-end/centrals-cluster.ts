@@ -19,6 +19,8 @@ const START_TIMEOUT_MS = 90_000
 export interface Central {
   readonly member: Member
   readonly control: ControlClient
+  /** Its REST port and its link port. */
+  readonly ports: readonly number[]
 }
 
 interface Layout {
@@ -27,6 +29,8 @@ interface Layout {
   readonly flags?: readonly string[]
   readonly hostOf?: (number: number) => string
   readonly isOneEach?: boolean
+  /** Gives each central its own group ID, so that a packet filter can tell their sockets apart. Needs root. */
+  readonly gidOf?: (number: number) => number
 }
 
 /** Centrals on NATS servers (three of each by default) and agents, all running as processes on loopback. */
@@ -70,7 +74,7 @@ export class CentralsCluster {
   static async on(
     t: TeardownContext,
     { servers, url }: NatsServers,
-    { count = COUNT, flags = [], hostOf = () => '127.0.0.1', isOneEach = false }: Layout = {},
+    { count = COUNT, flags = [], hostOf = () => '127.0.0.1', isOneEach = false, gidOf }: Layout = {},
   ): Promise<CentralsCluster> {
     const directory = tempDir(t)
     const keyFile = join(directory, 'cluster.key')
@@ -83,10 +87,13 @@ export class CentralsCluster {
       const at = ['--http', `${host}:${http}`, '--link', `127.0.0.1:${link}`]
       const journal = isOneEach ? (url.split(',')[number - 1] ?? url) : url
       const shared = ['--journal', journal, '--cluster-key', keyFile]
-      const args = konorArgs(['up', '--data', dataDir, ...at, ...shared, ...flags])
+      const asGroup =
+        gidOf === undefined ? [] : [`--import=data:text/javascript,process.setgid(${gidOf(number)})`]
+      const args = [...asGroup, ...konorArgs(['up', '--data', dataDir, ...at, ...shared, ...flags])]
       const member = new Member(t, `central-${number}`, 'central', () => args)
       centrals.push({
         member,
+        ports: [http, link],
         control: new ControlClient(`http://${host}:${http}`, join(dataDir, 'admin.key')),
       })
     }
