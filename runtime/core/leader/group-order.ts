@@ -72,8 +72,13 @@ function jobsBefore(view: StateView, group: string, delivery: Delivery | undefin
   // This job takes over the one that creates the group.
   if (relayering.some(({ id }) => ended?.has(id))) return []
   const paths = groupNamed(view, group)?.sets ?? []
-  return [...new Set([...relayering, ...paths.flatMap(path => jobsChanging(view, path))])]
-    .filter(({ id, createdSeq }) => createdSeq < (job?.createdSeq ?? Infinity) && ended?.has(id) !== true)
+  const earlier = [...relayering, ...paths.flatMap(path => jobsChanging(view, path))].filter(
+    ({ createdSeq }) => createdSeq < (job?.createdSeq ?? Infinity),
+  )
+  // A later job may have created the group while this job was queued.
+  const creators = relayering.some(({ id }) => id === job?.id) ? [] : relayering
+  return [...new Set([...earlier, ...creators])]
+    .filter(({ id }) => ended?.has(id) !== true)
     .filter(one => one.groups.includes(group) && mayStillDeliver(view, one, group))
 }
 

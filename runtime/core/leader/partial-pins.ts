@@ -54,6 +54,7 @@ export class PartialPins {
   readonly #blobs = new Map<Digest, Blob>()
   readonly #pins = new Map<string, Pin>()
   readonly #others = new Map<string, readonly JobContext[]>()
+  readonly #ownParts = new Map<string, boolean>()
   readonly #coalesced = new Map<string, JobContext[]>()
 
   /** @param declared The entries of the heads that are not stored yet. */
@@ -81,7 +82,8 @@ export class PartialPins {
     if (running.digest === head.digest) return head
     const { view } = this.#preparation
     const pending = this.#othersAt(path).filter(job => mayStillDeliver(view, job, group))
-    const coalesces = pending.length > 0 && this.#delivery.coalesces(group)
+    const coalesces =
+      pending.length > 0 && this.#delivery.coalesces(group) && this.#hasOwnPart(path, running, head)
     const joining = coalesces ? pending.filter(job => job.plan?.order === undefined) : []
     if (joining.length > 0) this.#coalesced.set(group, [...this.coalescedIn(group), ...joining])
     const key = JSON.stringify([path, running, coalesces, pending.map(({ id }) => id)])
@@ -110,6 +112,20 @@ export class PartialPins {
       if (!job.groups.includes(group) || outcomeIn(job.outcomes, group)?.reason === 'group-deleted')
         this.joins.set(`${job.id} ${group}`, { job, group })
     return this.#choose(path, oldest, head, passing, [])
+  }
+
+  /** A job whose own values a group already runs carries no others. Their failure would be reported as its own. */
+  #hasOwnPart(path: string, running: Pin, head: Pin): boolean {
+    const id = `${path} ${running.digest}`
+    const known = this.#ownParts.get(id)
+    if (known !== undefined) return known
+    const own = this.#delivery.changeOf(path) ?? { keys: undefined }
+    const declared = this.#load(head)
+    const differs = [...changedKeys(this.#load(running), declared)].some(
+      key => names(own, key) || includesUnnamed(own, declared, key),
+    )
+    this.#ownParts.set(id, differs)
+    return differs
   }
 
   #othersAt(path: string): readonly JobContext[] {
