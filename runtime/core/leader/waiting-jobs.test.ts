@@ -1,4 +1,6 @@
 import test, { type ExecutionContext } from 'ava'
+import { createReads } from '../../server/central/reads/create-reads.ts'
+import { readsOf } from '../../server/central/writes/writes.test.kit.ts'
 import { manifests } from '../governance/central.test.kit.ts'
 import { ADMIN } from './core.test.kit.ts'
 import { MINUTE, Pipeline } from './pipeline.test.kit.ts'
@@ -117,4 +119,50 @@ test('an import that repeats an unfinished change names its job', async t => {
   const { writes, core } = await withBusyGroup(t)
   const { warnings = [] } = await writes.importEntries([{ path: '/x', set: { a: 2 } }], ADMIN)
   t.true(warnings.join().includes(`/x is unchanged, but job ${core.group('x').holder} `))
+})
+
+test('a queued job whose value is already committed does not fail with a later one', async t => {
+  const pipeline = await withBusyGroup(t)
+  await pipeline.set('/x', { b: 1 })
+  const carried = await pipeline.set('/x', { c: 1 })
+  await pipeline.accept('x')
+  const later = await pipeline.set('/x', { d: 666 })
+  await pipeline.accept('x')
+  await pipeline.reject('x')
+  await pipeline.accept('x')
+  t.deepEqual([pipeline.view(carried).state, pipeline.view(later).state], ['succeeded', 'failed'])
+})
+
+test('a queued change soaks for a group that a later job created', async t => {
+  const pipeline = await withBusyGroup(t)
+  const job = await pipeline.set('/x', { b: 1 })
+  await pipeline.set('/y', { a: 2 })
+  await pipeline.core.apply(
+    manifests('Group asia { sets: [/x, /y], policy: eventual, after: { groups: [x, y], soak: 30m } }'),
+  )
+  await pipeline.accept('x', 'y')
+  const order = pipeline.core.job(job).plan?.order?.find(({ group }) => group === 'asia')
+  t.is(order?.soakMs, 30 * MINUTE)
+})
+
+test('a job that waits for a paused job in an upstream group names it, and needs a person', async t => {
+  const pipeline = await Pipeline.start(t)
+  const paused = await pipeline.set('/staging', { name: 'next' })
+  await pipeline.writes.rollout('staging', 'pause', ADMIN)
+  const job = await pipeline.core.apply(
+    manifests('Group asia { sets: [/base], policy: eventual, after: { groups: [staging] } }'),
+  )
+  const { needsPerson, reason = '' } = pipeline.view(job)
+  t.true(needsPerson)
+  t.true(reason.includes(`waiting for job ${paused} to finish in staging`))
+})
+
+test('a deletion that waited for a thaw does not report the freeze afterwards', async t => {
+  const pipeline = await withBusyGroup(t)
+  await pipeline.writes.freeze(ADMIN)
+  await pipeline.core.deleteGroup('y')
+  const id = createReads(readsOf(pipeline.core)).jobs({ limit: 1 }).items[0]?.id
+  await pipeline.writes.thaw(ADMIN)
+  await pipeline.core.quiet()
+  t.like(pipeline.view(id ?? ''), { kind: 'delete-group', state: 'succeeded', reason: undefined })
 })

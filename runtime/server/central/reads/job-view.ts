@@ -143,6 +143,8 @@ export function jobStateOf(at: PositionedState, record: ActorRecord<'job'>): Job
 
 function ownReason(at: PositionedState, record: ActorRecord, job: JobContext): string | undefined {
   if (isIn(record, 'deploying')) return ordersText(at, job)
+  // A job that ends at the freeze barrier keeps the reason for which it waited there.
+  if (isDone(record) && parseCause(job.reason)?.code === 'frozen') return undefined
   if (!isIn(record, 'rolling')) return job.reason ?? undefined
   return haltText(job, haltedGroups(at.view, job)) ?? waitingText(at.view, job) ?? windowText(at.view, job)
 }
@@ -189,12 +191,15 @@ function needsPerson(at: PositionedState, record: ActorRecord<'job'>): boolean {
     // A group that waits for an upstream rollout cannot progress on its own either.
     const open = job.outcomes.filter(({ group, outcome }) => {
       const wait = waitRecordOf(view, job.id, group)
-      return outcome === 'pending' && (wait === undefined || !isIn(wait, 'waiting'))
+      return (
+        outcome === 'pending' &&
+        (wait === undefined || !isIn(wait, 'waiting') || holderBefore(view, wait) !== undefined)
+      )
     })
     const behindHalted = open.filter(({ group }) => {
       const wait = waitRecordOf(view, job.id, group)
       const holder = wait && holderBefore(view, wait)
-      return holder !== undefined && haltedGroup(view, holder, group) !== undefined
+      return holder !== undefined && haltedGroup(view, holder.job, holder.group) !== undefined
     })
     return open.length > 0 && haltedGroups(view, job).length + behindHalted.length === open.length
   }

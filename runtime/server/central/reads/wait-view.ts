@@ -42,11 +42,17 @@ export function waitRecordOf(
   return record !== undefined && contextOf(record).job === job ? record : undefined
 }
 
-/** Returns the other job that holds the lock which a wait needs now. */
-export function holderBefore(view: StateView, record: ActorRecord<'wait'>): string | undefined {
-  const { job, group } = contextOf(record)
-  const holder = isIn(record, 'due') ? contextAt(view, lockAddress(lockOf(group)))?.holder : undefined
-  return holder === job ? undefined : (holder ?? undefined)
+/** Returns the other job that must first finish in the wait's own group, or in an upstream group. */
+export function holderBefore(
+  view: StateView,
+  record: ActorRecord<'wait'>,
+): { readonly job: string; readonly group: string } | undefined {
+  const { job, group, finished, ready } = contextOf(record)
+  const busy = finished.map(([name]) => name).filter(name => !ready.includes(name))
+  const groups = isIn(record, 'due') ? [group] : isIn(record, 'waiting') ? busy : []
+  return groups
+    .map(name => ({ job: contextAt(view, lockAddress(lockOf(name)))?.holder ?? job, group: name }))
+    .find(holder => holder.job !== job)
 }
 
 function waitText(view: StateView, record: ActorRecord<'wait'>): string {
@@ -54,7 +60,7 @@ function waitText(view: StateView, record: ActorRecord<'wait'>): string {
   if (isWaitPaused(record)) return pausedWaitText(view, record)
   if (isIn(record, 'stalled')) return `not soaking because ${missingEvidence(record)}`
   const holder = holderBefore(view, record)
-  if (holder !== undefined) return `waiting for job ${holder} to finish in ${group}`
+  if (holder !== undefined) return `waiting for job ${holder.job} to finish in ${holder.group}`
   if (isIn(record, 'due')) return 'waiting for the freeze to end'
   if (isIn(record, 'planning')) return 'starting'
   const all = upstream.map(one => one.group)
