@@ -59,8 +59,7 @@ function wrongFreeze(
   { seq }: ViewSample,
   { state, reason, cause }: JobView,
 ): string[] {
-  if (cause?.code === 'frozen' && state !== 'cancelled' && !history.isFrozenAt(seq))
-    return ['waited for a freeze that had ended']
+  if (cause?.code === 'frozen' && !history.isFrozenAt(seq)) return ['waited for a freeze that had ended']
   return state === 'queued' && reason === undefined && history.isFrozenAt(seq)
     ? ['was queued without a reason']
     : []

@@ -29,7 +29,12 @@ function stoppedWait(history: RolloutHistory, stop: JournalEvent): string[] {
   )
   const hasCrash = programs.some(({ end, toMs = Infinity }) => end !== 'exit' && toMs <= atMs)
   const hasCanceled = history.jobs.some(({ state, endSeq }) => state === 'cancelled' && endSeq <= seq)
-  return hasFailure || hasHarm || hasCrash || hasCanceled
+  // An upstream group that drops the changed layer no longer tests the change.
+  const acceptedSeq = history.jobs.find(({ id }) => id === job)?.seq ?? 0
+  const isRedeclared = history
+    .ofType('group.declared')
+    .some(one => one.group !== group && related.has(one.group) && one.seq > acceptedSeq && one.seq <= seq)
+  return isRedeclared || hasFailure || hasHarm || hasCrash || hasCanceled
     ? []
     : [`job ${job} was stopped before ${group} ${timeOf(atMs)}, although nothing had failed`]
 }

@@ -35,8 +35,13 @@ const plan = planOf({
   ],
   lastsS: 50,
 })
-const result = await simulate(optionsOfSeed(1, { features: [] }), { ...plan, hasOnCall: true })
-const run = result.evidence as Evidence
+let result: Awaited<ReturnType<typeof simulate>>
+let run: Evidence
+
+test.before(async () => {
+  result = await simulate(optionsOfSeed(1, { features: [] }), { ...plan, hasOnCall: true })
+  run = result.evidence as Evidence
+})
 
 function under(options: object): Evidence {
   return { ...run, topology: webCluster(4, { uses: 'gradual', with: { ...OPTIONS, ...options } }) }

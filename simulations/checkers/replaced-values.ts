@@ -32,10 +32,10 @@ export function replacerOf({ writes }: ChangeHistory, earlier: Write, own = earl
 
 /** An urgent write carries no other change, so an earlier job continues if it has any other key to deliver. */
 function takesOver(history: ChangeHistory, earlier: Write, later: Write): boolean {
-  const mayHaveMore =
-    earlier.keys.some(key => !later.keys.includes(key)) ||
-    history.openAt(earlier).length > 0 ||
-    history.openAt(later).length > 1
+  const hasOwnKeys = earlier.keys.some(key => !later.keys.includes(key))
+  // An urgent job keeps its other keys, because its successor would delay them.
+  if (earlier.isUrgent && hasOwnKeys) return false
+  const mayHaveMore = hasOwnKeys || history.openAt(earlier).length > 0 || history.openAt(later).length > 1
   return !(later.isUrgent && mayHaveMore) && wasOnItsWay(history, earlier, later)
 }
 

@@ -72,7 +72,7 @@ function crashed(history: SoakHistory, passage: Passage, commit: JournalEvent): 
       !hasCopies(history, node) &&
       history.isConnected(node, commit.group, commit.atMs, start.atMs),
   )
-  return [...groupBy(crashes, ({ life }) => life.name)]
+  return [...groupBy([...new Set(crashes.map(({ life }) => life))], ({ name }) => name)]
     .filter(([, { length }]) => length > allowed)
     .map(
       ([name, { length }]) =>

@@ -49,8 +49,11 @@ export class SoakHistory extends ChangeHistory {
   /** Returns whether central knew of a process in the group when it accepted the job. */
   hadProcess(group: string, { atMs }: AcceptedJob): boolean {
     const sinceMs = atMs - NOTICE_MS
-    return this.runsIn(group).some(
+    const runs = this.runsIn(group)
+    const exits = runs.filter(({ life, toMs }) => life.end === 'exit' && toMs === life.toMs && toMs <= atMs)
+    return runs.some(
       ({ node, fromMs, toMs, life }) =>
+        !exits.some(exit => exit.life.name === life.name && exit.toMs > toMs) &&
         fromMs <= sinceMs &&
         toMs >= (life.end === 'exit' ? atMs : sinceMs) &&
         this.isConnected(node, group, sinceMs, atMs),

@@ -1,6 +1,6 @@
 import { writesOf } from '../../server/central/writes/writes.test.kit.ts'
 import { manifests } from '../governance/central.test.kit.ts'
-import { ROOT, type TestCore } from './core.test.kit.ts'
+import { ROOT, SYSTEM, type TestCore } from './core.test.kit.ts'
 
 function environments(pool: number): string {
   const overrides = 'merge: deep, overrides: [{ where: { region: eu }, set: /env/eu }]'
@@ -69,4 +69,9 @@ export async function recordStops(core: TestCore): Promise<void> {
   await writes.thaw(ROOT)
   await writes.skipWait('stop-prod', ROOT, false)
   await core.quiet()
+}
+
+export async function recordLinkFaults(core: TestCore): Promise<void> {
+  for (const fault of ['lost', null])
+    await core.submit(SYSTEM, 'link-faults', { changes: [{ node: 'n1', fault }] })
 }

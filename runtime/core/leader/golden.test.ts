@@ -13,7 +13,7 @@ import { ADMIN, declare, SYSTEM, TestCore } from './core.test.kit.ts'
 import { recordApprovals, recordHistory, recordUsers, recordRequests } from './golden-requests.test.kit.ts'
 import { prepareApply, prepareEntries } from './prepare-apply.ts'
 import { playDeliveries } from '../../platform/deployments/controllers/played-deliveries.test.kit.ts'
-import { recordEnvironments, recordStops } from './golden-environments.test.kit.ts'
+import { recordEnvironments, recordLinkFaults, recordStops } from './golden-environments.test.kit.ts'
 import {
   playAdoption,
   playDriftChecks,
@@ -24,10 +24,8 @@ import { recordStacks } from './stack-scenario.test.kit.ts'
 import { type ClusterAction, PRELUDE, ScenarioRunner } from './scenario.test.kit.ts'
 import { REGISTRY } from '../../modules.ts'
 
-/**
- * One golden journal per fold version. Each line is a record with base64 payload and outputs, and the last line is the
- * state hash. `KONOR_ACCEPT=1` writes the file for a new version. It must never change afterwards.
- */
+// One golden journal per fold version. Each line is a record with base64 payload and outputs, and the last line is the
+// state hash. `KONOR_ACCEPT=1` writes the file for a new version. It must never change afterwards.
 const FOLDER = join('runtime', 'core', 'kernel', 'golden')
 /** The oldest fold version in any journal. */
 const FIRST_VERSION = 2
@@ -356,8 +354,7 @@ async function generateJournal(): Promise<string> {
   ]
   await runner.run(steps)
   await runner.heal()
-  for (const fault of ['lost', null])
-    await core.submit(SYSTEM, 'link-faults', { changes: [{ node: 'n1', fault }] })
+  await recordLinkFaults(core)
   await recordSince3(core)
   await recordSince4(core)
   await recordUsers(core)
