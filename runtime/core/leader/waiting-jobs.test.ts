@@ -135,11 +135,16 @@ test('a queued job whose value is already committed does not fail with a later o
 
 test('a queued change soaks for a group that a later job created', async t => {
   const pipeline = await withBusyGroup(t)
-  const job = await pipeline.set('/x', { b: 1 })
-  await pipeline.set('/y', { a: 2 })
-  await pipeline.core.apply(
-    manifests('Group asia { sets: [/x, /y], policy: eventual, after: { groups: [x, y], soak: 30m } }'),
+  const asia = manifests(
+    'Group asia { sets: [/x, /y], policy: eventual, after: { groups: [x, y], soak: 30m } }',
   )
+  await pipeline.accept('x')
+  await pipeline.core.apply(asia)
+  await pipeline.set('/x', { a: 3 })
+  const job = await pipeline.set('/x', { b: 1 })
+  await pipeline.core.deleteGroup('asia')
+  await pipeline.set('/y', { a: 2 })
+  await pipeline.core.apply(asia)
   await pipeline.accept('x', 'y')
   const order = pipeline.core.job(job).plan?.order?.find(({ group }) => group === 'asia')
   t.is(order?.soakMs, 30 * MINUTE)
