@@ -22,7 +22,7 @@ import { ValueKeyRequests } from './value-key-requests.ts'
 
 /** Reconnect backoff. A fleet reconnects within seconds, without a thundering herd. */
 export const CENTRAL_BACKOFF: Backoff = { minMs: 200, maxMs: 5_000 }
-const DIAL_TIMEOUT_MS = 10_000
+export const DIAL_TIMEOUT_MS = 10_000
 /** Report sequence numbers per agent start. `boot` counts the starts, so the sequence always increases. */
 export const SEQS_PER_BOOT = 2 ** 32
 

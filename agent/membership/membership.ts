@@ -46,7 +46,7 @@ export interface MembershipOptions {
   readonly heartbeat?: () => Uint8Array | undefined
   /** Called when a probe of a peer completes. */
   onProbed?(reached: boolean, roundTripMs: number | undefined): void
-  /** Called when a member becomes suspect or dead. */
+  /** Called when a member becomes suspect or dead, or leaves. */
   onSuspected?(member: string): void
   /** Defaults to real sockets. */
   readonly startHost?: StartGossipHost
@@ -362,7 +362,7 @@ export class Membership {
     this.#log.note(event)
     if (event.type === 'SELF_LEFT') this.#onLeft()
     if (event.type === 'PROBE_ENDED') this.#options.onProbed?.(event.reached !== undefined, event.roundTripMs)
-    if (event.type === 'MEMBER_SUSPECT' || event.type === 'MEMBER_DEAD')
+    if (event.type === 'MEMBER_SUSPECT' || event.type === 'MEMBER_DEAD' || event.type === 'MEMBER_LEFT')
       this.#options.onSuspected?.(event.member.id)
     if (event.type === 'MEMBER_CONFLICT' && event.reason === 'own-epoch-behind') this.#onEpochBehind()
     if (event.type.startsWith('MEMBER_')) this.#members.refreshSoon()

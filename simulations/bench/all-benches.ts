@@ -5,7 +5,7 @@ import { dataSizeBench, sharedSetBench } from './benches/data-size.ts'
 import { decodeBench } from './benches/decode.ts'
 import { deploymentsBench } from './benches/deployments.ts'
 import { diskBench } from './benches/disk.ts'
-import { fleetBench, linksBench, timelineBench } from './benches/fleet.ts'
+import { failoverBench, fleetBench, linksBench, sharedLinksBench, timelineBench } from './benches/fleet.ts'
 import { footprintBench } from './benches/footprint.ts'
 import { gossipBench, gossipLargeBench, gossipLossBench, gossipStallsBench } from './benches/gossip.ts'
 import { gossipUdpBench } from './benches/gossip-udp.ts'
@@ -43,6 +43,8 @@ export const allBenches: readonly Bench[] = [
   linksBench,
   timelineBench,
   fleetBench,
+  sharedLinksBench,
+  failoverBench,
   growthBench,
   wideChangeBench,
   gossipBench,

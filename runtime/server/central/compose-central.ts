@@ -142,7 +142,6 @@ function openLinks(
     ...(membership === undefined ? {} : { membership }),
     ...hooks,
     centrals: () => addressesFor?.(advertise ?? link) ?? advertise,
-    mayFailOver: addressesFor !== undefined,
     seals: leader.seals,
     options: { listen: link, accusesAfterMs },
   })

@@ -3,7 +3,8 @@ import { performance } from 'node:perf_hooks'
 import { setTimeout as pause } from 'node:timers/promises'
 import { PING_INTERVAL_MS_MAX } from '../../../runtime/server/central/link-host/link-host-options.ts'
 import { processorMs } from '../../kit/resources.test.kit.ts'
-import type { Bench } from '../bench.ts'
+import { needSystemProgram } from '../../kit/system-program.test.kit.ts'
+import type { Bench, BenchContext } from '../bench.ts'
 import type { Figure } from '../figure.ts'
 import { queryScript } from '../programs/central-script.ts'
 import { SimulatedFleet } from '../programs/simulated-fleet.ts'
@@ -19,6 +20,7 @@ const GOSSIP = { assumesGossip: true }
 interface Spent {
   readonly totalMs: number
   readonly longestMs: number
+  readonly handshakes: number
 }
 
 export const linksBench: Bench = {
@@ -89,22 +91,80 @@ export const fleetBench: Bench = {
   isOnlyByName: true,
   async run(context) {
     const fleet = await SimulatedFleet.start(context, 'timed-central.js', GOSSIP)
-    const phases: Readonly<Record<string, () => Promise<void>>> = {
+    return measurePhases(context, fleet, {
       join: () => fleet.join(FLEET_AGENTS),
       'gradual rollout': () => fleet.rollOut(),
       'idle for 20 s': () => pause(PING_INTERVAL_MS_MAX),
       'restart and reconnect': () => fleet.restart(GOSSIP).then(() => fleet.untilLinked()),
-    }
-    const figures: Figure[] = []
-    for (const [name, work] of Object.entries(phases)) {
-      const measured = await measurePhase(fleet, name, work)
-      context.log(
-        `${name}: ${measured.map(({ ours, unit }) => `${Math.round(ours.value)} ${unit}`.trim()).join(', ')}`,
-      )
-      figures.push(...measured)
-    }
-    return figures
+    })
   },
+}
+
+export const sharedLinksBench: Bench = {
+  name: 'shared-links',
+  about: `idle CPU time of the leader of three centrals with ${LINKED_AGENTS} agents`,
+  isOnlyByName: true,
+  async run(context) {
+    const { path, missing } = await needSystemProgram('nats-server')
+    if (path === undefined) throw new Error(missing)
+    const fleets = [
+      await SimulatedFleet.startShared(context, 'weighed-central.js', path),
+      await SimulatedFleet.start(context, 'weighed-central.js', GOSSIP),
+    ]
+    for (const fleet of fleets) await fleet.join(LINKED_AGENTS)
+    const [sharedMs = 0, singleMs = 0] = await Promise.all(fleets.map(idleMsPerMinute))
+    return [
+      {
+        name: `idle leader of three centrals with ${LINKED_AGENTS} agents, CPU time per minute`,
+        unit: 'ms',
+        ours: { value: sharedMs },
+        beside: { name: 'a single central', value: singleMs },
+        goals: [{ of: 'ratio', atMost: 1.5 }],
+      },
+    ]
+  },
+}
+
+export const failoverBench: Bench = {
+  name: 'failover',
+  about: `${FLEET_AGENTS} agents (KONOR_BENCH_AGENTS) on three centrals through a rollout and kill -9 of the leader`,
+  isOnlyByName: true,
+  async run(context) {
+    const { path, missing } = await needSystemProgram('nats-server')
+    if (path === undefined) throw new Error(missing)
+    const fleet = await SimulatedFleet.startShared(context, 'timed-central.js', path)
+    const figures = await measurePhases(context, fleet, {
+      join: () => fleet.join(FLEET_AGENTS),
+      'gradual rollout': () => fleet.rollOut(),
+      async failover() {
+        for (const central of fleet.followers) await spent({ central })
+        await fleet.failOver()
+        await fleet.untilLinked()
+      },
+    })
+    const handshakes = figures.find(({ name }) => name === 'failover: handshakes')?.ours.value ?? Number.NaN
+    const ours = { value: handshakes / FLEET_AGENTS }
+    return [
+      ...figures,
+      { name: 'failover: handshakes per agent', unit: '', ours, goals: [{ of: 'value', atMost: 1.5 }] },
+    ]
+  },
+}
+
+async function measurePhases(
+  context: BenchContext,
+  fleet: SimulatedFleet,
+  phases: Readonly<Record<string, () => Promise<void>>>,
+): Promise<Figure[]> {
+  const figures: Figure[] = []
+  for (const [name, work] of Object.entries(phases)) {
+    const measured = await measurePhase(fleet, name, work)
+    context.log(
+      `${name}: ${measured.map(({ ours, unit }) => `${Math.round(ours.value)} ${unit}`.trim()).join(', ')}`,
+    )
+    figures.push(...measured)
+  }
+  return figures
 }
 
 async function measurePhase(
@@ -118,7 +178,7 @@ async function measurePhase(
   const startMs = performance.now()
   await work()
   const elapsedMs = performance.now() - startMs
-  const { totalMs, longestMs } = await spent(fleet)
+  const { totalMs, longestMs, handshakes } = await spent(fleet)
   const before = fleet.central === central ? journaled : { records: 0, bytes: 0 }
   const { records, bytes } = await fleet.journaled()
   const { rss, heapUsed } = await queryScript<NodeJS.MemoryUsage>(fleet.central.program, 'weigh')
@@ -130,13 +190,14 @@ async function measurePhase(
     ['journal', 'kB', (bytes - before.bytes) / 1e3],
     ['resident afterwards', 'MB', rss / 1e6],
     ['of which JavaScript heap', 'MB', heapUsed / 1e6],
+    ['handshakes', '', handshakes],
     ['links lost', '', fleet.linksLost - linksLost],
   ] as const
   return rows.map(([name, unit, value]) => ({ name: `${phase}: ${name}`, unit, ours: { value } }))
 }
 
 /** Returns central's CPU time since the previous call. */
-function spent({ central }: SimulatedFleet): Promise<Spent> {
+function spent({ central }: Pick<SimulatedFleet, 'central'>): Promise<Spent> {
   return queryScript<Spent>(central.program, 'spent')
 }
 

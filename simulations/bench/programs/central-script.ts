@@ -18,6 +18,8 @@ export interface CentralScriptOptions {
   readonly place?: CentralScript['place']
   /** See `assumeGossip`. */
   readonly assumesGossip?: boolean
+  /** Makes the central one of several. */
+  readonly shared?: readonly [natsUrl: string, clusterKeyFile: string]
 }
 
 /** Starts a script of this folder that runs central as `konor up` does, with instrumentation. */
@@ -33,7 +35,8 @@ export async function startCentralScript(
   ]
   const [directory, address] = place
   const file = fileURLToPath(new URL(script, import.meta.url))
-  const args = ['--expose-gc', file, ...place, ...(options.assumesGossip === true ? ['assume-gossip'] : [])]
+  const mode = options.assumesGossip === true ? 'assume-gossip' : 'links-only'
+  const args = ['--expose-gc', file, ...place, mode, ...(options.shared ?? [])]
   const program = new ChildProgram(context, process.execPath, args, { logsToFile: true })
   const url = `http://${address}`
   const apiKey = await program.waitUntil(

@@ -1,5 +1,4 @@
-import { setTimeout as pause } from 'node:timers/promises'
-import { CENTRAL_BACKOFF } from '../../../agent/central-link/central-link.ts'
+import { CENTRAL_BACKOFF, DIAL_TIMEOUT_MS } from '../../../agent/central-link/central-link.ts'
 import type { DesiredState } from '../../../actors/vocabulary/desired-state.ts'
 import { decodeToken, type Token } from '../../../actors/vocabulary/token.ts'
 import { createHeartbeat, type Heartbeat } from '../../../runtime/network/links/heartbeat.ts'
@@ -8,7 +7,8 @@ import { decodeCentralMessage, encodeAgentMessage } from '../../../runtime/netwo
 import { type AgentMessage, LINK_PROTOCOL, type Welcome } from '../../../runtime/network/links/protocol.ts'
 import { createKeyPair } from '../../../runtime/network/links/secret-stream.ts'
 import { createTcpTransport } from '../../../runtime/network/links/tcp-link.ts'
-import { backoffMs } from '../../../runtime/lib/ports/backoff.ts'
+import { keepLinked } from '../../../runtime/network/links/keep-linked.ts'
+import { nodeRandom } from '../../../runtime/lib/ports/node/node-random.ts'
 import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
 import { platformFacts } from '../../../runtime/lib/ports/node/platform-facts.ts'
 
@@ -20,7 +20,6 @@ import { platformFacts } from '../../../runtime/lib/ports/node/platform-facts.ts
 
 /** Maximum number of concurrent joins. */
 const JOINING_MAX = 16
-const DIAL_TIMEOUT_MS = 10_000
 
 /** The state that an agent keeps across links. */
 interface CrowdNode {
@@ -123,40 +122,38 @@ let next = 0
 let linked = 0
 
 /** Keeps one agent connected. */
-async function stayLinked(name: string, onLinked: () => void): Promise<never> {
+function stayLinked(name: string, onLinked: () => void): void {
   const node = { name, keyPair: createKeyPair(), hasJoined: false, seq: 0 }
-  for (let failures = 1; ; failures++) {
-    let isLinked = false
-    const onRecorded = (): void => {
-      if (isLinked) return
-      isLinked = true
-      if (++linked === Number(count)) process.stdout.write('up\n')
-      onLinked()
-    }
-    await createTcpTransport()
-      .dial({
-        address: token.address,
-        keyPair: node.keyPair,
-        remotePublicKey: token.key,
-        timeoutMs: DIAL_TIMEOUT_MS,
-        handler: link => new CrowdAgent(link, token, node, onRecorded),
-      })
-      .then(
-        link => link.closed,
-        () => {},
-      )
-    if (isLinked) {
-      linked--
-      failures = 1
-      process.stdout.write('lost\n')
-    }
-    await pause(backoffMs(CENTRAL_BACKOFF, failures, Math.random()))
+  let isLinked = false
+  const onRecorded = (): void => {
+    if (isLinked) return
+    isLinked = true
+    if (++linked === Number(count)) process.stdout.write('up\n')
+    onLinked()
   }
+  keepLinked({
+    transport: createTcpTransport(),
+    dial: {
+      address: token.address,
+      keyPair: node.keyPair,
+      remotePublicKey: token.key,
+      timeoutMs: DIAL_TIMEOUT_MS,
+    },
+    clock: nodeClock,
+    random: nodeRandom,
+    backoff: CENTRAL_BACKOFF,
+    onLink: link => new CrowdAgent(link, token, node, onRecorded),
+    onDown() {
+      if (!isLinked) return
+      isLinked = false
+      linked--
+      process.stdout.write('lost\n')
+    },
+  })
 }
 
 async function join(): Promise<void> {
-  while (next < Number(count))
-    await new Promise<void>(resolve => void stayLinked(`${prefix}-${next++}`, resolve))
+  while (next < Number(count)) await new Promise<void>(resolve => stayLinked(`${prefix}-${next++}`, resolve))
 }
 
 await Promise.all(Array.from({ length: JOINING_MAX }, join))

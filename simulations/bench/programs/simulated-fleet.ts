@@ -1,6 +1,12 @@
+import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import type { CentralView } from '../../../runtime/core/contract/fleet-views.ts'
 import type { RolloutTimelineView } from '../../../runtime/core/contract/timeline-views.ts'
 import { ChildProgram } from '../../kit/child-program.test.kit.ts'
+import { startNats } from '../../kit/nats-servers.test.kit.ts'
+import { pollUntil } from '../../kit/poll-until.test.kit.ts'
+import { spawnKonor } from '../../kit/spawn-konor.test.kit.ts'
+import { tempDir } from '../../kit/temp-dir.test.kit.ts'
 import type { BenchContext } from '../bench.ts'
 import { applyManifests, createToken, groupManifests, untilServed } from './central.ts'
 import { type CentralScript, type CentralScriptOptions, startCentralScript } from './central-script.ts'
@@ -19,7 +25,9 @@ type Script = Parameters<typeof startCentralScript>[1]
 
 /** A real central with one group of simulated agents (`crowd.ts`), whose policy has four waves. */
 export class SimulatedFleet {
+  /** The leader. */
   central: CentralScript
+  followers: readonly CentralScript[] = []
   readonly #context: BenchContext
   readonly #script: Script
   readonly #crowds: ChildProgram[] = []
@@ -39,6 +47,41 @@ export class SimulatedFleet {
     const central = await startCentralScript(context, script, options)
     await applyManifests(central.http, groupManifests(GROUP, PATH, POLICY))
     return new SimulatedFleet(context, script, central)
+  }
+
+  /** Starts three centrals on one NATS server. */
+  static async startShared(
+    context: BenchContext,
+    script: Script,
+    natsProgram: string,
+  ): Promise<SimulatedFleet> {
+    const { url } = await startNats(context, natsProgram, 1)
+    const keyFile = join(tempDir(context), 'cluster.key')
+    await spawnKonor(context, ['cluster-key', keyFile]).exited
+    const options = { assumesGossip: true, shared: [url, keyFile] } as const
+    const fleet = await SimulatedFleet.start(context, script, options)
+    fleet.followers = await Promise.all([2, 3].map(() => startCentralScript(context, script, options)))
+    await pollUntil(
+      'the leader lists its followers',
+      async () => (await centralsOf(fleet.central)).length === 3,
+    )
+    return fleet
+  }
+
+  /** Kills the leader, and waits for its successor. */
+  async failOver(): Promise<void> {
+    await this.central.program.kill()
+    const findLeader = async (): Promise<CentralScript | undefined> => {
+      const listed = (await Promise.all(this.followers.map(centralsOf))).flat()
+      return this.followers.find(({ place: [, http] }) =>
+        listed.some(({ role, url }) => role === 'leading' && url === `http://${http}`),
+      )
+    }
+    this.central = await pollUntil('a follower leads', findLeader, {
+      ...PATIENCE,
+      intervalMs: SERVED_POLL_MS,
+    })
+    this.followers = this.followers.filter(one => one !== this.central)
   }
 
   /** The number of times that an agent has lost its link. */
@@ -107,4 +150,9 @@ export class SimulatedFleet {
       Number(new RegExp(`^konor_journal_${name}_total (.+)$`, 'm').exec(text)?.[1])
     return { records: total('records'), bytes: total('bytes') }
   }
+}
+
+async function centralsOf({ http }: CentralScript): Promise<readonly CentralView[]> {
+  const body = expectStatus(await http.send('GET', '/api/v1/centrals'), 200)
+  return (body as { readonly items: readonly CentralView[] }).items
 }

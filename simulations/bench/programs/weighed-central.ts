@@ -7,7 +7,7 @@ import { createPinoLogger } from '../../../runtime/lib/ports/node/pino-logger.ts
 import { KINDS_URL, REGISTRY } from '../../../runtime/modules.ts'
 import { assumeGossip } from './assume-gossip.ts'
 
-// weighed-central DIR HTTP LINK [assume-gossip]
+// weighed-central DIR HTTP LINK [assume-gossip | links-only] [NATS_URL KEY_FILE]
 //
 // Runs central as `konor up` does. On the input line `weigh`, it collects garbage (requires --expose-gc) and prints
 // its memory usage as one JSON line.
@@ -21,9 +21,9 @@ createInterface({ input: process.stdin }).on('line', line => {
   process.stdout.write(`weigh ${JSON.stringify(process.memoryUsage())}\n`)
 })
 
-const [, , dataDir = '', http = '', link = '', mode] = process.argv
+const [, , dataDir = '', http = '', link = '', mode, journal, clusterKeyFile = ''] = process.argv
 if (mode === 'assume-gossip') assumeGossip()
-await startCentral({
+const options = {
   registry: REGISTRY,
   kindsUrl: KINDS_URL,
   dataDir,
@@ -35,4 +35,11 @@ await startCentral({
   random: nodeRandom,
   logger: createPinoLogger({ level: 'info', pretty: false, name: 'central' }),
   faults: noFaults,
-})
+}
+if (journal === undefined) await startCentral(options)
+else {
+  // A single central does not load this code, and its memory is measured.
+  const { startSharedCentral } = await import('../../../runtime/server/central/start-shared-central.ts')
+  const { natsAddressOf } = await import('../../../runtime/journal/jetstream/nats-address.ts')
+  await startSharedCentral({ ...options, log: natsAddressOf(journal, { name: undefined }), clusterKeyFile })
+}

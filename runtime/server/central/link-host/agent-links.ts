@@ -188,9 +188,7 @@ class AgentLinks implements SessionHost<AgentSession> {
   grantRest(node: string): number {
     const intervalMs = Math.min(this.#welcomed.size * PING_INTERVAL_PER_LINK_MS, PING_INTERVAL_MS_MAX)
     const restMs = intervalMs - this.#heartbeatMs
-    // With several centrals, an agent's pings decide how soon it moves to a new leader.
-    if (restMs <= 0 || this.#options.mayFailOver === true) return 0
-    return this.#liveness?.rest(node, restMs) === true ? restMs : 0
+    return restMs > 0 && this.#liveness?.rest(node, restMs) === true ? restMs : 0
   }
 
   async isTaken(node: string, session: AgentSession, run: string | undefined): Promise<boolean> {

@@ -39,8 +39,6 @@ export interface LinkHostOptions {
   readonly sink?: HeartbeatSink
   /** Comma-separated addresses of the cluster's centrals. If undefined, agents use this central's address. */
   centrals?(): string | undefined
-  /** Set if another central can take over. */
-  readonly mayFailOver?: boolean
   /** Receives the metrics that a node's processes report. */
   readonly onMeasured?: OnMeasured
   /** Receives messages about the applications that agents manage. */
