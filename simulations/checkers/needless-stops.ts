@@ -5,12 +5,14 @@ import { RolloutHistory, stepName } from './rollout-history.ts'
 
 /**
  * Guarantee 20: nothing stops a change without a cause. A group that waits loses a change only to a user or to an
- * earlier failure. A node that rejects a retry has tried it again.
+ * earlier failure. A soak stalls only if an upstream group lacks a healthy process. A node that rejects a retry has
+ * tried it again.
  */
 export function needlessStops(evidence: Evidence): Violation[] {
   const history = new RolloutHistory(evidence)
   return asViolations(20, [
     ...history.ofType('rollout.stopped').flatMap(stop => stoppedWait(history, stop)),
+    ...history.ofType('rollout.stalled').flatMap(stall => needlessStall(history, stall)),
     ...history.ofType('subscription.rejected').flatMap(rejection => untriedRetry(history, rejection)),
   ])
 }
@@ -37,6 +39,30 @@ function stoppedWait(history: RolloutHistory, stop: JournalEvent): string[] {
   return isRedeclared || hasFailure || hasHarm || hasCrash || hasCanceled
     ? []
     : [`job ${job} was stopped before ${group} ${timeOf(atMs)}, although nothing had failed`]
+}
+
+function needlessStall(history: RolloutHistory, { group, job, seq, atMs }: JournalEvent): string[] {
+  const soaking = history
+    .eventsOf({ id: job }, 'rollout.soaking')
+    .findLast(one => one.group === group && one.seq < seq)
+  if (soaking === undefined) return []
+  const runsChange = (upstream: string): boolean => {
+    const commit = history.commitBefore(upstream, soaking.seq + 1)
+    // A later revision may hide a key of the change.
+    const hasLater = history
+      .ofType('rollout.started', 'group.committed')
+      .some(one => one.group === upstream && one.seq <= seq && one.revision > (commit?.revision ?? 0))
+    const reactions = history.evidence.reactions.filter(
+      one => one.group === upstream && one.revision === commit?.revision && one.atMs <= atMs,
+    )
+    const isHealthy = reactions.length > 0 && reactions.every(({ behaviour }) => behaviour === 'accept')
+    return !hasLater && isHealthy && history.isSteady(upstream, { fromMs: atMs, toMs: atMs })
+  }
+  return [...groupsBefore(history.evidence.topology, group)].every(runsChange)
+    ? [
+        `the soak of job ${job} for ${group} stalled ${timeOf(atMs)}, although healthy processes ran the change`,
+      ]
+    : []
 }
 
 function isSetback({ type, data }: JournalEvent): boolean {
