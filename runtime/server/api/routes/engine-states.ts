@@ -1,4 +1,4 @@
-import type { FastifyInstance } from 'fastify'
+import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { ENGINE_STATE_BYTES_MAX, MANIFEST_BODY_BYTES_MAX } from '../../../core/contract/rest-terms.ts'
 import { closed, object, text } from '../../../core/manifest/json-schema.ts'
 import { respondWithJob } from '../respond-with-job.ts'
@@ -22,6 +22,12 @@ export function decodeState(base64: string): Uint8Array {
       : bytes.length > ENGINE_STATE_BYTES_MAX && `state: expected at most ${ENGINE_STATE_BYTES_MAX} bytes`
   if (message === false) return bytes
   throw invalidRequest(message)
+}
+
+function viewablePath(context: ApiContext, request: FastifyRequest, given: string): string {
+  const path = assertConfigPath(given)
+  if (!readerOf(context, request).may('viewer', path)) throw viewDenied(path)
+  return path
 }
 
 export function engineStateRoutes(app: FastifyInstance, context: ApiContext): void {
@@ -52,12 +58,9 @@ export function engineStateRoutes(app: FastifyInstance, context: ApiContext): vo
     answers: jobResponses,
     config: { holdsValues: true },
     bodyLimit: MANIFEST_BODY_BYTES_MAX,
-    attachValidation: true,
+    roleCheck: request => viewablePath(context, request, request.params.path),
     async handler(request, reply) {
-      const path = assertConfigPath(request.params.path)
-      // A caller without a role gets 403, regardless of the body.
-      if (!readerOf(context, request).may('viewer', path)) throw viewDenied(path)
-      if (request.validationError !== undefined) throw request.validationError
+      const path = viewablePath(context, request, request.params.path)
       const state = decodeState(request.body.state)
       return respondWithJob(
         context,

@@ -75,20 +75,13 @@ function nodeWriteRoutes(app: FastifyInstance, { control }: ApiContext): void {
     params,
     body: forgetBody,
     answers: { 200: ref('Node') },
-    attachValidation: true,
+    roleCheck(request) {
+      const denied = control.blocker(callerOf(request).principal, nodeAddress(request.params.name))
+      if (denied !== undefined) throw new KonorError('KONOR_ENGINE_DENIED', denied)
+    },
     async handler(request) {
-      const {
-        params: { name },
-        body,
-        validationError,
-      } = request
-      const caller = callerOf(request)
-      if (validationError !== undefined) {
-        // Report a missing role before a validation error, as the other node routes do.
-        const denied = control.blocker(caller.principal, nodeAddress(name))
-        throw denied === undefined ? validationError : new KonorError('KONOR_ENGINE_DENIED', denied)
-      }
-      return redactNode(readerOf({ control }, request), await control.forgetProcess(name, body, caller))
+      const node = await control.forgetProcess(request.params.name, request.body, callerOf(request))
+      return redactNode(readerOf({ control }, request), node)
     },
   })
 

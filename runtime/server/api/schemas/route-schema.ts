@@ -32,7 +32,7 @@ interface Parts<Params, Query, Body> {
 
 interface Route<Params, Query, Body> extends Pick<
   RouteShorthandOptions,
-  'config' | 'bodyLimit' | 'attachValidation' | 'exposeHeadRoute'
+  'config' | 'bodyLimit' | 'exposeHeadRoute'
 > {
   readonly access: Access
   readonly tag: string
@@ -44,6 +44,11 @@ interface Route<Params, Query, Body> extends Pick<
   readonly answers: Answers
   /** Response media types. Defaults to JSON. */
   readonly produces?: readonly string[]
+  /**
+   * Throws if the caller lacks the route's role. It runs when validation fails, so that such a caller gets 403 instead
+   * of 400. The query and the body are invalid then, and only the path parameters may be read.
+   */
+  readonly roleCheck?: (request: FastifyRequest<Parts<Params, unknown, unknown>>) => unknown
   readonly handler: (request: FastifyRequest<Parts<Params, Query, Body>>, reply: FastifyReply) => unknown
 }
 
@@ -54,7 +59,8 @@ export function addRoute<Params extends Members, Query, Body>(
   url: string,
   route: Route<Params, Query, Body>,
 ): void {
-  const { access, tag, summary, deprecated, query: own, params, body, answers, produces, ...options } = route
+  const { access, tag, summary, deprecated, query: own, params, body, answers, produces, ...rest } = route
+  const { roleCheck, ...options } = rest
   const schema = {
     access,
     tags: [tag],
@@ -66,7 +72,19 @@ export function addRoute<Params extends Members, Query, Body>(
     ...(deprecated && { deprecated }),
     ...(access === 'public' && { security: [] }),
   }
-  app.route<Parts<Params, Query, Body>>({ ...options, method, url, schema })
+  app.route<Parts<Params, Query, Body>>({
+    ...options,
+    method,
+    url,
+    schema,
+    ...(roleCheck && {
+      errorHandler(error, request) {
+        if (error.validation !== undefined) roleCheck(request)
+        // The application's error handler sends the response.
+        throw error
+      },
+    }),
+  })
 }
 
 /** Describes a route's responses, including the common problem response. */
