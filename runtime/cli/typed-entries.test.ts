@@ -2,6 +2,7 @@ import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import test from 'ava'
+import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import type { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { keysFromFiles, lostNumber, typedEntries, typedValue } from './typed-entries.ts'
 
@@ -35,6 +36,14 @@ test('a value is a number only if it round-trips to the same text', t => {
     undefined,
     undefined,
   ])
+})
+
+test('a file is text, unless it contains a flag', t => {
+  const file = join(tempDir(t), 'value.json')
+  writeFileSync(file, '{\n  "$flag": { "state": "ENABLED" }\n}\n')
+  t.deepEqual(typedEntries([`a=@${file}`], false)['a'], { $flag: { state: 'ENABLED' } })
+  writeFileSync(file, '{"a":1}')
+  t.is(typedEntries([`a=@${file}`], false)['a'], '{"a":1}')
 })
 
 test('rejects duplicate keys, reads @FILE values, and treats values literally with --string', t => {

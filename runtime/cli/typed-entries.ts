@@ -1,6 +1,7 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { hasEachKeyOnce, isTooDeep } from '../core/manifest/read-json.ts'
 import { SYNTAX_DEPTH_MAX } from '../core/manifest/manifest-bounds.ts'
+import { isFlagEntry } from '../core/manifest/flags/flag.ts'
 import { readText } from './text-file.ts'
 import { usageError, invalidValue } from './arguments.ts'
 
@@ -10,7 +11,11 @@ export function typedEntries(entries: readonly string[], asText: boolean): Recor
   for (const entry of entries) {
     const [key, text] = keyAndText(entry)
     if (Object.hasOwn(typed, key)) throw usageError(`${key} is specified twice`)
-    typed[key] = asText ? text : text.startsWith('@') ? textIn(key, text.slice(1)) : typedValue(text)
+    typed[key] = asText
+      ? text
+      : text.startsWith('@')
+        ? fileValue(textIn(key, text.slice(1)))
+        : typedValue(text)
   }
   return typed
 }
@@ -57,6 +62,12 @@ export function lostNumber(value: unknown): number | undefined {
 
 function isExact(value: number): boolean {
   return Number.isSafeInteger(value) || !Number.isInteger(value)
+}
+
+/** A file's content is text, unless it is a flag as JSON. */
+function fileValue(text: string): unknown {
+  const value = /^\s*\{\s*"\$flag"/.test(text) ? typedValue(text) : text
+  return isFlagEntry(value) ? value : text
 }
 
 function textIn(key: string, file: string): string {

@@ -93,7 +93,7 @@ function declareWrites(config: CliCommand): void {
     .argument('<path>', 'ConfigSet path')
     .argument(
       '<entries...>',
-      'KEY=VALUE, or KEY=@FILE to read the value from a file. 8080 is a number, true is a boolean and [1,2] is a list. 1.10 and 0042 are strings, because a number would lose digits. Any value that is not valid JSON is a string. Write \\= for = in a key',
+      'KEY=VALUE, or KEY=@FILE to read the value from a file, which is text unless it contains a flag as JSON. 8080 is a number, true is a boolean and [1,2] is a list. 1.10 and 0042 are strings, because a number would lose digits. Any value that is not valid JSON is a string. Write \\= for = in a key',
     )
     .option('--string', 'treat every value as a literal string')
     .option(
