@@ -110,7 +110,7 @@ function declarePromote(config: CliCommand): void {
     )
     .argument('<from>', 'source ConfigSet path')
     .argument('<to>', 'target ConfigSet path')
-    .argument('[keys...]', 'keys to promote')
+    .argument('[keys...]', 'keys to promote; db.pool selects a part of the map db')
     .option('--all', 'promote every key; keys that only the target has stay as they are')
     .option('--job <id>', 'promote the keys that this job set or removed in the source')
     .option(

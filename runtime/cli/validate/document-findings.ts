@@ -3,8 +3,6 @@ import { flagProblems } from '../../core/manifest/flags/check-flag.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
 import { resolvePolicy } from '../../../policies/resolve-policy.ts'
-import { type Namespace, schemaPathFor } from '../../core/governance/namespaces.ts'
-import type { NamespaceSpec, SchemaSpec } from '../../core/governance/vocabulary.ts'
 import { isLikelySecret } from '../../core/manifest/detect-secrets.ts'
 import { resourcesNeededBy } from '../../core/manifest/document-references.ts'
 import { evaluateInline } from '../../core/manifest/evaluation.ts'
@@ -20,17 +18,11 @@ import {
 } from '../../core/manifest/manifest-document.ts'
 import { hintFor } from '../../core/manifest/nearest-name.ts'
 import { referencesIn } from '../../core/manifest/output-references.ts'
-import type { Problem } from '../../core/manifest/problems.ts'
-import { schemaViolationsOf } from '../../core/manifest/value-schema.ts'
 import { verifiedPolicies } from '../../core/model-checker/verified-policies.ts'
 import { refuseUnfitValues, withDefaults } from '../../platform/offers/form-values.ts'
 import { kindOf } from '../../../actors/vocabulary/address.ts'
 import { cycleThrough } from '../../core/kinds/group/order.ts'
-
-interface Remark extends Problem {
-  /** The document may still apply, for example because central has what the files lack. */
-  readonly isWarning?: boolean
-}
+import { mergeViolations, type Remark, schemaViolations } from './schema-findings.ts'
 
 export interface Finding extends Remark {
   readonly document: ManifestDocument
@@ -62,7 +54,7 @@ async function remarksOn(document: ManifestDocument, all: Documents): Promise<re
         ...doubtfulEntries(document),
       ]
     case 'Group':
-      return orderCycles(document.name, all)
+      return [...orderCycles(document.name, all), ...mergeViolations(document, all)]
     case 'Policy':
       return policyRemarks(document, all)
     case 'Plain':
@@ -87,22 +79,6 @@ function orderCycles(name: string, all: Documents): readonly Remark[] {
   )
   const cycle = cycleThrough(name, group => before.get(group) ?? [])
   return cycle === undefined ? [] : [{ pointer: '/spec/after', message: `the groups form a cycle: ${cycle}` }]
-}
-
-function schemaViolations({ path, entries }: ConfigSetDocument, all: Documents): readonly Remark[] {
-  const above = plainOf(all, 'namespace')
-    .filter(({ name }) => `${path}/`.startsWith(`${name}/`))
-    .toSorted((one, other) => other.name.length - one.name.length)
-    .map(({ name, spec }): Namespace => ({ path: name, spec: spec as NamespaceSpec }))
-  const last = above.findIndex(({ spec }) => spec.inherit === false)
-  const at = schemaPathFor(last < 0 ? above : above.slice(0, last + 1), path)
-  const found = plainOf(all, 'schema').find(({ name }) => name === at)
-  if (found === undefined) return []
-  // Only central knows whether the value of a deprecated key is new, so every value counts as unchanged.
-  return schemaViolationsOf((found.spec as unknown as SchemaSpec).schema, entries, entries).map(problem => ({
-    pointer: `/spec/entries${problem.pointer}`,
-    message: `${problem.message} (schema ${found.name})`,
-  }))
 }
 
 function doubtfulEntries({ path, entries, origin: { asides = [] } }: ConfigSetDocument): readonly Remark[] {

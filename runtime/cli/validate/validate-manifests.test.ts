@@ -17,6 +17,21 @@ test('konor validate exits with 2 and cites the line of a value that violates a 
   t.regex(err, /a\.yaml:7 \/spec\/entries\/port: expected an integer.*schema \/shop\/values/)
 })
 
+test('validate applies a Schema to the merged values of a group', async t => {
+  const validate = (db: string) => {
+    const text = manifests(
+      'Schema /shop/values { schema: { properties: { db: { required: [host, port], maxProperties: 2 } } } }',
+      'Namespace /shop { schema: /shop/values }',
+      'ConfigSet /shop/a { entries: { db: { host: a, port: 1 } } }',
+      `ConfigSet /shop/b { entries: { db: ${db} } }`,
+      'Group shop { sets: [/shop/a, /shop/b], merge: deep, policy: eventual }',
+    )
+    return validateManifests([directoryWith(t, { 'a.yaml': text })], true)
+  }
+  await t.notThrowsAsync(validate('{ host: b }'))
+  await t.throwsAsync(validate('{ user: b }'), { message: /merged values of group shop .* at most 2/ })
+})
+
 test('a Schema does not apply below a Namespace that does not inherit', async t => {
   const own = manifests(
     'Namespace /shop/b { inherit: false }',

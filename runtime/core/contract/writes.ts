@@ -62,6 +62,8 @@ export interface ComparedSide {
   readonly entries: Entries
   /** The path of all values, or of each key's value. */
   readonly from: string | Readonly<Record<string, string>>
+  /** The layers of a group with `merge: deep`. */
+  readonly mergedFrom?: readonly string[] | undefined
 }
 
 /** Selects every key of `from` unless it has `keys` or `job`. */
@@ -159,7 +161,7 @@ export interface RequestWrites {
     caller: Caller,
   ): Promise<RequestView>
   /** Returns what publishing it now would change. */
-  requestDiff(id: string): Promise<DiffView>
+  requestDiff(id: string, principal: string): Promise<DiffView>
 }
 
 /** Sealed values and their keys. */

@@ -218,8 +218,21 @@ test('a promotion warns about a value that a later layer hides, only in groups t
     `Group mixed { sets: [${PROD}, /other/last], policy: eventual }`,
   )
   t.is(outcome(applied), 'ok')
-  const warnings = [`a layer after ${PROD} hides limit in group mixed`]
+  const warnings = [`/other/last hides the change of limit in ${PROD} in group mixed`]
   t.deepEqual((await preview(root, { all: true })).warnings, warnings)
   t.like(await preview(shop.editor, { all: true }), { to: PROD, warnings: undefined })
   t.deepEqual((await promote(root, { all: true })).body.warnings, warnings)
+})
+
+test('a promotion copies a part of a map, and keeps the other keys of a target that merges deeply', async t => {
+  const { root, change, entries } = await environments(t)
+  await change(STAGING, { set: { db: { pool: 5, tls: { mode: 'on', ca: 'test' } } } })
+  await change(PROD, { set: { db: { host: SECRET, pool: 1 } }, seal: ['db'] })
+  t.notRegex(JSON.stringify(await preview(root, { keys: ['db.tls.mode'] })), new RegExp(SECRET))
+  t.is(outcome(await promote(root, { keys: ['db.tls.mode'] })), 'ok')
+  t.deepEqual((await entries(PROD)).db, { host: SECRET, pool: 1, tls: { mode: 'on' } })
+  t.regex((await promote(root, { keys: ['db.other'] })).body.detail, /no committed value for db.other/)
+  await root.apply(`Group prod { sets: [${PROD}], policy: eventual, merge: deep }`)
+  t.is(outcome(await promote(root, { keys: ['db'] })), 'ok')
+  t.deepEqual((await entries(PROD)).db, { host: SECRET, pool: 5, tls: { mode: 'on', ca: 'test' } })
 })

@@ -1,12 +1,7 @@
 import { addressNamed } from '../../../actors/vocabulary/address.ts'
 import { contextOf, isIn } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
-import {
-  type ConfigSetDocument,
-  type Entries,
-  type ManifestDocument,
-  plainOf,
-} from '../manifest/manifest-document.ts'
+import { type Entries, type ManifestDocument, plainOf } from '../manifest/manifest-document.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
@@ -15,7 +10,6 @@ import { entryOf, isUnchecked } from '../manifest/value-schema.ts'
 import { sameValue } from '../planner/resolve-bundle.ts'
 import { namespacesOf, schemaPathFor } from './namespaces.ts'
 import type { NamespaceSpec, SchemaSpec } from './vocabulary.ts'
-import type { Evaluate } from '../manifest/evaluation.ts'
 
 export interface SchemaAt {
   readonly at: string
@@ -51,54 +45,21 @@ function schemaAt(
 /** Maximum number of problems in one error. */
 const PROBLEMS_MAX = 100
 
-type SchemaProblemsOf = (entries: Entries, before: Entries) => readonly Problem[]
-
-/** The entries of a path before a change. */
-export interface EntriesBefore {
-  /** The head version, or null if the path is not declared. */
-  readonly head: Entries | null
-  /** The entries of each version that is running or rolling out. A change may start from any of them. */
-  live(): readonly Entries[]
+/** Describes the first problem, and counts the others. */
+export function problemsText([first, ...others]: readonly Problem[]): string {
+  return `${first?.pointer} ${first?.message}${others.length > 0 ? ` (and ${others.length} more)` : ''}`
 }
 
-/**
- * Throws `KONOR_ENGINE_INVALID`, with JSON pointers, if entries violate their Namespace's schema. Declarations in the
- * same job count. An unchanged value that predates a stricter schema is tolerated, so it does not block edits to other
- * keys.
- */
-export function refuseSchemaViolations(
-  { view, evaluate }: { readonly view: StateView; readonly evaluate: Evaluate },
-  { path, entries }: Pick<ConfigSetDocument, 'path' | 'entries'>,
-  before: EntriesBefore,
-  together: readonly ManifestDocument[],
-): void {
-  const found = schemaFor(view, path, together)
-  if (found === undefined) return
-  const problemsOf: SchemaProblemsOf = (version, earlier) =>
-    evaluate({
-      kind: 'misfits',
-      subject: path,
-      input: { schema: found.schema, entries: version, before: earlier },
-    })
-  const allProblems = problemsOf(entries, before.head ?? {})
-  if (allProblems.length === 0) return
-  // A job that also changes the schema must fix the old values.
-  const isPreexisting = isSchemaUnchanged(view, path, found)
-    ? preexistingProblems(problemsOf, entries, before)
-    : () => false
-  const problems = allProblems.filter(one => !isPreexisting(one))
-  const [first] = problems
-  if (first === undefined) return
-  const more = problems.length > 1 ? ` (and ${problems.length - 1} more)` : ''
-  throw new KonorError(
-    'KONOR_ENGINE_INVALID',
-    `${path} does not match schema ${found.at}: ${first.pointer} ${first.message}${more}`,
-    { errors: problems.slice(0, PROBLEMS_MAX), details: { path, schema: found.at } },
-  )
+export function schemaRefusal(
+  message: string,
+  problems: readonly Problem[],
+  details: Readonly<Record<string, string>>,
+): KonorError {
+  return new KonorError('KONOR_ENGINE_INVALID', message, { errors: problems.slice(0, PROBLEMS_MAX), details })
 }
 
 /** Returns true if the path already had this exact schema. */
-function isSchemaUnchanged(view: StateView, path: string, { at, schema }: SchemaAt): boolean {
+export function isSchemaUnchanged(view: StateView, path: string, { at, schema }: SchemaAt): boolean {
   const current = schemaFor(view, path)
   return current?.at === at && (current.schema === schema || sameSchema(current.schema, schema))
 }
@@ -107,14 +68,13 @@ function sameSchema(one: SchemaAt['schema'], other: SchemaAt['schema']): boolean
   return digestOf(one as CborValue) === digestOf(other as CborValue)
 }
 
-/** Returns a predicate for problems that already existed and whose values are unchanged. */
-function preexistingProblems(
-  problemsOf: SchemaProblemsOf,
+/** Returns a predicate for problems that one of the earlier `versions` had, and whose values are unchanged. */
+export function preexistingProblems(
   entries: Entries,
-  { head, live }: EntriesBefore,
+  versions: readonly Entries[],
+  problemsOf: (version: Entries) => readonly Problem[],
 ): (problem: Problem) => boolean {
-  const versions = head === null ? [] : [head, ...live()]
-  const known = versions.map(version => ({ version, problems: problemsOf(version, version) }))
+  const known = versions.map(version => ({ version, problems: problemsOf(version) }))
   return problem => {
     const { pointer, message } = problem
     const key = entryOf(pointer)

@@ -116,7 +116,7 @@ function compileUnordered(preparation: Preparation, request: CompileRequest, pin
   const { view } = preparation
   const { documents, touched, removed, relayered, planned, redeclared, retry, delivery } = request
   const immediate = delivery?.job.immediate
-  const observed = observedFor(view, request)
+  const observed = { ...observedFor(view, request), seals: preparation.seals }
   const groups = documents.filter(document => document.kind === 'Group')
   const desired: Desired = {
     documents,

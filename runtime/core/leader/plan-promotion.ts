@@ -26,6 +26,10 @@ import { configSetAddress } from '../../../actors/vocabulary/address.ts'
 import { jobAddress } from '../../../actors/vocabulary/addresses.ts'
 import { NO_ENTRIES } from '../planner/observed.ts'
 import { changedKeys } from '../manifest/edit-entries.ts'
+import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { mergedValue, sameValue } from '../planner/resolve-bundle.ts'
+import { hasOtherKeys, keyOfName, withPart } from './promoted-value.ts'
+import { groupsLayering } from './state-queries.ts'
 import { editedSet } from './edited-set.ts'
 import { declaredSet } from './documents-to-changes.ts'
 
@@ -61,7 +65,8 @@ export function planPromotion(
   requireRoleAt(view, principal, to, 'editor', `cannot promote to ${to}`)
   const sources = sourceGroups(view, from, reader)
   const running = runningVersions(preparation, sources)
-  const keys = selectedKeys(preparation, promotion, running, reader)
+  const selected = selectedKeys(preparation, promotion, running, reader)
+  const keys = [...selected.keys()].sort()
   const committed = agreedEntries(preparation, from, running, keys, reader)
   const secrets = keys.filter(key => isSealed(valueIn(committed, key)))
   // The caller can choose a target at which it may reveal the value, so require that role here too.
@@ -75,9 +80,10 @@ export function planPromotion(
     )
   const before = targetEntries(preparation, promotion)
   const isSame = sameAt(seals, to)
+  const { copy, kept } = copier(preparation, promotion)
   const changes = keys.flatMap((key): EntryDiff[] => {
     const [value, old] = [valueIn(committed, key), valueIn(before, key)]
-    const after = isSealed(value) ? seals.seal(to, key, seals.open(from, key, value)) : value
+    const after = value === undefined ? undefined : copy(key, selected.get(key) ?? [], value, old)
     if (isSame(key, old, after) && (isSealed(old) || !isSealed(after))) return []
     const op = after === undefined ? 'removed' : old === undefined ? 'added' : 'changed'
     return [{ key, op, ...(old !== undefined && { before: old }), ...(after !== undefined && { after }) }]
@@ -97,11 +103,49 @@ export function planPromotion(
       from,
       to,
       values,
+      set,
       remove,
       changes.map(({ before: old }) => (old === undefined ? [] : [old])),
     ]),
-    warnings: newerValueWarnings(preparation, promotion, committed, keys),
+    warnings: [
+      ...newerValueWarnings(preparation, promotion, committed, keys),
+      ...(promotion.job === undefined || kept.length === 0
+        ? []
+        : [`${to} keeps the keys of ${keysText(kept)} that ${from} lacks, even if the job removed them`]),
+    ],
   }
+}
+
+/**
+ * Returns the function that computes a key's value at the target. If a group merges the target deeply, a map merges
+ * into the target's map. `kept` then collects the keys whose map has more than the source's.
+ */
+function copier({ view, seals }: Preparation, { from, to }: Promotion) {
+  const isDeep = groupsLayering(view, to).some(({ layering }) => layering?.merge === 'deep')
+  const combine = (old: CborValue | undefined, value: CborValue) => (isDeep ? mergedValue(old, value) : value)
+  const kept: string[] = []
+  const copy = (key: string, names: readonly string[], value: CborValue, old?: CborValue): CborValue => {
+    const source = isSealed(value) ? seals.open(from, key, value) : value
+    let result = old === undefined ? undefined : seals.openLayered([to], key, old)
+    for (const name of names) {
+      result =
+        name === key ? combine(result, source) : withPart(result, source, name.slice(key.length + 1), combine)
+      if (result === undefined) throw noValue(from, [name])
+    }
+    if (hasOtherKeys(result, source)) kept.push(key)
+    const plain = result ?? null
+    // A result that differs from the source contains parts of the target's secret.
+    return isSealed(value) || (isSealed(old) && !sameValue(plain, source))
+      ? seals.seal(to, key, plain)
+      : plain
+  }
+  return { copy, kept }
+}
+
+function noValue(path: string, names: readonly string[]): KonorError {
+  return new KonorError('KONOR_ENGINE_NOT_FOUND', `${path} has no committed value for ${keysText(names)}`, {
+    details: { path },
+  })
 }
 
 function requireRoleAt(view: StateView, principal: string, path: string, role: Role, what: string): void {
@@ -117,19 +161,25 @@ function runningVersions(preparation: Preparation, sources: readonly SourceGroup
     .map(source => ({ ...source, entries: pinnedEntries(preparation, source.pin) }))
 }
 
+/** Returns the selected names by key. A name is the key itself, or a part of its map such as `db.pool`. */
 function selectedKeys(
   preparation: Preparation,
   { from, keys, job }: Promotion,
   running: readonly Running[],
   reader: Reader,
-): readonly string[] {
-  if (job !== undefined) return keysOfJob(preparation, from, job, running, reader)
+): ReadonlyMap<string, readonly string[]> {
+  if (job !== undefined)
+    return new Map(keysOfJob(preparation, from, job, running, reader).map(key => [key, [key]]))
   const committed = new Set(running.flatMap(({ entries }) => Object.keys(entries)))
-  const missing = keys?.filter(key => !committed.has(key)) ?? []
-  if (missing.length === 0) return [...new Set(keys ?? committed)].sort()
-  throw new KonorError('KONOR_ENGINE_NOT_FOUND', `${from} has no committed value for ${keysText(missing)}`, {
-    details: { path: from },
-  })
+  const selected = new Map<string, string[]>()
+  const missing: string[] = []
+  for (const name of new Set(keys ?? committed)) {
+    const key = keyOfName(name, one => committed.has(one))
+    if (key === undefined) missing.push(name)
+    else selected.set(key, [...(selected.get(key) ?? []), name])
+  }
+  if (missing.length > 0) throw noValue(from, missing)
+  return selected
 }
 
 /** Returns the keys that a job set or removed. Throws unless every group still has the job's values committed. */

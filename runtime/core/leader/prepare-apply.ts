@@ -5,14 +5,13 @@ import { traceIdOf } from '../../../actors/vocabulary/trace-id.ts'
 import type { EntryChange } from '../contract/writes.ts'
 import { isPerson } from '../governance/person.ts'
 import { hiddenFrom } from '../governance/reader.ts'
-import { refuseSchemaViolations, schemaFor } from '../governance/schemas.ts'
 import { samePlaintext } from '../governance/seal-entries.ts'
 import type { Blob } from '../../journal/journal.ts'
-import type { Entries, ManifestDocument } from '../manifest/manifest-document.ts'
+import type { ManifestDocument } from '../manifest/manifest-document.ts'
 import type { Compiled } from '../planner/planning.ts'
 import { documentsToDeclare } from './documents-to-declare.ts'
 import { addedReferences, refuseHidden } from './added-references.ts'
-import { baselineOf, groupsBehindHead, liveVersions } from './baseline.ts'
+import { baselineOf, groupsBehindHead } from './baseline.ts'
 import { type CompiledJob, declaredPolicies, headOf } from './compile-job.ts'
 import { intentOf, planJob } from './plan-job.ts'
 import { lockOf } from '../../../actors/job/locks.ts'
@@ -36,9 +35,7 @@ import {
   type DeclareBody,
   DRAFT_ACTION,
   packPlan,
-  SEAL_ACTION,
   type SetChange,
-  WITHDRAW_ACTION,
 } from './commands/declare-body.ts'
 import { authorizeCommand } from './commands/authorize.ts'
 import { pathsToRedeclare } from './redeclare.ts'
@@ -48,6 +45,7 @@ import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import { refuseBadOrder } from './group-order.ts'
 import { prunedSets } from './pruned-sets.ts'
 import { declareInput } from './input-of.ts'
+import { validateValues } from './validate-values.ts'
 
 /** An apply as one input, with its sources. `from` is absent if the caller may not see the declared resources. */
 export interface PreparedApply extends Prepared {
@@ -57,6 +55,8 @@ export interface PreparedApply extends Prepared {
     readonly orders?: readonly PreparedOrder[]
     /** The paths that `prune` deletes. */
     readonly removed?: readonly string[]
+    /** Schema violations that do not block the job. */
+    readonly warnings?: readonly string[]
   }
 }
 
@@ -88,7 +88,7 @@ export function prepareApply(
   const removed = pruned.map(({ path }) => path)
   const intent = intentOf(preparation, request, declared, { pathRequests, removed })
   const redeclared = pathsToRedeclare(preparation.view, intent, request.options.supersede === true)
-  const { changes, blobs, unchanged, isRepeat } = newVersions(preparation, request, declared, redeclared)
+  const { changes, blobs, unchanged, changedPaths } = newVersions(preparation, declared, redeclared)
   const documents = retry.length > 0 ? declared : declared.filter(document => !unchanged.has(document))
   const plain = documentChanges(preparation.view, declared)
   const planned = plannedDocuments(preparation.view, plain, declared)
@@ -104,6 +104,12 @@ export function prepareApply(
     skipsPolicyIfSame,
   }
   const { compiled, job, body } = planJob(preparation, request, intent, compile)
+  const warnings = validateValues(
+    preparation,
+    request,
+    { declared, compiled: compiled.compiled, pathRequests },
+    changedPaths,
+  )
   refuseMovedPlan(compiled, request, regular => prepareApply(preparation, regular, given, pathRequests))
   const input = declareInput(request, {
     ...body,
@@ -121,13 +127,13 @@ export function prepareApply(
     ...(references.length > 0 && { references }),
     ...(plain.length === 0 ? {} : { documents: plain }),
     ...(orders.length > 0 && { orders: orders.map(({ path, order }) => ({ path, order })) }),
-    retry: isRepeat ? retry : [],
+    retry: changedPaths.size === 0 ? retry : [],
     ...(request.options.supersede === true ? { supersede: true } : {}),
   })
   return {
     input,
     blobs: [...blobs, ...offerBlobs(declared, plain), ...compiled.blobs, ...statesOf(orders)],
-    from: { declared, compiled: compiled.compiled, orders, removed },
+    from: { declared, compiled: compiled.compiled, orders, removed, warnings },
   }
 }
 
@@ -156,16 +162,15 @@ function authorizedReferences(
 }
 
 /**
- * Creates versions for the ConfigSets that differ from their heads or are `redeclared`. `isRepeat` means that none
- * differs. Throws if entries violate their schema.
+ * Creates versions for the ConfigSets that differ from their heads or are `redeclared`. `changedPaths` has those
+ * that differ.
  */
 function newVersions(
   preparation: Preparation,
-  request: JobRequest,
   declared: readonly ManifestDocument[],
   redeclared: readonly string[],
 ) {
-  let isRepeat = true
+  const changedPaths = new Set<string>()
   const changes: SetChange[] = []
   const blobs: Blob[] = []
   const unchanged = new Set<ManifestDocument>()
@@ -179,21 +184,11 @@ function newVersions(
       else unchanged.add(document)
       continue
     }
-    isRepeat = false
-    // Resealing does not change a value's validity.
-    const isValidated = request.action !== SEAL_ACTION && request.action !== WITHDRAW_ACTION
-    if (isValidated && schemaFor(preparation.view, path, declared) !== undefined) {
-      const opened = (one: Entries): Entries => preparation.seals.openKnown(path, one)
-      const before = {
-        head: head.deleted ? null : opened(head.entries),
-        live: () => liveVersions(preparation, path).map(opened),
-      }
-      refuseSchemaViolations(preparation, { path, entries: opened(entries) }, before, declared)
-    }
+    changedPaths.add(path)
     changes.push(changed.change)
     blobs.push(...changed.blobs)
   }
-  return { changes, blobs, unchanged, isRepeat }
+  return { changes, blobs, unchanged, changedPaths }
 }
 
 function withOrigin(

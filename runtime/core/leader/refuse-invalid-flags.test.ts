@@ -61,3 +61,27 @@ test('one job validates a bounded amount of flags, and unchanged flags do not co
   await core.apply(flags(6))
   await t.notThrowsAsync(core.apply(flags(12)))
 })
+
+test('a write cannot turn a flag into text, in its own ConfigSet or in a later layer', async t => {
+  const { first } = await governed(t)
+  const wait = { prefer: 'wait=30' }
+  const theme = flagEntry({ variants: { on: 'dark', off: 'light' } })
+  const layers = manifests(
+    'ConfigSet /eu { entries: {} }',
+    'Group shop { sets: [/shop, /eu], policy: eventual }',
+  )
+  await first('POST', 'apply', `${declaring({ k: flagEntry(), theme, old: 'text' })}---\n${layers}`, wait)
+  const put = (key: string, value: unknown, seal = false) =>
+    first('PUT', `config/${key}`, { value, seal }, wait)
+  for (const { body } of [
+    await put('shop/k', 'off'),
+    await put('shop/k', '{"$flag": {', true),
+    await put('eu/k', 'off'),
+    await first('POST', 'apply', declaring({ k: 'off' })),
+  ])
+    t.regex(body.detail, /^cannot set k in \/\w+ to text, because it is a flag/)
+  t.is((await put('shop/theme', 'dark')).status, 200)
+  t.is((await put('shop/k', false)).status, 200)
+  const { id } = (await put('shop/old', flagEntry())).body
+  t.is((await first('POST', `jobs/${id}/undo`, {}, wait)).status, 200)
+})

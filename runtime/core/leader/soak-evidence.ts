@@ -53,7 +53,7 @@ function stackOf(preparation: Preparation, { sets, pins, layering }: PinVector):
     path,
     entries: pins[path] ? pinnedEntries(preparation, pins[path]) : NO_ENTRIES,
   }))
-  return { layers, layering }
+  return { layers, layering, seals: preparation.seals }
 }
 
 /** Returns the keys whose new value makes a difference to some host of a group with these layers. */
@@ -176,7 +176,8 @@ export class EvidencePlanner {
 
   #stackOf(group: string): LayerStack {
     const planned = this.#explanations.get(group)
-    if (planned !== undefined) return { layers: planned.after, layering: planned.layering }
+    if (planned !== undefined)
+      return { layers: planned.after, layering: planned.layering, seals: this.#preparation.seals }
     return stackOf(
       this.#preparation,
       groupNamed(this.#preparation.view, group)?.committed ?? { sets: [], pins: {} },

@@ -66,6 +66,7 @@ export function compilePlan(desired: Desired, observed: Observed, entriesOf: Ent
     moves,
     unchanged,
     entriesOf: digest => heads.entries.get(digest) ?? entriesOf(digest),
+    seals: observed.seals,
   })
 }
 
@@ -155,6 +156,7 @@ export function planRetry(
     moves: [{ ...advanced, group, observed: found, policy }],
     unchanged: [],
     entriesOf,
+    seals: observed.seals,
   })
 }
 

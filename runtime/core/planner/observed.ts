@@ -5,6 +5,7 @@ import type { ResolvedPolicy } from '../../../actors/vocabulary/group-plan.ts'
 import type { Pin, Pins, Revision } from '../../../actors/vocabulary/revision.ts'
 import type { Entries, ManifestDocument } from '../manifest/manifest-document.ts'
 import type { Layered, Layering } from '../../../actors/vocabulary/layering.ts'
+import type { Seals } from '../../lib/sealing/seals.ts'
 
 /** The newest declared version of a path: the digest of its entries, or a tombstone. */
 export type Head =
@@ -42,7 +43,7 @@ export interface ObservedGroup {
   readonly lastRevision: Revision
 }
 
-/** The state that a plan starts from, as plain data. Key order does not affect the plan. */
+/** The state that a plan starts from. Key order does not affect the plan. */
 export interface Observed {
   readonly heads: Readonly<Record<string, Head>>
   /** The running versions of paths whose head was rolled back. A group that adds such a path gets this version. */
@@ -50,6 +51,8 @@ export interface Observed {
   readonly groups: Readonly<Record<string, ObservedGroup>>
   /** The policies of these groups, by name. Includes the built-in ones if a document names a policy. */
   readonly policies: Readonly<Record<string, ResolvedPolicy>>
+  /** Decrypts the sealed maps that a group merges. */
+  readonly seals?: Seals
 }
 
 /**

@@ -23,6 +23,7 @@ import {
 } from './plan.ts'
 import { type VariantDiff, type ResolvedVariants, resolveVariants, diffVariants } from './resolve-variants.ts'
 import type { Layering } from '../../../actors/vocabulary/layering.ts'
+import type { Seals } from '../../lib/sealing/seals.ts'
 
 /** A plan, with the bundles to store and the details that a reviewer needs. */
 export interface Compiled {
@@ -59,11 +60,13 @@ export interface Planning {
   readonly moves: readonly GroupMove[]
   readonly unchanged: readonly string[]
   readonly entriesOf: EntriesOf
+  readonly seals: Seals | undefined
 }
 
 /** Resolves the bundles of the changed groups and seals the plan. Groups with the same layers share one bundle. */
 export function finishPlan(planning: Planning): Compiled {
   const bundles = new Map<string, ResolvedVariants>()
+  const { seals } = planning
   const groups: PlannedGroup[] = []
   const explanations: GroupExplanation[] = []
   const groupPlans: GroupPlan[] = []
@@ -71,11 +74,14 @@ export function finishPlan(planning: Planning): Compiled {
     const { layering } = move
     const key = JSON.stringify([layering, move.sets.map(path => [path, move.pins[path]?.digest])])
     const after = layersOf(move, planning.entriesOf)
-    const bundle = bundles.get(key) ?? resolveVariants(move.group, { layers: after, layering })
+    const bundle = bundles.get(key) ?? resolveVariants(move.group, { layers: after, layering, seals })
     bundles.set(key, bundle)
     const committed = move.observed?.committed
     const before = committed ? layersBefore(committed, planning.entriesOf) : []
-    const diffs = diffVariants({ layers: before, layering: committed?.layering }, { layers: after, layering })
+    const diffs = diffVariants(
+      { layers: before, layering: committed?.layering, seals },
+      { layers: after, layering, seals },
+    )
     const [{ changes: diff }, ...variants] = diffs
     groups.push(planGroup(move, bundle, variants.length === 0 ? diff : oncePerKey(diffs)))
     groupPlans.push(groupPlanOf(move, bundle))

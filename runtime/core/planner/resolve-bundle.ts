@@ -7,6 +7,8 @@ import type { Entries } from '../manifest/manifest-document.ts'
 import { compareText } from './compare-text.ts'
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
 import { mergedBytes, countKeys, changedKeys } from '../manifest/edit-entries.ts'
+import { isSealed } from '../../lib/sealing/sealed-value.ts'
+import { mergedScope, type Seals } from '../../lib/sealing/seals.ts'
 
 /** The entries of one path, as one layer of a bundle. */
 export interface Layer {
@@ -14,6 +16,8 @@ export interface Layer {
   readonly entries: Entries
   /** Its maps merge into those of earlier layers instead of replacing them. */
   readonly isDeep?: boolean
+  /** Lets sealed maps merge too. Without it, a sealed value is a single value. */
+  readonly seals?: Seals | undefined
 }
 
 /** The placeholder path for an adopted bundle, whose values have no known origin. */
@@ -23,6 +27,8 @@ export const ADOPTED_LAYER = '(adopted)'
 export interface Effective {
   readonly value: CborValue
   readonly path: string
+  /** The key scope of a sealed value that is merged from several layers. */
+  readonly scope?: string
 }
 
 /** The effective values, by key. */
@@ -38,28 +44,61 @@ export interface Bundle {
 
 const NO_LAYERS = encodeCanonical({})
 
-/** Merges ordered layers, or only their entries with `keys`. A later layer overrides an earlier one. */
+/**
+ * Merges ordered layers, or only their entries with `keys`. A later layer overrides an earlier one. Bundles, diffs,
+ * schemas and warnings all get a node's values from this function, with the layers of `layersFor`.
+ */
 export function layerEntries(layers: readonly Layer[], keys?: ReadonlySet<string>): EffectiveEntries {
   const effective = new Map<string, Effective>()
-  for (const { path, entries, isDeep } of layers) {
+  for (const [index, { path, entries, isDeep, seals }] of layers.entries()) {
+    const scope = (): string => mergedScope(layers.slice(0, index + 1).map(layer => layer.path))
     for (const key of keys ?? Object.keys(entries)) {
       if (!Object.hasOwn(entries, key)) continue
-      const below = isDeep === true ? effective.get(key)?.value : undefined
-      effective.set(key, { value: mergedValue(below, entries[key] ?? null), path })
+      const below = isDeep === true ? effective.get(key) : undefined
+      const value = entries[key] ?? null
+      effective.set(
+        key,
+        below !== undefined && seals !== undefined && (isSealed(below.value) || isSealed(value))
+          ? mergedSealed(seals, key, below, { value, path }, scope)
+          : { value: mergedValue(below?.value, value), path },
+      )
     }
   }
   return effective
 }
 
+/**
+ * Merges two values by their plaintext, and seals the result. It uses the ring key of an input, so the result does not
+ * depend on the newest key, and its key stays in use for as long as the input does.
+ */
+function mergedSealed(
+  seals: Seals,
+  key: string,
+  below: Effective,
+  above: Effective,
+  scopeOf: () => string,
+): Effective {
+  const open = ({ value, path, scope = path }: Effective) => {
+    const secret = isSealed(value) ? seals.secretOf(scope, value) : undefined
+    return { secret, plain: secret !== undefined && isSealed(value) ? seals.open(scope, key, value) : value }
+  }
+  const [lower, upper] = [open(below), open(above)]
+  const merged = mergedValue(lower.plain, upper.plain)
+  if (sameValue(merged, upper.plain)) return above
+  const scope = scopeOf()
+  return { value: seals.seal(scope, key, merged, upper.secret ?? lower.secret), path: above.path, scope }
+}
+
 /** A map with one of these keys is a single value. */
 const MARKER_KEYS = ['$sealed', '$secret', '$flag']
 
-function isMergeable(value: CborValue | undefined): value is Entries {
+/** Whether a value is a map whose keys a deep merge combines. */
+export function isMergeable(value: CborValue | undefined): value is Entries {
   return isCborMap(value) && !MARKER_KEYS.some(key => Object.hasOwn(value, key))
 }
 
 /** Merges two maps key by key. Existing keys keep their position. Any other value replaces the one below it. */
-function mergedValue(below: CborValue | undefined, above: CborValue): CborValue {
+export function mergedValue(below: CborValue | undefined, above: CborValue): CborValue {
   if (!isMergeable(below) || !isMergeable(above)) return above
   const merged = new Map(Object.entries(below))
   for (const [key, value] of Object.entries(above)) merged.set(key, mergedValue(merged.get(key), value))

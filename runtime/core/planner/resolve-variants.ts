@@ -17,6 +17,7 @@ import {
   sameValue,
 } from './resolve-bundle.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { Seals } from '../../lib/sealing/seals.ts'
 
 /** Maximum total size of the distinct bundles of one revision. */
 export const VARIANTS_BYTES_MAX = 64 * 1024 * 1024
@@ -25,6 +26,8 @@ export const VARIANTS_BYTES_MAX = 64 * 1024 * 1024
 export interface LayerStack {
   readonly layers: readonly Layer[]
   readonly layering?: Layering | undefined
+  /** Undefined if the layers are already decrypted. */
+  readonly seals: Seals | undefined
 }
 
 /** The bundles of one revision. `keys` counts the keys of the largest. See `Bundled` for the other fields. */
@@ -41,12 +44,15 @@ export interface VariantDiff {
 }
 
 /** Returns the layers of a node with these labels. */
-export function layersFor({ layers, layering }: LayerStack, labels?: NodeLabels['labels']): readonly Layer[] {
+export function layersFor(
+  { layers, layering, seals }: LayerStack,
+  labels?: NodeLabels['labels'],
+): readonly Layer[] {
   if (layering === undefined) return layers
   const byPath = new Map(layers.map(layer => [layer.path, layer]))
   return pathsFor({ sets: [...byPath.keys()], layering }, labels).flatMap(path => {
     const layer = byPath.get(path)
-    return layer === undefined ? [] : { ...layer, isDeep: layering.merge === 'deep' }
+    return layer === undefined ? [] : { ...layer, isDeep: layering.merge === 'deep', seals }
   })
 }
 

@@ -1,4 +1,5 @@
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Entries } from '../../../actors/vocabulary/canonical/written-order.ts'
 import type { KeyRing, RingSecret } from './key-ring.ts'
@@ -48,10 +49,11 @@ export class Seals {
     return keys
   }
 
-  seal(path: string, entry: string, value: CborValue): SealedValue {
-    const newest = this.keysOf(path).at(-1)
-    if (newest === undefined) throw new TypeError('a key ring must contain at least one key')
-    const sealed = sealValue(newest, entry, value)
+  /** Encrypts a value with the newest key of the ring, or with `secret`. */
+  seal(path: string, entry: string, value: CborValue, secret?: RingSecret): SealedValue {
+    const key = this.keysOf(path).findLast(({ from }) => secret === undefined || from.id === secret.id)
+    if (key === undefined) throw new TypeError('the key ring lacks the key to seal with')
+    const sealed = sealValue(key, entry, value)
     this.#opened.set(sealed, { path, entry, value })
     return sealed
   }
@@ -86,6 +88,14 @@ export class Seals {
     return Object.assign(Object.create(null), entries, opened) as Entries
   }
 
+  /** Decrypts a value of a bundle that has these layers. Returns the value itself if it is plain or its key is unknown. */
+  openLayered(paths: readonly string[], entry: string, value: CborValue): CborValue {
+    if (!isSealed(value)) return value
+    const { keyId } = partsOf(value)
+    const scope = scopesOf(paths).find(one => this.keysOf(one).some(({ id }) => id === keyId))
+    return scope === undefined ? value : this.open(scope, entry, value)
+  }
+
   /** Returns the key that sealed a value, or `undefined` if it is not in the ring. */
   secretOf(path: string, sealed: SealedValue): RingSecret | undefined {
     return this.#keyFor(path, sealed)?.from
@@ -109,6 +119,19 @@ function cannotOpen(path: string, entry: string, isKeyKnown: boolean): KonorErro
     `cannot decrypt the sealed value of ${entry} in ${path}: ${why}. Specify the plain value`,
     { details: { path, entry } },
   )
+}
+
+/**
+ * Returns the key scope for a map that is merged from these layers. With the key of one layer, a publisher of that
+ * layer could store the merged ciphertext there, and reveal the secrets of the other layers.
+ */
+export function mergedScope(paths: readonly string[]): string {
+  return `merged:${digestOf(paths)}`
+}
+
+/** Returns the key scopes of all values in a bundle that has these layers. */
+export function scopesOf(paths: readonly string[]): readonly string[] {
+  return [...paths, ...paths.slice(1).map((_, index) => mergedScope(paths.slice(0, index + 2)))]
 }
 
 /**

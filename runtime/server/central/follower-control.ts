@@ -23,7 +23,10 @@ import { mergeParts } from './merge-parts.ts'
 export function followerControl(
   follower: Leader & { refusal(): KonorError },
   kernel: Kernel,
-  options: Pick<ComposeOptions, 'registry' | 'journal' | 'clock' | 'version' | 'healthChecks' | 'evaluator'>,
+  options: Pick<
+    ComposeOptions,
+    'registry' | 'journal' | 'clock' | 'version' | 'healthChecks' | 'evaluator' | 'ring'
+  >,
 ): Control {
   const { registry, clock } = options
   const reads = createReads({

@@ -111,6 +111,34 @@ test('a sealed value in an override reaches only its nodes', async t => {
   t.false(us.groups.values('shop')?.has('password'))
 })
 
+test('sealed maps merge, and no ConfigSet accepts the merged ciphertext', async t => {
+  const { ask, apply, node } = await shop(t)
+  const [eu, us] = [await node('eu-1', 'eu'), await node('us-1', 'us')]
+  const secret = { ...db('main'), password: 'hunter2' }
+  await ask('PUT', 'config/shop/base/db', { value: secret, seal: true })
+  await ask('PUT', 'config/shop/us/db', { value: { password: 'other' }, seal: true })
+  await serves(eu, 'db', { ...secret, host: 'eu' })
+  await serves(us, 'db', { ...secret, password: 'other' })
+  const value = (await ask('GET', 'groups/shop/effective?node=eu-1')).body.entries.db
+  t.deepEqual(Object.keys(value), ['$sealed'])
+  for (const path of ['eu', 'base'])
+    await t.throwsAsync(ask('PUT', `config/shop/${path}/db`, { value }), { message: /cannot decrypt/ })
+
+  await ask('PUT', 'config/shop/base/db', { value: { ...secret, port: 1 } })
+  const { groups } = (await ask('GET', 'groups/shop/diff?from=3&to=4')).body
+  t.deepEqual(
+    groups.map(({ changes }: { changes: unknown[] }) => changes.length),
+    [1, 1, 1],
+  )
+
+  await apply(
+    'ConfigSet /shop/copy { entries: { db: { host: eu } } }',
+    'Group a { sets: [/shop/base, /shop/eu], merge: deep, policy: eventual }',
+    'Group b { sets: [/shop/base, /shop/copy], merge: deep, policy: eventual }',
+  )
+  t.false((await ask('GET', 'comparison?sides=group/a,group/b')).body.differs)
+})
+
 test('after an undo removed an override, an edit of its ConfigSet still reaches only its nodes', async t => {
   const { ask, apply, node } = await shop(t, 'merge: deep')
   const [eu, plain] = [await node('eu-1', 'eu'), await node('plain')]

@@ -116,7 +116,7 @@ async function readSide(
 ): Promise<ComparedSide & { readonly warnings: readonly string[] }> {
   if (name.startsWith(GROUP_PREFIX) && isName(name.slice(GROUP_PREFIX.length))) {
     const group = name.slice(GROUP_PREFIX.length)
-    const { entries, from, revision } = await reads.effective(group)
+    const { entries, from, revision, mergedFrom } = await reads.effective(group)
     const hasOverrides = (reads.group(group).overrides ?? []).length > 0
     const warnings = [
       ...(revision === null ? [`${name} has no committed revision`] : []),
@@ -124,7 +124,7 @@ async function readSide(
         ? [`the comparison omits the overrides of ${name}, so some nodes may have other values`]
         : []),
     ]
-    return { entries, from, warnings }
+    return { entries, from, mergedFrom, warnings }
   }
   if (!isPath(name))
     throw invalidRequest(`expected a path such as /shop/prod, or group/NAME, got ${JSON.stringify(name)}`)

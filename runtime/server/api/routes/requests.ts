@@ -192,7 +192,7 @@ function readRoutes(app: FastifyInstance, context: ApiContext): void {
     config: { answeredBy: 'leader' },
     async handler(request) {
       await readVisibleRequest(context, request, request.params.id)
-      const found = await control.requestDiff(request.params.id)
+      const found = await control.requestDiff(request.params.id, callerOf(request).principal)
       return shownRequestDiff(control, readerOf(context, request), found)
     },
   })

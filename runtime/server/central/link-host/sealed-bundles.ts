@@ -1,7 +1,7 @@
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
-import type { Seals } from '../../../lib/sealing/seals.ts'
+import { scopesOf, type Seals } from '../../../lib/sealing/seals.ts'
 import type { ValueKey } from '../../../lib/sealing/value-key.ts'
 import { mapInBlob } from '../../../core/manifest/canonical-entries.ts'
 import type { Withhold } from '../../../network/links/blob-transfer.ts'
@@ -13,7 +13,7 @@ import { pathsFor, trustedLabels } from '../../../../actors/vocabulary/layering.
 
 /**
  * Returns the requested value keys that the node may have: those of ConfigSets that its group layers, or used to layer,
- * on this node.
+ * on this node, and those of the maps that are merged from them.
  */
 export function valueKeysFor(
   view: StateView,
@@ -34,7 +34,12 @@ export function valueKeysFor(
 function layeredBy(group: GroupContext, bound: NodeLabels | undefined): ReadonlySet<string> {
   const { committed, previous, candidate, revisions } = group
   const contents = [group, committed, previous, candidate, ...revisions].filter(one => one !== null)
-  return new Set(contents.flatMap(one => pathsFor(one, trustedLabels(one.layering, bound))))
+  return new Set(
+    contents.flatMap(one => {
+      const paths = pathsFor(one, trustedLabels(one.layering, bound))
+      return one.layering?.merge === 'deep' ? scopesOf(paths) : paths
+    }),
+  )
 }
 
 const REFUSAL = {

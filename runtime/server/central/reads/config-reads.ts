@@ -26,7 +26,6 @@ import { notFound } from './lookup.ts'
 import { numberKey, pageOf } from './page-of.ts'
 import { versionsChanging, withChanges } from './path-changes.ts'
 import { misfitWarnings, type SchemaReading, valueWarnings, type Warnings } from './value-warnings.ts'
-import type { Evaluator } from '../../../core/manifest/evaluation.ts'
 
 /** Maximum versions per page of changes. The entries of each version must be read. */
 const CHANGES_PAGE_MAX = 20
@@ -38,7 +37,7 @@ export function createConfigReads(
   leader: PositionedState,
   blobs: DecodedBlobs,
   wallMs: () => number,
-  evaluator: Evaluator,
+  { evaluator, seals }: Pick<SchemaReading, 'evaluator' | 'seals'>,
 ): ConfigReads {
   return {
     async key(path, key, version) {
@@ -51,7 +50,7 @@ export function createConfigReads(
       const changedAt = Object.hasOwn(versions, key) ? Number(versions[key]) : entry.version
       const changed = changeOf(set, changedAt)
       const atMs = Date.parse(changed.updatedAt)
-      const reading = { view: leader.view, evaluator }
+      const reading = { view: leader.view, evaluator, blobs, seals }
       const misfits = version === undefined ? await misfitWarnings(reading, path, entries) : {}
       const notes = await valueWarnings(reading, path, entries, () => atMs, wallMs())
       const { [key]: warning = misfits[key] } = notes
@@ -72,7 +71,7 @@ export function createConfigReads(
       const entry = versionAt(set, version)
       const running = version === undefined ? runningNonHead(leader.view, set) : []
       const entries = await blobs.get(entry.digest)
-      const reading = { view: leader.view, evaluator }
+      const reading = { view: leader.view, evaluator, blobs, seals }
       const warnings = {
         ...(version === undefined ? await misfitWarnings(reading, path, entries) : {}),
         ...(await warningsAt(reading, blobs, set, entry, entries, wallMs())),

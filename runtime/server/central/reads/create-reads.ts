@@ -36,9 +36,11 @@ import { stateText } from './lookup.ts'
 import { waitForIndex, WaiterRegistry } from './waiter-registry.ts'
 import { type Evaluator, INLINE_EVALUATOR } from '../../../core/manifest/evaluation.ts'
 import type { ServerRegistry } from '../module.ts'
+import type { KeyRing } from '../../../lib/sealing/key-ring.ts'
+import { Seals } from '../../../lib/sealing/seals.ts'
 
 export interface ReadsOptions {
-  readonly leader: Leader
+  readonly leader: Leader & { readonly seals?: Seals }
   readonly journal: Pick<Journal, 'read' | 'head' | 'getCheckpoint'>
   readonly clock: Clock
   /** The leader's kernel. Its retained states are the fastest starting point for reads of the past. */
@@ -48,6 +50,8 @@ export interface ReadsOptions {
   readonly registry: ServerRegistry
   /** Validates entries against their schema. Without it they are validated inline. */
   readonly evaluator?: Evaluator | undefined
+  /** A follower has no `seals`, and decrypts the maps that groups merge with these keys. */
+  readonly ring?: KeyRing
   /** Additional readiness checks, such as listeners and disk. */
   healthChecks?(): readonly HealthCheck[]
 }
@@ -60,7 +64,8 @@ export function createReads(options: ReadsOptions): ControlReads {
   const blobs = new DecodedBlobs(digest => leader.getBlob(digest))
   const now = (): TimeReference => timeReference(leader, feed, clock)
   const wallMs = (): number => clock.wallMs()
-  const shared = { blobs, summaries: new JobSummaries(journal, blobs, clock), registry, evaluator }
+  const seals = leader.seals ?? (options.ring && new Seals(options.ring))
+  const shared = { seals, blobs, summaries: new JobSummaries(journal, blobs, clock), registry, evaluator }
   const present = createStateReads({ ...shared, state: leader, now, wallMs, version })
   const past = new PastStates(registry, journal, clock, options.kernel)
   const timelines = new RolloutTimelines({ leader, past, clock, wallAt: seq => wallAt(journal, seq) })

@@ -19,6 +19,7 @@ import { contextAt } from '../../../core/kernel/actor-record.ts'
 import { nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { bundleFor, trustedLabels } from '../../../../actors/vocabulary/layering.ts'
 import { layersFor, diffVariants } from '../../../core/planner/resolve-variants.ts'
+import type { Seals } from '../../../lib/sealing/seals.ts'
 
 export type EffectiveReads = Pick<Control, 'effective' | 'groupDiff'>
 
@@ -27,6 +28,7 @@ export function createEffectiveReads(
   blobs: DecodedBlobs,
   groupOf: (name: string) => GroupContext,
   state: { readonly view: StateView },
+  seals: Seals | undefined,
 ): EffectiveReads {
   return {
     async effective(name, revision, node) {
@@ -39,7 +41,7 @@ export function createEffectiveReads(
       const { layering } = content
       const { digest } = bundleFor(content, bound)
       const [entries, all] = await Promise.all([blobs.get(digest), layersOf(blobs, content)])
-      const layers = layersFor({ layers: all, layering }, trustedLabels(layering, bound))
+      const layers = layersFor({ layers: all, layering, seals }, trustedLabels(layering, bound))
       const from = Object.fromEntries([...layerEntries(layers)].map(([key, { path }]) => [key, path]))
       return { group: name, revision: content.revision, digest, entries, from, ...mergedFrom([content]) }
     },
@@ -49,8 +51,8 @@ export function createEffectiveReads(
       const [before, after] = [from, to].map(one => (one === 0 ? undefined : revisionAt(group, one)))
       const [old, newer] = await Promise.all([layersOf(blobs, before), layersOf(blobs, after)])
       const diffs = diffVariants(
-        { layers: old, layering: before?.layering },
-        { layers: newer, layering: after?.layering },
+        { layers: old, layering: before?.layering, seals },
+        { layers: newer, layering: after?.layering, seals },
       )
       const groups = diffs.some(({ changes }) => changes.length > 0)
         ? diffs.map(one => ({ group: name, ...one }))

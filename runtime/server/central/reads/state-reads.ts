@@ -29,6 +29,7 @@ import { pageOf } from './page-of.ts'
 import { createRequestReads } from './request-reads.ts'
 import { ownerField } from '../../../core/governance/access.ts'
 import type { Evaluator } from '../../../core/manifest/evaluation.ts'
+import type { Seals } from '../../../lib/sealing/seals.ts'
 import { type ServerRegistry, type ReadContext } from '../module.ts'
 import { mergeParts } from '../merge-parts.ts'
 
@@ -38,19 +39,25 @@ export interface StateSources extends ReadContext {
   wallMs(): number
   readonly registry: ServerRegistry
   readonly evaluator: Evaluator
+  readonly seals?: Seals | undefined
   /** Central's version. Omitted for a past state, when the version may have differed. */
   readonly version?: string
 }
 
 /** Creates the reads that depend only on a state. They work on both current and past states. */
 export function createStateReads(sources: StateSources): StateReads {
-  const { state: positioned, blobs, summaries, now, wallMs, registry, evaluator, version } = sources
+  const { state: positioned, blobs, summaries, now, wallMs, registry, version } = sources
   return {
     ...createJobReads(positioned, blobs),
     jobSummary: (id, keep) => summaries.of(positioned.view, id, keep),
-    ...createConfigReads(positioned, blobs, wallMs, evaluator),
+    ...createConfigReads(positioned, blobs, wallMs, sources),
     ...createGroupReads(positioned, now),
-    ...createEffectiveReads(blobs, name => contextOf(groupRecord(positioned, name)), positioned),
+    ...createEffectiveReads(
+      blobs,
+      name => contextOf(groupRecord(positioned, name)),
+      positioned,
+      sources.seals,
+    ),
     ...nodeReads(positioned, version),
     ...policyReads(positioned),
     ...createDocumentReads(positioned),

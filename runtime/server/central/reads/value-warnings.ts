@@ -5,6 +5,13 @@ import type { Entries } from '../../../core/manifest/manifest-document.ts'
 import { hasNotes } from '../../../core/manifest/schema-notes.ts'
 import { entryOf } from '../../../core/manifest/value-schema.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
+import { configSetAddress } from '../../../../actors/vocabulary/address.ts'
+import { completionsOf, unsolved, variantsLayering } from '../../../core/governance/merged-values.ts'
+import { contextAt } from '../../../core/kernel/actor-record.ts'
+import { groupsLayering } from '../../../core/leader/state-queries.ts'
+import type { Problem } from '../../../core/manifest/problems.ts'
+import type { Seals } from '../../../lib/sealing/seals.ts'
+import type { DecodedBlobs } from './decoded-blobs.ts'
 
 const DAY_MS = 24 * 60 * 60 * 1_000
 
@@ -17,6 +24,8 @@ export type ChangedAtMs = (key: string) => number
 export interface SchemaReading {
   readonly view: StateView
   readonly evaluator: Evaluator
+  readonly blobs: DecodedBlobs
+  readonly seals?: Seals | undefined
 }
 
 type Cache<Kind extends TaskKind> = WeakMap<
@@ -63,14 +72,17 @@ export async function valueWarnings(
  * reported under the schema's path.
  */
 export async function misfitWarnings(
-  { view, evaluator }: SchemaReading,
+  reading: SchemaReading,
   path: string,
   entries: Entries,
 ): Promise<Warnings> {
+  const { view, evaluator } = reading
   const found = schemaFor(view, path)
   if (found === undefined) return {}
   const task = { kind: 'misfits', input: { schema: found.schema, entries, before: entries } } as const
-  const misfits = await evaluateOnce(evaluator, cachedMisfits, { path, entries }, task)
+  const own = await evaluateOnce(evaluator, cachedMisfits, { path, entries }, task)
+  const misfits =
+    own.length === 0 ? own : unsolved(own, await completedMisfits(reading, found, path, entries))
   return Object.fromEntries(
     misfits.map(({ pointer, message }) =>
       pointer === ''
@@ -78,6 +90,34 @@ export async function misfitWarnings(
         : [entryOf(pointer), `does not match schema ${found.at}: ${message}`],
     ),
   )
+}
+
+/** Validates the entries together with the heads of the other layers, once per variant. */
+async function completedMisfits(
+  { view, evaluator, blobs, seals }: SchemaReading,
+  { schema }: SchemaAt,
+  path: string,
+  entries: Entries,
+): Promise<readonly (readonly Problem[])[]> {
+  const variants = variantsLayering(groupsLayering(view, path), path)
+  if (variants.some(({ paths }) => paths.length === 1)) return []
+  const heads = await Promise.all(
+    [...new Set(variants.flatMap(({ paths }) => paths))].map(async one => {
+      const head = contextAt(view, configSetAddress(one))?.head
+      const stored = head === undefined || head.deleted ? {} : await blobs.get(head.digest)
+      return [one, seals?.openKnown(one, stored) ?? stored] as const
+    }),
+  )
+  const layers = new Map(heads)
+  const evaluate = evaluator.forRequest(ownerOf(path))
+  const found: (readonly Problem[])[] = []
+  for (const one of completionsOf(variants, entries, at => layers.get(at) ?? {}))
+    found.push(await evaluate({ kind: 'misfits', input: { schema, entries: one, before: one } }))
+  return found
+}
+
+function ownerOf(path: string): string {
+  return path.split('/', 2).join('/')
 }
 
 /** Caches one evaluation per entries and schema. Reads under one top-level path share a sandbox queue. */
@@ -90,7 +130,7 @@ function evaluateOnce<Kind extends 'notes' | 'misfits'>(
   const { schema } = task.input
   const known = cache.get(entries)
   if (known?.schema === schema) return known.output
-  const output = evaluator.forRequest(path.split('/', 2).join('/'))(task)
+  const output = evaluator.forRequest(ownerOf(path))(task)
   cache.set(entries, { schema, output })
   output.catch(() => cache.delete(entries))
   return output

@@ -14,7 +14,7 @@ import {
 import { type DeclareBody, ROLLBACK_ACTION } from '../../../core/leader/commands/declare-body.ts'
 import { idleSelectors, departureWarningsOf, movesOf } from '../../../core/leader/selection.ts'
 import { likelyMistakes } from '../../../core/governance/likely-mistakes.ts'
-import { readerOf, hiddenFrom } from '../../../core/governance/reader.ts'
+import { hiddenFrom } from '../../../core/governance/reader.ts'
 import { parseManifests, type ReadManifests } from '../../../core/manifest/parse-manifests.ts'
 import { checkDocuments } from '../../../core/model-checker/check-documents.ts'
 import { layerWarnings } from './layer-warnings.ts'
@@ -78,6 +78,7 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
       const mistakes = [...likelyMistakes(leader.view, documents), ...policyWarnings(leader.view, documents)]
       const sets = documents.filter(document => document.kind === 'ConfigSet')
       return withWarnings(job, [
+        ...(prepared?.from?.removed ?? []).map(path => `prune deletes ConfigSet ${path}`),
         ...mistakes,
         ...losses,
         ...repeatWarnings(
@@ -85,7 +86,7 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
           job,
           sets.map(({ path }) => path),
         ),
-        ...layerWarnings(prepared?.from, readerOf(leader.view, caller.principal)),
+        ...layerWarnings(prepared?.from, leader, caller.principal),
         ...idleSelectors(leader.view, documents),
         ...moduleWarnings(leader, caller.principal, documents),
         ...broken,
@@ -105,7 +106,7 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
       return withWarnings(job, [
         ...stoppedWarnings(prepared),
         ...repeatWarnings(leader.view, job, [change.path]),
-        ...layerWarnings(prepared?.from, readerOf(leader.view, caller.principal)),
+        ...layerWarnings(prepared?.from, leader, caller.principal),
         ...(await plainSecretsLeft(leader, [{ path: change.path, entries: change.set }])),
       ])
     },
@@ -152,12 +153,14 @@ async function importEntries(
   for (const { set } of changes) refuseInvalidEntries(set)
   const named = changes.map(({ path, set }) => documentAt(path, {}, set))
   const submission = jobRequest(context, caller, 'config.change')
+  let prepared: PreparedApply | undefined
   const job = await submitJob(context, submission, preparation => {
     // Authorize first, because an error about the running versions would reveal a hidden path.
     if (hiddenFrom(preparation.view, caller.principal, named) !== undefined)
       return prepareApply(preparation, submission, named)
     const edited = changes.map(change => editedSet(preparation, change))
-    return prepareApply(preparation, submission, edited, changes.map(pathRequestOf))
+    prepared = prepareApply(preparation, submission, edited, changes.map(pathRequestOf))
+    return prepared
   })
   return withWarnings(job, [
     ...repeatWarnings(
@@ -165,6 +168,7 @@ async function importEntries(
       job,
       changes.map(({ path }) => path),
     ),
+    ...layerWarnings(prepared?.from, context.leader, caller.principal),
     ...(await plainSecretsLeft(context.leader, named)),
   ])
 }

@@ -60,3 +60,50 @@ test('a layer that the caller may not read causes no warning', async t => {
   t.deepEqual(await edit(ana, '/prod', { db: 'x', 'db.user': 'y' }), [])
   t.regex((await edit(first, '/prod', { db: { url: 'z' } })).join(), /db.pool/)
 })
+
+const overridden = (merge?: string): string =>
+  document(
+    'Group',
+    { name: 'a' },
+    { sets: ['/base'], policy: 'eventual', merge, overrides: [{ where: { region: 'eu' }, set: '/eu' }] },
+  )
+
+test('a change that an override hides is named by every write, also inside a merged map', async t => {
+  const { first } = await governed(t)
+  const sets =
+    set('/base', { on: true, db: { host: 'a', port: 1 } }) + set('/eu', { on: true, db: { host: 'eu' } })
+  t.is(
+    (await first('POST', 'apply', sets + overridden('deep'), { prefer: 'wait=30' })).body.warnings,
+    undefined,
+  )
+  const hides = (keys: string) => [
+    `/eu hides the change of ${keys} in /base on the nodes with region=eu in group a`,
+  ]
+  const changes = [{ path: '/base', set: { on: false } }]
+  const { id } = (await first('POST', 'requests', { changes })).body
+  t.deepEqual((await first('GET', `requests/${id}/diff`)).body.warnings, hides('on'))
+  const wait = { prefer: 'wait=30' }
+  t.deepEqual((await first('POST', 'import', { changes }, wait)).body.warnings, hides('on'))
+  const warned = async (body: object) => (await first('PATCH', 'config/base/', body, wait)).body.warnings
+  t.is(await warned({ set: { on: true, db: { host: 'a', port: 2 } } }), undefined)
+  t.deepEqual(await warned({ set: { db: { host: 'b', port: 3 } } }), hides('db.host'))
+  t.deepEqual(await warned({ remove: ['on'] }), hides('on'))
+  t.deepEqual(await warned({ set: { db: { host: 'c', port: 3 } }, seal: ['db'] }), hides('db'))
+})
+
+test('a value that cuts off a map gets no advice to merge, and a sealed map does not reveal its keys', async t => {
+  const { first } = await governed(t)
+  await first('POST', 'apply', BASE + set('/eu', { a: 1 }) + overridden('deep'), { prefer: 'wait=30' })
+  const [warning = ''] = await edit(first, '/eu', { db: { pool: null } })
+  t.regex(warning, /not a map, so group a does not receive db.pool.min, db.pool.max\. To keep/)
+  await first('PATCH', 'config/base/', { seal: ['db'] }, { prefer: 'wait=30' })
+  const { warnings } = (await first('POST', 'diff', set('/eu', { db: { url: 'x' } }) + overridden())).body
+  t.regex(warnings.join(), /does not receive some of its keys\. Set merge: deep/)
+})
+
+test('an apply names the ConfigSets that it prunes', async t => {
+  const { first } = await governed(t)
+  const kept = set('/p/a', { a: 1 }) + set('/p/b', { a: 1 })
+  await first('POST', 'apply', kept + set('/p/c', { a: 1 }))
+  t.deepEqual((await first('POST', 'apply?prune=/p', kept)).body.warnings, ['prune deletes ConfigSet /p/c'])
+})

@@ -1,14 +1,17 @@
-import { type CborValue, isCborMap } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { PreparedApply } from '../../../core/leader/prepare-apply.ts'
 import type { Reader } from '../../../core/governance/vocabulary.ts'
-import type { Entries } from '../../../core/manifest/manifest-document.ts'
 import { isSecretReference } from '../../../core/manifest/secret-reference.ts'
 import type { GroupExplanation } from '../../../core/planner/planning.ts'
-import { type Layer, sameValue, changedInLayers } from '../../../core/planner/resolve-bundle.ts'
+import { isMergeable, type Layer, sameValue, changedInLayers } from '../../../core/planner/resolve-bundle.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
-import { named } from './warnings.ts'
+import { named } from './named.ts'
 import { variantsOf } from '../../../../actors/vocabulary/layering.ts'
 import { layersFor } from '../../../core/planner/resolve-variants.ts'
+import { readerOf } from '../../../core/governance/reader.ts'
+import type { Preparation } from '../../../core/leader/preparation.ts'
+import type { Seals } from '../../../lib/sealing/seals.ts'
+import { hiddenChangeWarnings } from './hidden-changes.ts'
 
 const WARNINGS_MAX = 20
 const KEYS_NAMED_MAX = 10
@@ -24,16 +27,33 @@ interface Entry {
   readonly value: CborValue
 }
 
+type From = NonNullable<PreparedApply['from']>
+
+/** Returns the warnings about the values that nodes receive after a change. Every write and preview reports these. */
+export function layerWarnings(
+  from: From | undefined,
+  { view, seals }: Pick<Preparation, 'view' | 'seals'>,
+  principal: string,
+): readonly string[] {
+  if (from === undefined) return []
+  const reader = readerOf(view, principal)
+  return [
+    ...(from.warnings ?? []),
+    ...hiddenChangeWarnings(from.compiled.explanations, seals, reader),
+    ...mapWarnings(from, seals, reader),
+  ]
+}
+
 /**
  * Warns where a change expects maps to merge. Either a later layer replaces a map and drops some of its keys, or a
  * dotted key coexists with a map of that name. Reports only conflicts that involve the change. Warnings contain no
  * values and ignore layers that the reader may not view.
  */
-export function layerWarnings(from: PreparedApply['from'], reader: Pick<Reader, 'may'>): readonly string[] {
+function mapWarnings(from: From, seals: Seals, reader: Reader): readonly string[] {
   // Keyed by the entries in conflict, so that groups with the same layers share one warning.
   const warnings = new Map<string, string>()
   let examined = 0
-  for (const stack of from === undefined ? [] : stacksOf(from)) {
+  for (const stack of stacksOf(from)) {
     if (examined > ENTRIES_EXAMINED_MAX || warnings.size > WARNINGS_MAX) break
     const layers = stack.after.filter(({ path }) => reader.may('viewer', path))
     const keys = keysAround(changedInLayers(stack.before, stack.after), layers)
@@ -48,9 +68,11 @@ export function layerWarnings(from: PreparedApply['from'], reader: Pick<Reader, 
     }
     for (const entry of entries) {
       const last = effective.get(entry.key) ?? entry
-      const isMerged = stack.after[0]?.isDeep === true && isMap(last.value)
+      const isDeep = stack.after[0]?.isDeep === true
       if (last !== entry)
-        report(entry, last, () => (isMerged ? undefined : hiddenKeysText(entry, last, stack.group)))
+        // In a deep merge, any later layer can cut a map off.
+        for (const later of isDeep ? entriesAfter(entry, layers) : [last])
+          report(entry, later, () => lostKeysText(seals, entry, later, { group: stack.group, isDeep }))
       else
         for (const map of mapsAbove(entry.key, effective)) report(entry, map, () => dottedKeyText(entry, map))
     }
@@ -60,7 +82,7 @@ export function layerWarnings(from: PreparedApply['from'], reader: Pick<Reader, 
 }
 
 /** The layers of each group in the plan, and each changed ConfigSet that none of those groups layers. */
-function stacksOf({ declared, compiled }: NonNullable<PreparedApply['from']>): readonly Stack[] {
+function stacksOf({ declared, compiled }: From): readonly Stack[] {
   const unlayered = new Set(compiled.plan.heads.map(({ path }) => path))
   for (const { after } of compiled.explanations) for (const { path } of after) unlayered.delete(path)
   const sets = declared
@@ -69,8 +91,8 @@ function stacksOf({ declared, compiled }: NonNullable<PreparedApply['from']>): r
   const variants = compiled.explanations.flatMap(({ group, before, after, layering }) =>
     [...variantsOf(layering).values()].map(labels => ({
       group,
-      before: layersFor({ layers: before, layering }, labels),
-      after: layersFor({ layers: after, layering }, labels),
+      before: layersFor({ layers: before, layering, seals: undefined }, labels),
+      after: layersFor({ layers: after, layering, seals: undefined }, labels),
     })),
   )
   return [...variants, ...sets.map(set => ({ before: [], after: [set] }))]
@@ -82,7 +104,9 @@ function keysAround(
   layers: readonly Layer[],
 ): readonly string[] | undefined {
   if (changed === undefined) return undefined
-  const maps = new Set([...changed].filter(key => layers.some(({ entries }) => isMap(entries[key] ?? null))))
+  const maps = new Set(
+    [...changed].filter(key => layers.some(({ entries }) => isMergeable(entries[key] ?? null))),
+  )
   const all = maps.size === 0 ? [] : layers.flatMap(({ entries }) => Object.keys(entries))
   const below = all.filter(key => prefixesOf(key).some(prefix => maps.has(prefix)))
   return [...new Set([...changed, ...below].flatMap(key => [...prefixesOf(key), key]))]
@@ -112,31 +136,46 @@ function changeTest({ before, after }: Stack): (entry: Entry) => boolean {
   }
 }
 
-function hiddenKeysText(earlier: Entry, later: Entry, group: string | undefined): string | undefined {
-  const lost = lostKeys(earlier.value, later.value, earlier.key)
+function entriesAfter({ path, key }: Entry, layers: readonly Layer[]): Entry[] {
+  return layers.slice(layers.findIndex(one => one.path === path) + 1).flatMap(one => entriesIn(one, [key]))
+}
+
+function lostKeysText(
+  seals: Seals,
+  earlier: Entry,
+  later: Entry,
+  { group, isDeep }: { readonly group: string | undefined; readonly isDeep: boolean },
+): string | undefined {
+  const open = ({ path, key, value }: Entry): CborValue => seals.openLayered([path], key, value)
+  const [below, above] = [open(earlier), open(later)]
+  const lost = lostKeys(below, above, earlier.key, isDeep)
   if (lost.length === 0) return undefined
+  const isSecret = isSealed(earlier.value) || isSealed(later.value)
+  const loss = `so group ${group} does not receive ${isSecret ? 'some of its keys' : named(lost, KEYS_NAMED_MAX)}`
+  const start = `${later.key} in ${later.path} replaces`
+  if (isDeep || !isMergeable(above))
+    return `${start} a map from ${earlier.path} with a value that is not a map, ${loss}. To keep them, remove that value from ${later.path}`
   return (
-    `${later.key} in ${later.path} replaces the whole map from ${earlier.path}, so group ${group} does not receive ` +
-    `${named(lost, KEYS_NAMED_MAX)}. Set merge: deep in the group, repeat these keys in ${later.path}, or use dotted ` +
-    'keys in both layers (konor config import --nested dots)'
+    `${start} the whole map from ${earlier.path}, ${loss}. Set merge: deep in the group, repeat these keys in ` +
+    `${later.path}, or use dotted keys in both layers (konor config import --nested dots)`
   )
 }
 
 /** The keys of a map, at any depth, that its replacement lacks. A secret may contain any key. */
-function lostKeys(earlier: CborValue, later: CborValue, name: string): string[] {
-  if (!isMap(earlier) || isSecret(later)) return []
-  return Object.entries(earlier).flatMap(([key, value]) =>
-    isMap(later) && Object.hasOwn(later, key)
-      ? lostKeys(value, later[key] ?? null, `${name}.${key}`)
-      : [`${name}.${key}`],
-  )
+function lostKeys(earlier: CborValue, later: CborValue, name: string, isDeep: boolean): string[] {
+  if (!isMergeable(earlier) || isSealed(later) || isSecretReference(later)) return []
+  return Object.entries(earlier).flatMap(([key, value]) => {
+    if (!isMergeable(later)) return [`${name}.${key}`]
+    if (Object.hasOwn(later, key)) return lostKeys(value, later[key] ?? null, `${name}.${key}`, isDeep)
+    return isDeep ? [] : [`${name}.${key}`]
+  })
 }
 
 /** For `a.b.c`: the entries `a` and `a.b`, where they are maps. */
 function mapsAbove(key: string, effective: ReadonlyMap<string, Entry>): Entry[] {
   return prefixesOf(key).flatMap(prefix => {
     const entry = effective.get(prefix)
-    return entry !== undefined && isMap(entry.value) ? [entry] : []
+    return entry !== undefined && isMergeable(entry.value) ? [entry] : []
   })
 }
 
@@ -145,12 +184,4 @@ function dottedKeyText(dotted: Entry, map: Entry): string {
     `${dotted.key} in ${dotted.path} is a separate key: it does not change the map ${map.key} in ${map.path}. ` +
     `Set the whole map ${map.key}, or replace it with dotted keys`
   )
-}
-
-function isSecret(value: CborValue): boolean {
-  return isSealed(value) || isSecretReference(value)
-}
-
-function isMap(value: CborValue): value is Entries {
-  return isCborMap(value) && !isSecret(value)
 }

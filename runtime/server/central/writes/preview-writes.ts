@@ -80,8 +80,10 @@ export async function previewJob<Made extends PreparedApply>(
     return { ...prepared, diff: prepared.from && jobDiffOf(preparation, prepared.from) }
   })
   if (made.diff === undefined) throw viewDenied('some of the affected resources')
-  const reader = readerOf(context.leader.view, submission.caller.principal)
-  const warnings = [...warningsOf(made), ...layerWarnings(made.from, reader)]
+  const warnings = [
+    ...warningsOf(made),
+    ...layerWarnings(made.from, context.leader, submission.caller.principal),
+  ]
   return withPlainSecrets({ ...made.diff, ...(warnings.length > 0 && { warnings }) })
 }
 
@@ -149,7 +151,7 @@ async function withWarnings(
   const warnings = [
     ...(preview.diff.warnings ?? []),
     ...(await existingValueWarnings(context, principal, documents, rulesChanged(view, documents))),
-    ...layerWarnings(from, readerOf(view, principal)),
+    ...layerWarnings(from, context.leader, principal),
     ...policyWarnings(view, documents),
     ...moduleWarnings(context.leader, principal, documents),
   ]

@@ -44,15 +44,23 @@ import { evaluateInline } from '../../../core/manifest/evaluation.ts'
 import type { Preparation } from '../../../core/leader/preparation.ts'
 import { specOfLayers } from '../../../../actors/vocabulary/layering.ts'
 import { documentAt } from '../../../core/leader/edited-set.ts'
+import { layerWarnings } from './layer-warnings.ts'
 
 /**
  * Returns what applying these documents would change, even if the apply would be rejected. Users also review invalid
  * drafts.
  */
-export function previewDiff(leader: SealingLeader, given: readonly ManifestDocument[]): Promise<DiffView> {
+export function previewDiff(
+  leader: SealingLeader,
+  given: readonly ManifestDocument[],
+  principal = 'system',
+): Promise<DiffView> {
   return withBlobs(leader, preparation => {
     const declared = sealedDocuments(preparation, given)
-    return diffOf(preparation, given, { declared, compiled: compileDocuments(preparation, declared) })
+    const from = { declared, compiled: compileDocuments(preparation, declared) }
+    const diff = diffOf(preparation, given, from)
+    const warnings = [...(diff.warnings ?? []), ...layerWarnings(from, preparation, principal)]
+    return warnings.length === 0 ? diff : { ...diff, warnings }
   })
 }
 
@@ -82,8 +90,8 @@ export function jobDiffOf(preparation: Preparation, from: NonNullable<PreparedAp
       return { path, entries: pin ? pinnedEntries(preparation, pin) : {} }
     })
     const [common, ...variants] = diffVariants(
-      { layers, layering: candidate.layering },
-      { layers: one.after, layering: one.layering },
+      { layers, layering: candidate.layering, seals: preparation.seals },
+      { layers: one.after, layering: one.layering, seals: preparation.seals },
     )
     const listed = new Set(one.diff.map(({ key }) => key))
     const withOwn = (changes: typeof one.diff) => [

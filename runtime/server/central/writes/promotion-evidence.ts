@@ -20,10 +20,20 @@ import type { Preparation } from '../../../core/leader/preparation.ts'
 import type { RequestContent } from '../../../core/contract/writes.ts'
 import { readerOf, SEES_ALL } from '../../../core/governance/reader.ts'
 import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import { layerEntries } from '../../../core/planner/resolve-bundle.ts'
-import { bundleFor, variantName, trustedLabels } from '../../../../actors/vocabulary/layering.ts'
+import { layerEntries, sameValue } from '../../../core/planner/resolve-bundle.ts'
+import {
+  bundleFor,
+  type Layered,
+  pathsFor,
+  variantName,
+  variantsOf,
+  trustedLabels,
+} from '../../../../actors/vocabulary/layering.ts'
 import type { GroupRevision } from '../../../../actors/group/context.ts'
 import { ranMsAtWall } from '../../../../actors/group/run-time.ts'
+import type { Seals } from '../../../lib/sealing/seals.ts'
+import { declaredSet } from '../../../core/leader/documents-to-changes.ts'
+import { comesFrom } from '../../../core/leader/promoted-value.ts'
 import { soakWarnings } from './promotion-warnings.ts'
 
 /** Maximum groups that the evidence names. */
@@ -41,8 +51,8 @@ interface Acknowledged {
 
 interface Lookup {
   readonly blobs: DecodedBlobs
-  readonly isSame: ReturnType<typeof sameAt>
-  /** The promoted values. */
+  readonly seals: Seals
+  /** The promoted values, decrypted. */
   readonly values: Entries
   readonly nowMs: number
 }
@@ -73,8 +83,8 @@ export async function collectEvidence(
   const sources = readable.slice(0, GROUPS_MAX).map(source => [source, acknowledgedIn(view, source)] as const)
   const keys = Object.keys(plan.values)
   const blobs = new DecodedBlobs(digest => leader.getBlob(digest))
-  const isSame = sameAt(leader.seals, plan.origin.path)
-  const lookup = { blobs, isSame, values: plan.values, nowMs }
+  const { seals } = leader
+  const lookup = { blobs, seals, values: seals.openKnown(plan.origin.path, plan.values), nowMs }
   const runs: ReadonlyMap<string, Run>[] = []
   for (const [source, acknowledged] of sources) runs.push(await runsIn(source, acknowledged, lookup))
   const items = new Map<string, { readonly keys: string[]; readonly groups: readonly RunView[] }>()
@@ -108,7 +118,7 @@ async function runsIn(
   const { group, revision } = source
   const runs = new Map<string, Run>()
   for (const [variant, { digest }] of Object.entries(revision.variants ?? { '': revision })) {
-    const keysIn = await matcherOf(lookup, digest, revision.layering?.merge === 'deep')
+    const keysIn = await matcherOf(lookup, digest, revision, variant)
     const onVariant = acknowledged.filter(one => one.variant === variant)
     const bundles = []
     for (const bundle of new Set(onVariant.map(one => one.bundle))) {
@@ -137,22 +147,31 @@ async function runsIn(
 
 /** Expects the values of the current bundle, for the promoted keys that no later layer overrides. */
 async function matcherOf(
-  { blobs, isSame, values }: Lookup,
+  { blobs, seals, values }: Lookup,
   current: Digest,
-  isDeep: boolean,
+  layered: Layered,
+  variant: string,
 ): Promise<KeysIn> {
-  const expected = await blobs.get(current)
+  const paths = pathsFor(layered, variantsOf(layered.layering).get(variant))
+  const promotedIn = async (digest: Digest): Promise<Entries> => {
+    const bundle = await blobs.get(digest)
+    const keys = Object.keys(values).filter(key => Object.hasOwn(bundle, key))
+    return Object.fromEntries(keys.map(key => [key, seals.openLayered(paths, key, bundle[key] ?? null)]))
+  }
+  const expected = await promotedIn(current)
+  const has = (entries: Entries, key: string, value: Entries[string] = null): boolean =>
+    Object.hasOwn(entries, key) && sameValue(entries[key] ?? null, value)
   // A value is in effect if layering it on top of the bundle changes nothing.
   const layers = [
     { path: '', entries: expected },
-    { path: '', entries: values, isDeep },
+    { path: '', entries: values, isDeep: layered.layering?.merge === 'deep' },
   ]
-  const inEffect = [...layerEntries(layers, new Set(Object.keys(values)))]
-    .filter(([key, { value }]) => isSame(key, valueIn(expected, key), value))
+  const inEffect = [...layerEntries(layers)]
+    .filter(([key, { value }]) => has(expected, key, value))
     .map(([key]) => key)
   return async digest => {
-    const bundle = await blobs.get(digest)
-    return new Set(inEffect.filter(key => isSame(key, valueIn(bundle, key), valueIn(expected, key))))
+    const bundle = await promotedIn(digest)
+    return new Set(inEffect.filter(key => has(bundle, key, expected[key])))
   }
 }
 
@@ -212,8 +231,13 @@ export function outdatedEvidenceWarnings(
     const running = [...pins.values()].map(pin => seals.openKnown(path, pinnedEntries(preparation, pin)))
     const promoted = seals.openKnown(change.path, change.set)
     const isSame = sameAt(seals, path)
-    const outdated = [...Object.keys(promoted), ...change.remove].filter(key =>
-      running.some(entries => !isSame(key, valueIn(entries, key), valueIn(promoted, key))),
+    const current = seals.openKnown(change.path, declaredSet(preparation, change.path).entries)
+    const isRunning = (entries: Entries, key: string): boolean => {
+      const [source, value, old] = [entries, promoted, current].map(one => valueIn(one, key))
+      return isSame(key, source, value) || comesFrom(value, source, old)
+    }
+    const outdated = [...Object.keys(promoted), ...change.remove].filter(
+      key => !running.every(entries => isRunning(entries, key)),
     )
     if (outdated.length === 0) return []
     return [

@@ -1,9 +1,7 @@
-import { readerOf } from '../../../core/governance/reader.ts'
 import { type WritesContext, jobRequest, submitJob, dryRunJob } from './writes-context.ts'
 import type { RequestWrites, PromotionWrites, Promotion } from '../../../core/contract/writes.ts'
 import { compareSides } from './compare-sides.ts'
 import { collectEvidence } from './promotion-evidence.ts'
-import { hiddenValueWarnings } from './promotion-warnings.ts'
 import { withWarnings } from './warnings.ts'
 import { PROMOTE_ACTION } from '../../../core/leader/commands/declare-body.ts'
 import { layerWarnings } from './layer-warnings.ts'
@@ -63,11 +61,7 @@ export function promotionWrites(
       let warnings: readonly string[] = []
       const job = await submitJob(context, submission, preparation => {
         const prepared = preparePromotion(preparation, submission, promotion)
-        warnings = [
-          ...prepared.plan.warnings,
-          ...ofEvidence,
-          ...layerWarnings(prepared.from, readerOf(preparation.view, caller.principal)),
-        ]
+        warnings = [...prepared.plan.warnings, ...ofEvidence]
         return prepared
       })
       return { job: withWarnings(job, warnings) }
@@ -95,12 +89,8 @@ function preparePromotion(
     plan.changes.length === 0
       ? prepareApply(preparation, request, [])
       : prepareEntries(preparation, request, plan.change)
-  const hidden = hiddenValueWarnings(
-    preparation,
-    readerOf(preparation.view, submission.caller.principal),
-    plan,
-  )
-  return { ...prepared, plan: { ...plan, warnings: [...plan.warnings, ...hidden] } }
+  const ofLayers = layerWarnings(prepared.from, preparation, submission.caller.principal)
+  return { ...prepared, plan: { ...plan, warnings: [...plan.warnings, ...ofLayers] } }
 }
 
 /** Folds the promotion as a job without recording it. The fold decides whether it needs approvals. */

@@ -98,11 +98,11 @@ export function requestWrites(context: WritesContext): RequestWrites {
       }
       return reads.request(id)
     },
-    requestDiff: id => requestDiff(context, id),
+    requestDiff: (id, principal) => requestDiff(context, id, principal),
   }
 }
 
-async function requestDiff(context: WritesContext, id: string): Promise<DiffView> {
+async function requestDiff(context: WritesContext, id: string, principal: string): Promise<DiffView> {
   const { leader } = context
   const read = await readStored(context, id)
   const { documents, outdated } = await withBlobs(leader, preparation => {
@@ -112,7 +112,7 @@ async function requestDiff(context: WritesContext, id: string): Promise<DiffView
       outdated: outdatedEvidenceWarnings(preparation, content),
     }
   })
-  return withWarnings(await withPlainSecrets(await previewDiff(leader, documents)), outdated)
+  return withWarnings(await withPlainSecrets(await previewDiff(leader, documents, principal)), outdated)
 }
 
 const IN_MANIFESTS =

@@ -13,9 +13,10 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { Entries, ManifestDocument, PlainDocument } from '../../../core/manifest/manifest-document.ts'
 import { entryOf } from '../../../core/manifest/value-schema.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
+import { named } from './named.ts'
 import { withBlobs } from './preview.ts'
 import { yieldToEventLoop } from './refuse-refuted.ts'
-import { INLINE_EVALUATOR } from '../../../core/manifest/evaluation.ts'
+import { SchemaCheck } from '../../../core/leader/schema-check.ts'
 
 /** Maximum keys named per warning. */
 const NAMED_MAX = 20
@@ -113,7 +114,7 @@ function rulesIn({ schema = null, inherit = true }: Entries): CborValue {
 
 /**
  * Warns the author of a stricter schema about existing values that violate it, because those values stay in use. Skips
- * paths that the author may not see, and does not decrypt sealed values.
+ * paths that the author may not see. Only the check of merged values decrypts sealed ones.
  */
 export async function existingValueWarnings(
   context: ScanContext,
@@ -149,22 +150,29 @@ async function scanExistingValues(
     .map(record => contextOf(record))
     .filter(({ path, head }) => !head.deleted && !declared.has(path) && reader.may('viewer', path))
     .map(({ path }) => path)
-  const found = new Map<string, string[]>()
-  const evaluate = (leader.evaluator ?? INLINE_EVALUATOR).forRequest(principal)
+  const found = new Map<string, Set<string>>()
   const untilMs = clock.monotonicMs() + SCAN_MS_MAX
   for (const path of paths) {
     const schema = schemaFor(view, path, documents)
     if (schema === undefined || !rules.some(rule => concerns(rule, path, schema.at))) continue
     if (clock.monotonicMs() > untilMs)
       return [...texts(found), `timed out before all ConfigSets were validated against ${schema.at}`]
-    const entries = await withBlobs(leader, preparation => declaredSet(preparation, path).entries)
-    const broken = await evaluate({
-      kind: 'misfits',
-      input: { schema: schema.schema, entries, before: entries },
-    })
-    const keys = new Set(broken.map(({ pointer, message }) => (pointer === '' ? message : entryOf(pointer))))
-    if (keys.size > 0)
-      found.set(schema.at, [...(found.get(schema.at) ?? []), `${path} (${named([...keys], KEYS_NAMED_MAX)})`])
+    const broken = await withBlobs(
+      leader,
+      preparation =>
+        new SchemaCheck(preparation, principal, documents, declared).existingViolations(
+          path,
+          declaredSet(preparation, path).entries,
+        ),
+      principal,
+    )
+    for (const [where, problems] of broken) {
+      const keys = new Set(
+        problems.map(({ pointer, message }) => (pointer === '' ? message : entryOf(pointer))),
+      )
+      const text = `${where} (${named([...keys], KEYS_NAMED_MAX)})`
+      if (keys.size > 0) found.set(schema.at, (found.get(schema.at) ?? new Set<string>()).add(text))
+    }
     await yieldToEventLoop()
   }
   return texts(found)
@@ -174,18 +182,12 @@ function concerns({ of, name }: PlainDocument, path: string, schema: string): bo
   return of === 'schema' ? name === schema : path === name || path.startsWith(`${name}/`)
 }
 
-function texts(found: ReadonlyMap<string, readonly string[]>): readonly string[] {
+function texts(found: ReadonlyMap<string, ReadonlySet<string>>): readonly string[] {
   return [...found].map(
     ([schema, sets]) =>
-      `existing values do not match schema ${schema}: ${named(sets, SETS_NAMED_MAX)}. ` +
+      `existing values do not match schema ${schema}: ${named([...sets], SETS_NAMED_MAX)}. ` +
       'They remain in use until you change them',
   )
-}
-
-/** Formats a list such as `a, b and 3 more`. */
-export function named(names: readonly string[], most: number): string {
-  const more = names.length - most
-  return `${names.slice(0, most).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
 }
 
 export function moduleWarnings(

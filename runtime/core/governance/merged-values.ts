@@ -1,0 +1,111 @@
+// What a schema sees of a node's values. Central and `konor validate` share these functions.
+
+import { type Layered, layersDigest, pathsFor, variantsOf } from '../../../actors/vocabulary/layering.ts'
+import type { NodeLabels } from '../../../actors/vocabulary/node-labels.ts'
+import type { Entries } from '../manifest/manifest-document.ts'
+import type { Problem } from '../manifest/problems.ts'
+import { isUnchecked } from '../manifest/value-schema.ts'
+import { type EffectiveEntries, type Layer, layerEntries, valuesOf } from '../planner/resolve-bundle.ts'
+import { layersFor } from '../planner/resolve-variants.ts'
+import type { SchemaAt } from './schemas.ts'
+
+/** Maximum number of variants whose merged values one write or read validates. */
+export const MERGES_VALIDATED_MAX = 256
+
+export interface NamedLayers extends Layered {
+  readonly name: string
+}
+
+/** The nodes of a group that have the same layers. */
+export interface Variant {
+  readonly group: NamedLayers
+  /** Empty for the nodes that no override applies to. */
+  readonly name: string
+  readonly labels: NodeLabels['labels']
+  readonly paths: readonly string[]
+}
+
+/** Returns the decrypted entries of a path. */
+export type EntriesAt = (path: string) => Entries
+
+/** Returns the variants of these groups. The first of several groups with the same layers represents them all. */
+export function variantsAmong(groups: readonly NamedLayers[]): readonly Variant[] {
+  const distinct = new Map<string, NamedLayers>()
+  for (const group of groups) {
+    const digest = layersDigest(group)
+    if (!distinct.has(digest)) distinct.set(digest, group)
+  }
+  return [...distinct.values()].flatMap(group =>
+    [...variantsOf(group.layering)].map(([name, labels]) => ({
+      group,
+      name,
+      labels,
+      paths: pathsFor(group, labels),
+    })),
+  )
+}
+
+export function variantsLayering(groups: readonly NamedLayers[], path: string): readonly Variant[] {
+  return variantsAmong(groups)
+    .filter(({ paths }) => paths.includes(path))
+    .slice(0, MERGES_VALIDATED_MAX)
+}
+
+export function variantText({ group, name }: Variant): string {
+  return `group ${group.name}${name === '' ? '' : ` (${name})`}`
+}
+
+export function layersOf(
+  layered: Layered,
+  labels: Variant['labels'],
+  entriesAt: EntriesAt,
+): readonly Layer[] {
+  const layers = pathsFor(layered, labels).map(path => ({ path, entries: entriesAt(path) }))
+  return layersFor({ layers, layering: layered.layering, seals: undefined }, labels)
+}
+
+/**
+ * Returns a ConfigSet's entries once per variant, with their gaps filled from the other layers. The ConfigSet's own
+ * values win, so that a later layer cannot hide an invalid one.
+ */
+export function completionsOf(variants: readonly Variant[], own: Entries, entriesAt: EntriesAt): Entries[] {
+  return variants.map(({ group, labels }) => {
+    const isDeep = group.layering?.merge === 'deep'
+    return valuesOf(layerEntries([...layersOf(group, labels, entriesAt), { path: '', entries: own, isDeep }]))
+  })
+}
+
+/** Drops the problems of a ConfigSet that other layers solve in every variant, such as a missing required key. */
+export function unsolved(
+  problems: readonly Problem[],
+  ofCompletions: readonly (readonly Problem[])[],
+): readonly Problem[] {
+  if (ofCompletions.length === 0 || ofCompletions.some(found => found.some(isUnchecked))) return problems
+  return problems.filter(problem => ofCompletions.some(found => hasProblem(found, problem)))
+}
+
+export function hasProblem(problems: readonly Problem[], { pointer, message }: Problem): boolean {
+  return problems.some(one => one.pointer === pointer && one.message === message)
+}
+
+/**
+ * Returns the merged values that a schema applies to: the keys of its ConfigSets, and the keys that it names. Other
+ * keys belong to other schemas, and must not fail `additionalProperties`.
+ */
+export function valuesUnder(
+  { schema }: SchemaAt,
+  layers: readonly Layer[],
+  isGoverned: (path: string) => boolean,
+): EffectiveEntries {
+  const { properties = {}, required = [] } = schema as { properties?: object; required?: readonly string[] }
+  const own = layers.filter(({ path }) => isGoverned(path)).flatMap(({ entries }) => Object.keys(entries))
+  return layerEntries(layers, new Set([...own, ...Object.keys(properties), ...required]))
+}
+
+/** Returns the distinct schemas of these paths. */
+export function schemasOf(
+  paths: readonly string[],
+  schemaOf: (path: string) => SchemaAt | undefined,
+): readonly SchemaAt[] {
+  return [...new Map(paths.flatMap(path => schemaOf(path) ?? []).map(one => [one.at, one])).values()]
+}

@@ -1,0 +1,78 @@
+import test, { type ExecutionContext } from 'ava'
+import { type Member, outcome, twoTeams } from '../governance/two-teams.test.kit.ts'
+
+const schema = (more = ''): string =>
+  `Schema /shop/rules { schema: { required: [limit], additionalProperties: false, properties: { limit: { minimum: 1 }, db: { required: [host, port], not: { required: [disk, bucket] }, properties: { port: { type: integer } }, ${more} } } } }`
+const group = (fields: string): string => `Group shop { policy: eventual, ${fields} }`
+const OVERRIDES = 'sets: [/common, /shop/base], overrides: [{ where: { region: eu }, set: /shop/eu }]'
+
+function shop(t: ExecutionContext) {
+  return twoTeams(t, [
+    schema(),
+    'Namespace /shop/base { schema: /shop/rules }',
+    'Namespace /shop/eu { schema: /shop/rules }',
+    'ConfigSet /common { entries: { foreign: 1 } }',
+    'ConfigSet /shop/base { entries: { limit: 1, db: { host: main, port: 1, disk: a } } }',
+    'ConfigSet /shop/eu { entries: { db: { host: eu } } }',
+    group(`${OVERRIDES}, merge: deep`),
+  ])
+}
+
+async function edit({ ask }: Member, path: string, set: object, more = {}) {
+  return (await ask('PATCH', `config${path}/`, { set, ...more }, { prefer: 'wait=30' })).body
+}
+
+test('other layers supply required keys, and no view reports the partial layer', async t => {
+  const { root } = await shop(t)
+  t.like(await edit(root, '/shop/eu', { db: { host: 'b' } }), { state: 'succeeded', warnings: undefined })
+  await edit(root, '/shop/base', {}, { seal: ['db'] })
+  t.is((await root.ask('GET', 'config/shop/eu/')).body.warnings, undefined)
+  t.is((await root.apply(schema('minProperties: 2'))).body.warnings, undefined)
+  t.regex((await edit(root, '/shop/eu', { db: { port: 'x' } })).detail, /\/db\/port expected an integer/)
+  t.regex((await root.apply(group(OVERRIDES))).body.detail, /group shop \(region=eu\) do not match/)
+})
+
+test('a change that makes the merged values invalid is refused', async t => {
+  const { root } = await shop(t)
+  const message = /^the merged values of group shop \(region=eu\) do not match schema \/shop\/rules: \/db /
+  t.regex((await edit(root, '/shop/eu', { db: { bucket: 'b' } }, { seal: ['db'] })).detail, message)
+  await edit(root, '/shop/base', { db: { host: 'main', port: 1 } })
+  t.is((await edit(root, '/shop/eu', { db: { bucket: 'b' } })).state, 'succeeded')
+  t.regex((await edit(root, '/shop/base', { db: { host: 'main', port: 1, disk: 'a' } })).detail, message)
+})
+
+test('an existing violation of the merged values warns, and blocks neither other keys nor an undo', async t => {
+  const { root } = await shop(t)
+  await edit(root, '/shop/eu', { db: { user: 'eu' } })
+  const stricter = (await root.apply(schema('maxProperties: 3'))).body
+  t.regex(stricter.warnings.join(), /existing values .*: group shop \(region=eu\) \(db\)/)
+  const other = await edit(root, '/shop/base', { limit: 2 })
+  t.is(other.state, 'succeeded')
+  t.regex(other.warnings.join(), /merged values of group shop \(region=eu\) .* at most 3/)
+  const { id } = await edit(root, '/shop/eu', { db: { host: 'eu' } })
+  t.is(outcome(await root.ask('POST', `jobs/${id}/undo`, {})), 'ok')
+})
+
+test('a plain layer outside the schema may still replace a value, with a warning', async t => {
+  const { root } = await shop(t)
+  const { body } = await root.apply(
+    'ConfigSet /last { entries: { limit: 0 } }',
+    'Group plain { sets: [/shop/base, /last], policy: eventual }',
+  )
+  t.is(body.state, 'succeeded')
+  t.regex(body.warnings.join(), /merged values of group plain .* \/limit/)
+})
+
+test('a refusal names nothing from a layer that the caller may not read', async t => {
+  const { root, shop: team } = await shop(t)
+  await root.apply(
+    'Namespace /vault { approvals: 0, roles: { viewer: [keepers] } }',
+    'ConfigSet /vault/last { entries: { db: { user: hidden } } }',
+    'Group vault { sets: [/shop/base, /vault/last], merge: deep, policy: eventual }',
+    schema('maxProperties: 4'),
+  )
+  const { detail } = await edit(team.editor, '/shop/base', {
+    db: { host: 'a', port: 1, disk: 'a', tls: true },
+  })
+  t.is(detail, 'the merged values of a group that you cannot view do not match their schema')
+})
