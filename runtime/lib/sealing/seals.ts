@@ -88,7 +88,7 @@ export class Seals {
     return Object.assign(Object.create(null), entries, opened) as Entries
   }
 
-  /** Decrypts a value of a bundle that has these layers. Returns the value itself if it is plain or its key is unknown. */
+  /** Decrypts a value of a bundle with these layers. A plain value, or one with an unknown key, stays as it is. */
   openLayered(paths: readonly string[], entry: string, value: CborValue): CborValue {
     if (!isSealed(value)) return value
     const { keyId } = partsOf(value)
