@@ -21,10 +21,10 @@ export async function renderServed(
     const shown = Object.fromEntries(
       Object.entries(values).map(([key, value]) => [key, withPlaceholders(value, key)]),
     )
-    const text = await new TemplateRenderer(options).render(source, { revision, values: shown })
+    // The warning comes first, because it also explains why a filter such as parse_json fails.
     if (references.length > 0)
       warn(`the output has placeholders for ${listKeys(references)}: only konor run --resolve reads secrets`)
-    return text
+    return new TemplateRenderer(options).render(source, { revision, values: shown })
   }
   throw new KonorError('KONOR_RUN_NO_REVISION', `group ${options.group} has no revision on this node yet`)
 }

@@ -23,6 +23,7 @@ const PROGRAMS = {
   curl: { debianPackage: 'curl', elsewhere: 'https://curl.se' },
   etcd: { debianPackage: 'etcd-server', elsewhere: 'https://etcd.io/docs/latest/install' },
   'git-lfs': { debianPackage: 'git-lfs', elsewhere: 'https://git-lfs.com' },
+  haproxy: { debianPackage: 'haproxy', elsewhere: 'https://www.haproxy.org' },
   ip: { debianPackage: 'iproute2', elsewhere: 'your distribution; it exists only on Linux' },
   iptables: { debianPackage: 'iptables', elsewhere: 'your distribution; it exists only on Linux' },
   'nats-server': {

@@ -25,7 +25,7 @@ const FAILURES: readonly (readonly [string, RegExp])[] = [
   ['{% if values.typo %}{% endif %}', /undefined variable values.typo/],
   ['{{ values[values.password] }}', /undefined variable/],
   ['{{ values.hosts | where_exp: "h", values.password }}', /undefined variable/],
-  ['{{ values.password | append }}', /cannot process/],
+  ['{{ values.password | append }}', /append takes 1 argument/],
   ['{{ values.constructor }}', /undefined variable/],
   ['{{ values.__proto__ }}', /undefined variable/],
   ['{% for h in values.hosts %}{{ forloop.__proto__ | json }}{% endfor %}', /undefined variable/],
@@ -68,7 +68,7 @@ test('no filter can build a list that expands beyond the memory limit', t => {
   const scope = { values: { list: ['x'.repeat(1_000_000)] } }
   const doubled =
     '{% assign a = values.list %}{% for i in (1..6) %}{% assign a = a | concat: a %}{% endfor %}'
-  const grouped = '{% assign a = (1..64) | group_by_exp: "i", "values.list | reverse" | map: "name" %}'
+  const grouped = '{% assign a = (1..64) | group_by_exp: "i", "values.list | push: i" | map: "name" %}'
   for (const built of [doubled, grouped])
     for (const use of ['{{ a | replace: "x", "" }}', '{% if "x" contains a %}{% endif %}'])
       t.throws(() => renderLiquid({ name: 't', text: built + use, isEntry: false }, scope), {

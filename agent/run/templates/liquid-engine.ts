@@ -1,35 +1,29 @@
 import { Script } from 'node:vm'
-import { Context, Drop, type Emitter, Liquid, type Template, type Token, toValue, Value } from 'liquidjs'
+import { Context, Drop, type Emitter, Liquid, type Template, type Token, toValue } from 'liquidjs'
+import { LIST_FILTERS } from './list-filters.ts'
+import { PARSING_FILTERS } from './parsing-filters.ts'
 import { QUOTING_FILTERS, TemplateValueError } from './quoting-filters.ts'
+import { makeExpressionsStrict } from './strict-expressions.ts'
+import { type Filter, STRICT_FILTERS } from './strict-filters.ts'
+import { makeTagsStrict } from './strict-tags.ts'
 import { type TemplateText, templateError } from './template-error.ts'
 import { OUTPUT_BYTES_MAX, RENDER_MS_MAX, TEMPLATE_BYTES_MAX, WORK_UNITS_MAX } from './template-limits.ts'
-
-/** These tags read files. */
-const REMOVED_TAGS = ['include', 'render', 'layout', 'block']
-/** The output of these filters depends on the clock, the time zone or chance. */
-const REMOVED_FILTERS = /^(date|sample)/
 
 /** A list or map item takes more memory and time than a character. */
 const ITEM_UNITS = 16
 
-// Liquid's option `lenientIf` would also hide a misspelled name in a condition. Only `default` may take a missing one.
-// oxlint-disable-next-line typescript/unbound-method
-const evaluate = Value.prototype.value
-Value.prototype.value = function (this: Value, context: Context) {
-  return evaluate.call(this, context, this.filters[0]?.name === 'default')
-}
-
-// The option `ownPropertyOnly` exempts Liquid's own objects, such as `forloop`.
-// oxlint-disable-next-line typescript/unbound-method
-const readProperty = Context.prototype.readProperty
-Context.prototype.readProperty = function (this: Context, owner, key): unknown {
-  const isInherited = owner instanceof Drop && String(toValue(key)) in Object.prototype
-  return isInherited ? undefined : readProperty.call(this, owner, key)
-}
+makeExpressionsStrict()
 
 /** Renders a Liquid template within the limits. Throws `KONOR_RUN_TEMPLATE_FAILED`. */
 export function renderLiquid(template: TemplateText, scope: object): string {
-  return withinLimits(template, liquid => liquid.parseAndRenderSync(template.text, scope)) as string
+  return withinLimits(template, liquid => {
+    const context = new Context(scope, liquid.options, { sync: true }, { liquid })
+    const output: unknown = liquid.parseAndRenderSync(template.text, context)
+    // Liquid would drop the rest of the template.
+    if (context.breakCalled || context.continueCalled)
+      throw new TemplateValueError('break and continue need a loop')
+    return output
+  }) as string
 }
 
 /** Throws `KONOR_RUN_TEMPLATE_FAILED` for a syntax error, or an unknown tag or filter. */
@@ -60,15 +54,9 @@ function createLiquid(onToken: (token: Token) => void): Liquid {
     locale: 'en-US',
     templates: {},
   })
-  for (const name of REMOVED_TAGS) delete liquid.tags[name]
-  for (const name of Object.keys(liquid.filters)) if (REMOVED_FILTERS.test(name)) delete liquid.filters[name]
-  for (const [name, filter] of Object.entries(liquid.filters))
-    liquid.registerFilter(name, bounded(typeof filter === 'function' ? filter : filter.handler))
-  for (const [name, quote] of Object.entries(QUOTING_FILTERS))
-    liquid.registerFilter(name, function (value: unknown, argument: unknown) {
-      this.context.memoryLimit.use(expandedSize(value))
-      return quote(toValue(value), argument)
-    })
+  makeTagsStrict(liquid)
+  for (const name of Object.keys(liquid.filters)) delete liquid.filters[name]
+  for (const [name, filter] of STRICT_FILTERS) liquid.registerFilter(name, bounded(name, filter))
   const renderTemplates = liquid.renderer.renderTemplates.bind(liquid.renderer)
   liquid.renderer.renderTemplates = (templates, context, emitter) =>
     renderTemplates(
@@ -86,15 +74,18 @@ function* tracked(templates: readonly Template[], onToken: (token: Token) => voi
   }
 }
 
-type Filter = Extract<Liquid['filters'][string], (...inputs: never) => unknown>
-
 /**
  * A list can repeat a large value at no cost, until a filter or a comparison expands it. No filter may therefore return
  * a list that would exceed the limit, and text that a filter makes from a list counts against it.
  */
-function bounded(filter: Filter): Filter {
-  return function* (...inputs): Generator<unknown, unknown> {
-    const result: unknown = yield filter.apply(this, inputs)
+function bounded(name: string, filter: Filter): Filter {
+  return function (...inputs) {
+    if (Object.hasOwn(QUOTING_FILTERS, name)) this.context.memoryLimit.use(expandedSize(inputs[0]))
+    const result = filter.apply(this, inputs)
+    // Liquid's own filters count what they create.
+    if (Object.hasOwn(PARSING_FILTERS, name)) this.context.memoryLimit.use(expandedSize(result))
+    if (Object.hasOwn(LIST_FILTERS, name) && Array.isArray(result))
+      this.context.memoryLimit.use(result.length)
     if (isCollection(result) && expandedSize(result) > WORK_UNITS_MAX)
       throw new TemplateValueError('rendering needs too much memory')
     if (typeof result === 'string' && inputs.some(isCollection)) this.context.memoryLimit.use(result.length)
@@ -126,12 +117,15 @@ class BoundedOutput implements Emitter {
   }
 
   write(output: unknown): void {
+    if (output === undefined)
+      throw new TemplateValueError('the filter found no item to print. Use default if that is expected')
     const value: unknown = toValue(output) ?? ''
     if (typeof value !== 'string' && typeof value !== 'number' && typeof value !== 'boolean')
       throw new TemplateValueError(
         'cannot print a list or a map. Use a filter such as json or join, and resolve a $secret with konor run --resolve',
       )
     const text = String(value)
+    if (!text.isWellFormed()) throw new TemplateValueError('cannot print text that is not valid Unicode')
     this.#sizeBytes += Buffer.byteLength(text)
     if (this.#sizeBytes > OUTPUT_BYTES_MAX)
       throw new TemplateValueError(`the output is larger than ${OUTPUT_BYTES_MAX} bytes`)

@@ -5,7 +5,7 @@ import { parse as parseToml } from 'smol-toml'
 import { parse as parseYaml } from 'yaml'
 import { QUOTING_FILTERS } from './quoting-filters.ts'
 
-const { json, yaml, toml, shell } = QUOTING_FILTERS
+const { json, yaml, toml, shell, url } = QUOTING_FILTERS
 const SEEDED = { seed: 1, numRuns: 200 }
 
 const special = fc.constantFrom(
@@ -36,6 +36,16 @@ for (const [format, read] of Object.entries(READERS))
     const law = fc.property(value, v => JSON.stringify(read(v)) === JSON.stringify({ v }))
     t.notThrows(() => fc.assert(law, SEEDED))
   })
+
+test('a URL parser reads an encoded password back', t => {
+  for (const password of fc.sample(text, SEEDED).map(word => word.replaceAll('\0', ''))) {
+    const parsed = new URL(`postgres://app:${url(password)}@db/shop?password=${url(password)}`)
+    t.deepEqual(
+      [decodeURIComponent(parsed.password), parsed.searchParams.get('password')],
+      [password, password],
+    )
+  }
+})
 
 test('a shell reads a quoted value as one word', t => {
   const words = fc.sample(text, SEEDED).map(word => word.replaceAll('\0', ''))

@@ -11,6 +11,7 @@ import { QUOTING_FILTERS } from './quoting-filters.ts'
 
 const testWithNginx = await testWith('nginx')
 const testWithPostgres = await testWith('pg_createcluster')
+const testWithHaproxy = await testWith('haproxy')
 const unit = fc.constantFrom(...`"'\\;#{}= \t\r\nnrt1é`.split(''))
 const TEXTS = fc.sample(fc.string({ unit, minLength: 1 }), { seed: 1, numRuns: 40 })
 
@@ -28,6 +29,49 @@ testWithNginx('nginx reads a quoted value back', async (t, nginx) => {
   await pollUntil('nginx listens', () => read(0), { onTimeout: () => server.describe() })
   t.deepEqual(await Promise.all(TEXTS.map((_, at) => read(at))), TEXTS)
 })
+
+testWithHaproxy(
+  'HAProxy reads a quoted value back, and accepts only the whole password',
+  async (t, haproxy) => {
+    const [config, port] = [join(tempDir(t), 'haproxy.cfg'), await freePort()]
+    const quote = QUOTING_FILTERS.haproxy
+    const texts = [
+      ...TEXTS,
+      'Kp7$wq9Zr',
+      '${HOME}',
+      '\\$HOME',
+      '$',
+      '\\x41',
+      '%[src]',
+      '\u0001\u007f\u000b😀',
+    ]
+    const pages = texts.map(
+      (text, at) => `http-request return content-type text/plain string ${quote(text)} if { path /${at} }`,
+    )
+    writeFileSync(
+      config,
+      `userlist users
+      user app insecure-password ${quote('Kp7$wq9Zr')}
+    frontend web
+      mode http
+      timeout client 60s
+      bind ${quote(`127.0.0.1:${port}`)}
+      maxconn ${quote(100)}
+      ${pages.join('\n')}
+      http-request return status 204 if { http_auth(users) }
+      http-request return status 401\n`,
+    )
+    const server = new ChildProgram(t, haproxy, ['-db', '-f', config])
+    const read = async (at: number): Promise<string> => (await fetch(`http://127.0.0.1:${port}/${at}`)).text()
+    await pollUntil('HAProxy listens', () => read(0), { onTimeout: () => server.describe() })
+    t.deepEqual(await Promise.all(texts.map((_, at) => read(at))), texts)
+    const logIn = async (password: string): Promise<number> => {
+      const headers = { authorization: `Basic ${btoa(`app:${password}`)}` }
+      return (await fetch(`http://127.0.0.1:${port}/login`, { headers })).status
+    }
+    t.deepEqual([await logIn('Kp7$wq9Zr'), await logIn('Kp7')], [204, 401])
+  },
+)
 
 testWithPostgres('PostgreSQL reads a quoted value back', t => {
   const folder = tempDir(t)

@@ -3,8 +3,8 @@ import { ESCAPES } from '../../../runtime/lib/masking/escapes.ts'
 /** A template used a value wrongly. The message never contains the value. */
 export class TemplateValueError extends Error {}
 
-/** Each filter returns a complete literal of its format, including the quotes. */
-export const QUOTING_FILTERS = { json, yaml, toml, shell, nginx, postgresql } as const
+/** Each filter returns a complete literal of its format, including any quotes. */
+export const QUOTING_FILTERS = { json, yaml, toml, shell, nginx, postgresql, haproxy, url } as const
 
 function json(value: unknown, indent?: unknown): string {
   return JSON.stringify(value ?? null, null, typeof indent === 'number' ? indent : 0)
@@ -49,12 +49,25 @@ function postgresql(value: unknown): string {
   return `'${ESCAPES.postgresql(scalarText('postgresql', value))}'`
 }
 
+/** Within double quotes, HAProxy expands `$NAME` unless it is escaped. Single quotes cannot hold a line break. */
+function haproxy(value: unknown): string {
+  const text = scalarText('haproxy', value)
+  if (text === '') throw new TemplateValueError('HAProxy reads an empty string as the end of the line')
+  return `"${ESCAPES.haproxy(text)}"`
+}
+
+/** Encodes one part of a URL: a user, a password, a path segment or a query value. */
+function url(value: unknown): string {
+  return ESCAPES.url(scalarText('url', value))
+}
+
 function scalarText(filter: string, value: unknown): string {
   if (typeof value === 'number' || typeof value === 'boolean') return String(value)
   if (typeof value !== 'string')
     throw new TemplateValueError(
       `the filter ${filter} needs a string, a number or a boolean. Convert a list with join, and resolve a $secret with konor run --resolve`,
     )
+  if (!value.isWellFormed()) throw new TemplateValueError(`the filter ${filter} needs valid Unicode`)
   if (value.includes('\0')) throw new TemplateValueError(`the filter ${filter} cannot quote a NUL character`)
   return value
 }

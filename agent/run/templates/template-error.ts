@@ -54,8 +54,9 @@ function reasonOf(
   if (failure.name === 'UndefinedVariableError') {
     const name = token?.getText().slice(0, NAME_LENGTH_MAX) ?? ''
     if (name.startsWith('node.labels')) return `undefined variable ${name}: the agent reports no such label`
+    const hint = name.endsWith('.size') ? '. To count the keys of a map, use | size' : ''
     const mayQuote = !isEntry || /^(values|node)[.[]/.test(name)
-    return `undefined variable ${mayQuote ? name : ''}`.trim()
+    return `undefined variable ${mayQuote ? name + hint : ''}`.trim()
   }
   if (failure.name === 'RenderError' || token === undefined) return 'a tag or filter cannot process its input'
   const [, removed] = /^tag "(include|render|layout|block)" not found/.exec(message) ?? []

@@ -13,6 +13,12 @@ export const ESCAPES = {
   shell: (text: string): string => text.replaceAll("'", "'\\''"),
   nginx: (text: string): string => text.replaceAll(/["\\\n\r]/g, withBackslash),
   postgresql: (text: string): string => text.replaceAll(/[\\\n\r]/g, withBackslash).replaceAll("'", "''"),
+  haproxy: (text: string): string => text.replaceAll(/["$\\\n\r]/g, withBackslash),
+  url: (text: string): string =>
+    encodeURIComponent(text.toWellFormed()).replaceAll(
+      /[!'()*]/g,
+      one => `%${one.charCodeAt(0).toString(16).toUpperCase()}`,
+    ),
 } as const
 
 function withBackslash(character: string): string {
