@@ -3,6 +3,7 @@ import { defineStatechart, type On } from '../vocabulary/statechart.ts'
 import { type Cohort, isOffered, isShort } from '../vocabulary/cohort.ts'
 import { type Counts, NO_COUNTS, phaseFor, recount, recountProcesses } from '../vocabulary/counts.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
+import { reasonExcerpt } from '../vocabulary/reason-excerpt.ts'
 import { emit, type Instruction, type Stamp, send, spawn } from '../vocabulary/instruction.ts'
 import type { RolloutContext, RolloutEvent } from './context.ts'
 
@@ -14,7 +15,9 @@ export const ROLLOUTS_KEPT_MAX = 200
 
 /** Limits on the number and length of retained rejection reasons. */
 const REJECTIONS_KEPT_MAX = 3
-const REJECTION_LENGTH_MAX = 200
+/** With the node's name, a rejection fits in the 500 characters of a turn's or an alert's reason. */
+const REJECTION_LENGTH_MAX = 400
+const OLD_REJECTION_LENGTH_MAX = 200
 /** Policy reasons to which the nodes' rejection reasons are appended. */
 const REASONS_WITH_REJECTIONS = new Set(['rejected', 'apply-failure', 'progress-timeout', 'stage-timeout'])
 
@@ -312,7 +315,12 @@ function recordRejection(context: RolloutContext, { node, after, at }: SubEvent)
   if (after === null || phaseFor(after, context) !== 'rejected' || refusals.length >= REJECTIONS_KEPT_MAX)
     return {}
   const reason = after.progress?.reason ?? 'no reason given'
-  const isMarked = reason.length > REJECTION_LENGTH_MAX && (at.fold ?? 0) >= SINCE.truncationIsMarked
-  const text = `${node}: ${reason.slice(0, REJECTION_LENGTH_MAX).toWellFormed()}${isMarked ? '…' : ''}`
+  const text = `${node}: ${shortened(reason, at.fold ?? 0)}`
   return { refusals: refusals.includes(text) ? refusals : [...refusals, text] }
+}
+
+function shortened(reason: string, fold: number): string {
+  if (fold >= SINCE.rejectionsKeepErrors) return reasonExcerpt(reason, REJECTION_LENGTH_MAX)
+  const isMarked = reason.length > OLD_REJECTION_LENGTH_MAX && fold >= SINCE.truncationIsMarked
+  return `${reason.slice(0, OLD_REJECTION_LENGTH_MAX).toWellFormed()}${isMarked ? '…' : ''}`
 }

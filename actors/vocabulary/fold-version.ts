@@ -150,6 +150,8 @@ export const SINCE = {
   // Version 18.
   /** A queued job cannot be canceled if an earlier job's rollout includes all its changes. */
   deliveredJobsStay: 18,
+  /** A rollout keeps the error message of a long rejection reason, instead of only its start. */
+  rejectionsKeepErrors: 18,
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

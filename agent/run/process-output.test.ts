@@ -54,3 +54,9 @@ test('the last lines exclude stack frames, colors and blank lines', t => {
   lines.add(Buffer.from('x'.repeat(100_000)))
   t.regex(lines.text(), /^…x{700,800}$/)
 })
+
+test('the quoted output keeps an error that many other lines follow', t => {
+  const lines = new LastLines()
+  lines.add(Buffer.from(`[ALERT] maxconn needs an integer\n${'[WARNING] missing timeouts\n'.repeat(20)}`))
+  t.regex(lines.text(), /^\[ALERT\] maxconn needs an integer\n…\n\[WARNING\]/)
+})

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { isatty } from 'node:tty'
 import { promisify } from 'node:util'
+import { isErrorLine } from '../../actors/vocabulary/reason-excerpt.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 
 const execute = promisify(execFile)
@@ -140,6 +141,8 @@ const KEPT_BYTES = 16_384
 /** Limits for quoted output, which must fit in a rejection reason together with its prefix. */
 const LINES_MAX = 8
 const QUOTE_LENGTH_MAX = 800
+/** How far before the quoted lines an error message is still taken to explain the exit. */
+const ERROR_DISTANCE_LINES = 50
 
 /** Colors and other terminal escape sequences. */
 // eslint-disable-next-line no-control-regex
@@ -156,7 +159,7 @@ export class LastLines {
     this.#kept = Buffer.from(all.subarray(-KEPT_BYTES))
   }
 
-  /** Returns the last meaningful lines, without colors. Truncated text starts with `…`. */
+  /** Returns the last meaningful lines and the error before them, without colors. Truncated text starts with `…`. */
   text(): string {
     const lines = this.#kept
       .toString('utf8')
@@ -164,9 +167,18 @@ export class LastLines {
       .split(/[\r\n]+/)
       .map(line => line.trimEnd())
       .filter(line => line !== '' && !FRAME.test(line))
-    let kept = lines.slice(-LINES_MAX)
-    while (kept.length > 1 && kept.join('\n').length > QUOTE_LENGTH_MAX) kept = kept.slice(1)
+    let kept = lastThatFit(lines, QUOTE_LENGTH_MAX)
+    const error = lines.slice(-kept.length - ERROR_DISTANCE_LINES, -kept.length).findLast(isErrorLine)
+    if (error !== undefined && error.length <= QUOTE_LENGTH_MAX / 2)
+      kept = [error, '…', ...lastThatFit(kept, QUOTE_LENGTH_MAX - `${error}\n…\n`.length)]
     const text = kept.join('\n')
     return text.length <= QUOTE_LENGTH_MAX ? text : `…${text.slice(1 - QUOTE_LENGTH_MAX).toWellFormed()}`
   }
+}
+
+/** Returns at least the last line. */
+function lastThatFit(lines: readonly string[], lengthMax: number): readonly string[] {
+  let kept = lines.slice(-LINES_MAX)
+  while (kept.length > 1 && kept.join('\n').length > lengthMax) kept = kept.slice(1)
+  return kept
 }

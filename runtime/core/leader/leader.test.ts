@@ -369,13 +369,13 @@ test('an edit requires a base version if groups run different versions of the pa
   await core.stop()
 })
 
-test('a truncated rejection reason ends with an ellipsis', async t => {
+test('a shortened rejection reason keeps its end and marks the gap', async t => {
   const core = await TestCore.start()
   await core.apply(declare('one'))
   await core.join('web', 'n1')
   await core.applied('web', 1, 'n1')
   const job = await core.apply(declare('poison'))
-  await core.report('n1', 'web', { revision: 2, phase: 'rejected', reason: 'x'.repeat(201) }, 1)
+  await core.report('n1', 'web', { revision: 2, phase: 'rejected', reason: `${'x'.repeat(900)} bad port` }, 1)
   await core.applied('web', 3, 'n1')
-  t.is(core.job(job).reason, `web rolled-back (rejected: n1: ${'x'.repeat(200)}…)`)
+  t.regex(core.job(job).reason ?? '', /^web rolled-back \(rejected: n1: x{120} … x{268} bad port\)$/)
 })

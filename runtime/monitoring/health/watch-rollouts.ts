@@ -1,3 +1,4 @@
+import { reasonExcerpt } from '../../../actors/vocabulary/reason-excerpt.ts'
 import type { AlertContent } from '../../../actors/alert/statechart.ts'
 import { groupAddress, policyRunAddress, rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
 import { stopCommand } from '../../core/contract/stop-command.ts'
@@ -5,7 +6,6 @@ import { awaitsUser } from '../../core/leader/awaits-user.ts'
 import { isWaitPaused, missingEvidence, pausedWaitText } from '../../core/leader/stalled-waits.ts'
 import { type ActorRecord, contextOf, isDone, isIn } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
-import { clipText } from '../../network/links/clip-text.ts'
 import { type Anomaly, anomalyKey } from './anomalies/anomaly.ts'
 import { isUserRollback } from '../../core/contract/cause.ts'
 import { parseCause } from '../../core/leader/parse-cause.ts'
@@ -110,5 +110,5 @@ function degradedGroup(view: StateView, record: ActorRecord<'group'>): Anomaly[]
 }
 
 function bounded(reason: string): string {
-  return clipText(reason, ALERT_REASON_LENGTH_MAX)
+  return reasonExcerpt(reason, ALERT_REASON_LENGTH_MAX)
 }

@@ -1,3 +1,4 @@
+import { reasonExcerpt } from '../../../../actors/vocabulary/reason-excerpt.ts'
 import type { AlertView } from '../../../core/contract/analytics-views.ts'
 import type { DeploymentView } from '../../../core/contract/deployment-views.ts'
 import type { NeedsView, NeedView } from '../../../core/contract/overview-views.ts'
@@ -51,7 +52,7 @@ export async function needsOf({ reads, requests, upgrades, now }: NeedsInput): P
   const items = fold([...own, ...alertCases(now?.alerts ?? [], own, groups)], uncompared).map(item => ({
     ...item,
     cases: item.cases.map(one =>
-      withDetails(reads, { ...one, reason: one.reason.slice(0, REASON_LENGTH_MAX).toWellFormed() }),
+      withDetails(reads, { ...one, reason: reasonExcerpt(one.reason, REASON_LENGTH_MAX) }),
     ),
   }))
   if (now === undefined)

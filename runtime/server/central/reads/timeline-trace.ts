@@ -1,3 +1,4 @@
+import { reasonExcerpt } from '../../../../actors/vocabulary/reason-excerpt.ts'
 import type { RolloutContext } from '../../../../actors/rollout/context.ts'
 import {
   CLUSTER,
@@ -162,7 +163,7 @@ export class TimelineTrace {
     const ofProgram = known.find(({ state }) => state === is)
     const reason = (is === 'refused' ? progress?.reason : undefined) ?? ofProgram?.said
     if (steps.length >= STEPS_MAX) steps.pop()
-    steps.push({ ...now, is, ...(reason && { reason: reason.slice(0, REASON_LENGTH_MAX).toWellFormed() }) })
+    steps.push({ ...now, is, ...(reason && { reason: reasonExcerpt(reason, REASON_LENGTH_MAX) }) })
   }
 
   /** Reads verdicts from the input, because a policy may discard a verdict in the same record that delivers it. */
