@@ -20,12 +20,12 @@ test('keys become variables, strings stay unchanged and other values become JSON
     API_VERSION: '2024-01-01',
     HOOK: '{"$secret":"vault://kv/x#y"}',
     LIST: '[1,"a"]',
-    NOTHING: 'null',
+    NOTHING: '',
     RATE_LIMIT: '1000',
     _2FA: 'true',
     hook: '{"$secret":"vault://kv/x#y"}',
     list: '[1,"a"]',
-    nothing: 'null',
+    nothing: '',
   })
   t.is(variableName('a-b.c_d'), 'A_B_C_D')
 })

@@ -21,8 +21,13 @@ export function variableName(key: string): string {
 }
 
 /** Returns strings unchanged and other values as JSON. A `$secret` reference is left for the reader to resolve. */
-export function variableText(value: CborValue): string {
+export function valueText(value: CborValue): string {
   return typeof value === 'string' ? value : JSON.stringify(value)
+}
+
+/** Like `valueText`, but null is empty, because a program would take the text `null` for a value. */
+export function variableText(value: CborValue): string {
+  return value === null ? '' : valueText(value)
 }
 
 /**

@@ -12,7 +12,7 @@ import {
 import { chosenSocketPath, thisSocketHost } from '../socket/default-socket-path.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { yamlText } from '../../runtime/lib/ports/yaml-text.ts'
-import { variableText } from './entries-as-environment.ts'
+import { valueText } from './entries-as-environment.ts'
 
 export interface ReadGroupOptions {
   readonly group: string
@@ -182,19 +182,19 @@ function formatReading(reading: GroupReading, key: string | undefined, format: R
     case 'name':
       return key === undefined
         ? lines(Object.keys(reading.values).sort())
-        : withTrailingNewline(variableText(value ?? null))
+        : withTrailingNewline(valueText(value ?? null))
     case 'table':
     case 'wide':
       return key === undefined
         ? tableOf(reading, format === 'wide')
-        : withTrailingNewline(variableText(value ?? null))
+        : withTrailingNewline(valueText(value ?? null))
   }
 }
 
 function tableOf(reading: GroupReading, wide: boolean): string {
   const keys = Object.keys(reading.values).sort()
   const width = Math.max(3, ...keys.map(key => key.length))
-  const rows = keys.map(key => `${key.padEnd(width)}  ${variableText(reading.values[key] ?? null)}`)
+  const rows = keys.map(key => `${key.padEnd(width)}  ${valueText(reading.values[key] ?? null)}`)
   const { group, revision, digest, activation, stale } = reading
   const head = `# ${group} revision ${revision}${stale ? ' (stale)' : ''}`
   const more = wide ? [`# activation ${activation}, digest ${digest}`] : []

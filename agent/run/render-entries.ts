@@ -142,7 +142,7 @@ function springProperties(key: string, value: CborValue): FlatEntry[] {
     return Object.entries(value).flatMap(([name, member]) =>
       springProperties(name.startsWith('[') ? key + name : `${key}.${name}`, member),
     )
-  if (!Array.isArray(value)) return [[key, value === null ? '' : variableText(value)]]
+  if (!Array.isArray(value)) return [[key, variableText(value)]]
   if (value.length === 0) return [[key, '']]
   return value.flatMap((item, at) => {
     const lines = springProperties(`${key}[${at}]`, item)

@@ -227,6 +227,8 @@ export function renderFileSpec(file: EntriesFileSpec, entries: Entries): string 
   if (file.isBase64) return bytesOf(value, file)
   const isTree = typeof value === 'object' && value !== null && !Array.isArray(value)
   const format = formatOf(file.path)
+  // An empty file is not valid JSON.
+  if (value === null && format === 'json') return 'null'
   // Render a map in the file's format. A string is already the file's content.
   return isTree && format !== undefined ? renderInOrder(value as Entries, format) : variableText(value)
 }
