@@ -1,10 +1,10 @@
 import { chmod, chown, mkdir, mkdtemp, rm, stat, utimes, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { type HookContext, isHookNotRunnable, runHook } from './hook-command.ts'
 import type { RenderedFile } from './rendered-files.ts'
-import { hasContent } from './write-entries-file.ts'
+import { checkFolderPrefix } from './temporary-copies.ts'
+import { hasContent } from './write-files.ts'
 
 /** Names the new content of the first `--file` for `--check`. Later files have `_2`, `_3` and so on appended. */
 export const NEW_FILE = 'KONOR_NEW_FILE'
@@ -40,7 +40,7 @@ interface StagedFile {
  * mounted over the real paths. Throws `KONOR_RUN_CHECK_FAILED`.
  */
 export async function checkStagedFiles(check: StagedCheck): Promise<StagedResult> {
-  const folder = await mkdtemp(join(tmpdir(), 'konor-check-')).catch(() => undefined)
+  const folder = await mkdtemp(checkFolderPrefix()).catch(() => undefined)
   if (folder === undefined) return 'unavailable'
   try {
     const staged = await stageFiles(folder, check.files).catch(() => undefined)

@@ -4,12 +4,14 @@ import { basename, dirname, resolve } from 'node:path'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { hasAccess } from './file-access.ts'
 import type { RenderedFile } from './rendered-files.ts'
-import { hasContent } from './write-entries-file.ts'
+import { hasContent } from './write-files.ts'
 
 /** An editor saves a file in several steps. */
 const QUIET_MS = 300
 /** Finds the changes that cause no event, such as those on a network file system. */
 export const RECHECK_MS = 60_000
+/** The delay between attempts to restore the files after a rejected revision, for example on a full disk. */
+const RESTORE_RETRY_MS = 5_000
 /** A program that rewrites its own file after each reload would otherwise be reloaded forever. */
 export const RESTORES_MAX = 5
 const RESTORES_WINDOW_MS = 600_000
@@ -29,6 +31,8 @@ export interface DriftOptions {
   readonly restore: () => Promise<void>
   /** Whether a failed `restore` has written files that the process has not loaded. They still count as drifted. */
   readonly isRestorePending: () => boolean
+  /** Whether `konor run` itself left wrong files. `restore` is then repeated, whatever `onDrift` is. */
+  readonly hasFailedRestore: () => boolean
 }
 
 /** Notices when another writer changes or deletes a file that `konor run` has written. */
@@ -50,7 +54,7 @@ export class DriftMonitor {
   /** Sets the content that the files should have from now on. */
   expect(files: readonly RenderedFile[]): void {
     this.#expected = files
-    if (files.length > 0 || this.#drifted.length > 0) this.#checkSoon()
+    if (files.length > 0 || this.#drifted.length > 0 || this.#options.hasFailedRestore()) this.#checkSoon()
   }
 
   #checkSoon(): void {
@@ -70,11 +74,16 @@ export class DriftMonitor {
   }
 
   async #check(): Promise<void> {
-    const { signal, onDrift, restore, warn } = this.#options
+    const { signal, onDrift, restore, hasFailedRestore, warn } = this.#options
     // Watch first, so that no edit falls between the comparison and the watch.
     await this.#watch()
     if (signal.aborted) return
+    if (hasFailedRestore()) await restore()
     const drifted = await this.#driftedOr(this.#drifted)
+    if (hasFailedRestore()) {
+      this.#checkAfter(RESTORE_RETRY_MS)
+      return this.#publish(drifted, 'konor run could not restore it, and keeps trying')
+    }
     if (drifted.length === 0 || onDrift !== 'restore' || !this.#takeRestore()) return this.#publish(drifted)
     try {
       await restore()
@@ -103,13 +112,13 @@ export class DriftMonitor {
     return !this.#isPaused
   }
 
-  #publish(drifted: readonly string[]): void {
+  #publish(drifted: readonly string[], why = 'it was changed or deleted outside konor run'): void {
     const { report, warn } = this.#options
     const before = this.#drifted
     const added = drifted.filter(path => !before.includes(path))
     const cleared = before.filter(path => !drifted.includes(path))
     this.#drifted = drifted
-    for (const path of added) warn(`${path} has drifted: it was changed or deleted outside konor run`)
+    for (const path of added) warn(`${path} has drifted: ${why}`)
     for (const path of cleared) warn(`${path} is no longer drifted`)
     if (added.length + cleared.length > 0) report(drifted)
   }

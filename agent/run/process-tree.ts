@@ -16,6 +16,9 @@ export const MARK_FD = 63
 const SHELL = /^-?(?:ba|da|a|k|mk|z|fi)?sh$|^busybox$/
 const SCRIPT_RUNNER = /^(?:npm|npx|yarn|pnpm|bunx?)\b/
 
+/** Without a handler, these signals do nothing. */
+const IGNORED_BY_DEFAULT: ReadonlySet<string> = new Set(['SIGCHLD', 'SIGCONT', 'SIGURG', 'SIGWINCH'])
+
 let starts = 0
 
 /** Returns a unique value for `MARK`. */
@@ -88,8 +91,7 @@ export class ProcessTree {
   signalTargets(pid: number, signal: NodeJS.Signals): number[] {
     const children = this.#childrenOf(pid)
     const name = this.#members.find(member => member.pid === pid)?.name ?? ''
-    const isWaiting =
-      SCRIPT_RUNNER.test(name) || (SHELL.test(name) && !handlesSignal(pid, constants.signals[signal]))
+    const isWaiting = SCRIPT_RUNNER.test(name) || (SHELL.test(name) && !hasSignalIn(pid, 'Ign|Cgt', signal))
     if (children.length === 0 || !isWaiting) return [pid]
     return children.flatMap(child => this.signalTargets(child.pid, signal))
   }
@@ -133,14 +135,32 @@ function listProcesses(mark: string): ProcessInfo[] {
 }
 
 /** Returns a process's start time in the format of `ProcessInfo`. */
-function startTimeOf(pid: number): string {
+export function startTimeOf(pid: number): string {
   return process.platform === 'linux' ? (inspectProcess(pid, '')[0]?.began ?? '') : ''
 }
 
-/** Whether a process catches or ignores the signal. False if unknown. */
-function handlesSignal(pid: number, signal: number): boolean {
-  const masks = read(`/proc/${pid}/status`).matchAll(/^Sig(?:Ign|Cgt):\s*([0-9a-f]+)$/gm)
-  return [...masks].some(([, mask]) => (BigInt(`0x${mask}`) >> BigInt(signal - 1)) & 1n)
+/** Whether a process is alive. With `began`, a later process that has the same PID does not count. */
+export function isRunning(pid: number, began = ''): boolean {
+  try {
+    process.kill(pid, 0)
+  } catch (thrown) {
+    if ((thrown as NodeJS.ErrnoException).code !== 'EPERM') return false
+  }
+  // Another user's process may be hidden in /proc.
+  return began === '' || read(`/proc/${pid}/stat`) === '' || startTimeOf(pid) === began
+}
+
+/** Whether Linux discards the signal. A process that blocks it, or is in `sigwait`, receives it without a handler. */
+export function ignoresSignal(pid: number, signal: NodeJS.Signals): boolean {
+  if (read(`/proc/${pid}/status`) === '' || hasSignalIn(pid, 'Blk|Cgt', signal)) return false
+  if (read(`/proc/${pid}/wchan`).includes('sigtimedwait')) return false
+  return IGNORED_BY_DEFAULT.has(signal) || hasSignalIn(pid, 'Ign', signal)
+}
+
+/** Whether the signal is among those that a process blocks, ignores or catches. False if unknown. */
+function hasSignalIn(pid: number, sets: 'Ign' | 'Ign|Cgt' | 'Blk|Cgt', signal: NodeJS.Signals): boolean {
+  const masks = read(`/proc/${pid}/status`).matchAll(new RegExp(`^Sig(?:${sets}):\\s*([0-9a-f]+)$`, 'gm'))
+  return [...masks].some(([, mask]) => (BigInt(`0x${mask}`) >> BigInt(constants.signals[signal] - 1)) & 1n)
 }
 
 function inspectProcess(pid: number, mark: string): ProcessInfo[] {

@@ -18,7 +18,9 @@ import test, { type ExecutionContext } from 'ava'
 import { parse } from 'yaml'
 import { formatOfFile, parseFileSpec, renderFileSpec } from './run-command-options.ts'
 import { envText, isEnvReadAlike, renderEntries, variablesOfEnvFile } from './render-entries.ts'
-import { writeEntriesFile } from './write-entries-file.ts'
+import { writeFiles } from './write-files.ts'
+
+const writeEntriesFile = (path: string, text: string): Promise<boolean> => writeFiles([{ path, text }])
 
 const entries = { b: 'two words', a: 1, quote: 'it\'s $HOME `x` "y" \\', lines: 'one\ntwo', o: { k: [true] } }
 
@@ -32,6 +34,15 @@ test('JSON and YAML contain the entries with sorted keys', t => {
   t.deepEqual(JSON.parse(renderEntries(entries, 'json')), entries)
   t.deepEqual(parse(renderEntries(entries, 'yaml')), entries)
   t.deepEqual(Object.keys(parse(renderEntries(entries, 'yaml')) as object), ['a', 'b', 'lines', 'o', 'quote'])
+})
+
+test('null is empty in a format that has no null', t => {
+  t.is(renderEntries({ A: null }, 'env'), "A=''\n")
+  t.is(renderEntries({ db: { host: null } }, 'ini'), '[db]\nhost = \n')
+  t.deepEqual(
+    ['a=a.conf', 'a=a.json'].map(spec => renderFileSpec(parseFileSpec(spec), { a: null })),
+    ['', 'null'],
+  )
 })
 
 test('a shell reads the original values from .env', async t => {

@@ -15,7 +15,7 @@ async function write(options: Parameters<typeof fileSpecsOf>[0]): Promise<Replac
     throw new Error(message)
   }
   const files = await renderFiles(fileSpecsOf(options), { page: 'new' }, false, warn, async () => 'new')
-  return replaceFiles(files, undefined, warn)
+  return replaceFiles(files, undefined, restore => restore())
 }
 
 function setup(t: ExecutionContext): { at: (name: string) => string; target: string } {

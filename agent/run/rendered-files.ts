@@ -1,18 +1,10 @@
 import { type Entries, reservedKeys, withoutKeys } from './entries-as-environment.ts'
 import { keysReadDifferently } from './render-entries.ts'
 import { type FileSpec, renderFileSpec } from './run-command-options.ts'
-import type { FileAccess } from './file-access.ts'
 import type { TemplateSource } from './templates/template-spec.ts'
-import { hasContent, rememberFile, writeEntriesFile } from './write-entries-file.ts'
+import { hasContent, rememberFiles, type RenderedFile, writeFiles } from './write-files.ts'
 
-/** The content of one file for a revision. */
-export interface RenderedFile {
-  readonly path: string
-  readonly text: string | Buffer
-  readonly access?: FileAccess | undefined
-  /** Whether root refuses to write it through another user's link. */
-  readonly isGuarded?: boolean
-}
+export type { RenderedFile }
 
 /**
  * Renders every file without writing any. `isForCommand` omits entries such as `path` from `.env` files, as it does
@@ -37,12 +29,19 @@ export async function renderFiles(
     return text
   }
   const rendered: RenderedFile[] = []
-  for (const file of files) {
-    const { path, access } = file
-    const isGuarded = 'template' in file || (access?.uid ?? access?.gid) !== undefined
-    rendered.push({ path, text: await render(file), access, isGuarded })
-  }
+  for (const file of files)
+    rendered.push({
+      path: file.path,
+      text: await render(file),
+      access: file.access,
+      isGuarded: isGuardedFile(file),
+    })
   return rendered
+}
+
+/** Whether root refuses to write the file through another user's link. */
+export function isGuardedFile(file: FileSpec): boolean {
+  return 'template' in file || (file.access?.uid ?? file.access?.gid) !== undefined
 }
 
 /** Whether any file on disk differs from its rendered content. */
@@ -54,31 +53,24 @@ export async function anyFileDiffers(files: readonly RenderedFile[]): Promise<bo
 export interface ReplacedFiles {
   /** Whether any content changed. */
   readonly hasChanged: boolean
-  /** Restores the previous content, mode and owner, and removes files that were new. Failures are warnings. */
-  restore(): Promise<void>
+  /** Restores the previous content, mode and owner, and removes files that were new. Throws if it cannot. */
+  readonly restore: () => Promise<void>
 }
 
-/** Replaces all files or none. `newMode` is the mode of new files. Throws `KONOR_RUN_FILE_FAILED`. */
+/**
+ * Replaces all files or none. `newMode` is the mode of new files. A write in place can fail halfway, so `runRestore`
+ * receives the restore to run after a failure. Throws `KONOR_RUN_FILE_FAILED`.
+ */
 export async function replaceFiles(
   files: readonly RenderedFile[],
   newMode: number | undefined,
-  warn: (message: string) => void,
+  runRestore: (restore: () => Promise<void>) => Promise<void>,
 ): Promise<ReplacedFiles> {
-  const written: (readonly [path: string, restore: () => Promise<unknown>])[] = []
-  let hasChanged = false
-  const restore = async (): Promise<void> => {
-    for (const [path, restoreOne] of written.toReversed())
-      await restoreOne().catch((cause: unknown) => warn(`could not restore ${path}: ${String(cause)}`))
-  }
+  const restore = await rememberFiles(files)
   try {
-    for (const { path, text, access, isGuarded = false } of files) {
-      // Recorded first, because a write in place can fail halfway.
-      written.push([path, await rememberFile(path, isGuarded)])
-      if (await writeEntriesFile(path, text, newMode, access, isGuarded)) hasChanged = true
-    }
+    return { hasChanged: await writeFiles(files, newMode), restore }
   } catch (thrown) {
-    await restore()
+    await runRestore(restore)
     throw thrown
   }
-  return { hasChanged, restore }
 }

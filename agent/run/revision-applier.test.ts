@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, readlinkSync, rmdirSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
@@ -65,6 +65,18 @@ test('a failed reload rejects the revision with its output, and restores the fil
   const { run, change } = await reloading(t, { reload })
   t.is(await change('bad'), 'rejected the --reload command exited 3: port in use')
   t.deepEqual(run.lines(), ['good', 'bad', 'good'])
+})
+
+test('a failed restore is retried, and blames no other writer', async t => {
+  // A folder in the file's place makes every write fail.
+  const verify = '! grep -qs bad "$FILE" || { rm "$FILE"; mkdir "$FILE"; }; test -f "$FILE"'
+  const { run, file, notes, change } = await reloading(t, { reload: RELOAD, verify })
+  t.regex(await change('bad'), /^rejected/)
+  await until(() => notes.some(note => note.includes('has drifted')))
+  rmdirSync(file)
+  await until(() => notes.some(note => note.includes('no longer drifted')))
+  t.deepEqual(run.lines(), ['good', 'bad', 'good'])
+  t.notRegex(notes.join('\n'), /outside konor run/)
 })
 
 test('the rollback after a failed check does not reload the process', async t => {

@@ -22,6 +22,7 @@ import {
 } from './rendered-files.ts'
 import type { FileSpec } from './run-command-options.ts'
 import { TemplateRenderer } from './templates/template-renderer.ts'
+import { writeFiles } from './write-files.ts'
 
 export const SETTLE_DEFAULT_MS = 1_000
 const VERIFY_RETRY_MS = 250
@@ -103,6 +104,8 @@ export class RevisionApplier {
   #good: RenderedRevision | undefined
   #activeValues: Entries | undefined
   #isRestorePending = false
+  /** A restore that could not write its files. */
+  #failedRestore: (() => Promise<void>) | undefined
   /** The revision whose files are on disk. */
   #written: RenderedRevision | undefined
 
@@ -121,11 +124,17 @@ export class RevisionApplier {
     return this.#isRestorePending
   }
 
+  /** Whether the files of a rejected revision are still on disk. `rewrite` retries their restore. */
+  get hasFailedRestore(): boolean {
+    return this.#failedRestore !== undefined
+  }
+
   /** Resolves when the revision is applied. Throws the reason for rejecting it. */
   async apply(snapshot: Snapshot, target: Target): Promise<void> {
     const next = await this.render(snapshot)
     const replaced = await this.#checkAndReplace(next, target)
     if (replaced === undefined) return
+    this.#failedRestore = undefined
     try {
       const loaded = this.#written === this.#good && !this.#isRestorePending ? this.#good : undefined
       const hasSameFiles = !replaced.hasChanged && isDeepStrictEqual(next.files, loaded?.files)
@@ -202,9 +211,11 @@ export class RevisionApplier {
 
   /** Writes the current files again, and makes the process load them if their content had changed. */
   async rewrite(target: Target): Promise<void> {
-    const { newFileMode, warn } = this.#options
+    const retry = this.#failedRestore
+    this.#failedRestore = undefined
+    if (retry !== undefined) return retry()
     if (this.#written === undefined) return
-    const { hasChanged } = await replaceFiles(this.#written.files, newFileMode, warn)
+    const hasChanged = await writeFiles(this.#written.files, this.#options.newFileMode)
     this.#isRestorePending ||= hasChanged
     if (this.#isRestorePending && target.mayBeRunning) await target.activate(this.#written, true)
     this.#isRestorePending = false
@@ -228,8 +239,10 @@ export class RevisionApplier {
 
   /** Resolves with undefined, and leaves the files unchanged, if `konor run` starts to stop during the check. */
   async #checkAndReplace(next: RenderedRevision, target: Target): Promise<ReplacedFiles | undefined> {
-    const { check: script, newFileMode, warn } = this.#options
-    if (script === undefined) return replaceFiles(next.files, newFileMode, warn)
+    const { check: script, newFileMode } = this.#options
+    const runRestore = (restore: () => Promise<void>): Promise<void> =>
+      this.#runRestore('the previous files', restore)
+    if (script === undefined) return replaceFiles(next.files, newFileMode, runRestore)
     const previousEnvironment = this.#good && this.#contextOf(this.#good).environment
     const check = { ...this.#contextOf(next), script, files: next.files, previousEnvironment }
     let replaced: ReplacedFiles | undefined
@@ -238,14 +251,14 @@ export class RevisionApplier {
       const result = isExposed ? await checkStagedFiles(check) : undefined
       if (this.#isEnding) return undefined
       if (result === 'unavailable') this.#warnOfExposure()
-      replaced = await replaceFiles(next.files, newFileMode, warn)
+      replaced = await replaceFiles(next.files, newFileMode, runRestore)
       if (result !== 'passed') await checkInPlace(check)
       const isFirst =
         this.#good === undefined && next.files.length > 0 && (target.settles || target.mayBeRunning)
       if (isFirst && !(await canCheckStagedFiles(check))) this.#warnOfExposure()
       return replaced
     } catch (thrown) {
-      await replaced?.restore()
+      if (replaced !== undefined) await runRestore(replaced.restore)
       if (this.#isEnding) return undefined
       throw thrown
     }
@@ -302,13 +315,28 @@ export class RevisionApplier {
     const what = good === undefined ? 'the previous files' : `revision ${good.revision}`
     this.#activeValues = good?.values
     this.#noteWritten(good)
-    try {
+    await this.#runRestore(what, async () => {
       if (good === undefined) await replaced.restore()
-      else await replaceFiles(good.files, newFileMode, warn)
+      else await writeFiles(good.files, newFileMode)
       await target.activate(good ?? rejected, true)
       warn(`restored ${what}`)
+    })
+  }
+
+  /** A failure is a warning. If a file could not be written, the drift monitor retries through `rewrite`. */
+  async #runRestore(what: string, restore: () => Promise<void>, isRetry = false): Promise<void> {
+    const { warn, onWritten } = this.#options
+    try {
+      await restore()
+      if (isRetry) warn('the files of the rejected revision are no longer on disk')
     } catch (thrown) {
-      warn(`could not restore ${what}: ${thrown instanceof Error ? thrown.message : String(thrown)}`)
+      const mayRetry = isKonorError(thrown, 'KONOR_RUN_FILE_FAILED')
+      if (!isRetry || !mayRetry)
+        warn(`could not restore ${what}: ${thrown instanceof Error ? thrown.message : String(thrown)}`)
+      if (!mayRetry) return
+      // An earlier failed restore leads to the last good files, and this one only to the rejected ones.
+      this.#failedRestore ??= () => this.#runRestore(what, restore, true)
+      if (!isRetry) onWritten?.(this.#written?.files ?? [])
     }
   }
 

@@ -11,6 +11,7 @@ import type { Snapshot } from '../sdk/snapshot.ts'
 import { type Delivery, deliveryOf, printRunNote, type RunCommandOptions } from './run-command-options.ts'
 import { describeLastRun, lastVariables } from './last-variables.ts'
 import { cleanEnvironment } from './entries-as-environment.ts'
+import { recoverFiles } from './recover-files.ts'
 import { RESTARTS_MAX, RestartBudget, STEADY_MS } from './restart-budget.ts'
 import { openReportFile, type ReportFile } from './report-file.ts'
 import { createHealthMonitor } from './health-monitor.ts'
@@ -149,6 +150,7 @@ class CommandRun {
 
   async #connect(): Promise<void> {
     const first = this.#desired === undefined
+    if (first) await recoverFiles(this.#delivery.files, this.#print)
     const last = first ? await lastVariables(this.#delivery.files) : undefined
     const timeoutMs = first && last === undefined ? FIRST_CONNECT_TIMEOUT_MS : RECONNECT_TIMEOUT_MS
     let client: SocketClient

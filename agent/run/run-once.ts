@@ -5,6 +5,7 @@ import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
 import { cleanEnvironment } from './entries-as-environment.ts'
 import { observeGroup } from './read-group.ts'
+import { recoverFiles } from './recover-files.ts'
 import { deliveryOf, printRunNote, type RunCommandOptions } from './run-command-options.ts'
 import { processSignals } from './run-signals.ts'
 import { exitCodeOf } from './running-command.ts'
@@ -52,6 +53,7 @@ async function runWithServedValues(options: RunCommandOptions): Promise<number> 
     },
   })
   try {
+    await recoverFiles(delivery.files, print)
     const served = await firstRevision(options, clock, stopping.signal)
     const snapshot = served && (await resolved(served, options, clock, stopping.signal))
     if (snapshot !== undefined) await command.startOnce(snapshot)

@@ -5,7 +5,7 @@ import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-e
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { masked } from '../sdk/secret-mask.ts'
 import { ProcessOutput } from './process-output.ts'
-import { MARK, MARK_FD, newMark, openMarkFile, ProcessTree } from './process-tree.ts'
+import { ignoresSignal, MARK, MARK_FD, newMark, openMarkFile, ProcessTree } from './process-tree.ts'
 
 /** Poll interval for the remaining processes of a stopping command. */
 const POLL_BACKOFF = { minMs: 10, maxMs: 250 }
@@ -112,9 +112,18 @@ export class RunningCommand {
 
   /** Signals the actual process behind any shell or `npm` wrapper. */
   signal(signal: NodeJS.Signals): void {
+    for (const pid of this.#signalTargets(signal)) signalProcess(pid, signal)
+  }
+
+  /** Whether `signal` would have no effect on any process. False if unknown. */
+  ignores(signal: NodeJS.Signals): boolean {
+    const pids = this.#signalTargets(signal)
+    return pids.length > 0 && pids.every(pid => ignoresSignal(pid, signal))
+  }
+
+  #signalTargets(signal: NodeJS.Signals): number[] {
     this.#tree.scan()
-    for (const top of this.#tree.roots())
-      for (const pid of this.#tree.signalTargets(top, signal)) signalProcess(pid, signal)
+    return this.#tree.roots().flatMap(top => this.#tree.signalTargets(top, signal))
   }
 
   /** Kills all its processes immediately. */

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
+import { testWithout } from '../../simulations/kit/test-with.test.kit.ts'
 import { outcomes, setupRun, SERVICE, SETTLE_MS, settlingClock, until } from './command-run.test.kit.ts'
 import { syncFiles } from './sync-files.ts'
 
@@ -107,3 +108,25 @@ test('a crash after a successful start is a disconnect, even outside a rollout',
   run.signals.emit('SIGTERM')
   await done
 })
+
+const testOnLinux = process.platform === 'linux' ? test : testWithout('Only Linux shows ignored signals.')
+
+testOnLinux(
+  'a change is rejected if the program ignores the signal, and its rollback is applied',
+  async t => {
+    const run = await setupRun(t)
+    const file = join(run.folder, 'app.conf')
+    run.groups.activate('g', { conf: 'old' })
+    const script = 'trap "" HUP; echo up >> "$OUT"; exec sleep 600'
+    const done = run.start(script, { onChange: 'signal:HUP', file: `conf=${file}` })
+    await until(() => outcomes(run).length === 1 && run.lines().length === 1)
+    run.groups.activate('g', { conf: 'new' })
+    await until(() => outcomes(run).length === 2)
+    t.is(readFileSync(file, 'utf8'), 'old')
+    run.groups.activate('g', { conf: 'old' })
+    await until(() => outcomes(run).length === 3)
+    t.regex(outcomes(run).join('\n'), /^1 ok\n2 rejected sh ignores SIGHUP.*\n3 ok$/)
+    run.signals.emit('SIGTERM')
+    await done
+  },
+)

@@ -76,6 +76,7 @@ export class SupervisedCommand {
         ...options.drift,
         exclusively: act => this.#next(act),
         isRestorePending: () => this.#applier.isRestorePending,
+        hasFailedRestore: () => this.#applier.hasFailedRestore,
         restore: () => this.#restoreFiles(),
       })
     this.#applier = new RevisionApplier({
@@ -247,6 +248,14 @@ export class SupervisedCommand {
   async #notify(revision: RenderedRevision): Promise<void> {
     const { onChange } = this.#options
     if (this.#ending.signal.aborted) return
+    // A return to the revision that the program still runs with needs no signal.
+    const needsSignal = onChange.does === 'signal' && !isSameRevision(this.#active, revision)
+    if (needsSignal && this.#running?.ignores(onChange.signal) === true)
+      throw new KonorError(
+        'KONOR_RUN_RELOAD_FAILED',
+        `${this.#options.command[0]} ignores ${onChange.signal}, so it would keep its old values: use another signal, --reload or --on-change restart`,
+        { help: 'If the program watches its files, use --on-change none.' },
+      )
     this.#active = revision
     if (onChange.does !== 'reload') this.#warnOfUnreachableKeys(revision, this.#startedWith)
     if (onChange.does === 'signal') this.#running?.signal(onChange.signal)

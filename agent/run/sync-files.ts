@@ -6,8 +6,9 @@ import type { Snapshot } from '../sdk/snapshot.ts'
 import { DriftMonitor } from './drift-monitor.ts'
 import { cleanEnvironment } from './entries-as-environment.ts'
 import { createHealthMonitor } from './health-monitor.ts'
+import { recoverFiles } from './recover-files.ts'
 import { isSameRevision, type RenderedRevision, RevisionApplier, type Target } from './revision-applier.ts'
-import { fileSpecsOf, printRunNote, type RunCommandOptions } from './run-command-options.ts'
+import { type FileSpec, fileSpecsOf, printRunNote, type RunCommandOptions } from './run-command-options.ts'
 import { stalenessText } from './running-command.ts'
 import { withSecrets } from './with-secrets.ts'
 
@@ -54,6 +55,7 @@ class FileSync {
   readonly #options: SyncFilesOptions
   readonly #print: (line: string) => void
   readonly #applier: RevisionApplier
+  readonly #files: readonly FileSpec[]
   #end: (error?: unknown) => void = () => undefined
   readonly #over = new AbortController()
   #client: SocketClient | undefined
@@ -67,6 +69,7 @@ class FileSync {
     const { environment = process.env, clock = nodeClock, print = printRunNote } = options
     this.#options = options
     this.#print = print
+    this.#files = fileSpecsOf({ ...options, file: options.files })
     const drift = new DriftMonitor({
       onDrift: options.onDrift,
       clock,
@@ -75,13 +78,14 @@ class FileSync {
       report: paths => this.#client?.drifted(paths),
       exclusively: act => this.#next(act),
       isRestorePending: () => this.#applier.isRestorePending,
+      hasFailedRestore: () => this.#applier.hasFailedRestore,
       restore: () =>
         this.#applier.rewrite({ ...this.#target(), activate: revision => this.#reload(revision) }),
     })
     this.#applier = new RevisionApplier({
       ...options,
       onWritten: files => drift.expect(files),
-      files: fileSpecsOf({ ...options, file: options.files }),
+      files: this.#files,
       monitor: createHealthMonitor({
         health: options.health,
         clock,
@@ -101,6 +105,7 @@ class FileSync {
     const { group, socket, signal, secrets, process = 'files' } = this.#options
     const ended = new Promise<unknown>(resolve => (this.#end = resolve))
     signal.addEventListener('abort', () => this.#end(), { once: true })
+    await recoverFiles(this.#files, this.#print)
     const address = socket === undefined ? {} : { socket }
     const connecting: Promise<SocketClient> = connectClient(
       { group, process, require: true, connectTimeoutMs: CONNECT_TIMEOUT_MS, ...address },
