@@ -47,7 +47,8 @@ function needlessStall(history: RolloutHistory, { group, job, seq, atMs }: Journ
     .findLast(one => one.group === group && one.seq < seq)
   if (soaking === undefined) return []
   const runsChange = (upstream: string): boolean => {
-    const commit = history.commitBefore(upstream, soaking.seq + 1)
+    const own = history.eventsOf({ id: job }, 'group.committed').find(one => one.group === upstream)
+    const commit = own ?? history.commitBefore(upstream, history.jobs.find(({ id }) => id === job)?.seq ?? 0)
     // A later revision may hide a key of the change.
     const hasLater = history
       .ofType('rollout.started', 'group.committed')

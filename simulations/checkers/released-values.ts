@@ -124,6 +124,15 @@ function returnedUnasked(history: ReleaseHistory, { release, job }: Accepted, gr
     one => group.after?.groups.includes(one.group) && one.outcome === 'rolled-back',
   )
   if (failedUpstream !== true && history.commitBefore(group.name, job.endSeq) === undefined) return []
+  // So has a layer that the group adds later.
+  const { revision } = history.commitBefore(group.name, job.endSeq) ?? {}
+  const hadLayer = history.evidence.sightings.some(
+    ({ snapshot }) =>
+      snapshot.group === group.name &&
+      snapshot.revision === revision &&
+      markerKeyOf(release.path) in snapshot.values,
+  )
+  if (release.path === group.spareSet && !hadLayer) return []
   return history
     .sightingsOf(group.name, job.endSeq, history.onlyEditsUntil(job.seq))
     .filter(({ snapshot }) => textsIn(snapshot.values[release.key]).includes(release.value))

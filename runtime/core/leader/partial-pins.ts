@@ -114,8 +114,9 @@ export class PartialPins {
     return this.#choose(path, oldest, head, passing, [])
   }
 
-  /** A job whose own values a group already runs carries no others. Their failure would be reported as its own. */
+  /** A queued job whose values a group already runs carries no others. Their failure would be reported as its own. */
   #hasOwnPart(path: string, running: Pin, head: Pin): boolean {
+    if (this.#delivery.job.createdSeq === Infinity) return true
     const id = `${path} ${running.digest}`
     const known = this.#ownParts.get(id)
     if (known !== undefined) return known
