@@ -1,5 +1,6 @@
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { type HealthProbe, parseHealthProbe } from './health-probe.ts'
+import type { OutputMask } from './output-mask.ts'
 
 export const PROBE_TIMEOUT_MS = 5_000
 /** The pause after a success, and after a failure. A rollout may be waiting for the next success. */
@@ -11,6 +12,7 @@ export interface HealthOptions {
   /** The argument of `--health`. */
   readonly health?: string | undefined
   readonly clock: Clock
+  readonly outputMask?: OutputMask | undefined
   /** Ends the probing. */
   readonly signal: AbortSignal
   /** Called after every probe, with the reason if the program is unhealthy. */
@@ -68,7 +70,7 @@ export class HealthMonitor {
   }
 
   #record(reason: string | undefined): void {
-    const { clock, report, warn } = this.#options
+    const { clock, report, warn, outputMask } = this.#options
     const [last, nowMs] = [this.#failure, clock.monotonicMs()]
     const isTooSoon = reason !== undefined && last !== undefined && nowMs < last.keptUntilMs
     if (reason !== last?.reason && !isTooSoon) {
@@ -77,7 +79,8 @@ export class HealthMonitor {
       this.#failure = reason === undefined ? undefined : { reason, sinceMs, keptUntilMs }
       warn(reason ?? 'the --health probe passes')
     }
-    report(this.#failure?.reason)
+    const reported = this.#failure?.reason
+    report(reported && (outputMask?.reportable(reported) ?? reported))
   }
 }
 

@@ -1,5 +1,6 @@
 import { KonorError, isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
+import type { OutputMask } from './output-mask.ts'
 import { RunningCommand } from './running-command.ts'
 
 /** The time limit of `--check` and `--reload`. The rollout waits while they run. */
@@ -16,6 +17,7 @@ const HOOKS = {
 export interface HookContext {
   readonly environment: NodeJS.ProcessEnv
   readonly clock: Clock
+  readonly outputMask?: OutputMask | undefined
   /** Aborting this signal kills the hook. */
   readonly ending?: AbortSignal | undefined
   /** Default: 60,000. */
@@ -31,7 +33,7 @@ export interface HookContext {
 export async function runHook(
   hook: keyof typeof HOOKS,
   script: string,
-  { environment, clock, ending, timeoutMs = HOOK_TIMEOUT_MS, wrapper = [] }: HookContext,
+  { environment, clock, ending, outputMask, timeoutMs = HOOK_TIMEOUT_MS, wrapper = [] }: HookContext,
 ): Promise<KonorError | undefined> {
   const running = await RunningCommand.start([...wrapper, '/bin/sh', '-c', script], environment, clock)
   const kill = (): void => running.kill()
@@ -46,7 +48,7 @@ export async function runHook(
     exit === undefined ? `did not finish within ${timeoutMs / 1_000} s` : await running.describeExit()
   const { code, subject } = HOOKS[hook]
   const details = { exitCode: exit?.code ?? null, timedOut: exit === undefined }
-  return new KonorError(code, `${subject} ${how}`, { details })
+  return new KonorError(code, `${subject} ${outputMask?.reportable(how) ?? how}`, { details })
 }
 
 /** Whether a hook failed because the shell could not run its command, for example after a typo. */

@@ -75,6 +75,7 @@ interface Consumers {
   readonly check?: string | undefined
   readonly reload?: string | undefined
   readonly verify?: string | undefined
+  readonly health?: string | undefined
 }
 
 /**
@@ -83,13 +84,13 @@ interface Consumers {
  */
 export function entriesInUse(
   values: Entries,
-  { files, hasCommand, check, reload, verify }: Consumers,
+  { files, hasCommand, check, reload, verify, health }: Consumers,
 ): Entries {
-  const hooks = [check, reload, verify].filter(hook => hook !== undefined)
+  const hooks = [check, reload, verify, health].filter(hook => hook !== undefined)
   const hasTemplate = files.some(file => 'template' in file)
   if (hasCommand || (hooks.length > 0 && !hasTemplate)) return values
   const words = new Set(hooks.join(' ').split(/\W/))
-  const unnamed = Object.keys(values).filter(key => !words.has(variableName(key)))
+  const unnamed = Object.keys(values).filter(key => !words.has(variableName(key)) && !words.has(key))
   return withoutKeys(values, keysInNoFile(unnamed, files, values))
 }
 

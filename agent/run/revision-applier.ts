@@ -9,9 +9,11 @@ import {
   newFileVariables,
   type StagedCheck,
 } from './check-staged-files.ts'
-import type { Entries } from './entries-as-environment.ts'
+import { type Entries, withoutKeys } from './entries-as-environment.ts'
 import type { HealthMonitor } from './health-monitor.ts'
 import { type HookContext, runHook } from './hook-command.ts'
+import { variablesKeptFromHooks } from './hook-variables.ts'
+import type { OutputMask } from './output-mask.ts'
 import { entriesInUse, listKeys, processVariables, secretReferenceKeys } from './process-variables.ts'
 import {
   anyFileDiffers,
@@ -20,7 +22,7 @@ import {
   type ReplacedFiles,
   replaceFiles,
 } from './rendered-files.ts'
-import type { FileSpec } from './run-command-options.ts'
+import { type FileSpec, renderFileSpec } from './run-command-options.ts'
 import { TemplateRenderer } from './templates/template-renderer.ts'
 import { writeFiles } from './write-files.ts'
 
@@ -81,6 +83,7 @@ export interface ApplierOptions {
   readonly reload?: string | undefined
   readonly verify?: string | undefined
   readonly monitor?: HealthMonitor | undefined
+  readonly outputMask?: OutputMask | undefined
   readonly settleMs?: number | undefined
   /** The base environment that the entries are added to. */
   readonly environment: NodeJS.ProcessEnv
@@ -180,12 +183,28 @@ export class RevisionApplier {
     const rendered = await renderFiles(files, values, hasCommand, warn, source =>
       this.#templates.render(source, { revision, values }),
     )
+    await this.#inspectForSecrets(rendered, { revision, values })
     const references = secretReferenceKeys(entriesInUse(values, this.#options))
     if (references.length > 0)
       warn(
         `unresolved $secret in ${listKeys(references)}: the program receives the reference, not the secret`,
       )
     return { revision, digest, values, variables, files: rendered }
+  }
+
+  /** Only a template or a base64 file can transform a secret. */
+  async #inspectForSecrets(
+    rendered: readonly RenderedFile[],
+    { revision, values }: Pick<Snapshot, 'revision' | 'values'>,
+  ): Promise<void> {
+    const { files, outputMask } = this.#options
+    for (const [at, file] of files.entries())
+      if ('template' in file || 'isBase64' in file)
+        await outputMask?.inspect(rendered[at]?.text ?? '', values, async values =>
+          'template' in file
+            ? this.#templates.render(file, { revision, values })
+            : renderFileSpec(file, values),
+        )
   }
 
   /** Runs `--reload`, if it was given. Throws `KONOR_RUN_RELOAD_FAILED`. */
@@ -341,8 +360,13 @@ export class RevisionApplier {
   }
 
   #contextOf({ variables }: RenderedRevision): HookContext {
-    const { environment, clock, ending } = this.#options
-    return { environment: { ...environment, ...variables }, clock, ending }
+    const { environment, clock, ending, outputMask } = this.#options
+    const kept = variablesKeptFromHooks(variables)
+    if (kept.length > 0)
+      this.warnOnce(
+        `hooks do not receive ${listKeys(kept)} from the entries, because it selects the code that runs`,
+      )
+    return { environment: { ...environment, ...withoutKeys(variables, kept) }, clock, ending, outputMask }
   }
 }
 

@@ -6,6 +6,7 @@ import type { Random } from '../../runtime/lib/ports/random.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { ResolvedSecrets } from '../sdk/resolved-secrets.ts'
+import type { OutputMask } from './output-mask.ts'
 import type { SignalSource } from './run-signals.ts'
 import { type Entries, variableText } from './entries-as-environment.ts'
 import { type EntriesFormat, renderEntries, renderInOrder } from './render-entries.ts'
@@ -47,6 +48,12 @@ export interface RunCommandOptions {
   readonly cleanEnvironment?: boolean
   /** The arguments of `--resolve`: `vault` or `SCHEME=COMMAND`. */
   readonly resolve?: readonly string[]
+  /** The prefixes of the references that may be resolved. Default: all references. */
+  readonly allowSecret?: readonly string[]
+  /** Replaces `VAULT_TOKEN` and `VAULT_TOKEN_FILE`. */
+  readonly vaultTokenFile?: string
+  /** The mask that several services share. `withSecrets` creates one if it is absent. */
+  readonly outputMask?: OutputMask | undefined
   /** `withSecrets` derives this from `resolve`. */
   readonly secrets?: ResolvedSecrets
   /** Path of the agent's socket. Defaults to `KONOR_SOCKET`, then the standard path. */
@@ -140,7 +147,7 @@ export function parseOnChange(text: string): OnChange {
 
 const HAS_SCHEME = /^[a-z][a-z\d+.-]*:\/\//i
 /** `URL` has already normalized other spellings of these addresses. */
-const LOOPBACK = /^(?:localhost|127\.\d+\.\d+\.\d+|\[::1\])$/
+export const LOOPBACK = /^(?:localhost|127\.\d+\.\d+\.\d+|\[::1\])$/
 
 /** Returns the URL of `--health`, or undefined for a shell command. Throws `KONOR_RUN_USAGE`. */
 export function healthUrlOf(text: string): URL | undefined {

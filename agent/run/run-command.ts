@@ -1,12 +1,11 @@
 import { constants } from 'node:os'
-import { basename } from 'node:path'
 import { KonorError, isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../runtime/lib/ports/node/node-random.ts'
 import type { Random } from '../../runtime/lib/ports/random.ts'
 import { NO_ACK } from '../sdk/client-core.ts'
-import { type SocketClient, connectClient } from '../sdk/connect.ts'
+import type { SocketClient } from '../sdk/connect.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
 import { type Delivery, deliveryOf, printRunNote, type RunCommandOptions } from './run-command-options.ts'
 import { describeLastRun, lastVariables } from './last-variables.ts'
@@ -16,6 +15,7 @@ import { RESTARTS_MAX, RestartBudget, STEADY_MS } from './restart-budget.ts'
 import { openReportFile, type ReportFile } from './report-file.ts'
 import { createHealthMonitor } from './health-monitor.ts'
 import { isHookNotRunnable } from './hook-command.ts'
+import { openRunClient } from './open-run-client.ts'
 import { processSignals } from './run-signals.ts'
 import { SignalRelay } from './signal-relay.ts'
 import {
@@ -35,8 +35,6 @@ const REVERIFY_MS = 5_000
 /** How long to wait for the agent at the command's first start, and at a restart. */
 const FIRST_CONNECT_TIMEOUT_MS = 10_000
 const RECONNECT_TIMEOUT_MS = 2_000
-/** The delay before printing that it is waiting for the agent. */
-const WAIT_NOTICE_MS = 1_000
 
 /**
  * Runs a command with a group's entries as its environment, and applies every change. Resolves with the command's exit
@@ -72,6 +70,7 @@ class CommandRun {
   #worked = false
   #finished = false
   #hasReportedKill = false
+  #hasWaitedForStore = false
   #finish: (result: unknown) => void = () => undefined
   /** Set while a change waits for its staggered restart. */
   #stopWaiting: (() => void) | undefined
@@ -101,6 +100,7 @@ class CommandRun {
       drift: { signal: this.#over.signal, report: paths => this.#client?.drifted(paths) },
       monitor: createHealthMonitor({
         health: options.health,
+        outputMask: options.outputMask,
         clock: this.#clock,
         signal: this.#over.signal,
         report: reason => this.#client?.reportHealth(reason === undefined, reason),
@@ -156,7 +156,7 @@ class CommandRun {
     let client: SocketClient
     let isAgentUnreachable = false
     try {
-      client = await this.#openClient(first, timeoutMs)
+      client = await this.#openClient(first, timeoutMs, last !== undefined)
     } catch (thrown) {
       const isUnreachable = !this.#finished && isKonorError(thrown, 'KONOR_SOCKET_UNREACHABLE')
       if (last === undefined || !isUnreachable) throw thrown
@@ -182,7 +182,10 @@ class CommandRun {
     // The agent is unreachable. The command continues with its last values until the agent sends new ones.
     if (this.#desired !== undefined) await this.#apply(this.#desired, 'begin')
     else if (last !== undefined && isAgentUnreachable) await this.#startWith(last)
-    else this.#awaitFirstRevision()
+    else if (last !== undefined && this.#hasWaitedForStore) {
+      this.#print(`secret store unavailable: starting with ${describeLastRun(last)}`)
+      await this.#startWith(last)
+    } else this.#awaitFirstRevision()
   }
 
   /**
@@ -201,25 +204,20 @@ class CommandRun {
     cancel()
   }
 
-  #openClient(require: boolean, connectTimeoutMs: number): Promise<SocketClient> {
-    const { group, command, socket, secrets, process: name = basename(command[0] ?? '') } = this.#options
-    let why = ''
-    const cancelNotice = this.#clock.startTimer(WAIT_NOTICE_MS, () =>
-      this.#print(`waiting for an agent that serves group ${group}${why}`),
-    )
-    const opening: Promise<SocketClient> = connectClient(
-      { group, process: name, require, connectTimeoutMs, ...(socket === undefined ? {} : { socket }) },
+  #openClient(require: boolean, connectTimeoutMs: number, hasLastValues = false): Promise<SocketClient> {
+    const opening: Promise<SocketClient> = openRunClient(
+      this.#options,
+      { require, connectTimeoutMs },
       {
         clock: this.#clock,
         random: this.#random,
         warn: this.#print,
         onStart: (next, owed) => this.#applyAndRespond(opening, next, owed, 'begin'),
-        onParted: ({ code, message }) => (why = code === 'KONOR_SOCKET_GROUP_UNKNOWN' ? `: ${message}` : ''),
+        onStoreWait: () => (this.#hasWaitedForStore = true),
         signal: this.#over.signal,
-        secrets,
-        onHello: cancelNotice,
+        hasLastValues,
       },
-    ).finally(cancelNotice)
+    )
     return opening
   }
 
@@ -321,6 +319,8 @@ class CommandRun {
       return this.#relay.stop('SIGTERM')
     }
     this.#print(`${this.#options.command[0]} ${exitText(exit)}`)
+    // The values of the last run were not enough, so the command starts when its secrets arrive.
+    if (!this.#worked && this.#hasWaitedForStore && this.#desired === undefined) return
     // Restart with the change that is waiting, instead of the values that it crashed with.
     if (this.#stopWaiting !== undefined) return this.#stopWaiting()
     // Outside a rollout, a command that never started successfully leaves with `bye`, so that no rollout waits for it.

@@ -24,7 +24,7 @@ const GRACE_DEFAULT_MS = 10_000
 export interface SupervisedCommandOptions
   extends
     Delivery,
-    Pick<ApplierOptions, 'group' | 'socket' | 'monitor'>,
+    Pick<ApplierOptions, 'group' | 'socket' | 'monitor' | 'outputMask'>,
     Pick<ApplierOptions, 'check' | 'reload' | 'verify' | 'settleMs' | 'environment' | 'clock' | 'warn'> {
   readonly command: readonly string[]
   /** The arguments of `--resolve`. */
@@ -144,7 +144,9 @@ export class SupervisedCommand {
     if (this.#latest === undefined) return ''
     const [latest, isWithheld] = [this.#latest, this.#hasUnknownSecrets]
     const described = await latest.describeExit()
-    return isWithheld ? exitText(await latest.ended) : described
+    return isWithheld
+      ? exitText(await latest.ended)
+      : (this.#options.outputMask?.reportable(described) ?? described)
   }
 
   signal(signal: NodeJS.Signals): void {

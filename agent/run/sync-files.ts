@@ -4,13 +4,15 @@ import { NO_ACK } from '../sdk/client-core.ts'
 import { connectClient, type SocketClient } from '../sdk/connect.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
 import { DriftMonitor } from './drift-monitor.ts'
-import { cleanEnvironment } from './entries-as-environment.ts'
+import { cleanEnvironment, type Entries } from './entries-as-environment.ts'
 import { createHealthMonitor } from './health-monitor.ts'
+import { entriesInUse } from './process-variables.ts'
 import { recoverFiles } from './recover-files.ts'
 import { isSameRevision, type RenderedRevision, RevisionApplier, type Target } from './revision-applier.ts'
 import { type FileSpec, fileSpecsOf, printRunNote, type RunCommandOptions } from './run-command-options.ts'
 import { stalenessText } from './running-command.ts'
-import { withSecrets } from './with-secrets.ts'
+import { templateText } from './templates/template-spec.ts'
+import { type SecretOptions, withSecrets } from './with-secrets.ts'
 
 /** Group-readable, because the files are for another process that often runs as another user. */
 const SHARED_FILE_MODE = 0o640
@@ -24,7 +26,7 @@ type FileOptions = 'template' | 'fileMode' | 'fileOwner' | 'onDrift'
 
 export interface SyncFilesOptions extends Pick<
   RunCommandOptions,
-  Shared | FileOptions | 'health' | 'environment' | 'clock' | 'resolve' | 'secrets'
+  Shared | FileOptions | 'health' | 'environment' | 'clock' | SecretOptions
 > {
   /** The arguments of `--file`. */
   readonly files: readonly string[]
@@ -48,7 +50,13 @@ export async function syncFiles(options: SyncFilesOptions): Promise<void> {
       'KONOR_RUN_USAGE',
       'specify a command after --, or use --file, --template or --reload to run without one',
     )
-  await withSecrets(options, resolving => new FileSync(resolving).run())
+  const files = fileSpecsOf({ ...options, file: options.files })
+  const inUse = (values: Entries): Entries => {
+    // The text of a template can itself be a secret.
+    const isOpaque = files.some(file => 'template' in file && templateText(file, values) === undefined)
+    return isOpaque ? values : entriesInUse(values, { ...options, files, hasCommand: false })
+  }
+  await withSecrets(options, resolving => new FileSync(resolving, files).run(), inUse)
 }
 
 class FileSync {
@@ -65,11 +73,11 @@ class FileSync {
   #work: Promise<unknown> = Promise.resolve()
   #cancelRetry: () => void = () => undefined
 
-  constructor(options: SyncFilesOptions) {
+  constructor(options: SyncFilesOptions, files: readonly FileSpec[]) {
     const { environment = process.env, clock = nodeClock, print = printRunNote } = options
     this.#options = options
     this.#print = print
-    this.#files = fileSpecsOf({ ...options, file: options.files })
+    this.#files = files
     const drift = new DriftMonitor({
       onDrift: options.onDrift,
       clock,
@@ -85,9 +93,10 @@ class FileSync {
     this.#applier = new RevisionApplier({
       ...options,
       onWritten: files => drift.expect(files),
-      files: this.#files,
+      files,
       monitor: createHealthMonitor({
         health: options.health,
+        outputMask: options.outputMask,
         clock,
         signal: this.#over.signal,
         report: reason => this.#client?.reportHealth(reason === undefined, reason),

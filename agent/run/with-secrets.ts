@@ -1,12 +1,29 @@
+import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { Entries } from './entries-as-environment.ts'
 import { printRunNote, type RunCommandOptions } from './run-command-options.ts'
+import { usesVault } from './secrets/vault-token.ts'
 
-/** Runs a mode of `konor run`. With `--resolve`, it loads the resolvers and adds `secrets` to the options. */
+export type SecretOptions = 'resolve' | 'allowSecret' | 'vaultTokenFile' | 'secrets' | 'outputMask'
+
+/**
+ * Runs a mode of `konor run`. With `--resolve`, it loads the resolvers and adds `secrets` to the options.
+ * `entriesInUse` selects the entries whose references must resolve. Throws `KONOR_RUN_USAGE`.
+ */
 export async function withSecrets<
-  Options extends Pick<RunCommandOptions, 'resolve' | 'secrets' | 'environment' | 'clock' | 'print'>,
+  Options extends Pick<RunCommandOptions, SecretOptions | 'environment' | 'clock' | 'print'>,
   Result,
->(options: Options, run: (options: Options) => Promise<Result>): Promise<Result> {
-  const { resolve = [], environment = process.env, clock, print = printRunNote } = options
+>(
+  options: Options,
+  run: (options: Options) => Promise<Result>,
+  entriesInUse?: (values: Entries) => Entries,
+): Promise<Result> {
+  const { resolve = [], environment = process.env, print = printRunNote } = options
+  if (options.vaultTokenFile !== undefined && (options.vaultTokenFile === '' || !usesVault(options)))
+    throw new KonorError('KONOR_RUN_USAGE', '--vault-token-file needs a path, and --resolve vault')
+  if (options.allowSecret !== undefined && resolve.length === 0)
+    throw new KonorError('KONOR_RUN_USAGE', '--allow-secret needs --resolve')
   if (resolve.length === 0) return run(options)
   const { runWithResolvers } = await import('./secrets/run-with-resolvers.ts')
-  return runWithResolvers({ resolve, environment, clock, print }, added => run({ ...options, ...added }))
+  const settings = { ...options, resolve, environment, print, entriesInUse }
+  return runWithResolvers(settings, added => run({ ...options, ...added }))
 }

@@ -75,6 +75,10 @@ export interface ConnectInternals {
   readonly secrets?: ResolvedSecrets | undefined
   /** Called when the agent has responded and only the secrets are outstanding. */
   readonly onHello?: () => void
+  /** Resolve with an empty snapshot if the secret store is unavailable for `connectTimeoutMs`. */
+  readonly hasLastValues?: boolean
+  /** Called when a revision has to wait for the secret store. */
+  readonly onStoreWait?: () => void
 }
 
 /** A client that can also disconnect without `bye`, as a crashed process does. */
@@ -114,7 +118,7 @@ export async function connect<Config = unknown>(options: ConnectOptions): Promis
   const secrets =
     resolver &&
     new (await import('./resolved-secrets.ts')).ResolvedSecrets({
-      resolver,
+      resolver: (reference, signal) => resolver(reference, signal),
       clock: nodeClock,
       print: warnOfSecret,
     })
@@ -183,6 +187,7 @@ class FirstResponse {
   readonly #ended = new Promise<KonorError | undefined>(resolve => (this.#end = resolve))
   #refusal: KonorError | undefined
   #cancelTimeout: (() => void) | undefined
+  #cancelStoreWait: (() => void) | undefined
 
   constructor(options: ConnectOptions, internals: ConnectInternals, clock: Clock) {
     this.#options = options
@@ -200,6 +205,7 @@ class FirstResponse {
     const refused = await this.#ended
     signal?.removeEventListener('abort', giveUp)
     this.#cancelTimeout?.()
+    this.#cancelStoreWait?.()
     return refused
   }
 
@@ -219,10 +225,17 @@ class FirstResponse {
     // The agent has responded, and the resolver has its own time limit.
     this.#cancelTimeout?.()
     this.#cancelTimeout = undefined
-    if (state === 'started') this.#internals.onHello?.()
+    if (state === 'started') return this.#internals.onHello?.()
+    if (state === 'waiting') this.#internals.onStoreWait?.()
     // A restarting process continues with the values that it had.
-    else if (this.#internals.secrets?.hasServed === true) this.settle(undefined)
+    if (this.#internals.secrets?.hasServed === true) this.settle(undefined)
     else if (state !== 'waiting') this.settle(state)
+    else if (this.isAwaited && this.#internals.hasLastValues === true) this.#endWaitForStore()
+  }
+
+  #endWaitForStore(): void {
+    const { connectTimeoutMs = CONNECT_TIMEOUT_MS } = this.#options
+    this.#cancelStoreWait ??= this.#clock.startTimer(connectTimeoutMs, () => this.settle(undefined))
   }
 
   #startTimeout(): void {

@@ -153,6 +153,7 @@ export class GroupFeed {
   sendStatus(): void {
     const own = this.#status ?? { state: 'running' }
     const { group, secrets } = this.#options
+    if (own.state === 'failed' || this.#unhealthy !== undefined) secrets?.recordFailure()
     const unhealthy = this.#unhealthy && (secrets?.mask(this.#unhealthy) ?? this.#unhealthy)
     const fields = statusFields(this.#gate?.statusOf(own) ?? own, unhealthy, this.#drifted)
     this.#connection?.request('status', { group, ...fields }).catch(() => undefined)

@@ -1,52 +1,53 @@
-import { type CborValue, isCborMap } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { Clock } from '../../runtime/lib/ports/clock.ts'
-import type { SecretResolver } from './konor-client.ts'
-import { masked, noteSecret } from './secret-mask.ts'
+import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { isOutage, type Reading, type ReadOptions, readReferences } from './read-references.ts'
+import { masked } from './secret-mask.ts'
+import { referencesIn, replaced, unresolved } from './secret-references.ts'
 import type { Snapshot } from './snapshot.ts'
 
-/** Limits of one revision: distinct references, the length of one, and the size of its value. */
-export const REFERENCES_MAX = 256
-export const REFERENCE_LENGTH_MAX = 2_048
-export const SECRET_MAX_BYTES = 256 * 1024
-export const RESOLVE_TIMEOUT_MS = 10_000
-const CONCURRENT_READS = 4
 const REVISIONS_REMEMBERED = 8
 const RETRY_MIN_MS = 500
 const RETRY_MAX_MS = 5_000
+/** The longest pause that a store can ask for. */
+const RETRY_AFTER_MAX_MS = 60_000
 
-export interface ResolvedSecretsOptions {
-  /** Throws `KONOR_SECRET_UNAVAILABLE` to be called again. Any other error rejects the revision. */
-  readonly resolver: SecretResolver
-  readonly clock: Clock
-  /**
-   * Whether the resolver separates an outage from a refusal. A timeout is then an outage. Otherwise a return to good
-   * values uses memory after any failure, so that a rollback works without the store.
-   */
-  readonly detectsOutages?: boolean
+type Values = Snapshot['values']
+/** Values by reference. */
+type Secrets = ReadonlyMap<string, string>
+
+export interface ResolvedSecretsOptions extends ReadOptions {
   /** Reports each new reason for a wait, and each rejection that does not end the process. */
   readonly print?: (line: string) => void
+  /** Returns the entries that the process reads. Any other entry is omitted if it cannot be resolved. Default: all. */
+  readonly entriesInUse?: ((values: Values) => Values) | undefined
 }
 
 interface Remembered {
   readonly digest: string
   /** The latest revision with this digest. A rollback is a new revision. */
   revision: number
-  /** Values by reference. */
-  readonly values: ReadonlyMap<string, string>
+  readonly values: Secrets
   /** False for a candidate, and after a rejection or a rollback. The secret may have been corrected since. */
   isGood: boolean
 }
 
 /**
  * Replaces `{ $secret: REFERENCE }` by its value. Each new revision reads all its references. The values of recent
- * revisions stay in memory, for a restart and for a rollback while the store is down. It outlives a connection.
+ * revisions stay in memory, and outlive a connection.
+ *
+ * With `detectsOutages`, a rollback restores the values that worked, and an outage blocks only new references.
+ * Without it, a return to good values uses memory after any failure.
  */
 export class ResolvedSecrets {
   readonly #options: ResolvedSecretsOptions
   /** Oldest first. */
   #revisions: Remembered[] = []
-  #hasServed = false
+  /** The digest that the process last received, and whether the process has failed with it. */
+  #served: { readonly digest: string; hasFailed: boolean } | undefined
+  /** The candidate whose activation is expected next. */
+  #prepared: Pick<Remembered, 'digest' | 'revision' | 'values'> | undefined
+  #notice: string | undefined
+  /** Called when `notice` changes. */
+  onNotice: () => void = () => undefined
 
   constructor(options: ResolvedSecretsOptions) {
     this.#options = options
@@ -54,35 +55,51 @@ export class ResolvedSecrets {
 
   /** Whether the process has ever received values. */
   get hasServed(): boolean {
-    return this.#hasServed
+    return this.#served !== undefined
+  }
+
+  /** A problem that will break a later revision, such as an expiring token. */
+  get notice(): string | undefined {
+    return this.#notice
+  }
+
+  setNotice(notice: string | undefined): void {
+    if (notice === this.#notice) return
+    this.#notice = notice
+    if (notice !== undefined) this.print(notice)
+    this.onNotice()
   }
 
   /**
    * Resolves a snapshot, and retries while the store is unavailable. Throws `KONOR_SECRET_UNRESOLVED`, or the reason of
    * `signal`.
    */
-  async resolve(snapshot: Snapshot, signal: AbortSignal, onWait?: (why: string) => void): Promise<Snapshot> {
+  async resolve(
+    snapshot: Snapshot,
+    signal: AbortSignal,
+    onWait?: (why: string) => void,
+    isCandidate = false,
+  ): Promise<Snapshot> {
     const references = referencesIn(snapshot.values)
     if (references.size === 0) return snapshot
-    let lastWhy = ''
-    for (let delayMs = RETRY_MIN_MS; ; delayMs = Math.min(2 * delayMs, RETRY_MAX_MS)) {
-      try {
-        const values = await this.#valuesOf(snapshot, references, signal)
-        return { ...snapshot, values: replaced(snapshot.values, values) as Snapshot['values'] }
-      } catch (thrown) {
-        signal.throwIfAborted()
-        if (!isKonorError(thrown, 'KONOR_SECRET_UNAVAILABLE')) throw thrown
-        if (thrown.message !== lastWhy) this.print(`revision ${snapshot.revision} is ${thrown.message}`)
-        if (thrown.message !== lastWhy) onWait?.(thrown.message)
-        lastWhy = thrown.message
-      }
-      await this.#pause(delayMs, signal)
-    }
+    const { digest, revision } = snapshot
+    const values =
+      this.#recalled(snapshot, isCandidate) ?? (await this.#read(snapshot, references, signal, onWait))
+    this.#prepared = isCandidate ? { digest, revision, values } : undefined
+    const entries = Object.entries(snapshot.values).filter(([key, value]) => {
+      const isComplete = [...referencesIn({ value }).keys()].every(reference => values.has(reference))
+      if (!isComplete && !isCandidate)
+        this.print(
+          `revision ${revision} omits ${key}: its secret cannot be resolved, and no file or hook names it`,
+        )
+      return isComplete
+    })
+    return { ...snapshot, values: replaced(Object.fromEntries(entries), values) as Values }
   }
 
   /** Records that the process received a revision. A return to an earlier revision discredits the later ones. */
   noteServed(digest: string): void {
-    this.#hasServed = true
+    this.#served = { digest, hasFailed: false }
     const at = this.#revisions.findIndex(one => one.digest === digest)
     if (at < 0) this.#remember({ digest, revision: 0, values: new Map(), isGood: true })
     else this.#revisions.slice(at).forEach((one, later) => (one.isGood = later === 0))
@@ -91,6 +108,12 @@ export class ResolvedSecrets {
   noteOutcome(digest: string, isApplied: boolean): void {
     const known = this.#revisions.find(one => one.digest === digest)
     if (known !== undefined) known.isGood = isApplied
+    if (!isApplied) this.recordFailure()
+  }
+
+  /** Records that the process crashed or was unhealthy with its current revision. */
+  recordFailure(): void {
+    if (this.#served !== undefined) this.#served.hasFailed = true
   }
 
   /** Redacts every remembered value, and the other secrets that this process has resolved. */
@@ -105,25 +128,95 @@ export class ResolvedSecrets {
     this.#options.print?.(line)
   }
 
-  async #valuesOf(
-    { digest, revision }: Snapshot,
+  /** Returns the values for a restart, for the activation of a candidate, or for a rollback. */
+  #recalled({ digest, revision }: Snapshot, isCandidate: boolean): Secrets | undefined {
+    const known = this.#revisions.find(one => one.digest === digest && one.isGood)
+    if (known?.revision === revision) return known.values
+    if (this.#options.detectsOutages !== true) return undefined
+    const prepared = isCandidate ? undefined : this.#prepared
+    if (prepared?.digest === digest && prepared.revision === revision) return prepared.values
+    if (known === undefined || this.#served === undefined || this.#served.digest === digest) return undefined
+    // An ordinary change can also return to earlier content, and must not bring back a secret that was rotated since.
+    if (isCandidate && !this.#served.hasFailed) return undefined
+    known.revision = revision
+    return known.values
+  }
+
+  async #read(
+    snapshot: Snapshot,
     references: ReadonlyMap<string, string>,
     signal: AbortSignal,
-  ): Promise<ReadonlyMap<string, string>> {
-    const known = this.#revisions.find(one => one.digest === digest)
-    if (known?.isGood === true && known.revision === revision) return known.values
-    try {
-      const values = await this.#readAll(references, signal)
-      signal.throwIfAborted()
-      this.#remember({ digest, revision, values, isGood: false })
-      return values
-    } catch (thrown) {
-      const mayBeOutage = this.#options.detectsOutages !== true && known?.isGood === true
-      if (known === undefined || !(mayBeOutage || isKonorError(thrown, 'KONOR_SECRET_UNAVAILABLE')))
-        throw thrown
-      known.revision = revision
-      return known.values
+    onWait: ((why: string) => void) | undefined,
+  ): Promise<Secrets> {
+    const { digest, revision } = snapshot
+    const { entriesInUse, detectsOutages = false } = this.#options
+    const required = new Set(referencesIn(entriesInUse?.(snapshot.values) ?? snapshot.values).keys())
+    const reading: Reading = { values: new Map(), cache: new Map(), required }
+    const held = detectsOutages ? this.#heldSecrets([...references.keys()]) : new Map<string, Secrets>()
+    // An outage ends an attempt, so the references without a substitute come first.
+    const rank = (reference: string): number => (required.has(reference) ? Number(held.has(reference)) : 2)
+    const order = [...references.keys()].sort((one, other) => rank(one) - rank(other))
+    let lastWhy = ''
+    for (let delayMs = RETRY_MIN_MS; ; delayMs = Math.min(2 * delayMs, RETRY_MAX_MS)) {
+      const failures = await readReferences(this.#options, order, reading, signal)
+      const error = this.#errorOf(failures, references, required)
+      const known = this.#revisions.find(one => one.digest === digest)
+      if (error !== undefined && !detectsOutages && known?.isGood === true) {
+        known.revision = revision
+        return known.values
+      }
+      if (error !== undefined && !isOutage(error)) throw error
+      const values = new Map(reading.values)
+      for (const [reference, fields] of held)
+        if (!reading.values.has(reference)) for (const [field, value] of fields) values.set(field, value)
+      if (error === undefined || [...required].every(reference => values.has(reference))) {
+        if (error !== undefined)
+          this.print(`revision ${revision} uses secrets from memory, instead of ${error.message}`)
+        this.#remember({ digest, revision, values, isGood: false })
+        return values
+      }
+      if (error.message !== lastWhy) this.print(`revision ${revision} is ${error.message}`)
+      if (error.message !== lastWhy) onWait?.(error.message)
+      lastWhy = error.message
+      const askedMs = Math.min(Number(error.details?.['retryAfterMs'] ?? 0), RETRY_AFTER_MAX_MS)
+      await this.#pause(Math.max(delayMs, askedMs), signal)
     }
+  }
+
+  /**
+   * Returns, for each reference, all fields of its secret from the newest good revision that has them all. Fields
+   * from two revisions could belong to two versions of the secret.
+   */
+  #heldSecrets(references: readonly string[]): Map<string, Secrets> {
+    const secretOf = (reference: string): string => reference.replace(/#.*/s, '')
+    const held = new Map<string, Secrets>()
+    for (const secret of new Set(references.map(secretOf))) {
+      const names = references.filter(reference => secretOf(reference) === secret)
+      const source = this.#revisions.findLast(one => one.isGood && names.every(name => one.values.has(name)))
+      if (source === undefined) continue
+      const fields = new Map([...source.values].filter(([name]) => names.includes(name)))
+      for (const name of names) held.set(name, fields)
+    }
+    return held
+  }
+
+  /** A refusal takes precedence over an outage. The reason does not change with the order of the responses. */
+  #errorOf(
+    failures: ReadonlyMap<string, unknown>,
+    paths: ReadonlyMap<string, string>,
+    required: ReadonlySet<string>,
+  ): KonorError | undefined {
+    const sorted = [...failures]
+      .filter(([reference]) => required.has(reference))
+      .map(([reference, thrown]) => ({ key: `${paths.get(reference)} (${reference})`, thrown }))
+      .sort((one, other) => (one.key < other.key ? -1 : 1))
+    const failure = sorted.find(({ thrown }) => !isOutage(thrown)) ?? sorted[0]
+    if (failure === undefined) return undefined
+    const { key, thrown } = failure
+    const why = this.mask(thrown instanceof Error ? thrown.message : String(thrown))
+    if (!isOutage(thrown)) return unresolved(key, why)
+    const { details = {} } = thrown as KonorError
+    return new KonorError('KONOR_SECRET_UNAVAILABLE', `waiting for the secret ${key}: ${why}`, { details })
   }
 
   #remember(revision: Remembered): void {
@@ -134,61 +227,9 @@ export class ResolvedSecrets {
     this.#revisions = [...others, revision]
   }
 
-  async #readAll(references: ReadonlyMap<string, string>, signal: AbortSignal): Promise<Map<string, string>> {
-    const values = new Map<string, string>()
-    const unread = [...references]
-    const failures: { readonly key: string; readonly thrown: unknown }[] = []
-    const readOn = async (): Promise<void> => {
-      for (let next = unread.shift(); next && failures.length === 0; next = unread.shift()) {
-        const [reference, key] = next
-        try {
-          values.set(reference, await this.#read(reference, signal))
-        } catch (thrown) {
-          failures.push({ key: `${key} (${reference})`, thrown })
-        }
-      }
-    }
-    await Promise.all(Array.from({ length: CONCURRENT_READS }, readOn))
-    // Sort, so that the reason does not change with the order of the responses.
-    failures.sort((one, other) => (one.key < other.key ? -1 : 1))
-    const definite = failures.find(({ thrown }) => !isKonorError(thrown, 'KONOR_SECRET_UNAVAILABLE'))
-    const failure = definite ?? failures[0]
-    if (failure === undefined) return values
-    const { key, thrown } = failure
-    const why = this.mask(thrown instanceof Error ? thrown.message : String(thrown))
-    if (definite !== undefined) throw unresolved(key, why)
-    throw new KonorError('KONOR_SECRET_UNAVAILABLE', `waiting for the secret ${key}: ${why}`)
-  }
-
-  async #read(reference: string, outer: AbortSignal): Promise<string> {
-    const { resolver, clock, detectsOutages = false } = this.#options
-    outer.throwIfAborted()
-    const reading = new AbortController()
-    const { signal } = reading
-    const aborted = new Promise<never>((_, reject) =>
-      signal.addEventListener('abort', () => reject(signal.reason as Error)),
-    )
-    const abort = (): void => reading.abort(outer.reason)
-    outer.addEventListener('abort', abort)
-    const cancel = clock.startTimer(RESOLVE_TIMEOUT_MS, () => {
-      const why = `no response within ${RESOLVE_TIMEOUT_MS / 1_000} s`
-      reading.abort(detectsOutages ? new KonorError('KONOR_SECRET_UNAVAILABLE', why) : new Error(why))
-    })
-    try {
-      const value: unknown = await Promise.race([aborted, resolver(reference, signal)])
-      if (typeof value !== 'string') throw new Error('the resolver did not return a string')
-      if (Buffer.byteLength(value) > SECRET_MAX_BYTES)
-        throw new Error(`the value is larger than ${SECRET_MAX_BYTES / 1024} KiB`)
-      noteSecret(value)
-      return value
-    } finally {
-      cancel()
-      outer.removeEventListener('abort', abort)
-    }
-  }
-
   #pause(delayMs: number, signal: AbortSignal): Promise<void> {
     return new Promise(resolve => {
+      if (signal.aborted) return resolve()
       const end = (): void => {
         cancel()
         signal.removeEventListener('abort', end)
@@ -198,43 +239,4 @@ export class ResolvedSecrets {
       signal.addEventListener('abort', end)
     })
   }
-}
-
-function unresolved(key: string, why: string): KonorError {
-  return new KonorError('KONOR_SECRET_UNRESOLVED', `cannot resolve the secret ${key}: ${why}`)
-}
-
-/** Returns each distinct reference with the path of its first use, such as `db.password`. */
-function referencesIn(values: Snapshot['values']): Map<string, string> {
-  const found = new Map<string, string>()
-  const visit = (value: CborValue, path: string): void => {
-    if (Array.isArray(value)) return value.forEach((item: CborValue, at) => visit(item, `${path}[${at}]`))
-    if (!isCborMap(value)) return
-    if (!Object.hasOwn(value, '$secret'))
-      return Object.entries(value).forEach(([key, member]) => visit(member, `${path}.${key}`))
-    const reference = value['$secret']
-    if (typeof reference !== 'string' || Object.keys(value).length > 1)
-      throw unresolved(path, '$secret must be the only key of its map, and its value must be a string')
-    if (reference.length > REFERENCE_LENGTH_MAX)
-      throw unresolved(path, `the reference is longer than ${REFERENCE_LENGTH_MAX} characters`)
-    if (!found.has(reference)) found.set(reference, path)
-    if (found.size > REFERENCES_MAX)
-      throw unresolved(path, `the group has more than ${REFERENCES_MAX} different references`)
-  }
-  for (const [key, value] of Object.entries(values)) visit(value, key)
-  return found
-}
-
-/** Values without a reference keep their identity, and maps keep their order. */
-function replaced(value: CborValue, secrets: ReadonlyMap<string, string>): CborValue {
-  if (Array.isArray(value)) {
-    const items = value.map((item: CborValue) => replaced(item, secrets))
-    return items.every((item, at) => item === value[at]) ? value : items
-  }
-  if (!isCborMap(value)) return value
-  const reference = value['$secret']
-  const secret = typeof reference === 'string' ? secrets.get(reference) : undefined
-  if (secret !== undefined) return secret
-  const members = Object.entries(value).map(([key, member]) => [key, replaced(member, secrets)] as const)
-  return members.every(([key, member]) => member === value[key]) ? value : Object.fromEntries(members)
 }

@@ -43,6 +43,7 @@ export class SecretGate {
     this.#secrets = secrets
     this.#feed = feed
     this.#options = options
+    secrets.onNotice = () => feed.sendStatus()
   }
 
   /** Calls `deliver` with the resolved snapshot, unless it is rejected or superseded. */
@@ -50,6 +51,7 @@ export class SecretGate {
     const { core, onResolving } = this.#options
     const { activation, digest } = snapshot
     onResolving?.('started')
+    if (this.#secrets.notice !== undefined) this.#feed.sendStatus()
     this.#cancel('prepare')
     this.#cancel(phase)
     if (phase === 'applied') this.#staleSinceMs = snapshot.staleSinceMs
@@ -60,7 +62,7 @@ export class SecretGate {
     const pending = new AbortController()
     this.#pending.set(phase, pending)
     const result = await this.#secrets
-      .resolve(snapshot, pending.signal, why => this.#setWaiting(why))
+      .resolve(snapshot, pending.signal, why => this.#setWaiting(why), phase === 'prepare')
       .catch((thrown: unknown) => thrown as KonorError)
     if (pending.signal.aborted) return
     this.#cancel(phase)
@@ -84,7 +86,7 @@ export class SecretGate {
 
   /** Returns the status without secrets. The reason for a wait replaces any message except that of a failure. */
   statusOf({ state, said: own }: Status): Status {
-    const text = state === 'failed' ? own : (this.#waiting ?? own)
+    const text = state === 'failed' ? own : (this.#waiting ?? own ?? this.#secrets.notice)
     return text === undefined ? { state } : { state, said: cut(this.#secrets.mask(text)) }
   }
 

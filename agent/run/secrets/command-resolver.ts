@@ -2,10 +2,12 @@ import { isUtf8 } from 'node:buffer'
 import { spawn } from 'node:child_process'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { SecretResolver } from '../../sdk/konor-client.ts'
-import { SECRET_MAX_BYTES } from '../../sdk/resolved-secrets.ts'
+import { SECRET_MAX_BYTES } from '../../sdk/read-references.ts'
 
 /** `EX_TEMPFAIL` of sysexits.h. */
 const TRY_AGAIN = 75
+/** How long to wait for output after the command exits, because a background child may hold the pipe. */
+const DRAIN_MS = 500
 
 /**
  * Runs a shell command that reads the reference from `KONOR_SECRET_REF` and prints the value. One final line break is
@@ -40,6 +42,11 @@ export function commandResolver(script: string, environment: NodeJS.ProcessEnv):
       child.once('error', ({ message }) =>
         reject(new KonorError('KONOR_SECRET_UNAVAILABLE', `cannot start the --resolve command: ${message}`)),
       )
+      child.once('exit', () => {
+        // After a stall, the timer expires before the event loop has read the pipe.
+        const drain = setTimeout(() => setImmediate(() => child.stdout.destroy()), DRAIN_MS)
+        child.once('close', () => clearTimeout(drain))
+      })
       child.once('close', (code, killedBy) => {
         const output = Buffer.concat(chunks)
         const value = output.toString().replace(/\r?\n$/, '')

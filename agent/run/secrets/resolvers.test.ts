@@ -8,11 +8,12 @@ import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
 import { selfSigned } from '../../../simulations/kit/self-signed.test.kit.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import { testWith } from '../../../simulations/kit/test-with.test.kit.ts'
-import type { SecretResolver } from '../../sdk/konor-client.ts'
-import { RESOLVE_TIMEOUT_MS, ResolvedSecrets } from '../../sdk/resolved-secrets.ts'
+import { type CachingResolver, RESOLVE_TIMEOUT_MS } from '../../sdk/read-references.ts'
+import { ResolvedSecrets } from '../../sdk/resolved-secrets.ts'
 import { emptySnapshot, type Snapshot } from '../../sdk/snapshot.ts'
 import { QUOTING_FILTERS } from '../templates/quoting-filters.ts'
 import { commandResolver } from './command-resolver.ts'
+import { VaultApi } from './vault-api.ts'
 import { vaultResolver } from './vault-resolver.ts'
 
 const testWithOpenssl = await testWith('openssl')
@@ -25,8 +26,12 @@ async function listen(t: ExecutionContext, server: Server): Promise<number> {
   return (server.address() as AddressInfo).port
 }
 
-async function read(resolver: SecretResolver, reference = 'vault://kv/db#password'): Promise<string> {
-  return resolver(reference, signal)
+async function read(resolver: CachingResolver, reference = 'vault://kv/db#password'): Promise<string> {
+  return resolver(reference, signal, new Map())
+}
+
+function vaultAt(environment: NodeJS.ProcessEnv): CachingResolver {
+  return vaultResolver(new VaultApi(environment))
 }
 
 function snapshotOf(digest: string, values: Snapshot['values']): Snapshot {
@@ -45,7 +50,7 @@ test('the Vault resolver follows no redirect, waits under overload, and bounds a
     t,
     createServer((_, response) => void respond(response)),
   )
-  const resolver = vaultResolver({ VAULT_ADDR: `http://127.0.0.1:${port}`, VAULT_TOKEN: 'token' })
+  const resolver = vaultAt({ VAULT_ADDR: `http://127.0.0.1:${port}`, VAULT_TOKEN: 'token' })
   await t.throwsAsync(read(resolver), { ...UNAVAILABLE, message: /redirect/ })
   t.is(redirected, 0)
   respond = response => response.writeHead(429).end()
@@ -62,8 +67,8 @@ testWithOpenssl('the Vault resolver trusts VAULT_CACERT and sends the namespace'
     response.end(JSON.stringify({ data: { type: 'kv', path: 'kv/', password: 'value' } }))
   })
   const environment = { VAULT_ADDR: `https://127.0.0.1:${await listen(t, server)}`, VAULT_TOKEN: 'token' }
-  await t.throwsAsync(read(vaultResolver(environment)), { ...UNAVAILABLE, message: /SELF_SIGNED/ })
-  t.is(await read(vaultResolver({ ...environment, VAULT_CACERT: certFile, VAULT_NAMESPACE: 'a/b' })), 'value')
+  await t.throwsAsync(read(vaultAt(environment)), { ...UNAVAILABLE, message: /SELF_SIGNED/ })
+  t.is(await read(vaultAt({ ...environment, VAULT_CACERT: certFile, VAULT_NAMESPACE: 'a/b' })), 'value')
   t.deepEqual(
     seen.map(headers => headers['x-vault-namespace']),
     ['a/b', 'a/b'],

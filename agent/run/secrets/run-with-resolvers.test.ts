@@ -138,7 +138,7 @@ test('an invalid --resolve is refused before anything starts', async t => {
     [['a= '], {}, /accepts vault or SCHEME=COMMAND/],
     [['a=x', 'A=y'], {}, /names a twice/],
     [['vault'], { VAULT_TOKEN: 'x' }, /needs VAULT_ADDR/],
-    [['vault'], { VAULT_ADDR: 'http://127.0.0.1:1' }, /needs VAULT_TOKEN or/],
+    [['vault'], { VAULT_ADDR: 'https://vault.invalid' }, /needs VAULT_TOKEN or/],
   ] as const) {
     const socket = join((await setupRun(t)).folder, 'none')
     await t.throwsAsync(runOnce({ group: 'g', socket, command: ['true'], resolve, environment }), { message })

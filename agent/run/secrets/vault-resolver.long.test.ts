@@ -4,6 +4,7 @@ import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import { testWith } from '../../../simulations/kit/test-with.test.kit.ts'
 import { startVault } from '../../../simulations/kit/vault.test.kit.ts'
+import { VaultApi } from './vault-api.ts'
 import { vaultResolver } from './vault-resolver.ts'
 
 const testWithVault = await testWith('vault')
@@ -16,9 +17,9 @@ testWithVault('a token that may only read its paths resolves both KV versions', 
   await vault.put('app/db', { password: 'second' })
   await vault.put('other', { password: 'hidden' })
   const file = join(tempDir(t), 'token')
-  const resolver = vaultResolver({ VAULT_ADDR: vault.env.VAULT_ADDR, VAULT_TOKEN_FILE: file })
+  const resolver = vaultResolver(new VaultApi({ VAULT_ADDR: vault.env.VAULT_ADDR, VAULT_TOKEN_FILE: file }))
   const read = (path: string): Promise<string> =>
-    Promise.resolve(resolver(`vault://${path}`, new AbortController().signal)).catch(
+    Promise.resolve(resolver(`vault://${path}`, new AbortController().signal, new Map())).catch(
       (thrown: Error) =>
         `${isKonorError(thrown, 'KONOR_SECRET_UNAVAILABLE') ? 'waits' : 'rejects'}: ${thrown.message}`,
     )

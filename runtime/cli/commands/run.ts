@@ -13,6 +13,8 @@ interface RunOptions {
   readonly onChange: string
   readonly file?: readonly string[]
   readonly resolve?: readonly string[]
+  readonly allowSecret?: readonly string[]
+  readonly vaultTokenFile?: string
   readonly template?: readonly string[]
   readonly fileMode?: string
   readonly fileOwner?: string
@@ -48,12 +50,7 @@ export function declareRun(program: CliCommand): void {
       'restart | signal:NAME | none: action after a change. To run a shell command, use --reload',
       'restart',
     )
-  declareFileOptions(subcommand)
-    .option(
-      '--resolve <resolver>',
-      'vault | SCHEME=COMMAND: replace $secret references by their values on this node (repeatable)',
-      repeated,
-    )
+  declareSecretOptions(declareFileOptions(subcommand))
     .option(
       '--spread <time>',
       'stagger the restarts of instances on all nodes over this period; 0s restarts all at once (default: 6s)',
@@ -138,6 +135,21 @@ function declareFileOptions(subcommand: CliCommand): CliCommand {
       '--on-drift <action>',
       'report | restore: action when a file is edited or deleted by hand (default: report)',
     )
+}
+
+function declareSecretOptions(subcommand: CliCommand): CliCommand {
+  return subcommand
+    .option(
+      '--resolve <resolver>',
+      'vault | SCHEME=COMMAND: replace $secret references by their values on this node (repeatable)',
+      repeated,
+    )
+    .option(
+      '--allow-secret <prefix>',
+      'resolve only references below this prefix, such as vault://secret/shop/ (repeatable)',
+      repeated,
+    )
+    .option('--vault-token-file <path>', 'file with the token for --resolve vault (VAULT_TOKEN_FILE)')
 }
 
 async function run(line: readonly string[], options: RunOptions, command: Command): Promise<void> {

@@ -23,7 +23,9 @@ export async function checkServices<Settings extends RunCommandOptions>(
   for (const service of services) {
     const { name } = service
     const settings = await located(service, () => ({ process: name, ...settingsOf(service) }))
-    await located(service, () => withSecrets({ ...settings, environment }, () => Promise.resolve()))
+    await located(service, () =>
+      withSecrets({ ...settings, environment, print: () => {} }, () => Promise.resolve()),
+    )
     const { files } = await located(service, () => deliveryOf(settings))
     if (settings.command.length === 0 && files.length === 0 && settings.reload === undefined)
       throw service.fault('expected a command, a file to write or a reload command')

@@ -3,6 +3,7 @@ import process from 'node:process'
 import type { Command } from 'commander'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { reexecUnderInit } from '../../../agent/run/init-process.ts'
+import { OutputMask } from '../../../agent/run/output-mask.ts'
 import { deliveryOf, type RunCommandOptions } from '../../../agent/run/run-command-options.ts'
 import { usesVault, withoutVaultToken } from '../../../agent/run/secrets/vault-token.ts'
 import { openSession } from '../session.ts'
@@ -65,12 +66,13 @@ export async function runServices<Settings extends RunCommandOptions & { readonl
   const hasToken = services.some(([, settings]) => usesVault(settings))
   const environmentOf = (settings: Settings): NodeJS.ProcessEnv =>
     hasToken && !usesVault(settings) ? withoutVaultToken(process.env) : process.env
+  const outputMask = new OutputMask()
   return superviseServices(
     services.map(([name, settings]) => ({
       name,
       once: settings.once === true,
       stopSignal: deliveryOf(settings).stopSignal,
-      run: host => runner.start({ ...settings, environment: environmentOf(settings) }, host),
+      run: host => runner.start({ ...settings, outputMask, environment: environmentOf(settings) }, host),
     })),
   )
 }

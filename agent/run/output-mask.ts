@@ -1,0 +1,99 @@
+import { type CborValue, isCborMap } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import { HIDDEN, textsOf } from '../../runtime/lib/masking/without-secrets.ts'
+import { RecentSecrets } from '../sdk/secret-mask.ts'
+import type { Entries } from './entries-as-environment.ts'
+
+/** Any run of this many characters of a secret is masked. */
+const PART_LENGTH = 6
+/** A parser may split a secret at punctuation, and quote one word of it. */
+const WORD = /[\p{L}\p{N}]{3,}/gu
+/** No quoting filter changes a placeholder. Its mixed case shows a filter such as `upcase`. */
+const PLACEHOLDER = /KonorSecret(\d+)x/
+const WITHHELD = "(its output may contain a secret, and is only in the node's log)"
+
+/**
+ * Decides how much of a program's or hook's output may leave the node. All services of a process share one, because
+ * one service's check can quote the file of another.
+ */
+export class OutputMask {
+  readonly secrets = new RecentSecrets()
+  /** Never reset, because a program can print what it read from an earlier revision. */
+  #isWithholding = false
+
+  /** Takes `EVENT` or `EVENT: OUTPUT`, in which whole secrets are already masked. */
+  reportable(description: string): string {
+    const at = description.indexOf(': ')
+    if (at < 0) return description
+    const event = description.slice(0, at)
+    return this.#isWithholding
+      ? `${event} ${WITHHELD}`
+      : `${event}: ${this.#withoutParts(description.slice(at + 2))}`
+  }
+
+  /**
+   * Withholds all later output if a file depends on a secret in a way that the mask cannot recognize. To find out, it
+   * renders the file again with placeholders. The two texts may differ only by known forms of the secrets.
+   */
+  async inspect(
+    text: string | Buffer,
+    values: Entries,
+    render: (values: Entries) => Promise<string | Buffer>,
+  ): Promise<void> {
+    if (this.#isWithholding) return
+    const found: string[] = []
+    const replace = (value: CborValue): CborValue => {
+      if (Array.isArray(value)) return value.map(replace)
+      if (isCborMap(value))
+        return Object.fromEntries(Object.entries(value).map(([key, member]) => [key, replace(member)]))
+      const isSecret = typeof value === 'string' && value !== '' && this.secrets.values.has(value)
+      return isSecret ? `KonorSecret${found.push(value) - 1}x` : value
+    }
+    const placeholders = replace(values) as Entries
+    if (found.length === 0) return
+    // A filter that fails on a placeholder, such as a decoder, would have transformed the secret.
+    const pattern = await render(placeholders).catch(() => undefined)
+    if (pattern === undefined || !matches(String(text), String(pattern), found)) this.#isWithholding = true
+  }
+
+  #withoutParts(output: string): string {
+    const text = foldCase(output)
+    const runs = new Map<string, boolean>()
+    for (let at = 0; at + PART_LENGTH <= text.length; at++) runs.set(text.slice(at, at + PART_LENGTH), false)
+    const words = new Map((text.match(WORD) ?? []).map(word => [word, false]))
+    for (const secret of [...this.secrets.values].map(foldCase)) {
+      for (const [word] of secret.matchAll(WORD)) if (words.has(word)) words.set(word, true)
+      for (let at = 0; at + PART_LENGTH <= secret.length; at++) {
+        const run = secret.slice(at, at + PART_LENGTH)
+        if (runs.has(run) && run.trim() !== '') runs.set(run, true)
+      }
+    }
+    const isHidden = new Uint8Array(text.length)
+    for (let at = 0; at < text.length; at++)
+      if (runs.get(text.slice(at, at + PART_LENGTH))) isHidden.fill(1, at, at + PART_LENGTH)
+    for (const { 0: word, index } of text.matchAll(WORD))
+      if (words.get(word)) isHidden.fill(1, index, index + word.length)
+    const shown = (unit: string, at: number): string =>
+      !isHidden[at] ? unit : isHidden[at - 1] ? '' : HIDDEN
+    return output.split('').map(shown).join('').toWellFormed()
+  }
+}
+
+/** Changes only ASCII letters, so that positions stay the same. */
+function foldCase(text: string): string {
+  return text.replaceAll(/[A-Z]+/g, letters => letters.toLowerCase())
+}
+
+/** Whether `text` is `pattern` with a masked form of the secret in place of each placeholder. */
+function matches(text: string, pattern: string, secrets: readonly string[]): boolean {
+  const [start = '', ...rest] = pattern.split(PLACEHOLDER)
+  if (!text.startsWith(start)) return false
+  const forms = secrets.map(secret => textsOf(secret).toSorted((one, other) => other.length - one.length))
+  let at = start.length
+  for (let next = 0; next < rest.length; next += 2) {
+    const literal = rest[next + 1] ?? ''
+    const form = forms[Number(rest[next])]?.find(one => text.startsWith(one + literal, at))
+    if (form === undefined) return false
+    at += form.length + literal.length
+  }
+  return at === text.length
+}
