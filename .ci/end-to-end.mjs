@@ -74,6 +74,7 @@ const TESTS = [
   ['templates', 'agent/run/templates/quoting-filters'],
   ['install', 'runtime/cli/install/install-agent'],
   ['secrets', 'agent/run/secrets/vault-resolver'],
+  ['secrets', 'runtime/cli/services/vault-services'],
 ]
 
 const requested = process.argv.slice(2)

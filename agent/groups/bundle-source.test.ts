@@ -44,7 +44,7 @@ test('a bundle is decrypted with persisted keys and reports its new digest and s
   const bytes = await bundles.obtain('shop', GENERATION, false)
   if (!(bytes instanceof Uint8Array)) return t.fail(bytes.reason)
   t.deepEqual(decodeCbor(bytes), { limit: 1, password: 'of the shop' })
-  t.deepEqual(openedForm(bytes), { digest: digestOfBytes(bytes), sizeBytes: bytes.length })
+  t.like(openedForm(bytes), { digest: digestOfBytes(bytes), sizeBytes: bytes.length })
   given.keys = []
   t.true((await bundles.obtain('shop', GENERATION, true)) instanceof Uint8Array, 'without central, too')
   t.is(given.asked, 1)

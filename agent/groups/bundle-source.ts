@@ -205,15 +205,14 @@ function failureOf(error: unknown): ObtainFailure {
 }
 
 /** The digest and size of a decrypted bundle. Processes verify the bytes that they receive against these. */
-export type OpenedForm = Pick<Generation, 'digest' | 'sizeBytes'>
+export type OpenedForm = Pick<Generation, 'digest' | 'sizeBytes'> & { readonly sealed: readonly string[] }
 
-const opened = new WeakMap<Uint8Array, OpenedForm & { readonly sealed: readonly string[] }>()
+const opened = new WeakMap<Uint8Array, OpenedForm>()
 const secrets = new WeakMap<Uint8Array, readonly string[]>()
 
 /** Undefined for a bundle without sealed values, where the revision's own digest applies. */
 export function openedForm(bytes: Uint8Array | undefined): OpenedForm | undefined {
-  const form = bytes && opened.get(bytes)
-  return form && { digest: form.digest, sizeBytes: form.sizeBytes }
+  return bytes && opened.get(bytes)
 }
 
 /** Returns the strings in a bundle that only its processes may read. */

@@ -7,6 +7,8 @@ export interface ServedState {
   readonly digest: Digest
   readonly activation: number
   readonly sizeBytes: number
+  /** The keys of the entries that were sealed. */
+  readonly sealed?: readonly string[]
   /** True while central is unreachable or the node serves a revision other than the committed one. */
   readonly stale: boolean
   /** When it became stale, in wall-clock milliseconds. */

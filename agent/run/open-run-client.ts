@@ -8,7 +8,7 @@ const WAIT_NOTICE_MS = 1_000
 
 /** Connects the command of `konor run` to the agent, and prints a note if that takes long. */
 export function openRunClient(
-  { group, command, socket, secrets, process = basename(command[0] ?? '') }: RunCommandOptions,
+  { group, command, socket, secrets, outputMask, process = basename(command[0] ?? '') }: RunCommandOptions,
   wait: { readonly require: boolean; readonly connectTimeoutMs: number },
   internals: ConnectInternals & { readonly clock: Clock; readonly warn: (line: string) => void },
 ): Promise<SocketClient> {
@@ -22,6 +22,7 @@ export function openRunClient(
       ...internals,
       onParted: ({ code, message }) => (why = code === 'KONOR_SOCKET_GROUP_UNKNOWN' ? `: ${message}` : ''),
       secrets,
+      onSealed: value => outputMask?.add(value),
       onHello: cancelNotice,
     },
   ).finally(cancelNotice)

@@ -1,6 +1,6 @@
 import { type CborValue, isCborMap } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { HIDDEN, textsOf } from '../../runtime/lib/masking/without-secrets.ts'
-import { RecentSecrets } from '../sdk/secret-mask.ts'
+import { masked, RecentSecrets } from '../sdk/secret-mask.ts'
 import type { Entries } from './entries-as-environment.ts'
 
 /** Any run of this many characters of a secret is masked. */
@@ -16,18 +16,25 @@ const WITHHELD = "(its output may contain a secret, and is only in the node's lo
  * one service's check can quote the file of another.
  */
 export class OutputMask {
-  readonly secrets = new RecentSecrets()
+  readonly #secrets = new RecentSecrets()
   /** Never reset, because a program can print what it read from an earlier revision. */
   #isWithholding = false
 
-  /** Takes `EVENT` or `EVENT: OUTPUT`, in which whole secrets are already masked. */
+  /** Adds a resolved secret, or every string of a sealed value. */
+  add(value: CborValue): void {
+    if (typeof value === 'string') this.#secrets.add(value)
+    else if (Array.isArray(value) || isCborMap(value))
+      for (const member of Object.values(value) as CborValue[]) this.add(member)
+  }
+
+  /** Takes `EVENT` or `EVENT: OUTPUT`. */
   reportable(description: string): string {
     const at = description.indexOf(': ')
-    if (at < 0) return description
+    if (at < 0 || this.#secrets.values.size === 0) return description
     const event = description.slice(0, at)
     return this.#isWithholding
       ? `${event} ${WITHHELD}`
-      : `${event}: ${this.#withoutParts(description.slice(at + 2))}`
+      : `${event}: ${this.#withoutParts(masked(description.slice(at + 2), [...this.#secrets.values]))}`
   }
 
   /**
@@ -39,13 +46,13 @@ export class OutputMask {
     values: Entries,
     render: (values: Entries) => Promise<string | Buffer>,
   ): Promise<void> {
-    if (this.#isWithholding) return
+    if (this.#isWithholding || this.#secrets.values.size === 0) return
     const found: string[] = []
     const replace = (value: CborValue): CborValue => {
       if (Array.isArray(value)) return value.map(replace)
       if (isCborMap(value))
         return Object.fromEntries(Object.entries(value).map(([key, member]) => [key, replace(member)]))
-      const isSecret = typeof value === 'string' && value !== '' && this.secrets.values.has(value)
+      const isSecret = typeof value === 'string' && value !== '' && this.#secrets.values.has(value)
       return isSecret ? `KonorSecret${found.push(value) - 1}x` : value
     }
     const placeholders = replace(values) as Entries
@@ -60,7 +67,7 @@ export class OutputMask {
     const runs = new Map<string, boolean>()
     for (let at = 0; at + PART_LENGTH <= text.length; at++) runs.set(text.slice(at, at + PART_LENGTH), false)
     const words = new Map((text.match(WORD) ?? []).map(word => [word, false]))
-    for (const secret of [...this.secrets.values].map(foldCase)) {
+    for (const secret of [...this.#secrets.values].map(foldCase)) {
       for (const [word] of secret.matchAll(WORD)) if (words.has(word)) words.set(word, true)
       for (let at = 0; at + PART_LENGTH <= secret.length; at++) {
         const run = secret.slice(at, at + PART_LENGTH)

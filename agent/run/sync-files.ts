@@ -111,14 +111,20 @@ class FileSync {
   }
 
   async run(): Promise<void> {
-    const { group, socket, signal, secrets, process = 'files' } = this.#options
+    const { group, socket, signal, secrets, outputMask, process = 'files' } = this.#options
     const ended = new Promise<unknown>(resolve => (this.#end = resolve))
     signal.addEventListener('abort', () => this.#end(), { once: true })
     await recoverFiles(this.#files, this.#print)
     const address = socket === undefined ? {} : { socket }
     const connecting: Promise<SocketClient> = connectClient(
       { group, process, require: true, connectTimeoutMs: CONNECT_TIMEOUT_MS, ...address },
-      { warn: this.#print, onStart: async next => this.#onRevision(await connecting, next), signal, secrets },
+      {
+        warn: this.#print,
+        onStart: async next => this.#onRevision(await connecting, next),
+        onSealed: value => outputMask?.add(value),
+        signal,
+        secrets,
+      },
     )
     const client = await connecting.catch((thrown: unknown) =>
       signal.aborted ? undefined : Promise.reject(thrown),

@@ -1,5 +1,6 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Entries } from './entries-as-environment.ts'
+import { OutputMask } from './output-mask.ts'
 import { printRunNote, type RunCommandOptions } from './run-command-options.ts'
 import { usesVault } from './secrets/vault-token.ts'
 
@@ -22,8 +23,9 @@ export async function withSecrets<
     throw new KonorError('KONOR_RUN_USAGE', '--vault-token-file needs a path, and --resolve vault')
   if (options.allowSecret !== undefined && resolve.length === 0)
     throw new KonorError('KONOR_RUN_USAGE', '--allow-secret needs --resolve')
-  if (resolve.length === 0) return run(options)
+  const { outputMask = new OutputMask() } = options
+  if (resolve.length === 0) return run({ ...options, outputMask })
   const { runWithResolvers } = await import('./secrets/run-with-resolvers.ts')
-  const settings = { ...options, resolve, environment, print, entriesInUse }
+  const settings = { ...options, resolve, environment, print, outputMask, entriesInUse }
   return runWithResolvers(settings, added => run({ ...options, ...added }))
 }

@@ -16,7 +16,7 @@ import {
   warnOfSecret,
   warnOfType,
 } from './core-client.ts'
-import { GroupFeed } from './group-feed.ts'
+import { type GroupFeedOptions, GroupFeed } from './group-feed.ts'
 import type { KonorClient, SecretResolver } from './konor-client.ts'
 import { MeasuredFeed } from './measured-feed.ts'
 import type { ProgramStatus } from './process-status.ts'
@@ -79,6 +79,8 @@ export interface ConnectInternals {
   readonly hasLastValues?: boolean
   /** Called when a revision has to wait for the secret store. */
   readonly onStoreWait?: () => void
+  /** Receives the value of each sealed entry, before the snapshot that contains it. */
+  readonly onSealed?: GroupFeedOptions['onSealed']
 }
 
 /** A client that can also disconnect without `bye`, as a crashed process does. */
@@ -157,6 +159,7 @@ export async function connectClient(
     dial: internals.dial,
     core,
     secrets: internals.secrets,
+    onSealed: internals.onSealed,
     warn,
     isAwaited: () => first.isAwaited,
     onMet: () => first.settle(undefined),

@@ -57,6 +57,7 @@ export interface GroupFeedOptions {
   readonly onMet: () => void
   readonly secrets?: ResolvedSecrets | undefined
   readonly onResolving?: SecretGateOptions['onResolving']
+  readonly onSealed?: ((value: CborValue) => void) | undefined
 }
 
 /** Feeds a client core from the agent: connects, sends `hello`, handles events in order, and reconnects. */
@@ -153,7 +154,7 @@ export class GroupFeed {
   sendStatus(): void {
     const own = this.#status ?? { state: 'running' }
     const { group, secrets } = this.#options
-    if (own.state === 'failed' || this.#unhealthy !== undefined) secrets?.recordFailure()
+    secrets?.recordCondition(own.state === 'failed', this.#unhealthy !== undefined)
     const unhealthy = this.#unhealthy && (secrets?.mask(this.#unhealthy) ?? this.#unhealthy)
     const fields = statusFields(this.#gate?.statusOf(own) ?? own, unhealthy, this.#drifted)
     this.#connection?.request('status', { group, ...fields }).catch(() => undefined)
@@ -333,6 +334,7 @@ export class GroupFeed {
 
   async #snapshotOf(connection: AgentConnection, state: Fields, isRead = true): Promise<Snapshot> {
     const values = await this.#valuesOf(connection, state, isRead)
+    for (const key of (state['sealed'] ?? []) as string[]) this.#options.onSealed?.(values[key] ?? null)
     return {
       group: this.#options.group,
       revision: state['revision'] as number,

@@ -43,6 +43,7 @@ export class ResolvedSecrets {
   #revisions: Remembered[] = []
   /** The digest that the process last received, and whether the process has failed with it. */
   #served: { readonly digest: string; hasFailed: boolean } | undefined
+  #isUnhealthy = false
   /** The candidate whose activation is expected next. */
   #prepared: Pick<Remembered, 'digest' | 'revision' | 'values'> | undefined
   #notice: string | undefined
@@ -99,7 +100,7 @@ export class ResolvedSecrets {
 
   /** Records that the process received a revision. A return to an earlier revision discredits the later ones. */
   noteServed(digest: string): void {
-    this.#served = { digest, hasFailed: false }
+    if (this.#served?.digest !== digest) this.#served = { digest, hasFailed: false }
     const at = this.#revisions.findIndex(one => one.digest === digest)
     if (at < 0) this.#remember({ digest, revision: 0, values: new Map(), isGood: true })
     else this.#revisions.slice(at).forEach((one, later) => (one.isGood = later === 0))
@@ -108,12 +109,13 @@ export class ResolvedSecrets {
   noteOutcome(digest: string, isApplied: boolean): void {
     const known = this.#revisions.find(one => one.digest === digest)
     if (known !== undefined) known.isGood = isApplied
-    if (!isApplied) this.recordFailure()
+    if (!isApplied) this.recordCondition(true, this.#isUnhealthy)
   }
 
-  /** Records that the process crashed or was unhealthy with its current revision. */
-  recordFailure(): void {
-    if (this.#served !== undefined) this.#served.hasFailed = true
+  /** A failure counts until the next revision. Bad health counts while it lasts, because most starts begin with it. */
+  recordCondition(hasFailed: boolean, isUnhealthy: boolean): void {
+    if (this.#served !== undefined) this.#served.hasFailed ||= hasFailed
+    this.#isUnhealthy = isUnhealthy
   }
 
   /** Redacts every remembered value, and the other secrets that this process has resolved. */
@@ -135,9 +137,11 @@ export class ResolvedSecrets {
     if (this.#options.detectsOutages !== true) return undefined
     const prepared = isCandidate ? undefined : this.#prepared
     if (prepared?.digest === digest && prepared.revision === revision) return prepared.values
-    if (known === undefined || this.#served === undefined || this.#served.digest === digest) return undefined
-    // An ordinary change can also return to earlier content, and must not bring back a secret that was rotated since.
-    if (isCandidate && !this.#served.hasFailed) return undefined
+    if (known === undefined || this.#served === undefined) return undefined
+    // An automatic rollback has no candidate. A candidate with earlier content is a rollback only if the process is
+    // failing, or else it could bring back a revoked secret. One with the current content may correct a failure.
+    const isFailing = this.#served.hasFailed || this.#isUnhealthy
+    if (isCandidate && isFailing === (this.#served.digest === digest)) return undefined
     known.revision = revision
     return known.values
   }
@@ -172,13 +176,16 @@ export class ResolvedSecrets {
       if (error === undefined || [...required].every(reference => values.has(reference))) {
         if (error !== undefined)
           this.print(`revision ${revision} uses secrets from memory, instead of ${error.message}`)
+        const unused = this.#errorOf(failures, references, new Set(order.filter(one => !values.has(one))))
+        if (unused !== undefined)
+          this.print(`revision ${revision} continues despite an unused entry: ${unused.message}`)
         this.#remember({ digest, revision, values, isGood: false })
         return values
       }
       if (error.message !== lastWhy) this.print(`revision ${revision} is ${error.message}`)
       if (error.message !== lastWhy) onWait?.(error.message)
       lastWhy = error.message
-      const askedMs = Math.min(Number(error.details?.['retryAfterMs'] ?? 0), RETRY_AFTER_MAX_MS)
+      const askedMs = Math.min(Number(error.details['retryAfterMs'] ?? 0), RETRY_AFTER_MAX_MS)
       await this.#pause(Math.max(delayMs, askedMs), signal)
     }
   }
@@ -215,7 +222,7 @@ export class ResolvedSecrets {
     const { key, thrown } = failure
     const why = this.mask(thrown instanceof Error ? thrown.message : String(thrown))
     if (!isOutage(thrown)) return unresolved(key, why)
-    const { details = {} } = thrown as KonorError
+    const { details } = thrown as KonorError
     return new KonorError('KONOR_SECRET_UNAVAILABLE', `waiting for the secret ${key}: ${why}`, { details })
   }
 

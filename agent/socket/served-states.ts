@@ -12,6 +12,9 @@ import { type Entries, inWrittenOrder, ORDER_KEY } from '../../actors/vocabulary
  */
 const ACTIVATIONS_PER_GROUP_MAX = 4
 
+/** Keeps a STATE small. `konor run` masks no more values than this. */
+const SEALED_KEYS_MAX = 2_048
+
 /** The bundle of a group without a revision: the empty map. */
 const EMPTY_BUNDLE: Uint8Array = encodeCanonical({})
 
@@ -82,6 +85,7 @@ export function wireState(state: ServedState, owesAck: boolean): Record<string, 
     size: state.sizeBytes,
     stale: state.stale,
     ...(state.sinceMs === undefined ? {} : { since: Math.floor(state.sinceMs) }),
+    ...(state.sealed === undefined ? {} : { sealed: state.sealed.slice(0, SEALED_KEYS_MAX) }),
     owesAck,
   }
 }

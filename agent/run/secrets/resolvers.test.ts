@@ -12,7 +12,9 @@ import { type CachingResolver, RESOLVE_TIMEOUT_MS } from '../../sdk/read-referen
 import { ResolvedSecrets } from '../../sdk/resolved-secrets.ts'
 import { emptySnapshot, type Snapshot } from '../../sdk/snapshot.ts'
 import { QUOTING_FILTERS } from '../templates/quoting-filters.ts'
+import { allowedReferences } from './allowed-references.ts'
 import { commandResolver } from './command-resolver.ts'
+import { jsonMembers } from './json-members.ts'
 import { VaultApi } from './vault-api.ts'
 import { vaultResolver } from './vault-resolver.ts'
 
@@ -75,6 +77,36 @@ testWithOpenssl('the Vault resolver trusts VAULT_CACERT and sends the namespace'
   )
 })
 
+testWithOpenssl(
+  "the Vault resolver uses Vault's TLS variables, and names those it ignores",
+  async (t, openssl) => {
+    const folder = tempDir(t)
+    const { cert, key, certFile, keyFile } = selfSigned(openssl, folder)
+    const server = createTlsServer({ cert, key, ca: cert, requestCert: true }, (_, response) =>
+      response.end(JSON.stringify({ data: { type: 'kv', path: 'kv/', password: 'value' } })),
+    )
+    const base = {
+      VAULT_ADDR: `https://127.0.0.1:${await listen(t, server)}`,
+      VAULT_CLIENT_CERT: certFile,
+      VAULT_CLIENT_KEY: keyFile,
+    }
+    for (const trust of [
+      { VAULT_CAPATH: folder, VAULT_TLS_SERVER_NAME: 'localhost' },
+      { VAULT_CACERT_BYTES: String(cert) },
+      { SSL_CERT_FILE: certFile },
+      { SSL_CERT_DIR: folder },
+      { VAULT_SKIP_VERIFY: 'true' },
+    ])
+      t.is(await read(vaultAt({ ...base, ...trust })), 'value')
+    await t.throwsAsync(read(vaultAt({ ...base, VAULT_SKIP_VERIFY: 'false' })), UNAVAILABLE)
+    const misnamed = vaultAt({ ...base, VAULT_CAPATH: folder, VAULT_TLS_SERVER_NAME: 'other' })
+    await t.throwsAsync(read(misnamed), { message: /ALTNAME/ })
+    t.deepEqual(new VaultApi({ ...base, VAULT_MFA: 'x' }).connection.warnings, [
+      '--resolve vault ignores VAULT_MFA',
+    ])
+  },
+)
+
 test('a --resolve command receives the reference as text, and its output is bounded', async t => {
   const run = (script: string): Promise<string> => read(commandResolver(script, process.env), 'x:$(echo a) "')
   t.is(await run(String.raw`printf '%s\n\r\n' "$#$KONOR_SECRET_REF"`), '0x:$(echo a) "\n')
@@ -119,27 +151,75 @@ test('rejected revisions do not displace the secrets of the good one, and cut va
   t.is(secrets.mask('exited 1: …secret-1 is wrong'), 'exited 1: …••• is wrong')
 })
 
-test('a new revision with an earlier digest asks the store, and uses memory only during an outage', async t => {
-  let respond = (): string => 'first-secret'
-  const secrets = new ResolvedSecrets({ resolver: () => respond(), clock: nodeClock, detectsOutages: true })
-  const serve = async (revision: number): Promise<unknown> => {
-    const { values } = await secrets.resolve(
-      { ...snapshotOf('a', { a: { $secret: 'x:a' } }), revision },
-      signal,
-    )
-    secrets.noteServed('a')
-    return values['a']
+/** Every field of the store has the value `state.version`. `state.error` makes each read fail. */
+function setupMemory() {
+  const state: { version: string; error?: Error | undefined } = { version: 'v1' }
+  const resolver = (): string => {
+    if (state.error !== undefined) throw state.error
+    return state.version
   }
-  await serve(1)
-  respond = () => {
-    throw new Error('revoked')
+  const secrets = new ResolvedSecrets({ resolver, clock: nodeClock, detectsOutages: true })
+  let revision = 0
+  const serve = async (digest: string, how: 'rollout' | 'rollback', fields = ['user']): Promise<string> => {
+    const values = Object.fromEntries(fields.map(field => [field, { $secret: `x:db#${field}` }]))
+    const snapshot = { ...snapshotOf(digest, values), revision: ++revision }
+    const stop = new AbortController()
+    if (how === 'rollout')
+      await secrets.resolve(snapshot, stop.signal, why => stop.abort(new Error(why)), true)
+    const resolved = await secrets.resolve(snapshot, signal)
+    secrets.noteServed(digest)
+    return resolved.values['user'] as string
   }
-  t.is(await serve(1), 'first-secret')
-  await t.throwsAsync(serve(2), { message: /revoked/ })
-  respond = () => {
-    throw new KonorError('KONOR_SECRET_UNAVAILABLE', 'sealed')
-  }
-  t.is(await serve(3), 'first-secret')
+  return { state, secrets, serve }
+}
+
+test('a rollback restores the secret that worked, and an ordinary change reads the current one', async t => {
+  const { state, secrets, serve } = setupMemory()
+  await serve('a', 'rollout')
+  state.version = 'bad'
+  t.is(await serve('a', 'rollback'), 'v1', 'on a node that the change never reached')
+  t.is(await serve('b', 'rollout'), 'bad')
+  t.is(await serve('a', 'rollback'), 'v1')
+  await serve('b', 'rollout')
+  secrets.recordCondition(true, false)
+  t.is(await serve('a', 'rollout'), 'v1', 'after a crash')
+  t.is(await serve('a', 'rollout'), 'v1', 'after a local fallback')
+  state.version = 'v3'
+  await serve('b', 'rollout')
+  t.is(await serve('a', 'rollout'), 'v3')
+})
+
+test('an outage blocks only a new reference, and a refusal rejects the revision', async t => {
+  const { state, serve } = setupMemory()
+  await serve('a', 'rollout')
+  state.error = new KonorError('KONOR_SECRET_UNAVAILABLE', 'sealed')
+  t.is(await serve('b', 'rollout'), 'v1')
+  await t.throwsAsync(serve('c', 'rollout', ['user', 'password']), { message: /^waiting .* sealed/ })
+  state.error = new Error('revoked')
+  await t.throwsAsync(serve('d', 'rollout'), { message: /revoked/ })
+})
+
+test('a --resolve command may leave a process in the background', async t => {
+  const pid = await read(commandResolver('sleep 600 2>/dev/null & echo $!', process.env))
+  t.true(process.kill(Number(pid)))
+})
+
+test('an allowed prefix ends at a boundary', t => {
+  const isAllowed = allowedReferences(['vault://kv/shop', 'op://a/'])
+  for (const rest of ['/db#p', '#p', '?version=1#p']) t.true(isAllowed(`vault://kv/shop${rest}`), rest)
+  for (const rest of ['ping#p', '/../bank#p', '/%2E./bank#p'])
+    t.false(isAllowed(`vault://kv/shop${rest}`), rest)
+  t.true(isAllowed('op://a/b'))
+  t.throws(() => allowedReferences(['vault://kv/*']), { code: 'KONOR_RUN_USAGE' })
+})
+
+test('the members of a JSON object keep their digits', t => {
+  const text = String.raw`{ "a": [1234567890123456789, {"b": "},\"\u003c"}], "": {}, "c": 1.10 }`
+  t.deepEqual(Object.fromEntries(jsonMembers(text)), {
+    a: String.raw`[1234567890123456789,{"b":"},\"<"}]`,
+    '': '{}',
+    c: '1.10',
+  })
 })
 
 test('a secret is masked after many revisions, and in the form of every quoting filter', async t => {

@@ -1,7 +1,8 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
-import { lenientClock, linesOf, outcomes, setupRun, until } from '../command-run.test.kit.ts'
+import { lenientClock, linesOf, outcomes, type Run, setupRun, until } from '../command-run.test.kit.ts'
+import type { Entries } from '../entries-as-environment.ts'
 import { runOnce } from '../run-once.ts'
 import { syncFiles } from '../sync-files.ts'
 
@@ -9,6 +10,13 @@ const SERVICE = 'echo "$PASSWORD" >> "$OUT"; exec sleep 600'
 
 function reference(name: string): { password: { $secret: string } } {
   return { password: { $secret: `store:${name}` } }
+}
+
+/** Activates a candidate after the process has validated it, as a rollout does. */
+async function rollOut({ groups }: Run, values: Entries): Promise<void> {
+  const activation = groups.prepare('g', values)
+  await until(() => groups.acknowledgements('g').some(one => one.activation === activation))
+  groups.activate('g', values)
 }
 
 /** The store has one file per secret, and is unavailable while the file `down` exists. */
@@ -156,14 +164,14 @@ test('the command of another scheme does not receive the Vault token', async t =
 
 test('a corrected secret reaches a command, and a bad one is undone, under the same digest', async t => {
   const { run, options, put } = await setup(t)
-  const done = run.start(SERVICE, { ...options, verify: '[ "$PASSWORD" != wrong-secret ]' })
+  const done = run.start(SERVICE, { ...options, health: 'false', verify: '[ "$PASSWORD" != wrong-secret ]' })
   await until(() => outcomes(run).includes('1 ok') && run.lines().length === 1)
   put('a', 'corrected')
-  run.groups.activate('g', reference('a'))
+  await rollOut(run, reference('a'))
   await until(() => outcomes(run).includes('2 ok') && run.lines().at(-1) === 'corrected')
   put('a', 'wrong-secret')
   const before = run.lines().length
-  run.groups.activate('g', reference('a'))
+  await rollOut(run, reference('a'))
   await until(() => outcomes(run).length === 3 && run.lines().slice(before).includes('corrected'))
   t.regex(outcomes(run)[2] ?? '', /^3 rejected/)
   run.signals.emit('SIGTERM')
@@ -174,10 +182,10 @@ test('a corrected secret reaches a --reload command under the same digest', asyn
   const { run, options, put } = await setup(t)
   const stop = new AbortController()
   const reload = `echo "$PASSWORD" >> ${run.folder}/out`
-  const done = syncFiles({ ...options, files: [], reload, signal: stop.signal })
+  const done = syncFiles({ ...options, files: [], reload, health: 'false', signal: stop.signal })
   await until(() => outcomes(run).includes('1 ok'))
   put('a', 'corrected')
-  run.groups.activate('g', reference('a'))
+  await rollOut(run, reference('a'))
   await until(() => outcomes(run).includes('2 ok'))
   stop.abort()
   await done
@@ -214,4 +222,47 @@ test('the output of a start from the last run is not reported', async t => {
   t.is(failure(), 'was killed by SIGKILL')
   run.signals.emit('SIGTERM')
   await done
+})
+
+test('--allow-secret refuses other references, and an unused one is omitted', async t => {
+  const { run, options, notes } = await setup(t)
+  const file = join(run.folder, 'file')
+  const once = { ...options, files: [`password=${file}`], once: true, signal: new AbortController().signal }
+  run.groups.activate('g', { ...reference('a'), unused: { $secret: 'store:b' } })
+  await syncFiles({ ...once, allowSecret: ['store:a'] })
+  t.is(readFileSync(file, 'utf8'), 'alpha-secret')
+  t.regex(notes.join('\n'), /omits unused/)
+  await t.throwsAsync(syncFiles({ ...once, allowSecret: ['store:b'] }), { message: /does not allow/ })
+})
+
+test('a program that cannot use the files of the last run starts when the store is back', async t => {
+  const { run, options, put, notes, recover } = await setup(t)
+  put('app.env', 'PASSWORD=earlier')
+  put('down', '')
+  const clock = {
+    ...lenientClock,
+    // The wait for the agent has the same length, so it must not expire on a slow machine.
+    startTimer: (delayMs: number, fire: () => void) =>
+      lenientClock.startTimer(delayMs !== 2_000 ? delayMs : notes.length > 0 ? 0 : 60_000, fire),
+  }
+  const script = `echo "$PASSWORD" >> "$OUT"; [ "$PASSWORD" != earlier ] && exec sleep 600`
+  const done = run.start(script, { ...options, clock, file: join(run.folder, 'app.env') })
+  await until(() => notes.includes('sh exited 1'))
+  recover()
+  await until(() => outcomes(run).includes('1 ok') && run.lines().length === 2)
+  t.deepEqual(run.lines(), ['earlier', 'alpha-secret'])
+  run.signals.emit('SIGTERM')
+  await done
+})
+
+test('an entry does not choose the program that a hook runs', async t => {
+  const { run, options, notes } = await setup(t)
+  writeFileSync(join(run.folder, 'grep'), '#!/bin/sh\n', { mode: 0o755 })
+  run.groups.activate('g', { PATH: run.folder, 'node-options': '--version', 'ld-sdk-key': 'k' })
+  const reload = 'grep -q x /dev/null; exit "$?${NODE_OPTIONS:+0}${LD_SDK_KEY:+7}"'
+  const { signal } = new AbortController()
+  await t.throwsAsync(syncFiles({ ...options, files: [], reload, once: true, signal }), {
+    message: /exited 17$/,
+  })
+  t.regex(notes.join('\n'), /hooks do not receive NODE_OPTIONS, PATH/)
 })

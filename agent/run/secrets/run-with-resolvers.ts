@@ -2,7 +2,7 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
 import type { CachingResolver } from '../../sdk/read-references.ts'
 import { ResolvedSecrets, type ResolvedSecretsOptions } from '../../sdk/resolved-secrets.ts'
-import { OutputMask } from '../output-mask.ts'
+import type { OutputMask } from '../output-mask.ts'
 import type { RunCommandOptions } from '../run-command-options.ts'
 import { allowedReferences } from './allowed-references.ts'
 import { commandResolver } from './command-resolver.ts'
@@ -11,9 +11,10 @@ import { usesVault, withoutVaultToken } from './vault-token.ts'
 
 export interface ResolverSettings
   extends
-    Pick<RunCommandOptions, 'allowSecret' | 'vaultTokenFile' | 'outputMask' | 'clock'>,
+    Pick<RunCommandOptions, 'allowSecret' | 'vaultTokenFile' | 'clock'>,
     Pick<ResolvedSecretsOptions, 'entriesInUse'> {
   readonly resolve: readonly string[]
+  readonly outputMask: OutputMask
   readonly environment: NodeJS.ProcessEnv
   readonly print: (line: string) => void
 }
@@ -31,7 +32,7 @@ export async function runWithResolvers<Result>(
   settings: ResolverSettings,
   run: (resolving: Resolving) => Promise<Result>,
 ): Promise<Result> {
-  const { environment, entriesInUse, clock = nodeClock, outputMask = new OutputMask() } = settings
+  const { environment, entriesInUse, clock = nodeClock, outputMask } = settings
   const print = (line: string): void => settings.print(secrets.mask(line))
   const isAllowed = allowedReferences(settings.allowSecret ?? [])
   const { resolvers, vault } = await resolversOf(settings)
@@ -41,7 +42,7 @@ export async function runWithResolvers<Result>(
     if (read === undefined)
       throw new Error(`no --resolve option handles its scheme, only ${[...resolvers.keys()].join(', ')}`)
     const value = await read(reference, signal, cache)
-    outputMask.secrets.add(value)
+    outputMask.add(value)
     return value
   }
   const secrets: ResolvedSecrets = new ResolvedSecrets({

@@ -58,8 +58,8 @@ export class VaultApi {
   }
 
   /** The next lookup shows whether the renewal had an effect. */
-  async renewToken(signal: AbortSignal): Promise<void> {
-    await this.#send('POST', 'auth/token/renew-self', signal)
+  async renewToken(seconds: number, signal: AbortSignal): Promise<void> {
+    await this.#send('POST', 'auth/token/renew-self', signal, JSON.stringify({ increment: seconds }))
   }
 
   #dataOf({ status, body, retryAfterMs }: Response): string {
@@ -80,7 +80,7 @@ export class VaultApi {
     return jsonMembers(body).get('data') ?? '{}'
   }
 
-  async #send(method: 'GET' | 'POST', path: string, signal: AbortSignal): Promise<Response> {
+  async #send(method: 'GET' | 'POST', path: string, signal: AbortSignal, body?: string): Promise<Response> {
     const { url } = this.connection
     const options = { ...(await this.connection.requestOptions()), method, signal }
     const request = url.protocol === 'https:' ? requestHttps : requestHttp
@@ -98,7 +98,7 @@ export class VaultApi {
         })
         response.on('end', () => resolve({ status, retryAfterMs, body: Buffer.concat(chunks).toString() }))
       })
-      sent.on('error', reject).end()
+      sent.on('error', reject).end(body)
     })
     return responded.catch((thrown: unknown) => {
       throw this.connection.unreachable(thrown as NodeJS.ErrnoException)

@@ -48,6 +48,19 @@ testWithVault('a token that may only read its paths resolves both KV versions', 
     t.regex(await read(`secret/${path}/sys/mounts#data`), /^rejects: a part of the path/)
   t.regex(await read('secret/other?list=true#keys'), /^rejects: expected vault:/)
 
+  const [cache, { signal }] = [new Map(), new AbortController()]
+  await vault.put('pair', { user: 'one', password: 'one' })
+  t.is(await resolver('vault://secret/pair#user', signal, cache), 'one')
+  await vault.put('pair', { user: 'two', password: 'two' })
+  t.is(await resolver('vault://secret/pair#password', signal, cache), 'one', 'one revision sees one version')
+  const headers = { 'X-Vault-Token': vault.env.VAULT_TOKEN }
+  await fetch(`${vault.env.VAULT_ADDR}/v1/team/old/n`, {
+    method: 'POST',
+    headers,
+    body: '{"n":1234567890123456789}',
+  })
+  t.is(await read('team/old/n#n'), '1234567890123456789')
+
   await vault.seal()
   t.regex(await read('secret/other#password'), /^waits: .* is sealed/)
   await vault.program.kill()

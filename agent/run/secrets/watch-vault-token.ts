@@ -48,14 +48,14 @@ async function maintain(
 ): Promise<{ problem?: string; ttlMs: number }> {
   let token = await vault.lookUpToken(signal)
   if (token !== 'invalid' && token.renewable && (token.ttl ?? 0) <= (token.creation_ttl ?? 0) / 2) {
-    await vault.renewToken(signal)
+    await vault.renewToken(token.creation_ttl ?? 0, signal)
     token = await vault.lookUpToken(signal)
   }
   if (token === 'invalid') return { problem: `${INVALID_TOKEN}: replace it`, ttlMs: Infinity }
   const { ttl = 0, creation_ttl: lifetime = 0, expire_time: expiry } = token
   const expiresMs = Date.parse(expiry ?? '')
   if (Number.isNaN(expiresMs)) return { ttlMs: Infinity }
-  const ttlMs = 1_000 * (Number(ttl) || 0)
+  const ttlMs = 1_000 * ttl || 0
   if (ttl > lifetime * reportedShare) return { ttlMs }
   const minute = `${new Date(expiresMs).toISOString().slice(0, 16)}Z`
   return { problem: `the Vault token expires at ${minute} and cannot be renewed: replace it`, ttlMs }
