@@ -35,7 +35,7 @@ function incompleteEvents(history: RolloutHistory): string[] {
   ]
 }
 
-/** A rollback that follows rejections tells the user at least one node that rejected. */
+/** A rollback that follows rejections names at least one node that rejected. */
 function unnamedRejections(history: RolloutHistory): string[] {
   return history.ofType('rollout.undone').flatMap(({ group, revision, seq, atMs, data }) => {
     const cause = parseCause(String(data['reason']))

@@ -1,13 +1,8 @@
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Caller } from '../../runtime/core/contract/caller.ts'
 import type { Control } from '../../runtime/core/contract/control.ts'
-import type { Centrals } from '../../runtime/server/api/api-context.ts'
-import {
-  Forwarder,
-  type LeaderResponse,
-  type RequestTraits,
-  type Unsent,
-} from '../../runtime/server/api/forwarder.ts'
+import type { Centrals, Unsent } from '../../runtime/server/api/api-context.ts'
+import { Forwarder, type LeaderResponse, type RequestTraits } from '../../runtime/server/api/forwarder.ts'
 import type { Metrics } from '../../runtime/server/api/metrics/create-metrics.ts'
 import {
   CentralRoles,

@@ -14,7 +14,13 @@ import type { Rehearsals } from '../../core/rehearsals/rehearsals.ts'
 import type { PageFiles } from './page-files.ts'
 import type { Metrics } from './metrics/create-metrics.ts'
 import type { Sessions } from './sessions/sessions.ts'
-import type { Unsent } from './forwarder.ts'
+
+/** Why a request was never sent. */
+export interface Unsent {
+  readonly leaderUrl: string
+  readonly code: string
+  readonly reason: string
+}
 
 /** Visually distinguishes one environment from another. */
 export interface Environment {

@@ -4,14 +4,8 @@ import { timingSafeEqual } from 'node:crypto'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { ByteCollector } from '../../lib/ports/byte-collector.ts'
-import type { ApiContext, Centrals } from './api-context.ts'
-import {
-  Forwarder,
-  type LeaderResponse,
-  type RequestTraits,
-  type SendToLeader,
-  type Unsent,
-} from './forwarder.ts'
+import type { ApiContext, Centrals, Unsent } from './api-context.ts'
+import { Forwarder, type LeaderResponse, type RequestTraits, type SendToLeader } from './forwarder.ts'
 
 /** Hop-by-hop headers, and headers that each sender regenerates. */
 const HOP_HEADERS = new Set([

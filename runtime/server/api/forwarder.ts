@@ -4,7 +4,7 @@ import { undecided } from '../../core/contract/problem.ts'
 import { INDEX_WAIT_MS_MAX, PREFER_WAIT_SECONDS_MAX } from '../../core/contract/rest-terms.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
-import type { Centrals } from './api-context.ts'
+import type { Centrals, Unsent } from './api-context.ts'
 
 /** How long a request waits for a leader. Longer than a failover. */
 const FORWARD_MS_MAX = 20_000
@@ -40,13 +40,6 @@ export interface LeaderResponse {
   readonly index: string | undefined
   /** The error code, if the leader could not serve the request for now. */
   readonly unavailable: string | undefined
-}
-
-/** Why a request was never sent. */
-export interface Unsent {
-  readonly leaderUrl: string
-  readonly code: string
-  readonly reason: string
 }
 
 /** Sends one attempt. `unanswered` means that the leader may have received it. Never rejects. */

@@ -1,6 +1,6 @@
 import type { CancelTimer, Clock } from '../../../lib/ports/clock.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
-import type { Unsent } from '../../api/forwarder.ts'
+import type { Unsent } from '../../api/api-context.ts'
 import type { CentralStatus } from './centrals-registry.ts'
 
 /** The interval between probes of one port, and the timeout of each. */
