@@ -2,7 +2,9 @@ package konorkestra
 
 import (
 	"errors"
+	"log/slog"
 	"net/netip"
+	"strings"
 	"testing"
 	"time"
 )
@@ -64,4 +66,58 @@ func TestBindRejectsInvalidRevisions(t *testing.T) {
 	expect(t, konor.Push(values{"rate-limit": 6}), nil)
 	expect(t, konor.Snapshot().Stale(), false)
 	expectError(t, konor.Snapshot().Decode(config{}), "must be a pointer to a struct")
+}
+
+type Common struct {
+	*Common
+	Region string
+}
+
+func TestBindSkipsNoField(t *testing.T) {
+	type spelled struct {
+		*Common
+		Name               string `konor:"name,omitempty"`
+		Port               int    `konor:"db.port"`
+		Pool               int    `mapstructure:"max_conns"`
+		Password           string `json:"-"`
+		RateLimit, MaxIdle int
+		UserName, Username string
+	}
+	defaults := spelled{Common: &Common{Region: "default"}}
+	konor := testClient(t, values{
+		"region": "eu", "name": "shop", "db": values{"port": 1}, "max_conns": 2, "password": "p",
+		"rateLimit": 3, "MAX_IDLE": 4, "username": "u",
+	})
+	bound := must(Bind(konor.Client, defaults))
+	expect(t, *bound.Load(), spelled{&Common{Region: "eu"}, "shop", 1, 2, "p", 3, 4, "", "u"})
+	expect(t, defaults.Region, "default")
+	expectError(t, konor.Push(values{"rateLimit": 1, "RATE_LIMIT": 2}), "both RATE_LIMIT and rateLimit match")
+	expect(t, konor.Push(values{"db.port": 5, "db": values{"port": 6}, "rate-limit": 7, "rateLimit": 8}), nil)
+	expect(t, *bound.Load(), spelled{Common: defaults.Common, Port: 5, RateLimit: 7})
+}
+
+func TestDecodeReportsWhatItCannotSet(t *testing.T) {
+	konor := testClient(t, values{"debug": true, "db.host": "h", "limit": 1, "LIMIT": 2, "hidden": 3, "other": 4})
+	snapshot := konor.Snapshot()
+	expectError(t, snapshot.Decode(&struct{ *embedded }{}), "an unexported pointer embeds the field Debug")
+	expectError(t, snapshot.Decode(&struct {
+		Limit int `konor:"limit,required"`
+	}{}), `unknown option "required"`)
+	expectError(t, snapshot.Decode(&struct {
+		limit int `konor:"limit"`
+	}{}), "is not exported")
+
+	var log strings.Builder
+	snapshot.warnings.logger = slog.New(slog.NewTextHandler(&log, nil))
+	var target struct {
+		DB            database
+		Limit, hidden int
+	}
+	for range 2 {
+		expect(t, snapshot.Decode(&target), nil)
+	}
+	expect(t, strings.Count(log.String(), "\n"), 3)
+	for _, key := range []string{"db.host", "LIMIT", "hidden"} {
+		expect(t, strings.Contains(log.String(), "key="+key), true)
+	}
 }

@@ -48,10 +48,14 @@ func TestTypedReads(t *testing.T) {
 func TestDurations(t *testing.T) {
 	for text, want := range map[string]time.Duration{
 		"250ms": 250 * time.Millisecond, "1.5s": 1500 * time.Millisecond, "1h30m": 90 * time.Minute,
-		"2d": 48 * time.Hour, "": -1, "5": -1, "s": -1, "1.2.3s": -1, "1s!": -1, "-1s": -1, "999999d": -1,
+		"2d": 48 * time.Hour, "": -1, "5": -1, "s": -1, "1.2.3s": -1, "1s!": -1, "999999d": -1,
+		"250µs": 250 * time.Microsecond, "500us": 500 * time.Microsecond, "100ns": 100, "0": 0, "+1m": time.Minute,
+		"-1d1s": -24*time.Hour - time.Second, "-": -1, "--1s": -1, "1h-1s": -1, "2562047h1h": -1,
+		"2562047h1ns": 2562047*time.Hour + 1,
 	} {
 		expect(t, testClient(t, values{"wait": text}).Duration("wait", -1), want)
 	}
+	expect(t, testClient(t, values{"wait": 0}).Duration("wait", -1), 0)
 }
 
 func TestReadsNeitherAllocateNorLock(t *testing.T) {

@@ -31,7 +31,7 @@ type held struct {
 type core struct {
 	held     atomic.Pointer[held]
 	logger   *slog.Logger
-	warnings *typeWarnings
+	warnings *keyWarnings
 	settle   time.Duration
 	// acknowledge is called with mu locked, so it must not block.
 	acknowledge func(outcome)
@@ -53,7 +53,7 @@ type core struct {
 
 func newCore(s settings, acknowledge func(outcome)) *core {
 	c := &core{
-		logger: s.logger, warnings: &typeWarnings{logger: s.logger}, settle: s.settle,
+		logger: s.logger, warnings: &keyWarnings{logger: s.logger}, settle: s.settle,
 		acknowledge: acknowledge, wake: make(chan struct{}, 1), stopped: make(chan struct{}),
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())

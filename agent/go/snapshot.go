@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+	"unicode"
 )
 
 // Snapshot is the immutable content of one revision. Its typed reads return the fallback if the key is
@@ -20,7 +21,7 @@ type Snapshot struct {
 	revision, activation int64
 	stale                bool
 	values               map[string]any
-	warnings             *typeWarnings
+	warnings             *keyWarnings
 }
 
 // Group returns the name of the group.
@@ -64,7 +65,7 @@ func (s *Snapshot) Float(key string, fallback float64) float64 {
 // Text returns a string.
 func (s *Snapshot) Text(key, fallback string) string { return read(s, key, fallback, as[string]) }
 
-// Duration returns a duration that is written like 250ms, 1.5s, 1h30m or 2d.
+// Duration returns a duration that is written as for [time.ParseDuration], or with days, like 2d12h.
 func (s *Snapshot) Duration(key string, fallback time.Duration) time.Duration {
 	return read(s, key, fallback, asDuration)
 }
@@ -77,7 +78,7 @@ func read[T any](s *Snapshot, key string, fallback T, convert func(any) (T, bool
 	if converted, ok := convert(value); ok {
 		return converted
 	}
-	s.warnings.warnOnce(key)
+	s.warnings.warnOnce("the value has the wrong type, so the default is used", key, "")
 	return fallback
 }
 
@@ -98,47 +99,70 @@ func asFloat(value any) (float64, bool) {
 	return as[float64](value)
 }
 
-var durationUnits = map[string]time.Duration{
-	"ms": time.Millisecond, "s": time.Second, "m": time.Minute, "h": time.Hour, "d": 24 * time.Hour,
-}
+var durationUnits = []string{"ns", "us", "\u00b5s", "\u03bcs", "ms", "s", "m", "h", "d"}
 
-// asDuration differs from time.ParseDuration: it knows days, and it does not allocate an error.
+// asDuration adds days to time.ParseDuration. It checks the syntax first, so that it does not allocate an error.
 func asDuration(value any) (time.Duration, bool) {
 	text, _ := value.(string)
-	for sum := 0.0; ; {
+	sign := time.Duration(1)
+	if rest, isNegative := strings.CutPrefix(text, "-"); isNegative {
+		sign, text = -1, rest
+	} else {
+		text = strings.TrimPrefix(text, "+")
+	}
+	if text == "0" || value == int64(0) {
+		return 0, true
+	}
+	for sum := time.Duration(0); ; {
 		afterNumber := strings.TrimLeft(text, "0123456789.")
-		rest := strings.TrimLeft(afterNumber, "msdh")
-		digits := text[:len(text)-len(afterNumber)]
-		unit, known := durationUnits[afterNumber[:len(afterNumber)-len(rest)]]
-		if !known || digits == "" || digits == "." || strings.Count(digits, ".") > 1 {
+		rest := strings.TrimLeftFunc(afterNumber, unicode.IsLetter)
+		digits, unit := text[:len(text)-len(afterNumber)], afterNumber[:len(afterNumber)-len(rest)]
+		if !slices.Contains(durationUnits, unit) || digits == "" || digits == "." || strings.Count(digits, ".") > 1 {
 			return 0, false
 		}
-		number, err := strconv.ParseFloat(digits, 64)
-		if sum += math.Round(number * float64(unit)); err != nil || sum >= math.MaxInt64 {
+		part, ok := durationPart(text[:len(text)-len(rest)])
+		if sum += part; !ok || sum < 0 {
 			return 0, false
 		}
 		if text = rest; text == "" {
-			return time.Duration(sum), true
+			return sign * sum, true
 		}
 	}
 }
 
-// typeWarnings copies its set on each addition, so that reads need no lock.
-type typeWarnings struct {
-	logger *slog.Logger
-	keys   atomic.Pointer[map[string]bool]
+// durationPart parses one number with its unit.
+func durationPart(text string) (time.Duration, bool) {
+	if digits, isDays := strings.CutSuffix(text, "d"); isDays {
+		days, err := strconv.ParseFloat(digits, 64)
+		part := math.Round(days * float64(24*time.Hour))
+		return time.Duration(part), err == nil && part < math.MaxInt64
+	}
+	part, err := time.ParseDuration(text)
+	return part, err == nil
 }
 
-func (w *typeWarnings) warnOnce(key string) {
-	known := w.keys.Load()
-	if known != nil && (*known)[key] {
+// keyWarnings copies its set on each addition, so that reads need no lock.
+type keyWarnings struct {
+	logger *slog.Logger
+	logged atomic.Pointer[map[[2]string]bool]
+}
+
+// warnOnce logs one message for each key and field. A typed read has no field.
+func (w *keyWarnings) warnOnce(message, key, field string) {
+	known := w.logged.Load()
+	if known != nil && (*known)[[2]string{key, field}] {
 		return
 	}
-	next := map[string]bool{strings.Clone(key): true}
+	next := map[[2]string]bool{{strings.Clone(key), field}: true}
 	if known != nil {
 		maps.Copy(next, *known)
 	}
-	if w.keys.CompareAndSwap(known, &next) {
-		w.logger.Warn("the value has the wrong type, so the default is used", "key", strings.Clone(key))
+	if !w.logged.CompareAndSwap(known, &next) {
+		return
 	}
+	logger := w.logger
+	if field != "" {
+		logger = logger.With("field", field)
+	}
+	logger.Warn(message, "key", strings.Clone(key))
 }
