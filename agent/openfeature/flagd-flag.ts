@@ -2,6 +2,8 @@ import type { ErrorCode, EvaluationContext, FlagMetadata, JsonValue } from '@ope
 import type { FeatureFlag, Flag } from '@openfeature/flagd-core'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { withCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
+import { evaluateRule, type Operation } from './evaluate-rule.ts'
+import { type Fields, isFields, RuleError, textOf } from './rule-values.ts'
 
 /** The exports of `@openfeature/flagd-core`. The caller loads the library, because it is optional for the provider. */
 export interface FlagdLibrary {
@@ -20,59 +22,114 @@ export interface FlagOutcome {
 
 export type CompiledFlag = (context: EvaluationContext) => FlagOutcome
 
-interface RuleData {
-  readonly $flagd: { readonly flagKey: string }
-  readonly targetingKey?: unknown
-}
-
-type Operation = (args: readonly unknown[], data: RuleData) => unknown
-
 /** The private rule engine of a `FeatureFlag`. The package's version is pinned for this reason. */
 interface RuleEngine {
-  readonly methods: { readonly fractional: { readonly method: Operation } }
-  addMethod(name: string, method: Operation): void
+  readonly methods: Readonly<Record<'fractional' | 'sem_ver', { readonly method: Operation }>>
+  run(rule: unknown, context: Fields): unknown
 }
+
+export const INCOMPATIBLE_LIBRARY =
+  'this version of @openfeature/flagd-core would select other users: install 4.0.1'
+
+const VERSION = /^[vV]?(0|[1-9]\d*)(?:\.(0|[1-9]\d*)(?:\.((?:0|[1-9]\d*)(?:[-+][0-9A-Za-z.+-]+)?))?)?$/
 
 const ignore = (): void => undefined
 const SILENT = { error: ignore, warn: ignore, info: ignore, debug: ignore }
 
-/** Parses a definition in flagd's format. An invalid definition evaluates to `PARSE_ERROR`. */
+/** Whether the library puts a known user into flagd's bucket, which is one of a million. */
+export function isCompatible(library: FlagdLibrary): boolean {
+  const fractional = [
+    ['miss', 926_320],
+    ['hit', 1],
+    ['miss', 73_679],
+  ]
+  const targeting = { and: [{ sem_ver: ['1.10.0', '>', '1.9.0'] }, { fractional }] }
+  const definition = {
+    state: 'ENABLED',
+    variants: { hit: true, miss: false },
+    defaultVariant: 'miss',
+    targeting,
+  }
+  try {
+    return compileFlag(library, 'probe', definition)({ targetingKey: 'zoë' }).variant === 'hit'
+  } catch {
+    return false
+  }
+}
+
+/** Parses a definition in flagd's format. An invalid definition, or a rule that fails, gives `PARSE_ERROR`. */
 export function compileFlag(library: FlagdLibrary, key: string, definition: unknown): CompiledFlag {
   let flag: FeatureFlag
   try {
     // The interpreter turns no rule into JavaScript source.
     flag = new library.FeatureFlag(key, definition as Flag, SILENT, { disableDynamicCodeGeneration: true })
   } catch {
-    const errorMessage = `${key} is not a valid flagd definition`
-    // oxlint-disable-next-line typescript/no-unsafe-enum-assignment -- The enum is in an optional package.
-    return () => ({ reason: 'ERROR', errorCode: 'PARSE_ERROR' as ErrorCode, errorMessage, flagMetadata: {} })
+    return () => parseError(`${key} is not a valid flagd definition`)
   }
   if (flag.state === 'DISABLED') return () => ({ reason: 'DISABLED', flagMetadata: flag.metadata })
   const targeting = Reflect.get(flag, '_targeting') as { readonly _engine?: RuleEngine } | undefined
   const engine = targeting?.['_engine']
-  if (targeting !== undefined && engine === undefined) {
-    const errorMessage = 'this version of @openfeature/flagd-core would select other users: install 4.0.1'
-    // oxlint-disable-next-line typescript/no-unsafe-enum-assignment -- The enum is in an optional package.
-    return () => ({ reason: 'ERROR', errorCode: 'GENERAL' as ErrorCode, errorMessage, flagMetadata: {} })
+  if (engine === undefined) return context => flag.evaluate(context)
+  let failure: string | undefined
+  engine.run = (rule, context) => {
+    try {
+      return variantOf(rule, context, engine)
+    } catch (error) {
+      failure = error instanceof RuleError ? error.message : 'an attribute is not supported'
+      return null
+    }
   }
-  engine?.addMethod('fractional', hashingCbor(engine.methods.fractional.method))
-  return context => flag.evaluate(context)
+  return context => {
+    failure = undefined
+    const outcome = flag.evaluate(context)
+    return failure === undefined
+      ? outcome
+      : parseError(`the targeting rule of ${key} failed: ${String(failure)}`)
+  }
+}
+
+function parseError(errorMessage: string): FlagOutcome {
+  // oxlint-disable-next-line typescript/no-unsafe-enum-assignment -- The enum is in an optional package.
+  return { reason: 'ERROR', errorCode: 'PARSE_ERROR' as ErrorCode, errorMessage, flagMetadata: {} }
+}
+
+/** The library's operators get the whole context, because it holds their logger. */
+function variantOf(rule: unknown, context: Fields, { methods }: RuleEngine): unknown {
+  const library = new Map<string, Operation>()
+    .set('fractional', (args, data) => methods.fractional.method(splitArguments(args, data), context))
+    .set('sem_ver', ([a, operator, b]) => methods.sem_ver.method([version(a), operator, version(b)], context))
+  const data = context['targetingKey'] === '' ? { ...context, targetingKey: null } : context
+  const result = evaluateRule(rule, { data, outer: [], library })
+  if (typeof result === 'object' && result !== null) return JSON.stringify(result)
+  if (typeof result !== 'number') return result
+  if (!Number.isFinite(result)) throw new RuleError('the result is not a finite number')
+  return textOf(result)
+}
+
+/** Completes a version that flagd accepts. Any other value becomes an invalid version. */
+function version(value: unknown): string {
+  const text = typeof value === 'string' || typeof value === 'number' ? textOf(value) : ''
+  const [, major, minor = 0, rest = 0] = VERSION.exec(text) ?? []
+  return major === undefined ? '' : `${major}.${minor}.${rest}`
 }
 
 /**
  * flagd hashes the deterministic CBOR of the bucketing value, but this library still hashes the code units of a text.
  * A text with one code unit per CBOR byte makes both hashes equal.
  */
-function hashingCbor(fractional: Operation): Operation {
-  return (args, data) => {
-    const { $flagd, targetingKey } = data
-    const isImplicit = Array.isArray(args[0])
-    if (isImplicit && (typeof targetingKey !== 'string' || targetingKey === '')) return null
-    const value = isImplicit ? [$flagd.flagKey, targetingKey] : args[0]
-    if (value === null || value === undefined) return null
-    // JSON turns -0 into 0 and a date into text.
-    const plain = JSON.parse(JSON.stringify(value)) as CborValue
-    const text = withCanonical(plain, bytes => Buffer.from(bytes).toString('latin1'))
-    return fractional([text, ...args.slice(isImplicit ? 0 : 1)], data)
-  }
+function splitArguments(args: readonly unknown[], data: unknown): readonly unknown[] {
+  const { $flagd, targetingKey } = isFields(data) ? data : {}
+  const isImplicit = Array.isArray(args[0])
+  const hasUser = typeof targetingKey === 'string' && targetingKey !== ''
+  const value = isImplicit
+    ? hasUser && isFields($flagd)
+      ? [$flagd['flagKey'], targetingKey]
+      : null
+    : args[0]
+  if (value === null || value === undefined || !isFields(data)) return []
+  // JSON turns -0 into 0 and a date into text.
+  const plain = JSON.parse(JSON.stringify(value)) as CborValue
+  const text = withCanonical(plain, bytes => Buffer.from(bytes).toString('latin1'))
+  const shares = args.slice(isImplicit ? 0 : 1)
+  return [text, ...shares.map((share): unknown => (Array.isArray(share) ? [share[0], share[1] ?? 1] : share))]
 }

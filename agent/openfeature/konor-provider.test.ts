@@ -1,6 +1,9 @@
+import * as flagd from '@openfeature/flagd-core'
 import { OpenFeature, ProviderEvents, ProviderStatus } from '@openfeature/server-sdk'
 import test from 'ava'
+import { RULE_CASES } from '../conformance/flags/rule-cases.test.kit.ts'
 import { type TestClient, createTestClient } from '../sdk/index.ts'
+import { type FlagdLibrary, isCompatible } from './flagd-flag.ts'
 import { KonorProvider } from './konor-provider.ts'
 
 const VALUES = { limit: 10, ratio: 0.5, on: false, name: '', tags: ['a'], nothing: null }
@@ -114,4 +117,25 @@ test('a flag that is disabled, invalid or of another type returns the default', 
   })
   t.like(await client.getBooleanDetails('broken', true), { value: true, errorCode: 'PARSE_ERROR' })
   t.deepEqual(await client.getObjectValue('plain', {}), { $flag: 7, other: 1 })
+})
+
+test('rules have the results of flagd, also for missing attributes', async t => {
+  const konor = createTestClient(Object.fromEntries(RULE_CASES.map(({ key, entry }) => [key, entry])))
+  const client = await clientOf(konor, t.title)
+  for (const { key, entry, contexts, expected } of RULE_CASES) {
+    const { variant, errorCode } = await client.getBooleanDetails(key, false, contexts[0])
+    t.is(variant ?? errorCode, expected, JSON.stringify(entry.$flag.targeting))
+  }
+})
+
+test('a library that computes its own buckets is incompatible', t => {
+  // Like the versions before 4, this one compiles the rule and keeps no engine.
+  class FeatureFlag extends flagd.FeatureFlag {
+    constructor(...[key, flag, logger]: ConstructorParameters<typeof flagd.FeatureFlag>) {
+      super(key, flag, logger)
+    }
+  }
+  t.true(isCompatible(flagd))
+  t.false(isCompatible({ FeatureFlag }))
+  t.false(isCompatible({} as FlagdLibrary))
 })

@@ -1,6 +1,7 @@
 import {
   ErrorCode,
   type EvaluationContext,
+  GeneralError,
   type JsonValue,
   OpenFeatureEventEmitter,
   type Provider,
@@ -10,7 +11,14 @@ import {
   StandardResolutionReasons,
 } from '@openfeature/server-sdk'
 import type { KeyChange, Snapshot } from '../sdk/index.ts'
-import { type CompiledFlag, compileFlag, type FlagdLibrary, type FlagOutcome } from './flagd-flag.ts'
+import {
+  type CompiledFlag,
+  compileFlag,
+  type FlagdLibrary,
+  type FlagOutcome,
+  INCOMPATIBLE_LIBRARY,
+  isCompatible,
+} from './flagd-flag.ts'
 
 /** The part of a client that the provider needs. Every client satisfies it, whatever its configuration type. */
 export interface FlagSource {
@@ -33,7 +41,7 @@ export class KonorProvider implements Provider {
   #subscriptions: readonly (() => void)[] = []
   /** Whether the provider has reported that it is ready. */
   #isReady = false
-  #library: Promise<FlagdLibrary | undefined> | undefined
+  #library: Promise<FlagdLibrary | 'missing' | 'incompatible'> | undefined
   /** The parsed flags of each snapshot's values. */
   readonly #flags = new WeakMap<object, Map<string, CompiledFlag>>()
 
@@ -41,11 +49,16 @@ export class KonorProvider implements Provider {
     this.#konor = konor
   }
 
+  /** Fails if the group has a flag and flagd's library has an incompatible version. */
   async initialize(): Promise<void> {
     this.#subscriptions = [
       this.#konor.onChange(({ changes }) => this.#changed(changes)),
       this.#konor.onStale(stale => this.#onStaleChanged(stale)),
     ]
+    if (Object.values(this.#konor.snapshot.values).some(isFlag) && (await this.#load()) === 'incompatible') {
+      await this.onClose()
+      throw new GeneralError(INCOMPATIBLE_LIBRARY)
+    }
     if (this.#konor.snapshot.activation === 0)
       throw new ProviderNotReadyError('the agent has not responded yet: using defaults until it does')
     this.#isReady = true
@@ -105,14 +118,15 @@ export class KonorProvider implements Provider {
     if (entry === undefined) return failed(fallback, ErrorCode.FLAG_NOT_FOUND, `${group} has no key ${key}`)
     let outcome: FlagOutcome = { value: entry, reason: StandardResolutionReasons.STATIC, flagMetadata: {} }
     if (isFlag(entry)) {
-      const flag = await this.#compiled(values, key, entry.$flag)
-      if (flag === undefined)
+      const library = await this.#load()
+      if (library === 'incompatible') return failed(fallback, ErrorCode.GENERAL, INCOMPATIBLE_LIBRARY)
+      if (library === 'missing')
         return failed(
           fallback,
           ErrorCode.GENERAL,
           `${key} is a flag: install @openfeature/flagd-core@4.0.1 to evaluate it`,
         )
-      outcome = flag(context)
+      outcome = this.#compiled(library, values, key, entry.$flag)(context)
     }
     const details = { ...outcome, flagMetadata: { ...outcome.flagMetadata, revision } }
     if (outcome.value === undefined) return { ...details, value: fallback }
@@ -124,11 +138,14 @@ export class KonorProvider implements Provider {
     }
   }
 
-  /** Returns undefined if the optional library is not installed. */
-  async #compiled(values: object, key: string, definition: unknown): Promise<CompiledFlag | undefined> {
-    this.#library ??= import('@openfeature/flagd-core').catch(() => undefined)
-    const library = await this.#library
-    if (library === undefined) return undefined
+  #load(): Promise<FlagdLibrary | 'missing' | 'incompatible'> {
+    return (this.#library ??= import('@openfeature/flagd-core').then(
+      library => (isCompatible(library) ? library : 'incompatible'),
+      () => 'missing' as const,
+    ))
+  }
+
+  #compiled(library: FlagdLibrary, values: object, key: string, definition: unknown): CompiledFlag {
     const flags = this.#flags.get(values) ?? new Map<string, CompiledFlag>()
     const flag = flags.get(key) ?? compileFlag(library, key, definition)
     this.#flags.set(values, flags.set(key, flag))
@@ -152,7 +169,7 @@ export class KonorProvider implements Provider {
   }
 }
 
-function isFlag(entry: JsonValue): entry is { $flag: JsonValue } {
+function isFlag(entry: unknown): entry is { $flag: JsonValue } {
   return typeof entry === 'object' && entry !== null && '$flag' in entry && Object.keys(entry).length === 1
 }
 

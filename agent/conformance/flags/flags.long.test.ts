@@ -1,13 +1,14 @@
-import { cpSync, readFileSync } from 'node:fs'
+import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import test from 'ava'
-import { CrashCluster } from '../../../simulations/crash/crash-cluster.ts'
+import test, { type ExecutionContext } from 'ava'
+import { CrashCluster, manifest } from '../../../simulations/crash/crash-cluster.ts'
 import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import { findProgram } from '../../../simulations/kit/system-program.test.kit.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import { testWithout } from '../../../simulations/kit/test-with.test.kit.ts'
 import { build, ClientProgram, GROUP } from '../client-program.test.kit.ts'
 import type { Language } from '../languages.test.kit.ts'
+import { OPERAND_CASES, RULE_CASES } from './rule-cases.test.kit.ts'
 
 const missing = ['python3', 'mvn', 'java', 'go'].filter(program => findProgram(program) === undefined)
 const declare = missing.length === 0 ? test : testWithout(`The flag test needs ${missing.join(', ')}.`)
@@ -83,40 +84,101 @@ async function buildClients(folder: string): Promise<readonly Language[]> {
   return Object.entries(commands).map(([name, command]) => ({ name, needs: [], command }))
 }
 
-declare('four languages agree on 1,000 users while a rollout raises a flag from 10 % to 50 %', async t => {
-  t.timeout(10 * 60_000)
-  const languages = await buildClients(tempDir(t))
-  const groups = [{ name: GROUP, uses: 'gradual', with: { waves: [1, '50%', '100%'], bake: '1s' } }]
-  const cluster = await CrashCluster.start(t, { groups, nodes: languages.length, processesPerNode: 0 })
-  const programs = await Promise.all(
-    languages.map(async (language, index) => {
-      const program = await ClientProgram.start(t, language, cluster.socketOf(`n${index + 1}`), language.name)
-      t.is(await program.readLine(), 'ready')
-      return { name: language.name, program }
-    }),
-  )
-  await pollUntil(
-    'central knows all processes',
-    async () => (await cluster.control.group(GROUP)).counts.programs === programs.length,
-  )
+interface Provider {
+  readonly name: string
+  readonly program: ClientProgram
+}
 
-  const usersAt = async (percent: number): Promise<readonly string[]> => {
-    t.is((await cluster.control.put(`${GROUP}/${KEY}`, split(percent)))?.state, 'succeeded')
-    let agreed: readonly string[] | undefined
-    for (const { name, program } of programs) {
-      const variants = (await program.request(`${KEY} ${USERS.join(' ')}`)).split(' ')
-      agreed ??= variants
-      t.deepEqual([...new Set(variants)].toSorted(), ['off', 'on'], `${name} at ${percent} %`)
-      t.deepEqual(variants, agreed, `${name} at ${percent} %`)
+async function evaluate({ program }: Provider, key: string, contexts: readonly object[]): Promise<string[]> {
+  return (await program.request(`${key} ${JSON.stringify(contexts)}`)).split(' ')
+}
+
+/** The last provider is Go's, which runs flagd's own code. */
+async function checkRules(t: ExecutionContext, cluster: CrashCluster, providers: readonly Provider[]) {
+  const cases = [...RULE_CASES, ...OPERAND_CASES]
+  const entries = Object.fromEntries(cases.map(({ key, entry }) => [key, entry]))
+  const file = join(cluster.directory, 'rules.json')
+  writeFileSync(file, manifest('ConfigSet', { path: `/${GROUP}` }, { entries }))
+  const applied = await cluster.konor('apply', '-f', file, '--wait')
+  t.is(applied.code, 0, applied.stderr)
+  const differences: string[] = []
+  for (const { key, entry, contexts } of cases) {
+    const results = await Promise.all(providers.map(provider => evaluate(provider, key, contexts)))
+    const known = RULE_CASES.find(one => one.key === key)
+    const expected = known === undefined ? (results.at(-1) ?? []) : [known.expected]
+    if (known === undefined) t.true(new Set(expected).size > 1, `${key} depends on its operands`)
+    else results.push([await evaluateWithCli(cluster, key, contexts[0])])
+    for (const [index, variants] of results.entries()) {
+      const at = expected.findIndex((variant, position) => variant !== variants[position])
+      if (at === -1) continue
+      const input = JSON.stringify([contexts[at], entry.$flag.targeting]).slice(0, 160)
+      differences.push(
+        `${providers[index]?.name ?? 'CLI'}: ${variants[at]}, not ${expected[at]}, for ${input}`,
+      )
     }
-    return USERS.filter((_, index) => agreed?.[index] === 'on')
   }
-  const before = await usersAt(10)
-  const after = await usersAt(50)
-  // The hash is deterministic, so a change of these counts means that a library has reassigned users.
-  t.deepEqual([before.length, after.length], [92, 490])
-  t.deepEqual(
-    before.filter(user => !after.includes(user)),
-    [],
-  )
-})
+  t.deepEqual(differences, [])
+}
+
+async function evaluateWithCli(cluster: CrashCluster, key: string, context: unknown): Promise<string> {
+  const args = [`/${GROUP}/${key}`, '--context', JSON.stringify(context), '-o', 'json']
+  const { code, stdout, stderr } = await cluster.konor('flag', 'eval', ...args)
+  if (code === 0) return (JSON.parse(stdout) as { variant: string }).variant
+  return stderr.includes('the targeting rule of')
+    ? 'PARSE_ERROR'
+    : stderr.includes('not found in flag')
+      ? 'GENERAL'
+      : stderr
+}
+
+declare(
+  'four languages agree with flagd on rules, and on 1,000 users while a rollout raises a flag',
+  async t => {
+    t.timeout(10 * 60_000)
+    const languages = await buildClients(tempDir(t))
+    const groups = [{ name: GROUP, uses: 'gradual', with: { waves: [1, '50%', '100%'], bake: '1s' } }]
+    const cluster = await CrashCluster.start(t, { groups, nodes: languages.length, processesPerNode: 0 })
+    const programs = await Promise.all(
+      languages.map(async (language, index) => {
+        const program = await ClientProgram.start(
+          t,
+          language,
+          cluster.socketOf(`n${index + 1}`),
+          language.name,
+        )
+        t.is(await program.readLine(), 'ready')
+        return { name: language.name, program }
+      }),
+    )
+    await pollUntil(
+      'central knows all processes',
+      async () => (await cluster.control.group(GROUP)).counts.programs === programs.length,
+    )
+
+    const usersAt = async (percent: number): Promise<readonly string[]> => {
+      t.is((await cluster.control.put(`${GROUP}/${KEY}`, split(percent)))?.state, 'succeeded')
+      let agreed: readonly string[] | undefined
+      for (const provider of programs) {
+        const { name } = provider
+        const variants = await evaluate(
+          provider,
+          KEY,
+          USERS.map(targetingKey => ({ targetingKey })),
+        )
+        agreed ??= variants
+        t.deepEqual([...new Set(variants)].toSorted(), ['off', 'on'], `${name} at ${percent} %`)
+        t.deepEqual(variants, agreed, `${name} at ${percent} %`)
+      }
+      return USERS.filter((_, index) => agreed?.[index] === 'on')
+    }
+    const before = await usersAt(10)
+    const after = await usersAt(50)
+    // The hash is deterministic, so a change of these counts means that a library has reassigned users.
+    t.deepEqual([before.length, after.length], [92, 490])
+    t.deepEqual(
+      before.filter(user => !after.includes(user)),
+      [],
+    )
+    await checkRules(t, cluster, programs)
+  },
+)

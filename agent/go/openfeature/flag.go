@@ -34,6 +34,19 @@ var resolver = sync.OnceValue(func() *evaluator.Resolver {
 	return &created
 })
 
+const incompatibleLibrary = "this version of github.com/open-feature/flagd/core would select other users: use v0.19.3"
+
+// isCompatible reports whether the library puts a known user into flagd's bucket, which is one of a million.
+// Go selects the highest version that any dependency of the application requires.
+var isCompatible = sync.OnceValue(func() bool {
+	probe := &flag{model: model.Flag{
+		Key: "probe", State: "ENABLED", DefaultVariant: "miss", Variants: map[string]any{"hit": true, "miss": false},
+		Targeting: json.RawMessage(`{"fractional": [["miss", 926320], ["hit", 1], ["miss", 73679]]}`),
+	}}
+	ctx := context.WithValue(context.Background(), flagInContext{}, probe)
+	return resolver().ResolveAsAnyValue(ctx, "", "probe", map[string]any{"targetingKey": "zoë"}).Variant == "hit"
+})
+
 // contextStore gives flagd the flag that the context carries, so an evaluation always matches its snapshot.
 // The resolver calls no other method of the store for a single flag.
 type contextStore struct{ store.IStore }
@@ -75,6 +88,10 @@ func (f *flag) evaluate(
 	ctx context.Context, attributes map[string]any,
 ) (value any, detail openfeature.ProviderResolutionDetail) {
 	detail.Reason, detail.FlagMetadata = openfeature.ErrorReason, openfeature.FlagMetadata{}
+	if !isCompatible() {
+		detail.ResolutionError = openfeature.NewGeneralResolutionError(incompatibleLibrary)
+		return nil, detail
+	}
 	if f.err != nil {
 		detail.ResolutionError = openfeature.NewParseErrorResolutionError(fmt.Sprintf("invalid flag: %v", f.err))
 		return nil, detail
@@ -88,7 +105,8 @@ func (f *flag) evaluate(
 		detail.Reason, detail.Variant = openfeature.Reason(result.Reason), result.Variant
 		value, _ = f.variants.Get(result.Variant)
 	case result.Error.Error() == model.ParseErrorCode:
-		detail.ResolutionError = openfeature.NewParseErrorResolutionError("the targeting rule is invalid")
+		detail.ResolutionError = openfeature.NewParseErrorResolutionError(
+			"the targeting rule failed: it is invalid, or an attribute is missing or has another type")
 	case result.Error.Error() == model.TypeMismatchErrorCode:
 		detail.ResolutionError = openfeature.NewTypeMismatchResolutionError("the variant has no value")
 	case result.Error.Error() == model.GeneralErrorCode:

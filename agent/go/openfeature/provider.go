@@ -46,10 +46,16 @@ func (p *Provider) Hooks() []openfeature.Hook { return nil }
 func (p *Provider) EventChannel() <-chan openfeature.Event { return p.events }
 
 // Init fails if the client has no values yet. The provider then becomes ready when they arrive.
+// Init also fails if the group has a flag and flagd's library has an incompatible version.
 func (p *Provider) Init(openfeature.EvaluationContext) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.stop()
+	for key, value := range p.konor.Snapshot().All() {
+		if p.flagOf(key, value) != nil && !isCompatible() {
+			return &openfeature.ProviderInitError{ErrorCode: openfeature.GeneralCode, Message: incompatibleLibrary}
+		}
+	}
 	running, cancel := context.WithCancel(context.Background())
 	emit := func(kind openfeature.EventType, details openfeature.ProviderEventDetails) {
 		select {

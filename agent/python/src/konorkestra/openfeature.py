@@ -15,7 +15,7 @@ from openfeature.exception import ErrorCode, OpenFeatureError, ProviderNotReadyE
 from openfeature.flag_evaluation import FlagResolutionDetails, FlagValueType, Reason
 from openfeature.provider import AbstractProvider, Metadata
 
-from ._flags import Flags, is_flag
+from ._flags import Flags, check_library, is_flag
 from ._snapshot import Change
 from .sync import Konor
 
@@ -34,6 +34,7 @@ class KonorProvider(AbstractProvider):
         return Metadata(name="konorkestra")
 
     def initialize(self, evaluation_context: EvaluationContext) -> None:
+        check_library(self._konor.snapshot.values)
         self._konor.on_change(self._changed)
         self._konor.on_stale(self._aged)
         if self._konor.snapshot.activation == 0:

@@ -1,10 +1,11 @@
-// For each input line with a flag's key and targeting keys, this program prints a line with the variants.
+// For each input line with a flag's key and a JSON list of contexts, this program prints a line with the variants.
 package main
 
 import (
 	"bufio"
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"log"
 	"os"
@@ -29,11 +30,19 @@ func main() {
 	}
 	client := openfeature.NewDefaultClient()
 	fmt.Println("ready")
-	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
-		words := strings.Fields(lines.Text())
+	lines := bufio.NewScanner(os.Stdin)
+	lines.Buffer(nil, 1<<20)
+	for lines.Scan() {
+		key, text, _ := strings.Cut(lines.Text(), " ")
+		var contexts []map[string]any
+		if err := json.Unmarshal([]byte(text), &contexts); err != nil {
+			log.Fatal(err)
+		}
 		var variants []string
-		for _, user := range words[1:] {
-			result, _ := client.BooleanValueDetails(ctx, words[0], false, openfeature.NewEvaluationContext(user, nil))
+		for _, attributes := range contexts {
+			user, _ := attributes["targetingKey"].(string)
+			delete(attributes, "targetingKey")
+			result, _ := client.BooleanValueDetails(ctx, key, false, openfeature.NewEvaluationContext(user, attributes))
 			variants = append(variants, cmp.Or(result.Variant, string(result.ErrorCode)))
 		}
 		fmt.Println(strings.Join(variants, " "))

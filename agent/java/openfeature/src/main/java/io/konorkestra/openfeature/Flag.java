@@ -31,14 +31,20 @@ final class Flag {
     if (defaultVariant != null && !variants.containsKey(defaultVariant)) throw invalid(key);
     metadata = fields.get("metadata") instanceof Map<?, ?> given ? given : Map.of();
     Map<?, ?> rule = fields.get("targeting") instanceof Map<?, ?> given ? given : Map.of();
-    try {
-      // Every flag needs the library, so that a missing one shows before someone adds a rule in production.
-      Targeting parsed = new Targeting(rule);
-      targeting = rule.isEmpty() ? null : parsed;
-    } catch (LinkageError missing) {
-      throw new GeneralError(
-          key + " is a flag: add the dependency dev.openfeature.contrib.providers:flagd:0.11.15 to evaluate it");
-    }
+    // Every flag needs the library, so that a missing one shows before someone adds a rule in production.
+    requireLibrary(key);
+    targeting = rule.isEmpty() ? null : new Targeting(rule);
+  }
+
+  static boolean isFlag(Object entry) {
+    return entry instanceof Map<?, ?> map && map.size() == 1 && map.containsKey("$flag");
+  }
+
+  static void requireLibrary(String key) {
+    if (Targeting.IS_COMPATIBLE) return;
+    throw new GeneralError(Targeting.IS_INSTALLED
+        ? "this version of flagd's library is not supported: use " + Targeting.LIBRARY
+        : key + " is a flag: add the dependency " + Targeting.LIBRARY + " to evaluate it");
   }
 
   Outcome evaluate(EvaluationContext context) {

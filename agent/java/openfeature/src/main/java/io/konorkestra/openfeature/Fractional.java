@@ -1,25 +1,15 @@
 package io.konorkestra.openfeature;
 
-import io.github.jamsesso.jsonlogic.ast.JsonLogicArray;
-import io.github.jamsesso.jsonlogic.evaluator.JsonLogicEvaluationException;
-import io.github.jamsesso.jsonlogic.evaluator.JsonLogicEvaluator;
-import io.github.jamsesso.jsonlogic.evaluator.JsonLogicExpression;
 import java.util.List;
 import java.util.Map;
 import org.apache.commons.codec.digest.MurmurHash3;
 
 /** The {@code fractional} operation with the buckets of current flagd. The Java library still has older buckets. */
-final class Fractional implements JsonLogicExpression {
-  @Override
-  public String key() {
-    return "fractional";
-  }
+final class Fractional {
+  private Fractional() {}
 
-  @Override
-  public Object evaluate(JsonLogicEvaluator evaluator, JsonLogicArray arguments, Object data, String path)
-      throws JsonLogicEvaluationException {
-    List<Object> values = evaluator.evaluate(arguments, data, path);
-    if (values.isEmpty() || values.get(0) == null) return null;
+  static Object evaluate(List<?> values, Object data) {
+    if (values.isEmpty() || values.get(0) == null || !(data instanceof Map)) return null;
     if (!(values.get(0) instanceof List)) return choose(values.get(0), values.subList(1, values.size()));
     if (data instanceof Map<?, ?> context && context.get("$flagd") instanceof Map<?, ?> flagd
         && context.get("targetingKey") instanceof String user && !user.isEmpty())
@@ -28,12 +18,13 @@ final class Fractional implements JsonLogicExpression {
   }
 
   /** Returns null if a share is malformed or the total weight is out of range. */
-  private static Object choose(Object bucketingValue, List<Object> shares) {
+  private static Object choose(Object bucketingValue, List<?> shares) {
     long[] ends = new long[shares.size()];
     long total = 0;
     for (int index = 0; index < ends.length; index++) {
       if (!(shares.get(index) instanceof List<?> share) || share.isEmpty() || share.size() > 2) return null;
-      Object given = share.size() == 2 ? share.get(1) : Integer.valueOf(1);
+      if (share.get(0) instanceof List || share.get(0) instanceof Map) return null;
+      Object given = share.size() == 2 && share.get(1) != null ? share.get(1) : Integer.valueOf(1);
       if (!(given instanceof Number weight) || weight.doubleValue() != Math.rint(weight.doubleValue())) return null;
       if (weight.doubleValue() > Integer.MAX_VALUE - total) return null;
       total += Math.max(0, weight.longValue());

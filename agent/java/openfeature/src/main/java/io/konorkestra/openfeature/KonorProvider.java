@@ -54,6 +54,9 @@ public final class KonorProvider extends EventProvider {
 
   @Override
   public void initialize(EvaluationContext context) {
+    konor.snapshot().values().forEach((key, entry) -> {
+      if (Flag.isFlag(entry) && Targeting.IS_INSTALLED) Flag.requireLibrary(key);
+    });
     subscriptions = List.of(konor.onChange(this::changed), konor.onStale(this::aged));
     if (konor.snapshot().activation() == 0)
       throw new ProviderNotReadyError("the agent has not responded yet: using defaults until it does");
@@ -102,7 +105,7 @@ public final class KonorProvider extends EventProvider {
     Object entry = snapshot.values().get(key);
     var metadata = ImmutableMetadata.builder();
     Flag.Outcome outcome = new Flag.Outcome(entry, null, Reason.STATIC);
-    if (entry instanceof Map<?, ?> map && map.size() == 1 && map.containsKey("$flag")) {
+    if (entry instanceof Map<?, ?> map && Flag.isFlag(map)) {
       try {
         Flag flag = parsed(snapshot).computeIfAbsent(key, unused -> new Flag(key, map.get("$flag")));
         outcome = flag.evaluate(context);

@@ -1,45 +1,48 @@
 package io.konorkestra.openfeature;
 
-import com.google.gson.GsonBuilder;
-import dev.openfeature.contrib.providers.flagd.resolver.process.targeting.Operator;
 import dev.openfeature.sdk.EvaluationContext;
-import dev.openfeature.sdk.exceptions.GeneralError;
-import io.github.jamsesso.jsonlogic.JsonLogic;
-import java.lang.reflect.Field;
+import dev.openfeature.sdk.ImmutableContext;
+import dev.openfeature.sdk.exceptions.ParseError;
+import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 
-/** One targeting rule, evaluated by flagd's optional library. */
+/** One targeting rule. It needs flagd's optional library. */
 final class Targeting {
-  /** An operator keeps every rule that it has parsed, so each rule has its own. */
-  private final Operator operator = new Operator();
-  private final String rule;
+  static final String LIBRARY = "dev.openfeature.contrib.providers:flagd:0.11.15";
+  static final boolean IS_INSTALLED =
+      Targeting.class.getResource("/dev/openfeature/contrib/providers/flagd/FlagdProvider.class") != null;
+  /** Whether the library puts a known user into flagd's bucket, which is one of a million. */
+  static final boolean IS_COMPATIBLE = probe();
+
+  private final Object rule;
 
   Targeting(Map<?, ?> rule) {
-    this.rule = new GsonBuilder().serializeNulls().create().toJson(rule);
-    try {
-      // The library has no public way to replace an operation.
-      Field engine = Operator.class.getDeclaredField("jsonLogicHandler");
-      engine.setAccessible(true);
-      ((JsonLogic) engine.get(operator)).addOperation(new Fractional()).addOperation(new PartialVersions());
-    } catch (ReflectiveOperationException otherVersion) {
-      throw new LinkageError("unsupported version of flagd", otherVersion);
-    }
-  }
-
-  /** The rule engine computes with doubles, but the number 1 has the text "1". */
-  static String textOf(Object value) {
-    return value instanceof Double number && number == Math.rint(number)
-        ? Long.toString(number.longValue())
-        : String.valueOf(value);
+    this.rule = RuleValues.plain(rule);
   }
 
   /** Returns the variant's name, or null if nothing matches. */
   String apply(String key, EvaluationContext context) {
+    Map<Object, Object> data = RuleValues.plainMap(context.asMap());
+    data.remove("targetingKey", "");
+    data.put("$flagd", Map.of("flagKey", key, "timestamp", (double) Instant.now().getEpochSecond()));
     try {
-      Object result = operator.apply(key, rule, context);
-      return result == null ? null : textOf(result);
-    } catch (Exception failure) {
-      throw new GeneralError("the targeting rule of " + key + " failed", failure);
+      Object result = new RuleScope(data, null).evaluate(rule);
+      if (!(result instanceof Double number)) return result == null ? null : result.toString();
+      if (!Double.isFinite(number)) throw new ParseError("the result is not a finite number");
+      return RuleValues.textOf(number);
+    } catch (RuntimeException | LinkageError failure) {
+      throw new ParseError("the targeting rule of " + key + " failed: " + failure.getMessage(), failure);
+    }
+  }
+
+  private static boolean probe() {
+    var split = Map.of("fractional", List.of(List.of("miss", 926320), List.of("hit", 1), List.of("miss", 73679)));
+    var rule = Map.of("and", List.of(Map.of("sem_ver", List.of("1.10.0", ">", "1.9.0")), split));
+    try {
+      return "hit".equals(new Targeting(rule).apply("probe", new ImmutableContext("zoë")));
+    } catch (ParseError incompatible) {
+      return false;
     }
   }
 }

@@ -1,8 +1,10 @@
 package io.konorkestra.conformance;
 
+import com.google.gson.Gson;
 import dev.openfeature.sdk.Client;
 import dev.openfeature.sdk.ImmutableContext;
 import dev.openfeature.sdk.OpenFeatureAPI;
+import dev.openfeature.sdk.Value;
 import io.konorkestra.Konor;
 import io.konorkestra.KonorOptions;
 import io.konorkestra.openfeature.KonorProvider;
@@ -10,11 +12,10 @@ import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.Objects;
 import java.util.stream.Collectors;
 
-/** For each input line with a flag's key and targeting keys, prints a line with the variants. */
+/** For each input line with a flag's key and a JSON list of contexts, prints a line with the variants. */
 public final class FlagClient {
   public static void main(String[] args) {
     try (Konor konor = Konor.connect(KonorOptions.of(args[0], args[1]).withConnectTimeout(Duration.ofSeconds(60)))) {
@@ -22,9 +23,9 @@ public final class FlagClient {
       Client client = OpenFeatureAPI.getInstance().getClient();
       System.out.println("ready");
       new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)).lines().forEach(line -> {
-        String[] words = line.split(" ");
-        System.out.println(Arrays.stream(words).skip(1)
-            .map(user -> client.getBooleanDetails(words[0], false, new ImmutableContext(user)))
+        String[] words = line.split(" ", 2);
+        System.out.println(Value.objectToValue(new Gson().fromJson(words[1], Object.class)).asList().stream()
+            .map(one -> client.getBooleanDetails(words[0], false, new ImmutableContext(one.asStructure().asMap())))
             .map(result -> Objects.toString(result.getVariant(), String.valueOf(result.getErrorCode())))
             .collect(Collectors.joining(" ")));
       });

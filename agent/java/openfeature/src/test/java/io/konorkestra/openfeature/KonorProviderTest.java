@@ -10,6 +10,7 @@ import dev.openfeature.sdk.OpenFeatureAPI;
 import dev.openfeature.sdk.ProviderState;
 import dev.openfeature.sdk.Value;
 import io.konorkestra.TestKonor;
+import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -102,6 +103,14 @@ class KonorProviderTest {
           "targeting", Map.of("sem_ver", List.of(version, ">", "1.1"))))));
       expect(1, "TARGETING_MATCH", null, client.getIntegerDetails("new", -1));
     }
+  }
+
+  @Test
+  void aTimeIsComparedAsText() {
+    konor.push(Map.of("new", Map.of("$flag", Map.of("state", "ENABLED", "variants", Map.of("true", 1, "false", 0),
+        "targeting", Map.of("==", List.of(Map.of("var", "since"), "2026-01-01T00:00:10.5Z"))))));
+    var context = new ImmutableContext(Map.of("since", new Value(Instant.parse("2026-01-01T00:00:10.500Z"))));
+    expect(1, "TARGETING_MATCH", null, client.getIntegerDetails("new", -1, context));
   }
 
   @Test

@@ -1,0 +1,214 @@
+import {
+  isEqual,
+  isFields,
+  isLess,
+  isTruthy,
+  listOf,
+  mismatch,
+  numberOf,
+  parseNumber,
+  plain,
+  RuleError,
+  textOf,
+  trimmed,
+} from './rule-values.ts'
+
+/** Takes evaluated arguments, and the context or the current item of a list. */
+export type Operation = (args: readonly unknown[], data: unknown) => unknown
+
+export interface Scope {
+  readonly data: unknown
+  /** The data around `filter`, `all`, `none` and `some`, outermost first. It takes precedence over the item. */
+  readonly outer: readonly unknown[]
+  /** The operators that flagd's library computes. */
+  readonly library: ReadonlyMap<string, Operation>
+}
+
+/**
+ * Evaluates JsonLogic with the results of flagd, and throws `RuleError` where flagd fails. The JsonLogic engine of
+ * flagd's Node.js library converts types differently. `agent/conformance/flags` compares all languages with flagd.
+ */
+export function evaluateRule(rule: unknown, scope: Scope): unknown {
+  if (Array.isArray(rule)) return rule.map(item => evaluateRule(item, scope))
+  const [entry, another] = isFields(rule) ? Object.entries(rule) : []
+  if (entry === undefined || another !== undefined) return plain(rule)
+  const [operator, given] = entry
+  if (operator === 'var') return variable(given, scope)
+  const form = FORMS.get(operator)
+  if (form !== undefined) return form(listOf(given), scope)
+  const operation = OPERATIONS.get(operator) ?? scope.library.get(operator)
+  if (operation === undefined) throw new RuleError('unknown operator')
+  const args = evaluateRule(given, scope)
+  return operation(Array.isArray(args) ? args : [args], scope.data)
+}
+
+function variable(given: unknown, scope: Scope): unknown {
+  return firstIn(isItemPath(given) ? [scope.data] : [...scope.outer, scope.data], evaluateRule(given, scope))
+}
+
+function isItemPath(path: unknown): boolean {
+  return typeof path === 'string' && (path === '' || path.startsWith('.'))
+}
+
+function firstIn(sources: readonly unknown[], path: unknown): unknown {
+  return sources.reduce((found: unknown, data) => found ?? lookUp(path, data), null)
+}
+
+function lookUp(given: unknown, data: unknown): unknown {
+  if (given === null) return typeof data === 'object' ? null : data
+  const args: readonly unknown[] = Array.isArray(given) ? given : [textOf(given)]
+  const [path = ''] = args
+  let value = data
+  for (const step of typeof path === 'string' ? path.split('.') : mismatch('text', path)) {
+    if (step === '') continue
+    if (Array.isArray(value)) value = value[Math.trunc(parseNumber(step) ?? -1)]
+    else value = isFields(value) && Object.hasOwn(value, step) ? value[step] : null
+  }
+  return plain(value) ?? (args.length === 2 ? args[1] : null)
+}
+
+type Form = (rules: readonly unknown[], scope: Scope) => unknown
+
+/** These operators decide which of their arguments to evaluate. */
+const FORMS: ReadonlyMap<string, Form> = new Map(
+  Object.entries<Form>({
+    if: (rules, scope) => {
+      let at = 0
+      while (at + 1 < rules.length && !isTruthy(evaluateRule(rules[at], scope))) at += 2
+      return evaluateRule(rules[at + 1 < rules.length ? at + 1 : at], scope)
+    },
+    and: (rules, scope) => firstThatIs(false, rules, scope),
+    or: (rules, scope) => firstThatIs(true, rules, scope),
+    map: ([list, rule], scope) =>
+      listOf(subject(list, scope) ?? []).map(data => evaluateRule(rule, { ...scope, data })),
+    filter: ([list, rule], scope) =>
+      listOf(subject(list, scope) ?? []).filter(matcher(rule, scope, evaluateRule)),
+    all: ([list, rule], scope) => {
+      const items = itemsOf(list, scope)
+      return items.length > 0 && items.every(matcher(rule, scope))
+    },
+    some: ([list, rule], scope) => itemsOf(list, scope).some(matcher(rule, scope)),
+    none: ([list, rule], scope) => !itemsOf(list, scope).some(matcher(rule, scope)),
+    reduce,
+  }),
+)
+
+function firstThatIs(wanted: boolean, rules: readonly unknown[], scope: Scope): unknown {
+  let value: unknown = null
+  for (const rule of rules) {
+    value = evaluateRule(rule, scope)
+    if (isTruthy(value) === wanted) break
+  }
+  return value
+}
+
+/** flagd does not evaluate the items of a list that is written in the rule. */
+function subject(list: unknown, scope: Scope): unknown {
+  if (Array.isArray(list)) return list
+  return isConstant(list, scope.outer) ? null : evaluateRule(list, scope)
+}
+
+/** flagd turns a variable into a constant if the outer data has a boolean, a number or text for it. */
+function isConstant(rule: unknown, outer: readonly unknown[]): boolean {
+  if (!isFields(rule)) return true
+  const path = rule['var']
+  return (
+    path !== undefined && !isFields(path) && !isItemPath(path) && typeof firstIn(outer, path) !== 'object'
+  )
+}
+
+/** Evaluates the condition of `all`, `none` or `some`, or the step of `reduce`. */
+function evaluateStep(rule: unknown, scope: Scope): unknown {
+  if (isConstant(rule, scope.outer)) throw new RuleError('expected a rule for each item, found a constant')
+  return evaluateRule(rule, scope)
+}
+
+function itemsOf(list: unknown, scope: Scope): readonly unknown[] {
+  const items = subject(list, scope)
+  return isTruthy(items) ? listOf(items) : []
+}
+
+function matcher(rule: unknown, scope: Scope, evaluate = evaluateStep): (item: unknown) => boolean {
+  const outer = [...scope.outer, scope.data]
+  return data => isTruthy(evaluate(rule, { ...scope, outer, data }))
+}
+
+/** The accumulator keeps the type of its initial value. */
+function reduce([list, rule, start]: readonly unknown[], scope: Scope): unknown {
+  const initial = evaluateRule(start, scope)
+  if (typeof initial === 'object') return mismatch('a boolean, a number or text', initial)
+  const convert = typeof initial === 'boolean' ? isTruthy : typeof initial === 'number' ? numberOf : textOf
+  const items = subject(list, scope)
+  if (items === null) return 0
+  let accumulator: unknown = initial
+  for (const current of listOf(items))
+    if (current !== null)
+      accumulator = convert(evaluateStep(rule, { ...scope, data: { current, accumulator } }))
+  return accumulator
+}
+
+const isAtMost = (a: unknown, b: unknown): boolean => isLess(a, b) || isEqual(a, b)
+const isSame = (a: unknown, b: unknown): boolean => typeof a === typeof b && isEqual(a, b)
+
+const OPERATIONS: ReadonlyMap<string, Operation> = new Map(
+  Object.entries<Operation>({
+    '!': ([value]) => !isTruthy(value),
+    '!!': ([value]) => isTruthy(value),
+    '==': ([a, b]) => isEqual(a, b),
+    '!=': ([a, b]) => !isEqual(a, b),
+    '===': ([a, b]) => isSame(a, b),
+    '!==': ([a, b]) => !isSame(a, b),
+    '<': ([a, b, c]) => isLess(a, b) && (c === undefined || isLess(b, c)),
+    '<=': ([a, b, c]) => isAtMost(a, b) && (c === undefined || isAtMost(b, c)),
+    '>': ([a, b]) => isLess(b, a),
+    '>=': ([a, b]) => isAtMost(b, a),
+    '+': args => fold([0, ...args], (a, b) => a + b),
+    '-': args => (args.length === 1 ? -numberOf(args[0]) : fold(args, (a, b) => a - b)),
+    '*': args => fold(args, (a, b) => a * b),
+    '/': args => fold(args, (a, b) => a / b),
+    '%': ([a, b]) => numberOf(a) % numberOf(b),
+    min: args => fold(args, (a, b) => (b < a ? b : a)),
+    max: args => fold(args, (a, b) => (b > a ? b : a)),
+    cat: args => (args.length === 1 ? textOf(args[0]) : trimmed(args.map(textOf).join(''))),
+    substr,
+    in: ([value, within]) => contains(within, value),
+    merge: args => args.flat(),
+    missing: (paths, data) => paths.filter(path => lookUp(path, data) === null),
+    missing_some: ([needed, paths], data) => {
+      const missing = listOf(paths).filter(path => lookUp(path, data) === null)
+      return listOf(paths).length - missing.length < Math.trunc(numberOf(needed)) ? missing : []
+    },
+    starts_with: ([a, b]) => (typeof a === 'string' && typeof b === 'string' ? a.startsWith(b) : null),
+    ends_with: ([a, b]) => (typeof a === 'string' && typeof b === 'string' ? a.endsWith(b) : null),
+  }),
+)
+
+function fold([first, ...rest]: readonly unknown[], step: (a: number, b: number) => number): number {
+  return rest.map(numberOf).reduce(step, numberOf(first))
+}
+
+function substr([text, start, count]: readonly unknown[]): string {
+  const points = Array.from(textOf(text))
+  const offset = Math.trunc(numberOf(start))
+  const from = offset < 0 ? points.length + offset : offset
+  if (!(from >= 0 && from <= points.length)) return points.join('')
+  const length = count === undefined ? points.length : Math.trunc(numberOf(count))
+  const to = length < 0 ? points.length + length : from + length
+  if (to < from) throw new RuleError('the substring ends before its start')
+  return points.slice(from, to).join('')
+}
+
+/** An item that is a list is a range of numbers. */
+function contains(within: unknown, value: unknown): boolean {
+  if (typeof within === 'string')
+    return within.includes(typeof value === 'string' ? value : mismatch('text', value))
+  const matches = (item: unknown): boolean => {
+    if (Array.isArray(item)) {
+      if (item.length < 2) throw new RuleError('a range needs two numbers')
+      return numberOf(value) >= numberOf(item[0]) && numberOf(value) <= numberOf(item[1])
+    }
+    if (isFields(item) && isFields(value)) throw new RuleError('maps cannot be compared')
+    return (typeof value === 'number' ? numberOf(item) : item) === value
+  }
+  return Array.isArray(within) && within.some(matches)
+}
