@@ -1,4 +1,5 @@
 import {
+  type Fields,
   isEqual,
   isFields,
   isLess,
@@ -105,21 +106,21 @@ function firstThatIs(wanted: boolean, rules: readonly unknown[], scope: Scope): 
 /** flagd does not evaluate the items of a list that is written in the rule. */
 function subject(list: unknown, scope: Scope): unknown {
   if (Array.isArray(list)) return list
-  return isConstant(list, scope.outer) ? null : evaluateRule(list, scope)
+  if (!isFields(list)) return null
+  const constant = constantOf(list, scope)
+  if (constant === null) return evaluateRule(list, scope)
+  return Array.isArray(constant) ? constant : null
 }
 
-/** flagd turns a variable into a constant if the outer data has a boolean, a number or text for it. */
-function isConstant(rule: unknown, outer: readonly unknown[]): boolean {
-  if (!isFields(rule)) return true
-  const path = rule['var']
-  return (
-    path !== undefined && !isFields(path) && !isItemPath(path) && typeof firstIn(outer, path) !== 'object'
-  )
+/** flagd replaces a variable by a constant if the outer data has it. Any other rule gives null. */
+function constantOf({ var: path }: Fields, { outer }: Scope): unknown {
+  return path === undefined || isFields(path) || isItemPath(path) ? null : firstIn(outer, path)
 }
 
 /** Evaluates the condition of `all`, `none` or `some`, or the step of `reduce`. */
 function evaluateStep(rule: unknown, scope: Scope): unknown {
-  if (isConstant(rule, scope.outer)) throw new RuleError('expected a rule for each item, found a constant')
+  if (!isFields(rule) || typeof constantOf(rule, scope) !== 'object')
+    throw new RuleError('expected a rule for each item, found a constant')
   return evaluateRule(rule, scope)
 }
 

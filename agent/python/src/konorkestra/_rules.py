@@ -97,23 +97,24 @@ def _first_that_is(wanted: bool, scope: Scope, rules: tuple[Any, ...]) -> Any:
 
 def _subject(scope: Scope, items: Any, otherwise: Any = None) -> Any:
     """flagd does not evaluate the items of a list that is written in the rule."""
-    found = items if isinstance(items, list) else None if _is_constant(items, scope) else evaluate_rule(items, scope)
-    return otherwise if found is None else found
+    found = _constant_of(items, scope)
+    if found is None and isinstance(items, dict):
+        found = evaluate_rule(items, scope)
+        return otherwise if found is None else found
+    return found if isinstance(found, list) else otherwise
 
 
-def _is_constant(rule: Any, scope: Scope) -> bool:
-    """flagd turns a variable into a constant if the outer data has a boolean, a number or text for it."""
+def _constant_of(rule: Any, scope: Scope) -> Any:
+    """flagd replaces a variable by a constant if the outer data has it. Any other rule gives `None`."""
     if not isinstance(rule, dict):
-        return True
+        return rule
     path = rule.get("var", "")
-    if isinstance(path, dict) or _is_item_path(path):
-        return False
-    return isinstance(_first_in(scope.outer, path), bool | float | str)
+    return None if isinstance(path, dict) or _is_item_path(path) else _first_in(scope.outer, path)
 
 
 def _evaluate_step(rule: Any, scope: Scope) -> Any:
     """Evaluates the condition of `all`, `none` or `some`, or the step of `reduce`."""
-    if _is_constant(rule, scope):
+    if not isinstance(rule, dict) or isinstance(_constant_of(rule, scope), bool | float | str):
         raise RuleError("expected a rule for each item, found a constant")
     return evaluate_rule(rule, scope)
 

@@ -51,17 +51,18 @@ record RuleScope(Object data, RuleScope outer) {
     return given instanceof String path && (path.isEmpty() || path.startsWith("."));
   }
 
-  /** flagd turns a variable into a constant if the outer data has a boolean, a number or text for it. */
-  private boolean isConstant(Object rule) {
-    if (!(rule instanceof Map<?, ?> map)) return true;
+  /** flagd replaces a variable by a constant if the outer data has it. Any other rule gives null. */
+  private Object constantOf(Object rule) {
+    if (!(rule instanceof Map<?, ?> map)) return rule;
     Object path = map.get("var");
-    Object found = outer == null || path == null || path instanceof Map || isItemPath(path) ? null : outer.variable(path);
-    return found instanceof Boolean || found instanceof Double || found instanceof String;
+    return outer == null || path == null || path instanceof Map || isItemPath(path) ? null : outer.variable(path);
   }
 
   /** Evaluates the condition of {@code all}, {@code none} or {@code some}, or the step of {@code reduce}. */
   private Object evaluateStep(Object rule) {
-    if (isConstant(rule)) throw new ParseError("expected a rule for each item, found a constant");
+    Object constant = constantOf(rule);
+    if (!(rule instanceof Map) || constant instanceof Boolean || constant instanceof Double || constant instanceof String)
+      throw new ParseError("expected a rule for each item, found a constant");
     return evaluate(rule);
   }
 
@@ -103,7 +104,8 @@ record RuleScope(Object data, RuleScope outer) {
     Object list = at(rules, 0);
     Object rule = at(rules, 1);
     // flagd does not evaluate the items of a list that is written in the rule.
-    Object subject = list instanceof List ? list : isConstant(list) ? null : evaluate(list);
+    Object constant = constantOf(list);
+    Object subject = constant == null ? evaluate(list) : constant instanceof List ? constant : null;
     List<?> none = List.of();
     return switch (operator) {
       case "map" -> (subject == null ? none : listOf(subject)).stream()
