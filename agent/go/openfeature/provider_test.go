@@ -132,3 +132,17 @@ func TestNotReadyWithoutAgent(t *testing.T) {
 	}
 	expect(t, p.IntEvaluation(t.Context(), "limit", 7, nil), "7//ERROR/PROVIDER_NOT_READY")
 }
+
+func TestIncompatibleLibrary(t *testing.T) {
+	defer func(original func() bool) { isCompatible = original }(isCompatible)
+	isCompatible = func() bool { return false }
+	_, plain := start(t, `{"limit": 1}`)
+	if err := plain.Init(openfeature.EvaluationContext{}); err != nil {
+		t.Errorf("Init failed without a flag: %v", err)
+	}
+	_, p := start(t, split(100))
+	if p.Init(openfeature.EvaluationContext{}) == nil {
+		t.Error("Init succeeded with a flag")
+	}
+	expect(t, p.BooleanEvaluation(t.Context(), "new-checkout", false, nil), "false//ERROR/GENERAL")
+}
