@@ -1,7 +1,12 @@
 import test from 'ava'
 import { MemoryLog, MemoryLogService } from '../../../journal/stream/memory-log-service.ts'
 import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'
-import { CentralsRegistry, FORGOTTEN_AFTER_MS, type CentralStatus } from './centrals-registry.ts'
+import {
+  CentralsRegistry,
+  centralViews,
+  FORGOTTEN_AFTER_MS,
+  type CentralStatus,
+} from './centrals-registry.ts'
 
 const SECRET = new Uint8Array(32).fill(1)
 
@@ -69,4 +74,17 @@ test('a process without the cluster secret cannot claim leadership', t => {
   const liar = open(log, clock, status('x', { role: 'leading', epoch: 99 }), new Uint8Array(32).fill(2))
   t.is(registry.leader(), undefined)
   for (const one of [registry, liar]) one.stop()
+})
+
+test('a leader that was replaced while it was paused stays stale, and is not listed as leading', t => {
+  const [log, clock] = [new MemoryLog(), new VirtualClock()]
+  const paused = open(log, clock, status('a', { role: 'leading' }))
+  const next = open(log, clock, status('b', { role: 'leading', epoch: 4, seq: 20 }))
+  clock.advanceBy(10_000)
+  t.not(paused.staleMs, undefined)
+  t.deepEqual(
+    centralViews(paused.list(), paused.leader()).map(({ role }) => role),
+    ['following', 'leading'],
+  )
+  for (const one of [paused, next]) one.stop()
 })

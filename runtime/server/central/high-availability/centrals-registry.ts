@@ -194,7 +194,8 @@ export class CentralsRegistry {
 
   #compareWith(received: ReceivedStatus): void {
     const own = this.#options.own()
-    if (own === undefined || received.status.epoch < own.epoch) return
+    // A replaced leader still receives its own status, which proves nothing.
+    if (own === undefined || received.status.epoch < Math.max(own.epoch, this.leader()?.epoch ?? 0)) return
     this.#lastLeader = received.status.name
     const folded = [received, this.#awaited].find(one => one !== undefined && one.status.seq <= own.seq)
     if (folded !== undefined) this.#currentAtMs = folded.atMs
@@ -219,7 +220,7 @@ export function centralViews(
   const newestSeq = leader?.seq ?? Math.max(0, ...statuses.map(({ seq }) => seq))
   return statuses.map(({ name, role, epoch, seq, url, sinceMs, unable, unreached }) => ({
     name,
-    role,
+    role: epoch < (leader?.epoch ?? 0) ? 'following' : role,
     epoch,
     url,
     behind: Math.max(0, newestSeq - seq),
