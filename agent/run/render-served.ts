@@ -24,7 +24,8 @@ export async function renderServed(
     // The warning comes first, because it also explains why a filter such as parse_json fails.
     if (references.length > 0)
       warn(`the output has placeholders for ${listKeys(references)}: only konor run --resolve reads secrets`)
-    return new TemplateRenderer(options).render(source, { revision, values: shown })
+    // Without `await`, a failure would be unhandled while the loop closes its connection.
+    return await new TemplateRenderer(options).render(source, { revision, values: shown })
   }
   throw new KonorError('KONOR_RUN_NO_REVISION', `group ${options.group} has no revision on this node yet`)
 }
