@@ -42,6 +42,10 @@ test('a file is text, unless it contains a flag', t => {
   const file = join(tempDir(t), 'value.json')
   writeFileSync(file, '{\n  "$flag": { "state": "ENABLED" }\n}\n')
   t.deepEqual(typedEntries([`a=@${file}`], false)['a'], { $flag: { state: 'ENABLED' } })
+  for (const text of ['$flag:\n  state: ENABLED\n', '{ "$flag": {}, }']) {
+    writeFileSync(file, text)
+    t.throws(() => typedEntries([`a=@${file}`], false), { message: /starts like a flag/ })
+  }
   writeFileSync(file, '{"a":1}')
   t.is(typedEntries([`a=@${file}`], false)['a'], '{"a":1}')
 })

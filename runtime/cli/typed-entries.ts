@@ -14,7 +14,7 @@ export function typedEntries(entries: readonly string[], asText: boolean): Recor
     typed[key] = asText
       ? text
       : text.startsWith('@')
-        ? fileValue(textIn(key, text.slice(1)))
+        ? fileValue(key, textIn(key, text.slice(1)))
         : typedValue(text)
   }
   return typed
@@ -65,9 +65,13 @@ function isExact(value: number): boolean {
 }
 
 /** A file's content is text, unless it is a flag as JSON. */
-function fileValue(text: string): unknown {
-  const value = /^\s*\{\s*"\$flag"/.test(text) ? typedValue(text) : text
-  return isFlagEntry(value) ? value : text
+function fileValue(key: string, text: string): unknown {
+  if (!/^\s*\{?\s*["']?\$flag["']?\s*:/.test(text)) return text
+  const value = typedValue(text)
+  if (isFlagEntry(value)) return value
+  throw usageError(
+    `the file for ${key} starts like a flag, but is not valid JSON: correct it, or put a YAML flag in a manifest`,
+  )
 }
 
 function textIn(key: string, file: string): string {
