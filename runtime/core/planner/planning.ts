@@ -38,7 +38,10 @@ export interface Compiled {
 
 export interface GroupExplanation {
   readonly group: string
-  /** The changes for nodes that no override applies to, and for each variant with other changes. */
+  /**
+   * The changes for nodes that no override applies to, and for each variant with other changes. Two groups have the
+   * same `diff` object only if they have the same layers before and after.
+   */
   readonly diff: readonly EntryDiff[]
   readonly variants: readonly VariantDiff[]
   /** The group's committed layers and its planned layers, including overrides. */
@@ -66,22 +69,32 @@ export interface Planning {
 /** Resolves the bundles of the changed groups and seals the plan. Groups with the same layers share one bundle. */
 export function finishPlan(planning: Planning): Compiled {
   const bundles = new Map<string, ResolvedVariants>()
+  const diffsByLayers = new Map<string, ReturnType<typeof diffVariants>>()
   const { seals } = planning
   const groups: PlannedGroup[] = []
   const explanations: GroupExplanation[] = []
   const groupPlans: GroupPlan[] = []
   for (const move of planning.moves.toSorted((a, b) => compareText(a.group, b.group))) {
     const { layering } = move
-    const key = JSON.stringify([layering, move.sets.map(path => [path, move.pins[path]?.digest])])
+    const key = keyOf(move)
     const after = layersOf(move, planning.entriesOf)
     const bundle = bundles.get(key) ?? resolveVariants(move.group, { layers: after, layering, seals })
     bundles.set(key, bundle)
     const committed = move.observed?.committed
     const before = committed ? layersBefore(committed, planning.entriesOf) : []
-    const diffs = diffVariants(
-      { layers: before, layering: committed?.layering, seals },
-      { layers: after, layering, seals },
-    )
+    // A diff encrypts the sealed maps that it merges, so groups with the same layers share it too.
+    const diffKey = [
+      key,
+      committed && keyOf(committed),
+      committed?.isAdopted === true && committed.digest,
+    ].join()
+    const diffs =
+      diffsByLayers.get(diffKey) ??
+      diffVariants(
+        { layers: before, layering: committed?.layering, seals },
+        { layers: after, layering, seals },
+      )
+    diffsByLayers.set(diffKey, diffs)
     const [{ changes: diff }, ...variants] = diffs
     groups.push(planGroup(move, bundle, variants.length === 0 ? diff : oncePerKey(diffs)))
     groupPlans.push(groupPlanOf(move, bundle))
@@ -101,6 +114,10 @@ export function finishPlan(planning: Planning): Compiled {
     [...bundles.values()].flatMap(one => one.bundles).map(bundle => [bundle.digest, bundle]),
   )
   return { plan, bundles: [...byDigest.values()], explanations, groupPlans }
+}
+
+function keyOf({ sets, pins, layering }: PinVector): string {
+  return JSON.stringify([layering, sets.map(path => [path, pins[path]?.digest])])
 }
 
 function oncePerKey(diffs: readonly VariantDiff[]): readonly EntryDiff[] {

@@ -37,24 +37,30 @@ export function hiddenChangeWarnings(
   // Keyed by the text, so that groups with the same layers share one warning.
   const groups = new Map<string, Set<string>>()
   let examined = 0
-  for (const { group, before, after, layering } of explanations) {
-    if (examined > KEYS_EXAMINED_MAX) break
-    if (after.length < 2 || !reader.sees(groupAddress(group))) continue
+  const textsOf = ({ before, after, layering }: GroupExplanation): readonly string[] => {
     const changes = new Map(after.map(layer => [layer.path, changesIn(seals, before, layer)]))
-    for (const labels of variantsOf(layering).values()) {
+    return [...variantsOf(layering).values()].flatMap(labels => {
       const layers = layersFor({ layers: after, layering, seals }, labels)
-      for (const [index, { path }] of layers.entries()) {
+      return layers.flatMap(({ path }, index) => {
         const own = reader.may('viewer', path) ? (changes.get(path) ?? []) : []
         examined += own.length
-        for (const [hider, keys] of hiddenBy(seals, layers.slice(index), own)) {
-          if (!reader.may('viewer', hider)) continue
+        return [...hiddenBy(seals, layers.slice(index), own)].flatMap(([hider, keys]) => {
+          if (!reader.may('viewer', hider)) return []
           const where = layering?.overrides?.filter(({ set }) => set === hider).map(one => one.where) ?? []
           const nodes = where.map(one => labelsText({ labels: one })).join(' or ')
-          const text = `${hider} hides the change of ${named(keys, NAMED_MAX)} in ${path}${nodes && ` on the nodes with ${nodes}`}`
-          groups.set(text, (groups.get(text) ?? new Set<string>()).add(group))
-        }
-      }
-    }
+          return `${hider} hides the change of ${named(keys, NAMED_MAX)} in ${path}${nodes && ` on the nodes with ${nodes}`}`
+        })
+      })
+    })
+  }
+  const known = new Map<GroupExplanation['diff'], readonly string[]>()
+  for (const explanation of explanations) {
+    const { group, after, diff } = explanation
+    if (examined > KEYS_EXAMINED_MAX) break
+    if (after.length < 2 || !reader.sees(groupAddress(group))) continue
+    const texts = known.get(diff) ?? textsOf(explanation)
+    known.set(diff, texts)
+    for (const text of texts) groups.set(text, (groups.get(text) ?? new Set<string>()).add(group))
   }
   const shown = [...groups]
     .slice(0, WARNINGS_MAX)

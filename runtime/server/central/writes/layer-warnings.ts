@@ -88,7 +88,9 @@ function stacksOf({ declared, compiled }: From): readonly Stack[] {
   const sets = declared
     .filter(document => document.kind === 'ConfigSet')
     .filter(({ path }) => unlayered.has(path))
-  const variants = compiled.explanations.flatMap(({ group, before, after, layering }) =>
+  const distinct = new Map<GroupExplanation['diff'], GroupExplanation>()
+  for (const one of compiled.explanations) if (!distinct.has(one.diff)) distinct.set(one.diff, one)
+  const variants = [...distinct.values()].flatMap(({ group, before, after, layering }) =>
     [...variantsOf(layering).values()].map(labels => ({
       group,
       before: layersFor({ layers: before, layering, seals: undefined }, labels),
