@@ -40,6 +40,15 @@ export function ownerOf(view: StateView, address: Address): string | undefined {
   return (record.snapshot.context as { readonly namespace?: string }).namespace
 }
 
+/**
+ * Whether the other layers of a group can make central reject a change of this path. Any team that may read a
+ * ConfigSet can layer it, and must not be able to block its owners.
+ */
+export function mayBlock(view: StateView, group: string, path: string): boolean {
+  const owner = ownerOf(view, groupAddress(group)) ?? '/'
+  return owner === '/' || `${path}/`.startsWith(`${owner}/`)
+}
+
 /** Returns the `namespace` field to spread into a record or view, or no field if there is no owner. */
 export function ownerField({ namespace }: { readonly namespace?: string | undefined }): {
   readonly namespace?: string

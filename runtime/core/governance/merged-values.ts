@@ -2,15 +2,27 @@
 
 import { type Layered, layersDigest, pathsFor, variantsOf } from '../../../actors/vocabulary/layering.ts'
 import type { NodeLabels } from '../../../actors/vocabulary/node-labels.ts'
+import { isSealed } from '../../lib/sealing/sealed-value.ts'
+import type { StateView } from '../kernel/kernel-state.ts'
+import { canonicalBytes } from '../manifest/canonical-entries.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
 import type { Problem } from '../manifest/problems.ts'
 import { isUnchecked } from '../manifest/value-schema.ts'
-import { type EffectiveEntries, type Layer, layerEntries, valuesOf } from '../planner/resolve-bundle.ts'
+import {
+  type EffectiveEntries,
+  isMergeable,
+  type Layer,
+  layerEntries,
+  valuesOf,
+} from '../planner/resolve-bundle.ts'
 import { layersFor } from '../planner/resolve-variants.ts'
+import { mayBlock } from './access.ts'
 import type { SchemaAt } from './schemas.ts'
 
 /** Maximum number of variants whose merged values one write or read validates. */
-export const MERGES_VALIDATED_MAX = 256
+const MERGES_VALIDATED_MAX = 256
+/** Maximum total size of their layers. The leader serializes all of them while it prepares a write. */
+const MERGED_BYTES_MAX = 8 * 1024 * 1024
 
 export interface NamedLayers extends Layered {
   readonly name: string
@@ -49,6 +61,34 @@ export function variantsLayering(groups: readonly NamedLayers[], path: string): 
   return variantsAmong(groups)
     .filter(({ paths }) => paths.includes(path))
     .slice(0, MERGES_VALIDATED_MAX)
+}
+
+/** Returns the groups that decide whether other layers complete a ConfigSet. */
+export function completingGroups(
+  view: StateView,
+  groups: readonly NamedLayers[],
+  path: string,
+): readonly NamedLayers[] {
+  const own = groups.filter(({ name }) => mayBlock(view, name, path))
+  return own.length > 0 ? own : groups
+}
+
+/** Returns as many of the first variants as one write or read validates, and at least one. */
+export function withinLimits(variants: readonly Variant[], storedAt: EntriesAt): readonly Variant[] {
+  let sizeBytes = 0
+  return variants.slice(0, MERGES_VALIDATED_MAX).filter(({ paths }) => {
+    if (sizeBytes >= MERGED_BYTES_MAX) return false
+    for (const path of paths) sizeBytes += canonicalBytes(storedAt(path)).length
+    return true
+  })
+}
+
+/** Replaces each map that merges with a value that is still sealed by that value. Validation skips sealed values. */
+export function withUnknownSealed(values: Entries, layers: readonly Layer[]): Entries {
+  const unknown = layers
+    .flatMap(({ entries, isDeep }) => (isDeep === true ? Object.entries(entries) : []))
+    .filter(([key, value]) => isSealed(value) && Object.hasOwn(values, key) && isMergeable(values[key]))
+  return unknown.length === 0 ? values : { ...values, ...Object.fromEntries(unknown) }
 }
 
 export function variantText({ group, name }: Variant): string {
@@ -93,13 +133,17 @@ export function hasProblem(problems: readonly Problem[], { pointer, message }: P
  * keys belong to other schemas, and must not fail `additionalProperties`.
  */
 export function valuesUnder(
-  { schema }: SchemaAt,
+  schema: SchemaAt,
   layers: readonly Layer[],
   isGoverned: (path: string) => boolean,
 ): EffectiveEntries {
-  const { properties = {}, required = [] } = schema as { properties?: object; required?: readonly string[] }
   const own = layers.filter(({ path }) => isGoverned(path)).flatMap(({ entries }) => Object.keys(entries))
-  return layerEntries(layers, new Set([...own, ...Object.keys(properties), ...required]))
+  return layerEntries(layers, new Set([...own, ...keysNamedBy(schema)]))
+}
+
+export function keysNamedBy({ schema }: SchemaAt): readonly string[] {
+  const { properties = {}, required = [] } = schema as { properties?: object; required?: readonly string[] }
+  return [...Object.keys(properties), ...required]
 }
 
 /** Returns the distinct schemas of these paths. */

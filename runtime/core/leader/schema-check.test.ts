@@ -1,4 +1,5 @@
 import test, { type ExecutionContext } from 'ava'
+import { manifests } from '../governance/central.test.kit.ts'
 import { type Member, outcome, twoTeams } from '../governance/two-teams.test.kit.ts'
 
 const schema = (more = ''): string =>
@@ -75,4 +76,64 @@ test('a refusal names nothing from a layer that the caller may not read', async 
     db: { host: 'a', port: 1, disk: 'a', tls: true },
   })
   t.is(detail, 'the merged values of a group that you cannot view do not match their schema')
+})
+
+test('a schema reveals nothing about a sealed value to a caller who may not reveal it', async t => {
+  const { root, shop: team, withNewKey } = await shop(t)
+  const secret = { host: 'main', port: 1, password: 'hunter2' }
+  await edit(root, '/shop/base', { db: secret }, { seal: ['db'] })
+  const guess = (pattern: string): string => `patternProperties: { password: { pattern: "${pattern}" } }`
+  const readOnly = await withNewKey({ name: 'ci', teams: ['shop-publisher'], readOnly: true })
+  const { value: db } = (await root.ask('GET', 'config/shop/base/db')).body
+  const edited = `ConfigSet /shop/base { entries: ${JSON.stringify({ db, limit: 2 })} }`
+  for (const more of [[], [edited]])
+    for (const pattern of ['^h', '^x']) {
+      const { status, body } = await readOnly('POST', 'diff', manifests(schema(guess(pattern)), ...more))
+      t.like({ status, ...body }, { status: 200, warnings: undefined }, pattern)
+    }
+
+  await root.apply(
+    'Namespace /vault { approvals: 0, roles: { viewer: [shop-admin] } }',
+    'ConfigSet /vault/db { entries: {} }',
+    'Group both@/shop { sets: [/shop/base, /vault/db], merge: deep, policy: eventual }',
+  )
+  await edit(root, '/vault/db', { db: { password: 'other' } }, { seal: ['db'] })
+  const stricter = await team.admin.apply(schema(guess('^h')))
+  t.like(stricter.body, { state: 'succeeded', warnings: undefined })
+  t.like(await edit(team.admin, '/shop/base', { limit: 3 }), { state: 'succeeded', warnings: undefined })
+  t.regex((await edit(root, '/shop/base', { limit: 4 })).warnings.join(), /group both/)
+})
+
+test('the group of another team does not block a write', async t => {
+  const { root, shop: team } = await shop(t)
+  const { body } = await root.apply(
+    'Schema /other/rules { schema: { properties: { limit: { const: 1 } } } }',
+    'Namespace /other { approvals: 0, schema: /other/rules, roles: { admin: [other] } }',
+    'ConfigSet /other/own { entries: { theme: { $flag: { state: ENABLED, variants: { a: true }, defaultVariant: a } } } }',
+    'ConfigSet /shop/free { entries: {} }',
+    'Group pinned@/other { sets: [/other/own, /shop/base, /shop/free], merge: deep, policy: eventual }',
+    'Group partial@/other { sets: [/shop/eu], policy: eventual }',
+  )
+  t.is(body.state, 'succeeded', body.detail)
+  for (const [path, set] of [
+    ['/shop/base', { limit: 2 }],
+    ['/shop/eu', { db: { host: 'b' } }],
+    ['/shop/free', { theme: 'dark' }],
+  ] as const) {
+    const { state, detail } = await edit(team.publisher, path, set)
+    t.is(state, 'succeeded', detail)
+  }
+})
+
+test('groups that differ only in unrelated layers count once, and large layers are limited', async t => {
+  const ids = [...Array.from({ length: 10 }).keys()]
+  const { root } = await twoTeams(t, [
+    'Schema /shop/rules { schema: { properties: { limit: { minimum: 1 } } } }',
+    'Namespace /shop/base { schema: /shop/rules }',
+    `ConfigSet /shop/base { entries: { text: ${'x'.repeat(1024 * 1024)} } }`,
+    ...ids.map(id => `ConfigSet /own/s${id} { entries: { name: ${id} } }`),
+    ...ids.map(id => `Group g${id} { sets: [/own/s${id}, /shop/base], policy: eventual }`),
+  ])
+  t.like(await edit(root, '/shop/base', { limit: 1 }), { state: 'succeeded', warnings: undefined })
+  t.regex((await edit(root, '/shop/base', { name: 1 })).warnings.join(), /only the first 8 combinations/)
 })

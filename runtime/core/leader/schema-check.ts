@@ -2,11 +2,15 @@ import { configSetAddress } from '../../../actors/vocabulary/address.ts'
 import { groupAddress } from '../../../actors/vocabulary/addresses.ts'
 import { isSameLayering, pathsFor } from '../../../actors/vocabulary/layering.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
+import type { Caller } from '../contract/caller.ts'
+import { mayBlock } from '../governance/access.ts'
 import {
+  completingGroups,
   completionsOf,
+  type EntriesAt,
   hasProblem,
+  keysNamedBy,
   layersOf,
-  MERGES_VALIDATED_MAX,
   type NamedLayers,
   schemasOf,
   unsolved,
@@ -15,7 +19,10 @@ import {
   variantsAmong,
   variantsLayering,
   variantText,
+  withinLimits,
+  withUnknownSealed,
 } from '../governance/merged-values.ts'
+import { isPerson } from '../governance/person.ts'
 import { readerOf } from '../governance/reader.ts'
 import {
   isSchemaUnchanged,
@@ -35,8 +42,11 @@ import { entryOf } from '../manifest/value-schema.ts'
 import { NO_ENTRIES } from '../planner/observed.ts'
 import { type EffectiveEntries, valuesOf } from '../planner/resolve-bundle.ts'
 import { agreedBaseline, baselineOf, liveVersions } from './baseline.ts'
+import { authorizeCommand } from './commands/authorize.ts'
 import { pinnedEntries } from './committed-values.ts'
+import { inputOf } from './input-of.ts'
 import { jobsRelayering } from './job-scope.ts'
+import { BlobsNeeded } from './leader.ts'
 import type { Preparation } from './preparation.ts'
 import { groupNamed, groupsLayering } from './state-queries.ts'
 
@@ -57,6 +67,7 @@ interface Misfit {
 export class SchemaCheck {
   readonly #preparation: Preparation
   readonly #documents: readonly ManifestDocument[]
+  readonly #caller: Caller
   readonly #reader: Reader
   /** The ConfigSets that the job changes. */
   readonly #sets: ReadonlyMap<string, Entries>
@@ -66,13 +77,14 @@ export class SchemaCheck {
   /** @param changed The paths among `documents` that differ from their heads. */
   constructor(
     preparation: Preparation,
-    principal: string,
+    caller: Caller,
     documents: readonly ManifestDocument[],
     changed: ReadonlySet<string>,
   ) {
     this.#preparation = preparation
     this.#documents = documents
-    this.#reader = readerOf(preparation.view, principal)
+    this.#caller = caller
+    this.#reader = readerOf(preparation.view, caller.principal)
     const sets = documents.filter(one => one.kind === 'ConfigSet').filter(({ path }) => changed.has(path))
     this.#sets = new Map(sets.map(({ path, entries }) => [path, entries]))
     const groups = documents
@@ -89,13 +101,15 @@ export class SchemaCheck {
     if (this.#preparation.view.list('schema').length === 0 && !this.#documents.some(isSchema)) return []
     const warnings = [...this.#sets.keys()].flatMap(path => this.#validateSet(path))
     const groups = [...this.#relayered.values(), ...[...this.#sets.keys()].flatMap(this.#groupsOf)]
-    const variants = variantsAmong(groups).filter(
-      ({ group, paths }) =>
-        paths.some(path => this.#schemaOf(path) !== undefined) &&
-        // The check of a ConfigSet covers the nodes that have no other layer.
-        (this.#relayered.has(group.name) || (paths.length > 1 && paths.some(path => this.#sets.has(path)))),
+    const blocking = new Set(groups.filter(group => this.#mayBlock(group)))
+    // The groups that can block the job come first, so that no other group represents them or uses up the limits.
+    const variants = this.#distinct(
+      variantsAmong([...blocking, ...groups.filter(group => !blocking.has(group))]).filter(
+        variant => this.#isAffected(variant) && (blocking.has(variant.group) || this.#isVisible(variant)),
+      ),
     )
-    for (const misfit of variants.slice(0, MERGES_VALIDATED_MAX).flatMap(one => this.#misfitsOf(one))) {
+    const validated = withinLimits(variants, this.#declared)
+    for (const misfit of validated.flatMap(one => this.#misfitsOf(one))) {
       const caused = mayRefuseMerges ? this.#causedAmong(misfit) : []
       if (caused.length > 0) {
         const { text, problems } = this.#describe({ ...misfit, problems: caused })
@@ -103,8 +117,8 @@ export class SchemaCheck {
       }
       if (this.#isVisible(misfit.variant)) warnings.push(this.#describe(misfit).text)
     }
-    const skipped = `only the first ${MERGES_VALIDATED_MAX} combinations of layers were validated against their schemas`
-    return [...warnings.slice(0, WARNINGS_MAX), ...(variants.length > MERGES_VALIDATED_MAX ? [skipped] : [])]
+    const skipped = `only the first ${validated.length} combinations of layers were validated against their schemas`
+    return [...warnings.slice(0, WARNINGS_MAX), ...(variants.length > validated.length ? [skipped] : [])]
   }
 
   /** Names what violates the schema in a stored ConfigSet, and in the variants that layer it. */
@@ -112,12 +126,86 @@ export class SchemaCheck {
     const schema = this.#schemaOf(path)
     const own = schema === undefined ? [] : this.#ownProblems(schema, path, entries, entries)
     const found = new Map([[path, own]])
-    for (const variant of variantsLayering(this.#groupsOf(path), path)) {
-      if (own.length > 0 || variant.paths.length === 1 || !this.#isVisible(variant)) continue
+    if (own.length > 0) return found
+    const variants = variantsLayering(this.#groupsOf(path), path).filter(
+      one => one.paths.length > 1 && this.#isVisible(one),
+    )
+    for (const variant of withinLimits(this.#distinct(variants), this.#declared)) {
       const misfit = this.#misfitsOf(variant).find(one => one.schema.at === schema?.at)
       if (misfit !== undefined) found.set(variantText(variant), this.#describe(misfit).problems)
     }
     return found
+  }
+
+  #mayBlock({ name, sets }: NamedLayers): boolean {
+    const { view } = this.#preparation
+    return this.#relayered.has(name) || sets.some(path => this.#sets.has(path) && mayBlock(view, name, path))
+  }
+
+  #isAffected({ group, paths }: Variant): boolean {
+    if (!paths.some(path => this.#schemaOf(path) !== undefined)) return false
+    // The check of a ConfigSet covers the nodes that have no other layer.
+    return this.#relayered.has(group.name) || (paths.length > 1 && paths.some(path => this.#sets.has(path)))
+  }
+
+  /** Drops the variants that differ from an earlier one only in layers whose keys no schema sees. */
+  #distinct(variants: readonly Variant[]): readonly Variant[] {
+    this.#load(variants)
+    const distinct = new Map<string, Variant>()
+    for (const variant of variants) {
+      const { group, paths } = variant
+      const governed = paths.filter(path => this.#schemaOf(path) !== undefined)
+      const named = new Set(schemasOf(governed, this.#schemaOf).flatMap(keysNamedBy))
+      const isSeen = (key: string): boolean =>
+        named.has(key) || governed.some(path => Object.hasOwn(this.#declared(path), key))
+      const relevant = paths.filter(
+        path => governed.includes(path) || this.#sets.has(path) || this.#keysOf(path).some(isSeen),
+      )
+      const earlier = this.#relayered.has(group.name) && groupNamed(this.#preparation.view, group.name)
+      const key = JSON.stringify([
+        relevant,
+        group.layering && [group.layering.merge],
+        earlier === undefined ? 'new' : earlier && [group.name, variant.name],
+      ])
+      if (!distinct.has(key)) distinct.set(key, variant)
+    }
+    return [...distinct.values()]
+  }
+
+  /** Requests the missing blobs of all layers at once, because each request restarts the preparation. */
+  #load(variants: readonly Variant[]): void {
+    const missing = [...new Set(variants.flatMap(({ paths }) => paths))].flatMap(path => {
+      try {
+        this.#declared(path)
+        return []
+      } catch (thrown) {
+        if (thrown instanceof BlobsNeeded) return thrown.digests
+        throw thrown
+      }
+    })
+    if (missing.length > 0) throw new BlobsNeeded([...new Set(missing)])
+  }
+
+  /**
+   * Whether a schema may see the sealed values of a path. Otherwise the author of a schema could read a secret, one
+   * `pattern` at a time, in previews or through a group that layers it.
+   */
+  #mayOpen(schema: SchemaAt, path: string): boolean {
+    const { principal, scopes } = this.#caller
+    const isOwnSchema = this.#isUnder(schema)(path)
+    if (isOwnSchema && (!isPerson(principal) || isSchemaUnchanged(this.#preparation.view, path, schema)))
+      return true
+    const reveal = inputOf(this.#caller, 'reveal', { path, keys: [] })
+    return scopes.includes('admin') && authorizeCommand(this.#preparation, reveal) === undefined
+  }
+
+  /** Returns the entries as a schema sees them, before or after the job. */
+  #seenBy(schema: SchemaAt, when: 'before' | 'after'): EntriesAt {
+    return path => {
+      const [stored, opened] =
+        when === 'before' ? [this.#stored, this.#before] : [this.#declared, this.#after]
+      return opened(path) === stored(path) || this.#mayOpen(schema, path) ? opened(path) : stored(path)
+    }
   }
 
   /** An unchanged value that predates a stricter schema does not block edits to other keys. */
@@ -125,8 +213,9 @@ export class SchemaCheck {
     const schema = this.#schemaOf(path)
     if (schema === undefined) return []
     const { view, seals } = this.#preparation
-    const opened = (entries: Entries): Entries => seals.openKnown(path, entries)
-    const [entries, head] = [this.#after(path), this.#head(path)]
+    const opened = (entries: Entries): Entries =>
+      this.#mayOpen(schema, path) ? seals.openKnown(path, entries) : entries
+    const [entries, head] = [this.#seenBy(schema, 'after')(path), this.#head(path)]
     const all = this.#ownProblems(schema, path, entries, opened(head ?? NO_ENTRIES))
     if (all.length === 0) return []
     // A job that also changes the schema must fix the old values.
@@ -149,8 +238,18 @@ export class SchemaCheck {
   #ownProblems(schema: SchemaAt, path: string, entries: Entries, before: Entries): readonly Problem[] {
     const problems = this.#problemsOf(schema, entries, before, path)
     if (problems.length === 0) return problems
-    const variants = variantsLayering(this.#groupsOf(path), path)
-    const completions = completionsOf(variants, entries, one => (one === path ? entries : this.#after(one)))
+    const { view } = this.#preparation
+    const variants = variantsLayering(completingGroups(view, this.#groupsOf(path), path), path)
+    if (variants.some(({ paths }) => paths.length === 1)) return problems
+    this.#load(variants)
+    const entriesAt: EntriesAt = one => (one === path ? entries : this.#seenBy(schema, 'after')(one))
+    // A preview of a new schema must not report the gaps that a sealed layer may fill.
+    const isNew = !isSchemaUnchanged(view, path, schema)
+    const completions = withinLimits(variants, this.#declared).flatMap(variant =>
+      completionsOf([variant], entries, entriesAt).map(values =>
+        isNew ? withUnknownSealed(values, layersOf(variant.group, variant.labels, entriesAt)) : values,
+      ),
+    )
     return unsolved(
       problems,
       completions.map(one => this.#problemsOf(schema, one, before, path)),
@@ -158,10 +257,10 @@ export class SchemaCheck {
   }
 
   #misfitsOf(variant: Variant): readonly Misfit[] {
-    const layers = layersOf(variant.group, variant.labels, this.#after)
     return schemasOf(variant.paths, this.#schemaOf).flatMap(schema => {
+      const layers = layersOf(variant.group, variant.labels, this.#seenBy(schema, 'after'))
       const values = valuesUnder(schema, layers, this.#isUnder(schema))
-      const problems = this.#problemsOf(schema, valuesOf(values))
+      const problems = this.#problemsOf(schema, withUnknownSealed(valuesOf(values), layers))
       return problems.length === 0 ? [] : { variant, schema, values, problems }
     })
   }
@@ -171,11 +270,12 @@ export class SchemaCheck {
     const isUnder = this.#isUnder(schema)
     const isRelayered = this.#relayered.has(group.name)
     const earlier = isRelayered ? groupNamed(this.#preparation.view, group.name) : group
-    const before = earlier && valuesUnder(schema, layersOf(earlier, labels, this.#before), isUnder)
+    const entriesAt = this.#seenBy(schema, 'before')
+    const before = earlier && valuesUnder(schema, layersOf(earlier, labels, entriesAt), isUnder)
     const known = new Set(earlier === undefined ? [] : pathsFor(earlier, labels))
     // A ConfigSet that predates its schema may still be added to a group.
     const added = paths.filter(path => isUnder(path) && !known.has(path) && !this.#sets.has(path))
-    const old = [...(before ? [valuesOf(before)] : []), ...added.map(this.#before)].flatMap(entries =>
+    const old = [...(before ? [valuesOf(before)] : []), ...added.map(entriesAt)].flatMap(entries =>
       this.#problemsOf(schema, entries),
     )
     return problems.filter(problem => {
@@ -183,9 +283,9 @@ export class SchemaCheck {
       const top = values.get(key)?.path
       // Earlier releases let a plain layer outside the schema replace any value.
       if (group.layering === undefined && top !== undefined && !isUnder(top)) return false
-      // Another team's group must not block a layer that its schema does not cover and that it overrides.
       const isChanged = (path: string): boolean =>
         this.#sets.has(path) &&
+        mayBlock(this.#preparation.view, group.name, path) &&
         (isUnder(path) || path === top) &&
         (problem.pointer === '' || this.#changedKeys(path).has(key))
       return (isRelayered || paths.some(isChanged)) && !hasProblem(old, problem)
@@ -208,7 +308,7 @@ export class SchemaCheck {
     return problems.map(problem => {
       const key = entryOf(problem.pointer)
       const pointer = pointerOf([key])
-      const isSecret = paths.some(path => isSealed((this.#sets.get(path) ?? this.#stored(path))[key]))
+      const isSecret = paths.some(path => isSealed(this.#declared(path)[key]))
       return isSecret && problem.pointer !== pointer
         ? { pointer, message: 'part of this value does not match the schema' }
         : problem
@@ -257,6 +357,11 @@ export class SchemaCheck {
   readonly #stored = memoized(
     path => agreedBaseline(() => baselineOf(this.#preparation, path, {})) ?? this.#head(path) ?? NO_ENTRIES,
   )
+
+  /** The entries after the job, in their stored form. */
+  readonly #declared: EntriesAt = path => this.#sets.get(path) ?? this.#stored(path)
+
+  readonly #keysOf = memoized(path => Object.keys(this.#declared(path)))
 
   readonly #before = memoized(path => this.#preparation.seals.openKnown(path, this.#stored(path)))
 

@@ -1,5 +1,6 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { pathsFor } from '../../../actors/vocabulary/layering.ts'
+import { mayBlock } from '../governance/access.ts'
 import { flagIn } from '../manifest/flags/flag.ts'
 import type { Entries, ManifestDocument } from '../manifest/manifest-document.ts'
 import { changedKeys } from '../manifest/edit-entries.ts'
@@ -37,7 +38,7 @@ export function validateValues(
   for (const document of isAuthored ? job.declared : [])
     if (document.kind === 'ConfigSet' && changedPaths.has(document.path))
       refuseFlagsAsText(preparation, job, document.path, document.entries)
-  return new SchemaCheck(preparation, caller.principal, job.declared, changedPaths).validate(isAuthored)
+  return new SchemaCheck(preparation, caller, job.declared, changedPaths).validate(isAuthored)
 }
 
 /**
@@ -58,7 +59,8 @@ function refuseFlagsAsText(
   const keys = request === undefined ? [...changedKeys(head, entries)] : (request.written ?? [])
   const texts = keys.filter(key => typeof plain(path, entries, key) === 'string')
   if (texts.length === 0) return
-  const stacks = compiled.explanations.flatMap(({ after, layering }) => {
+  const stacks = compiled.explanations.flatMap(({ group, after, layering }) => {
+    if (!mayBlock(preparation.view, group, path)) return []
     const index = after.findIndex(layer => layer.path === path)
     // An earlier override may apply to other nodes.
     const common = pathsFor({ sets: after.map(layer => layer.path), layering })

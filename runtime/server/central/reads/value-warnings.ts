@@ -6,7 +6,13 @@ import { hasNotes } from '../../../core/manifest/schema-notes.ts'
 import { entryOf } from '../../../core/manifest/value-schema.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import { configSetAddress } from '../../../../actors/vocabulary/address.ts'
-import { completionsOf, unsolved, variantsLayering } from '../../../core/governance/merged-values.ts'
+import {
+  completingGroups,
+  completionsOf,
+  unsolved,
+  variantsLayering,
+  withinLimits,
+} from '../../../core/governance/merged-values.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import { groupsLayering } from '../../../core/leader/state-queries.ts'
 import type { Problem } from '../../../core/manifest/problems.ts'
@@ -95,23 +101,29 @@ export async function misfitWarnings(
 /** Validates the entries together with the heads of the other layers, once per variant. */
 async function completedMisfits(
   { view, evaluator, blobs, seals }: SchemaReading,
-  { schema }: SchemaAt,
+  { at, schema }: SchemaAt,
   path: string,
   entries: Entries,
 ): Promise<readonly (readonly Problem[])[]> {
-  const variants = variantsLayering(groupsLayering(view, path), path)
+  const variants = variantsLayering(completingGroups(view, groupsLayering(view, path), path), path)
   if (variants.some(({ paths }) => paths.length === 1)) return []
   const heads = await Promise.all(
     [...new Set(variants.flatMap(({ paths }) => paths))].map(async one => {
       const head = contextAt(view, configSetAddress(one))?.head
       const stored = head === undefined || head.deleted ? {} : await blobs.get(head.digest)
-      return [one, seals?.openKnown(one, stored) ?? stored] as const
+      return [one, stored] as const
     }),
   )
   const layers = new Map(heads)
+  const storedAt = (one: string): Entries => layers.get(one) ?? {}
+  // A schema must reveal nothing about the sealed values of other schemas.
+  const entriesAt = (one: string): Entries =>
+    seals !== undefined && schemaFor(view, one)?.at === at
+      ? seals.openKnown(one, storedAt(one))
+      : storedAt(one)
   const evaluate = evaluator.forRequest(ownerOf(path))
   const found: (readonly Problem[])[] = []
-  for (const one of completionsOf(variants, entries, at => layers.get(at) ?? {}))
+  for (const one of completionsOf(withinLimits(variants, storedAt), entries, entriesAt))
     found.push(await evaluate({ kind: 'misfits', input: { schema, entries: one, before: one } }))
   return found
 }

@@ -74,7 +74,7 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
         prepared = prepareApply(preparation, submission, documents)
         return prepared
       })
-      const broken = await existingValueWarnings(context, caller.principal, documents, rules)
+      const broken = await existingValueWarnings(context, caller, documents, rules)
       const mistakes = [...likelyMistakes(leader.view, documents), ...policyWarnings(leader.view, documents)]
       const sets = documents.filter(document => document.kind === 'ConfigSet')
       return withWarnings(job, [

@@ -132,7 +132,7 @@ async function completePreview(
   documents: readonly ManifestDocument[],
   made: Previewed,
 ): Promise<DryRunView> {
-  const view = await withWarnings(context, caller.principal, documents, made)
+  const view = await withWarnings(context, caller, documents, made)
   const apply = { documents, orders: made.from?.orders ?? [] }
   let { diff } = view
   for (const module of context.modules)
@@ -142,15 +142,16 @@ async function completePreview(
 
 async function withWarnings(
   context: WritesContext,
-  principal: string,
+  caller: Caller,
   documents: readonly ManifestDocument[],
   { preview, from }: Previewed,
 ): Promise<DryRunView> {
   if (preview === undefined) throw viewDenied('some of the affected resources')
   const { view } = context.leader
+  const { principal } = caller
   const warnings = [
     ...(preview.diff.warnings ?? []),
-    ...(await existingValueWarnings(context, principal, documents, rulesChanged(view, documents))),
+    ...(await existingValueWarnings(context, caller, documents, rulesChanged(view, documents))),
     ...layerWarnings(from, context.leader, principal),
     ...policyWarnings(view, documents),
     ...moduleWarnings(context.leader, principal, documents),

@@ -13,6 +13,7 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { Entries, ManifestDocument, PlainDocument } from '../../../core/manifest/manifest-document.ts'
 import { entryOf } from '../../../core/manifest/value-schema.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
+import type { Caller } from '../../../core/contract/caller.ts'
 import { named } from './named.ts'
 import { withBlobs } from './preview.ts'
 import { yieldToEventLoop } from './refuse-refuted.ts'
@@ -118,13 +119,13 @@ function rulesIn({ schema = null, inherit = true }: Entries): CborValue {
  */
 export async function existingValueWarnings(
   context: ScanContext,
-  principal: string,
+  caller: Caller,
   documents: readonly ManifestDocument[],
   rules: readonly PlainDocument[],
 ): Promise<readonly string[]> {
   if (rules.length === 0) return []
   try {
-    return await scanExistingValues(context, principal, documents, rules)
+    return await scanExistingValues(context, caller, documents, rules)
   } catch (thrown) {
     // The change may already be recorded, so a failed scan must not fail the response.
     return [`could not validate the existing values: ${(thrown as Error).message}`]
@@ -138,10 +139,11 @@ interface ScanContext {
 
 async function scanExistingValues(
   { leader, clock }: ScanContext,
-  principal: string,
+  caller: Caller,
   documents: readonly ManifestDocument[],
   rules: readonly PlainDocument[],
 ): Promise<readonly string[]> {
+  const { principal } = caller
   const { view } = leader
   const reader = readerOf(view, principal)
   const declared = new Set(documents.flatMap(one => (one.kind === 'ConfigSet' ? [one.path] : [])))
@@ -160,7 +162,7 @@ async function scanExistingValues(
     const broken = await withBlobs(
       leader,
       preparation =>
-        new SchemaCheck(preparation, principal, documents, declared).existingViolations(
+        new SchemaCheck(preparation, caller, documents, declared).existingViolations(
           path,
           declaredSet(preparation, path).entries,
         ),
