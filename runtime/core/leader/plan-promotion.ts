@@ -29,6 +29,7 @@ import { changedKeys } from '../manifest/edit-entries.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { mergedValue, sameValue } from '../planner/resolve-bundle.ts'
 import { hasOtherKeys, keyOfName, withPart } from './promoted-value.ts'
+import { completingGroups } from '../governance/merged-values.ts'
 import { groupsLayering } from './state-queries.ts'
 import { editedSet } from './edited-set.ts'
 import { declaredSet } from './documents-to-changes.ts'
@@ -121,7 +122,9 @@ export function planPromotion(
  * into the target's map. `kept` then collects the keys whose map has more than the source's.
  */
 function copier({ view, seals }: Preparation, { from, to }: Promotion) {
-  const isDeep = groupsLayering(view, to).some(({ layering }) => layering?.merge === 'deep')
+  const isDeep = completingGroups(view, groupsLayering(view, to), to).some(
+    ({ layering }) => layering?.merge === 'deep',
+  )
   const combine = (old: CborValue | undefined, value: CborValue) => (isDeep ? mergedValue(old, value) : value)
   const kept: string[] = []
   const copy = (key: string, names: readonly string[], value: CborValue, old?: CborValue): CborValue => {

@@ -137,3 +137,31 @@ test('groups that differ only in unrelated layers count once, and large layers a
   t.like(await edit(root, '/shop/base', { limit: 1 }), { state: 'succeeded', warnings: undefined })
   t.regex((await edit(root, '/shop/base', { name: 1 })).warnings.join(), /only the first 8 combinations/)
 })
+
+test('the group of another team does not make a promotion merge', async t => {
+  const { root } = await twoTeams(t, [
+    'Namespace /other { approvals: 0 }',
+    'ConfigSet /shop/test { entries: { db: { host: new } } }',
+    'ConfigSet /shop/prod { entries: { db: { host: old, port: 1 } } }',
+    'Group test { sets: [/shop/test], policy: eventual }',
+    'Group prod { sets: [/shop/prod], policy: eventual }',
+    'Group deep@/other { sets: [/shop/prod], merge: deep, policy: eventual }',
+  ])
+  await root.ask(
+    'POST',
+    'promotions',
+    { from: '/shop/test', to: '/shop/prod', keys: ['db'] },
+    { prefer: 'wait=30' },
+  )
+  t.deepEqual((await root.ask('GET', 'config/shop/prod/db')).body.value, { host: 'new' })
+})
+
+test('an undo restores a partial layer together with the deep merge', async t => {
+  const { root } = await shop(t)
+  const { body } = await root.apply(
+    'ConfigSet /shop/eu { entries: { db: { host: eu, port: 1 } } }',
+    group(OVERRIDES),
+  )
+  const undone = await root.ask('POST', `jobs/${body.id}/undo`, {})
+  t.is(outcome(undone), 'ok', undone.body.detail)
+})
