@@ -80,6 +80,7 @@ test('a write cannot turn a flag into text, in its own ConfigSet or in a later l
     await first('POST', 'apply', declaring({ k: 'off' })),
   ])
     t.regex(body.detail, /^cannot set k in \/\w+ to text, because it is a flag/)
+  t.regex((await put('eu/k', { defaultVariant: 'on' })).body.detail, /to a part of a flag/)
   t.is((await put('shop/theme', 'dark')).status, 200)
   t.is((await put('shop/k', false)).status, 200)
   const { id } = (await put('shop/old', flagEntry())).body

@@ -1,3 +1,4 @@
+import { type CborValue, isCborMap } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { pathsFor } from '../../../actors/vocabulary/layering.ts'
 import { mayBlock } from '../governance/access.ts'
@@ -5,6 +6,7 @@ import { flagIn } from '../manifest/flags/flag.ts'
 import type { Entries, ManifestDocument } from '../manifest/manifest-document.ts'
 import { changedKeys } from '../manifest/edit-entries.ts'
 import type { Compiled } from '../planner/planning.ts'
+import { sameValue } from '../planner/resolve-bundle.ts'
 import {
   OUTPUTS_ACTION,
   ROLLBACK_ACTION,
@@ -43,7 +45,8 @@ export function validateValues(
 
 /**
  * Text in place of a flag is usually a file, mistyped JSON or a variant's name. Programs would fall back to the default
- * in their code. The flag may be in the same ConfigSet or in an earlier layer.
+ * in their code. So would they for a map with some of a flag's fields, because flags do not merge.
+ * The flag may be in the same ConfigSet or in an earlier layer.
  */
 function refuseFlagsAsText(
   preparation: Preparation,
@@ -57,7 +60,7 @@ function refuseFlagsAsText(
     seals.openLayered([at], key, valueIn(all, key) ?? null)
   const request = pathRequests.find(one => one.path === path)
   const keys = request === undefined ? [...changedKeys(head, entries)] : (request.written ?? [])
-  const texts = keys.filter(key => typeof plain(path, entries, key) === 'string')
+  const texts = keys.filter(key => isMistakenFlag(plain(path, entries, key)))
   if (texts.length === 0) return
   const stacks = compiled.explanations.flatMap(({ group, after, layering }) => {
     if (!mayBlock(preparation.view, group, path)) return []
@@ -76,15 +79,22 @@ function refuseFlagsAsText(
       return flag !== undefined && !Object.values(flag.variants).includes(text)
     })
     // The text may still be running, if the flag was rolled back or has not committed yet.
-    const isRunning = (version: Entries): boolean => plain(path, version, key) === text
+    const isRunning = (version: Entries): boolean => sameValue(plain(path, version, key), text)
     if (isLost && !liveVersions(preparation, path).some(isRunning))
       throw new KonorError(
         'KONOR_ENGINE_INVALID',
-        `cannot set ${key} in ${path} to text, because it is a flag`,
+        `cannot set ${key} in ${path} to ${typeof text === 'string' ? 'text' : 'a part of a flag'}, because it is a flag`,
         {
           details: { path, key },
           help: 'Nothing was changed. Pass the whole flag as valid JSON, such as {"$flag": {…}}. To replace the flag with text, remove the flag first.',
         },
       )
   }
+}
+
+const FLAG_FIELDS = new Set(['state', 'variants', 'defaultVariant', 'targeting'])
+
+function isMistakenFlag(value: CborValue): boolean {
+  const fields = isCborMap(value) ? Object.keys(value) : []
+  return typeof value === 'string' || (fields.length > 0 && fields.every(one => FLAG_FIELDS.has(one)))
 }
