@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process'
-import { existsSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import test from 'ava'
@@ -57,13 +57,15 @@ for (const [renames, expected] of [
 test("a start removes a dead writer's copies, and keeps those of a live one and other files", async t => {
   const folder = tempDir(t)
   const dead = spawnSync('true').pid
-  const kept = [newCopyName('key'), 'key.new', 'key.20240101.new', `other.${dead}.new`]
-  for (const name of [...kept, `key.${dead}.new`]) writeFileSync(join(folder, name), '')
+  const kept = [newCopyName('key'), 'key.new', 'key.20240101.new', `key.${dead}.new`]
+  for (const name of [...kept, `.key.${dead}-1.1.konor-new`]) writeFileSync(join(folder, name), '')
   const checkFolders = [join(tmpdir(), `konor-check-${dead}-1-`), checkFolderPrefix()].map(one =>
     mkdtempSync(one),
   )
   t.teardown(() => void spawnSync('rm', ['-rf', ...checkFolders]))
-  await recover([join(folder, 'key')])
+  const warnings: string[] = []
+  await recoverFiles([{ path: join(folder, 'key'), format: 'json' }], line => warnings.push(line))
+  t.regex(warnings.join('\n'), new RegExp(`key.${dead}.new may be`))
   t.deepEqual(readdirSync(folder).sort(), kept.sort())
   t.deepEqual(checkFolders.map(existsSync), [false, true])
 })
@@ -75,4 +77,22 @@ test('no file is replaced if a later one cannot be written', async t => {
   const files = [path, join(path, 'key')].map(one => ({ path: one, text: 'new' }))
   await t.throwsAsync(writeFiles(files), { code: 'KONOR_RUN_FILE_FAILED' })
   t.deepEqual([readFileSync(path, 'utf8'), readdirSync(folder)], ['old', ['certificate']])
+})
+
+test('no copy of an interrupted write is installed after another instance has written one of the files', async t => {
+  const folder = tempDir(t)
+  const dead = spawnSync('true').pid
+  const write = (name: string, text: string, seconds: number): void => {
+    writeFileSync(join(folder, name), text)
+    utimesSync(join(folder, name), seconds, seconds)
+  }
+  write('certificate', 'current', 1)
+  write(`.certificate.${dead}-1.1.konor-new`, 'interrupted', 2)
+  write(`.key.${dead}-1.2.konor-ready`, 'interrupted', 2)
+  write('key', 'current', 3)
+  await recover(NAMES.map(name => join(folder, name)))
+  t.deepEqual(
+    readdirSync(folder).map(name => readFileSync(join(folder, name), 'utf8')),
+    ['current', 'current'],
+  )
 })

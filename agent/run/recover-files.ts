@@ -24,8 +24,17 @@ export async function recoverFiles(
   const committed = new Set(copies.filter(copy => copy.isReady).map(copy => copy.writer))
   for (const { file, name, writer } of copies)
     await withTarget(file.path, file, async target => {
+      if (await isNewer(target, join(dirname(target), name))) committed.delete(writer)
+    }).catch(report)
+  for (const { file, name, writer } of copies)
+    await withTarget(file.path, file, async target => {
       const copy = join(dirname(target), name)
-      if (committed.has(writer) && !(await isNewer(target, copy))) {
+      // A user's own file can have such a name, as in `app.conf.2.new`.
+      if (writer === undefined)
+        return warn(
+          `${name} may be a temporary copy of ${file.path} that an older version left: if so, delete it`,
+        )
+      if (committed.has(writer)) {
         await installCopy(target, name)
         return warn(`finished replacing ${file.path} after an interrupted run`)
       }
