@@ -4,13 +4,22 @@ import { OutputMask } from './output-mask.ts'
 import { renderLiquid } from './templates/liquid-engine.ts'
 
 const SECRET = `Kp7$wq9Zr it's;"Harbour"`
+const LOGIN = '{"password":"x\\u0079z"}'
 
 async function reportAfter(text: string): Promise<string> {
   const mask = new OutputMask()
-  mask.add({ nested: [SECRET] })
+  mask.add({ nested: [SECRET], login: LOGIN, isOn: 'yes', digits: '7254', pin: 48151623, pool: 4 })
   const render = async (values: Entries): Promise<string> =>
     renderLiquid({ name: 't', text, isEntry: false }, { values })
-  const values = { db: { pw: SECRET }, mode: 'on' }
+  const values = {
+    db: { pw: SECRET },
+    mode: 'on',
+    login: LOGIN,
+    isOn: 'yes',
+    digits: '7254',
+    pin: 48151623,
+    workers: 4,
+  }
   const rendered = await render(values)
   await mask.inspect(rendered, values, render)
   return mask.reportable(`exited 1: ${rendered}`)
@@ -19,6 +28,8 @@ async function reportAfter(text: string): Promise<string> {
 test('output is reported while templates only quote a secret', async t => {
   t.is(await reportAfter('{{ values.mode | upcase }} {{ values.db.pw }}'), 'exited 1: ON •••')
   t.is(await reportAfter('{{ values.db.pw | shell }} {{ values.db | json }}'), `exited 1: '•••' {"pw":"•••"}`)
+  t.is(await reportAfter('{{ values.db.pw | url }} {{ values.db.pw | haproxy }}'), 'exited 1: ••• "•••"')
+  t.is(await reportAfter('{{ values.pin | json }}0 {{ values.workers | times: 2 }}'), 'exited 1: •••0 8')
 })
 
 test('output is withheld after a template derives anything else from a secret', async t => {
@@ -28,6 +39,11 @@ test('output is withheld after a template derives anything else from a secret', 
     '{{ values.db.pw | split: "" | join: "-" }}',
     '{{ values.db | json | replace: "w", "-" }}',
     '{% if values.db.pw contains "Kp" %}yes{% endif %}',
+    '{% assign login = values.login | parse_json %}{{ login.password }}',
+    '{{ values.isOn | parse_boolean }}',
+    '{{ values.digits | plus: 1 }}',
+    '{{ values.pin | times: 2 }}',
+    '{{ values.pin | plus: 1 }}',
   ])
     t.regex(await reportAfter(text), /^exited 1 \(its output .* node's log\)$/, text)
 })
@@ -39,4 +55,11 @@ test('the parts of a secret that a parser quotes are masked', t => {
     mask.reportable('exited 1: bad word Kp7 near xHARBOU in line 3'),
     'exited 1: bad word ••• near x••• in line 3',
   )
+})
+
+test('output is withheld after a secret has left the mask', t => {
+  const mask = new OutputMask()
+  mask.add(SECRET)
+  mask.add(Array.from({ length: 2_048 }, (_, at) => `host-${at}`))
+  t.regex(mask.reportable(`exited 1: ${SECRET}`), /node's log\)$/)
 })

@@ -9,6 +9,11 @@ const PART_LENGTH = 6
 const WORD = /[\p{L}\p{N}]{3,}/gu
 /** No quoting filter changes a placeholder. Its mixed case shows a filter such as `upcase`. */
 const PLACEHOLDER = /KonorSecret(\d+)x/
+/** The placeholder of a number is this base plus its index. */
+const NUMBER_BASE = 739_041_000_000
+const NUMBER_PLACEHOLDER = /739041(\d{6})/g
+/** A shorter number would match too many plain entries. */
+const NUMBER_LENGTH_MIN = 4
 const WITHHELD = "(its output may contain a secret, and is only in the node's log)"
 
 /**
@@ -19,10 +24,21 @@ export class OutputMask {
   readonly #secrets = new RecentSecrets()
   /** Never reset, because a program can print what it read from an earlier revision. */
   #isWithholding = false
+  /** The files that an earlier run may have written secrets to, and whether those are known by now. */
+  readonly #earlierFiles = new Map<string, boolean>()
 
-  /** Adds a resolved secret, or every string of a sealed value. */
+  /** Withholds output until `markRendered` is called for this file. */
+  addEarlierFile(path: string): void {
+    if (!this.#earlierFiles.has(path)) this.#earlierFiles.set(path, false)
+  }
+
+  markRendered(path: string): void {
+    this.#earlierFiles.set(path, true)
+  }
+
+  /** Adds a resolved secret, or the strings and numbers of a sealed value. */
   add(value: CborValue): void {
-    if (typeof value === 'string') this.#secrets.add(value)
+    if (isMaskable(value)) this.#secrets.add(String(value))
     else if (Array.isArray(value) || isCborMap(value))
       for (const member of Object.values(value) as CborValue[]) this.add(member)
   }
@@ -30,11 +46,12 @@ export class OutputMask {
   /** Takes `EVENT` or `EVENT: OUTPUT`. */
   reportable(description: string): string {
     const at = description.indexOf(': ')
-    if (at < 0 || this.#secrets.values.size === 0) return description
+    if (at < 0) return description
     const event = description.slice(0, at)
-    return this.#isWithholding
-      ? `${event} ${WITHHELD}`
-      : `${event}: ${this.#withoutParts(masked(description.slice(at + 2), [...this.#secrets.values]))}`
+    const hasUnknown = this.#secrets.hasEvicted || [...this.#earlierFiles.values()].includes(false)
+    if (this.#isWithholding || hasUnknown) return `${event} ${WITHHELD}`
+    if (this.#secrets.values.size === 0) return description
+    return `${event}: ${this.#withoutParts(masked(description.slice(at + 2), [...this.#secrets.values]))}`
   }
 
   /**
@@ -52,8 +69,9 @@ export class OutputMask {
       if (Array.isArray(value)) return value.map(replace)
       if (isCborMap(value))
         return Object.fromEntries(Object.entries(value).map(([key, member]) => [key, replace(member)]))
-      const isSecret = typeof value === 'string' && value !== '' && this.#secrets.values.has(value)
-      return isSecret ? `KonorSecret${found.push(value) - 1}x` : value
+      if (!isMaskable(value) || !this.#secrets.values.has(String(value))) return value
+      const index = found.push(String(value)) - 1
+      return typeof value === 'number' ? NUMBER_BASE + index : `KonorSecret${index}x`
     }
     const placeholders = replace(values) as Entries
     if (found.length === 0) return
@@ -85,6 +103,12 @@ export class OutputMask {
   }
 }
 
+function isMaskable(value: CborValue): value is string | number {
+  return typeof value === 'number'
+    ? String(value).length >= NUMBER_LENGTH_MIN
+    : typeof value === 'string' && value !== ''
+}
+
 /** Changes only ASCII letters, so that positions stay the same. */
 function foldCase(text: string): string {
   return text.replaceAll(/[A-Z]+/g, letters => letters.toLowerCase())
@@ -92,7 +116,7 @@ function foldCase(text: string): string {
 
 /** Whether `text` is `pattern` with a masked form of the secret in place of each placeholder. */
 function matches(text: string, pattern: string, secrets: readonly string[]): boolean {
-  const [start = '', ...rest] = pattern.split(PLACEHOLDER)
+  const [start = '', ...rest] = pattern.replaceAll(NUMBER_PLACEHOLDER, 'KonorSecret$1x').split(PLACEHOLDER)
   if (!text.startsWith(start)) return false
   const forms = secrets.map(secret => textsOf(secret).toSorted((one, other) => other.length - one.length))
   let at = start.length

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
@@ -84,6 +85,8 @@ export interface ApplierOptions {
   readonly verify?: string | undefined
   readonly monitor?: HealthMonitor | undefined
   readonly outputMask?: OutputMask | undefined
+  /** The arguments of `--resolve`. */
+  readonly resolve?: readonly string[] | undefined
   readonly settleMs?: number | undefined
   /** The base environment that the entries are added to. */
   readonly environment: NodeJS.ProcessEnv
@@ -115,6 +118,8 @@ export class RevisionApplier {
   constructor(options: ApplierOptions) {
     this.#options = options
     this.#templates = new TemplateRenderer({ ...options, group: options.group ?? '' })
+    if ((options.resolve ?? []).length > 0)
+      for (const { path } of options.files) if (existsSync(path)) options.outputMask?.addEarlierFile(path)
   }
 
   /** The values of the last revision that was activated and not reverted since, whether or not it passed. */
@@ -205,6 +210,7 @@ export class RevisionApplier {
             ? this.#templates.render(file, { revision, values })
             : renderFileSpec(file, values),
         )
+    for (const { path } of files) outputMask?.markRendered(path)
   }
 
   /** Runs `--reload`, if it was given. Throws `KONOR_RUN_RELOAD_FAILED`. */

@@ -24,11 +24,9 @@ const GRACE_DEFAULT_MS = 10_000
 export interface SupervisedCommandOptions
   extends
     Delivery,
-    Pick<ApplierOptions, 'group' | 'socket' | 'monitor' | 'outputMask'>,
+    Pick<ApplierOptions, 'group' | 'socket' | 'monitor' | 'outputMask' | 'resolve'>,
     Pick<ApplierOptions, 'check' | 'reload' | 'verify' | 'settleMs' | 'environment' | 'clock' | 'warn'> {
   readonly command: readonly string[]
-  /** The arguments of `--resolve`. */
-  readonly resolve?: readonly string[]
   readonly onDrift?: string | undefined
   /** Without it, the files are not monitored. */
   readonly drift?: Pick<DriftOptions, 'signal' | 'report'>

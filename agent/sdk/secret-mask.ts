@@ -7,9 +7,15 @@ const TOTAL_LENGTH_MAX = 4 * 1024 * 1024
 export class RecentSecrets {
   readonly #values = new Set<string>()
   #totalLength = 0
+  #hasEvicted = false
 
   get values(): ReadonlySet<string> {
     return this.#values
+  }
+
+  /** Whether a secret was dropped to stay within the bounds. */
+  get hasEvicted(): boolean {
+    return this.#hasEvicted
   }
 
   add(value: string): void {
@@ -19,6 +25,7 @@ export class RecentSecrets {
       if (this.#values.size <= VALUES_MAX && this.#totalLength <= TOTAL_LENGTH_MAX) return
       this.#values.delete(oldest)
       this.#totalLength -= oldest.length
+      this.#hasEvicted = true
     }
   }
 }

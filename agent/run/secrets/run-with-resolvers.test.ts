@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { lenientClock, linesOf, outcomes, type Run, setupRun, until } from '../command-run.test.kit.ts'
 import type { Entries } from '../entries-as-environment.ts'
+import { OutputMask } from '../output-mask.ts'
 import { runOnce } from '../run-once.ts'
 import { syncFiles } from '../sync-files.ts'
 
@@ -200,6 +201,25 @@ test('a service without --resolve masks the secrets of another service', async t
   await t.throwsAsync(syncFiles({ ...once, resolve: [], files: [], reload: `cat ${file}; exit 1` }), {
     message: /exited 1: •••$/,
   })
+})
+
+test('output is withheld while another service has files with secrets that it cannot read yet', async t => {
+  const { run, options, put, isWaiting, recover } = await setup(t)
+  const file = join(run.folder, 'file')
+  put('file', 'from-the-last-run')
+  put('down', '')
+  const once = { ...options, once: true, outputMask: new OutputMask(), signal: new AbortController().signal }
+  const quote = () =>
+    t.throwsAsync(
+      syncFiles({ ...once, resolve: [], process: 'other', files: [], reload: `cat ${file}; exit 1` }),
+    )
+  const done = syncFiles({ ...once, files: [`password=${file}`] })
+  await until(isWaiting)
+  const { message } = await quote()
+  recover()
+  await done
+  t.regex(message, /exited 1 \(its output may contain a secret/)
+  t.regex((await quote()).message, /exited 1: •••$/)
 })
 
 test('the output of a start from the last run is not reported', async t => {
