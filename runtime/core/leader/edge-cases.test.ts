@@ -103,12 +103,12 @@ test('a control action that is invalid in the current state fails with the name 
 test('a rejection reason that is truncated inside a surrogate pair is still reported', async t => {
   const core = await startSettled('eventual', 'n1')
   const job = await core.apply(declare('two'))
-  const reason = `${'x'.repeat(199)}😀`
+  const reason = `${'x'.repeat(119)}😀${'y'.repeat(300)}`
   await core.report('n1', 'web', { revision: 2, phase: 'rejected', reason }, 2)
   await core.applied('web', 3, 'n1')
   await core.quiet()
   t.is(core.job(job).state, 'failed')
-  t.regex(core.job(job).reason ?? '', /n1: x{199}\u{fffd}/u)
+  t.regex(core.job(job).reason ?? '', /n1: x{119}\u{fffd}/u)
 })
 
 test('a central that was down past a deadline neither commits nor times out on restart', async t => {
