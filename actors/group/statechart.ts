@@ -13,7 +13,7 @@ import { jobAddress, policyRunAddress, rolloutAddress } from '../vocabulary/addr
 import { defineStatechart, type On } from '../vocabulary/statechart.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
 import { emit, send } from '../vocabulary/instruction.ts'
-import { type GroupContext, type GroupEvent, specOf } from './context.ts'
+import { type GroupContext, type GroupEvent, specOf, recountNodes, recountProcessNodes } from './context.ts'
 import {
   createCandidate,
   commitCandidate,
@@ -25,9 +25,14 @@ import {
   withdrawCandidate,
 } from './revisions.ts'
 import { storedText } from '../vocabulary/stored-text.ts'
-import { prepareRestoreOfLastRun, returnsToUntriedChange, spawnRetryJob } from './returning-nodes.ts'
-import { countNodes } from './count-nodes.ts'
+import {
+  prepareRestoreOfLastRun,
+  returnsToUntriedChange,
+  spawnRetryJob,
+  trackSilence,
+} from './returning-nodes.ts'
 import { watcherInstructions, watcherUpdates } from './watchers.ts'
+import { recountRunning, withRunTime } from './run-time.ts'
 
 /** Maximum number of deleted groups whose last revision number is retained, in case the group is recreated. */
 const GROUPS_KEPT_MAX = 1_000
@@ -45,6 +50,7 @@ const RESTORE = [
   { guard: 'isPlanBaseCurrent', target: 'restoring', actions: ['prepareRestoreOfPlan', 'restoreContent'] },
   { actions: 'reportStalePlan' },
 ] as const
+
 const RESUME = {
   guard: 'returnsToUntriedChange',
   target: 'restoring',
@@ -455,3 +461,15 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     ],
   },
 })
+
+/** Applies the change of one node to every count of the group. */
+function countNodes(context: GroupContext, event: On<GroupEvent, 'SUB_CHANGED'>): Partial<GroupContext> {
+  const { before, after, at } = event
+  const counts = {
+    ...recountNodes(context, before, after),
+    ...recountProcessNodes(context, before, after),
+    ...recountRunning(context, before, after),
+    ...trackSilence(context, event),
+  }
+  return counts.running === undefined ? counts : withRunTime(context, counts, at)
+}
