@@ -184,6 +184,7 @@ export type GroupEvent =
   | { readonly type: 'REKEY' }
   /** A node's variant changed. An agent never accepts two bundles under one revision number. */
   | { readonly type: 'REISSUE' }
+  /** A non-operator changed the group while any caller could join it. */
   | { readonly type: 'CLAIM' }
   | { readonly type: 'WATCH'; readonly watcher: string }
   | { readonly type: 'UNWATCH'; readonly watcher: string }
@@ -219,6 +220,7 @@ export type GroupEvent =
   /** With `job`, rolls back only that job's rollout. */
   | { readonly type: 'UNDO'; readonly reason: string; readonly job?: string }
   | { readonly type: 'RETRY' }
+  /** In a takeover, a node reported the revisions that it has. */
   | { readonly type: 'SHOWN'; readonly highest: Revision; readonly shown: ReportedRevision }
   | { readonly type: 'DELETE' }
   | { readonly type: 'ROLLOUT_COMMITTED'; readonly revision: Revision }
@@ -228,6 +230,7 @@ export type GroupEvent =
       readonly rejected: number
       readonly unanswered: number
     }
+  /** The number of nodes that reject a settled revision changed. */
   | { readonly type: 'ROLLOUT_TRACKED'; readonly revision: Revision; readonly rejected: number }
   | {
       readonly type: 'ROLLOUT_UNDONE'

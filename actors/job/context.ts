@@ -135,6 +135,7 @@ export interface JobContext {
   readonly stackOutcomes?: readonly StackOutcome[]
   readonly logs?: readonly LogPart[]
   readonly edits?: readonly KeyEdit[]
+  /** The ConfigSet versions that this job restores, because it is a rollback of those paths. */
   readonly broughtBack?: readonly RestoredVersion[]
   /** The job ignores `spec.after`, because it is a rollback or a user chose to skip the wait. */
   readonly skipsWait?: true

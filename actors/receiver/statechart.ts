@@ -41,10 +41,12 @@ export interface ReceiverContext {
   /** By alert kind, the last record whose alerts the receiver has accepted. */
   readonly toldSeq: Readonly<Record<string, number>>
   readonly open: readonly Incident[]
+  /** The notification that awaits delivery. */
   readonly owed: AlertNotification | null
 }
 
 type ReceiverEvent =
+  /** Queues the notification in `bulletin`. */
   | { readonly type: 'TELL'; readonly bulletin: AlertNotification }
   | { readonly type: 'DELIVERED' }
   | { readonly type: 'UNDELIVERED'; readonly reason: string }

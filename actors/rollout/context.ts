@@ -50,14 +50,18 @@ export type RolloutEvent =
       readonly before: CountedNode | null
       readonly after: CountedNode | null
     }
+  /** The policy starts a wave. */
   | ({ readonly type: 'OFFER' } & Offer)
+  /** Central selected the nodes of the wave. */
   | ({ readonly type: 'CHOSEN' } & CohortSelection)
   | { readonly type: 'LABELLED' }
+  /** The policy hands the rollout to the policy in its `then`. */
   | { readonly type: 'PROCEED' }
   | { readonly type: 'STAGE' }
   | { readonly type: 'ACTIVATE' }
   | { readonly type: 'COMMIT' }
   | { readonly type: 'ROLL_BACK'; readonly reason: string }
+  /** The policy pauses the rollout, until `CONTINUE`. */
   | { readonly type: 'HOLD'; readonly reason: string }
   | { readonly type: 'CONTINUE' }
   | { readonly type: 'FINISH' }

@@ -153,6 +153,7 @@ export interface StackContext {
   /** The operation that the document declares. Never a `destroy`. */
   readonly declared: Order
   readonly isDeleting: boolean
+  /** The current operation. */
   readonly order: Order | null
   readonly next: Order | null
   /** The last operation whose apply was assigned to a runner. Its module and values match the engine state. */
@@ -178,6 +179,7 @@ export interface StackContext {
   readonly kept?: SealedCopy | null
   /** Outputs in use that the last apply did not return, although its plan did not announce their removal. */
   readonly missingOutputs?: readonly string[]
+  /** The current problem, or null if the deployment is healthy. */
   readonly trouble: DeploymentProblem | null
   /** Changes that may or may not have been applied. */
   readonly doubts: readonly ResourceChange[]
@@ -212,6 +214,7 @@ export interface PublishedOutputs {
 }
 
 export type StackEvent =
+  /** Requests an operation. */
   | { readonly type: 'ORDER'; readonly order: Order }
   | ({ readonly type: 'ASSIGN' } & Assignment)
   | ({ readonly type: 'RESOLVED' } & Resolution)
@@ -225,10 +228,12 @@ export type StackEvent =
   /** `refused` explains why the outputs could not become a ConfigSet version. */
   | { readonly type: 'DONE'; readonly outputs: PublishedOutputs; readonly refused: string | null }
   | { readonly type: 'FAILED'; readonly diagnostics: readonly Diagnostic[] }
+  /** An apply was interrupted. `unknown` lists the changes that it may have made. */
   | { readonly type: 'CUT_OFF'; readonly unknown: readonly ResourceChange[] }
   | { readonly type: 'LOST' }
   /** The result of a drift check. `plan` is null if there is no drift. `for` is absent before fold version 11. */
   | { readonly type: 'LOOKED'; readonly plan: StackPlan | null; readonly for?: 'diff' | 'watch' }
+  /** A drift check failed. */
   | { readonly type: 'UNLOOKED'; readonly why: string }
   | { readonly type: 'APPROVE' | 'PROMOTE'; readonly by: string }
   /** `job` limits the abort to that job's operation. `isGentle` lets a running apply finish. */
