@@ -31,6 +31,8 @@ export function writeJava({ work, out, release }) {
     const target = join(source, module, 'target')
     for (const jar of readdirSync(target).filter(name => name.endsWith('.jar'))) {
       copy(join(target, jar), join(out, jar))
+      // Maven adds the license to the other jars as a resource.
+      if (jar.endsWith('-javadoc.jar')) run('zip', ['--junk-paths', join(out, jar), 'LICENSE'])
       if (jar.endsWith(`-${release}.jar`))
         copy(join(source, module, 'pom.xml'), join(out, jar.replace(/jar$/, 'pom')))
     }

@@ -26,7 +26,7 @@ const KINDS = {
   npm: { needs: [], write: ({ out }) => packNpm(out) },
   'node-sdk': { needs: [], write: writeNodeSdk },
   python: { needs: ['python3'], write: writePython },
-  java: { needs: ['mvn', 'javac'], write: writeJava },
+  java: { needs: ['mvn', 'javac', 'zip'], write: writeJava },
   chart: { needs: ['helm'], write: writeChart },
   provider: { needs: ['go', 'zip'], write: writeProvider },
   file: { needs: ['strip'] },

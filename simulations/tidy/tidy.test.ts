@@ -3,7 +3,7 @@ import { expectNone } from './expect-none.ts'
 import { checkLinks, checkShippedLinks } from './links.ts'
 import { asSource, findProjectRoot, readProjectFiles, sourcesOf } from './project-files.ts'
 import { checkSources, FILE_LINES_MAX } from './source-rules.ts'
-import { checkLeaks, checkNames, checkReadmes, checkTop } from './tree-rules.ts'
+import { checkLeaks, checkLicenses, checkNames, checkReadmes, checkTop } from './tree-rules.ts'
 import { checkVocabulary } from './vocabulary.ts'
 import { checkWorldAccess, findUnusedAdapters } from './world-access.ts'
 
@@ -41,6 +41,10 @@ test('file names are kebab-case and descriptive', t => {
 
 test('every actor and every folder of runtime has a README', t => {
   expectNone(t, 'Add a README:', [...checkReadmes(files, 'actors'), ...checkReadmes(files, 'runtime')])
+})
+
+test('every package carries the license', t => {
+  expectNone(t, 'A package ships only the files in its folder:', checkLicenses(files))
 })
 
 test('no file contains machine paths or registry URLs', t => {
@@ -156,6 +160,8 @@ test('each file tree rule catches its violation', t => {
     [],
   )
   t.is(checkReadmes([file('actors/job/machine.ts'), file('actors/lock/README.md')], 'actors').length, 1)
+  const licensed = [file('LICENSE', 'MIT'), file('a/go.mod'), file('a/LICENSE', 'MIT')]
+  t.is(checkLicenses([...licensed, file('b/package.json'), file('c/go.mod'), file('c/LICENSE')]).length, 2)
   t.is(checkLinks([file('docs/a.md', 'see [b](b.md), [c](../actors/c.ts#x), [d](https://d)')]).length, 2)
   t.deepEqual(
     checkLinks([file('docs/a.md', '[b](b/), [self](a.md#to-01)\n# To 0.1'), file('docs/b/c.md')]),

@@ -72,6 +72,20 @@ export function checkReadmes(files: readonly ProjectFile[], parent: string): str
     .map(folder => `${folder} has no README.md: describe its purpose and guarantees in a few lines`)
 }
 
+/** A folder with one of these files is a package of its own. The Java modules share their parent's license file. */
+const PACKAGE_MANIFEST =
+  /(?<=^|\/)(package\.json|pyproject\.toml|go\.mod|Chart\.yaml)$|(?<=^agent\/java\/)pom\.xml$/
+
+/** Returns the packages that lack a copy of the project's license. */
+export function checkLicenses(files: readonly ProjectFile[]): string[] {
+  const texts = new Map(files.map(({ path, text }) => [path, text]))
+  return files
+    .filter(({ path }) => PACKAGE_MANIFEST.test(path) && !path.startsWith('docs/examples/'))
+    .map(({ path }) => path.replace(PACKAGE_MANIFEST, 'LICENSE'))
+    .filter(path => texts.get(path) !== texts.get('LICENSE'))
+    .map(path => `${path} is missing or differs: copy LICENSE from the top level`)
+}
+
 interface Leak {
   readonly pattern: RegExp
   readonly advice: string
