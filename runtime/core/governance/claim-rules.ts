@@ -22,6 +22,7 @@ export const MISSING_CLAIMS_GRACE_MS = 7 * 24 * 60 * 60 * 1_000
  */
 interface PreviousMatches {
   readonly fits: readonly string[]
+  /** Claims that the identity provider omitted from the token. */
   readonly untold?: readonly string[]
 }
 

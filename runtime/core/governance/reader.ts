@@ -1,7 +1,13 @@
 import type { JobContext } from '../../../actors/job/context.ts'
 import type { OfferSpec } from '../../../actors/stack/offer.ts'
 import { type Address, addressNamed, hasKind, kindOf, restOf } from '../../../actors/vocabulary/address.ts'
-import { CLUSTER, groupAddress, stackAddress } from '../../../actors/vocabulary/addresses.ts'
+import {
+  CLUSTER,
+  groupAddress,
+  stackAddress,
+  nodeAddress,
+  tokenAddress,
+} from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { isPath } from '../../../actors/vocabulary/names.ts'
 import { contextAt, contextOf } from '../kernel/actor-record.ts'
@@ -13,14 +19,22 @@ import { builtInPolicies } from '../../../policies/built-in.ts'
 import { groupPaths, isStrict, ownerOf } from './access.ts'
 import { isAtLeast, namespacePaths, namespacesOf, roleIn } from './namespaces.ts'
 import { EVERYONE, isPerson, type Person, personOf } from './person.ts'
-import {
-  GROUP_KINDS,
-  jobSubjects,
-  OWNABLE_KINDS,
-  type ResourcePaths,
-  resourcePaths,
-} from './resource-paths.ts'
 import type { Reader, Role, RoleAt, DeploymentVisibility } from './vocabulary.ts'
+
+/** Represents paths in no Namespace, which are open to every caller, or only to operators with strict access. */
+const ROOT = '/'
+
+interface ResourcePaths {
+  /** With strict access, a role at any of these paths lists the resource. */
+  readonly listedBy: readonly string[]
+  /** Reading the resource's free text requires a role at all of these paths. */
+  readonly readBy: readonly string[]
+}
+
+/** Kinds whose addresses continue with the name of a group. */
+const GROUP_KINDS: ReadonlySet<string> = new Set(['group', 'rollout', 'policy-run', 'sub', 'wait'])
+/** Kinds that are cluster-wide unless they have an owning Namespace. */
+const OWNABLE_KINDS: ReadonlySet<string> = new Set(['policy', 'check', 'source'])
 
 export const SEES_ALL: Reader = {
   seesAll: true,
@@ -330,4 +344,75 @@ function governing(view: StateView, address: Address): readonly string[] {
   if (kindOf(address) === 'group') return groupPaths(view, restOf(address))
   const owner = ownerOf(view, address)
   return owner === undefined ? [] : [owner]
+}
+
+/**
+ * Returns the paths of a group, node, token or owned document, or undefined if the state has no such resource.
+ * @param seq the journal record that names the address. A resource that was created later only reuses the name.
+ */
+function resourcePaths(view: StateView, address: Address, seq?: number): ResourcePaths | undefined {
+  const kind = kindOf(address)
+  const [name = '', part] = restOf(address).split('/')
+  if (GROUP_KINDS.has(kind)) return ofGroup(view, name, seq, kind === 'sub' ? undefined : Number(part))
+  if (kind === 'token') return ofToken(view, name)
+  const { createdSeq = 0 } = (view.get(address)?.snapshot.context ?? {}) as { readonly createdSeq?: number }
+  if (seq !== undefined && createdSeq > seq) return undefined
+  if (kind === 'node') return ofNode(view, name)
+  const owner = ownerOf(view, address)
+  return owner === undefined ? undefined : only([owner])
+}
+
+/** Free text can quote the values of every layer, including layers that only an earlier revision had. */
+function ofGroup(
+  view: StateView,
+  name: string,
+  seq = Infinity,
+  revision?: number,
+): ResourcePaths | undefined {
+  const group = contextAt(view, groupAddress(name))
+  if (group === undefined || (group.createdSeq ?? 0) > seq) return undefined
+  const { namespace, sets, committed, candidate, revisions } = group
+  const listedBy = namespace === undefined ? orRoot(sets) : [namespace]
+  const requested = revisions.find(one => one.revision === revision)
+  const pinned = [committed, candidate, requested].flatMap(one => Object.keys(one?.pins ?? {}))
+  return { listedBy, readBy: [...listedBy, ...sets, ...pinned] }
+}
+
+/** A node belongs to the Namespace that its token bound, or else to its groups. */
+function ofNode(view: StateView, name: string): ResourcePaths | undefined {
+  const node = contextAt(view, nodeAddress(name))
+  if (node === undefined) return undefined
+  const groups = Object.keys(node.groups).flatMap(group => ofGroup(view, group)?.listedBy ?? [])
+  const owner = node.bound?.namespace
+  return owner === undefined ? only(orRoot(groups)) : { listedBy: [owner, ...groups], readBy: [owner] }
+}
+
+/** A token that binds labels outside any Namespace has no paths. Neither has the token of a forgotten group. */
+function ofToken(view: StateView, id: string): ResourcePaths | undefined {
+  const { group, binds, createdSeq = 0 } = contextAt(view, tokenAddress(id)) ?? {}
+  const groupPaths = group === undefined ? [] : ofGroup(view, group, createdSeq)?.listedBy
+  if (groupPaths === undefined) return undefined
+  const paths = [...groupPaths, ...(binds?.namespace === undefined ? [] : [binds.namespace])]
+  return paths.length === 0 ? undefined : only(paths)
+}
+
+/**
+ * Returns the addresses that a job declared. For a job that declared nothing, such as a rollback, returns its groups.
+ */
+function jobSubjects(job: JobContext): readonly string[] {
+  const { touched, relayered, groups, stacks = [], documents = [] } = job
+  const declared = [
+    ...[...touched, ...stacks].map(path => addressNamed('configset', path)),
+    ...relayered.map(groupAddress),
+    ...documents.map(({ address }) => address),
+  ]
+  return declared.length > 0 ? declared : groups.map(groupAddress)
+}
+
+function only(paths: readonly string[]): ResourcePaths {
+  return { listedBy: paths, readBy: paths }
+}
+
+function orRoot(paths: readonly string[]): readonly string[] {
+  return paths.length > 0 ? paths : [ROOT]
 }

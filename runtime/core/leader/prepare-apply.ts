@@ -5,15 +5,14 @@ import { traceIdOf } from '../../../actors/vocabulary/trace-id.ts'
 import type { EntryChange } from '../contract/writes.ts'
 import { isPerson } from '../governance/person.ts'
 import { hiddenFrom } from '../governance/reader.ts'
-import { samePlaintext } from '../governance/seal-entries.ts'
+import { samePlaintext, type SealEntriesOptions } from '../governance/seal-entries.ts'
 import type { Blob } from '../../journal/journal.ts'
 import type { ManifestDocument } from '../manifest/manifest-document.ts'
 import type { Compiled } from '../planner/planning.ts'
-import { documentsToDeclare } from './documents-to-declare.ts'
 import { addedReferences, refuseHidden } from './added-references.ts'
-import { baselineOf, groupsBehindHead } from './baseline.ts'
+import { baselineOf, groupsBehindHead, jobDeliveringHead } from './baseline.ts'
 import { type CompiledJob, declaredPolicies, headOf } from './compile-job.ts'
-import { intentOf, planJob } from './plan-job.ts'
+import { intentOf, planJob, type JobIntent } from './plan-job.ts'
 import { lockOf } from '../../../actors/job/locks.ts'
 import {
   changeOf,
@@ -27,6 +26,7 @@ import {
   plannedDocuments,
   repeatedChangeOf,
   versionOfKey,
+  sealedDocuments,
 } from './documents-to-changes.ts'
 import { documentAt, editedSet, type PathRequest, pathRequestOf, namedIn } from './edited-set.ts'
 import { adoptedGroups } from './own-history.ts'
@@ -36,9 +36,11 @@ import {
   DRAFT_ACTION,
   packPlan,
   type SetChange,
+  SEAL_ACTION,
+  ROLLBACK_ACTION,
+  UNDO_ACTION,
 } from './commands/declare-body.ts'
 import { authorizeCommand } from './commands/authorize.ts'
-import { pathsToRedeclare } from './redeclare.ts'
 import { refuseFailedChecks } from '../manifest/deferred-checks.ts'
 import type { Preparation, Prepared, PreparedOrder, JobRequest } from './preparation.ts'
 import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
@@ -48,6 +50,9 @@ import { prunedSets } from './pruned-sets.ts'
 import { declareInput } from './input-of.ts'
 import { validateValues } from './validate-values.ts'
 import { runAtOnce, type Sliced } from '../kernel/slices.ts'
+import { refuseInvalidFlags } from './refuse-invalid-flags.ts'
+import type { StateView } from '../kernel/kernel-state.ts'
+import { groupsLayering } from './state-queries.ts'
 
 /** An apply as one input, with its sources. `from` is absent if the caller may not see the declared resources. */
 export interface PreparedApply extends Prepared {
@@ -60,6 +65,13 @@ export interface PreparedApply extends Prepared {
     /** Schema violations that do not block the job. */
     readonly warnings?: readonly string[]
   }
+}
+
+/** How each job action treats sealed values. */
+const MODES: Readonly<Record<string, SealEntriesOptions['sealed']>> = {
+  [SEAL_ACTION]: 'renew',
+  [ROLLBACK_ACTION]: 'keep',
+  [UNDO_ACTION]: 'keep',
 }
 
 /**
@@ -373,4 +385,48 @@ function moved(what: string, expected: number, found: number): KonorError {
   return new KonorError('KONOR_ENGINE_VERSION_MOVED', `${what} is at version ${found}, not ${expected}`, {
     details: { path: what, expected, found },
   })
+}
+
+/** Mutates and seals the documents. Throws if they add an invalid flag. */
+function documentsToDeclare(
+  preparation: Preparation,
+  request: JobRequest,
+  given: readonly ManifestDocument[],
+  pathRequests: readonly PathRequest[],
+): readonly ManifestDocument[] {
+  const mutated = preparation.registry.applyHooks.reduce(
+    (all, hook) => hook.mutate?.(preparation, request, all, pathRequests) ?? all,
+    given,
+  )
+  const declared = sealedDocuments(preparation, mutated, MODES[request.action])
+  // Resealing does not change a value's validity.
+  if (request.action !== SEAL_ACTION) refuseInvalidFlags(preparation, declared, pathRequests)
+  return declared
+}
+
+/**
+ * Returns the declared paths that get a new version even if their content equals the head. A job needs its own version
+ * if it is immediate, or if it supersedes a job that is still delivering the head.
+ */
+function pathsToRedeclare(
+  view: StateView,
+  { changes, immediate }: JobIntent,
+  isSuperseding: boolean,
+): readonly string[] {
+  return [...changes]
+    .filter(
+      ([path, { replaced }]) =>
+        (immediate !== undefined && replaced.size > 0) || (isSuperseding && isHeadPending(view, path)),
+    )
+    .map(([path]) => path)
+}
+
+function isHeadPending(view: StateView, path: string): boolean {
+  const head = headOf(view, path)
+  if (head === undefined) return false
+  return groupsLayering(view, path).some(
+    ({ name, candidate, committed }) =>
+      committed?.pins[path]?.version !== head.version &&
+      (candidate?.pins[path]?.version === head.version || jobDeliveringHead(view, path, name) !== undefined),
+  )
 }

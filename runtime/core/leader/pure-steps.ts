@@ -1,6 +1,6 @@
 import { type Calendar, calendarAt } from '../../lib/calendar/calendar-at.ts'
 import type { GroupRevision } from '../../../actors/group/context.ts'
-import { nodeAddress, rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
+import { nodeAddress, rolloutAddress, jobAddress } from '../../../actors/vocabulary/addresses.ts'
 import { contextOf, isDone, isIn, contextAt } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
@@ -19,7 +19,77 @@ import { groupNamed } from './state-queries.ts'
 import type { StepExecutor } from './step-runner.ts'
 import { bundleFor } from '../../../actors/vocabulary/layering.ts'
 import { hiddenKeysStep } from './soak-evidence.ts'
-import { compileStep, replanStep } from './compile-steps.ts'
+import type { JobContext } from '../../../actors/job/context.ts'
+import { locksAtStart } from '../../../actors/job/locks.ts'
+import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { changedKeys } from '../manifest/edit-entries.ts'
+import type { Entries } from '../manifest/manifest-document.ts'
+import { agreedBaseline, baselineOf } from './baseline.ts'
+import { packPlan } from './commands/declare-body.ts'
+import { pinnedEntries } from './committed-values.ts'
+import { type CompiledJob, compileJob, type CompileRequest, sharedOutcomes } from './compile-job.ts'
+import { changeOf, declaredSet } from './documents-to-changes.ts'
+import { documentAt } from './edited-set.ts'
+import { changeOfJob, jobsRelayering, layersOfJob, names, pathsOfJob, withValuesOf } from './job-scope.ts'
+import type { Preparation } from './preparation.ts'
+import { revisionBefore } from './values-before.ts'
+
+/** Compiles a whole job once it has its locks. The plan includes the changes of the jobs that queue behind it. */
+const compileStep: StepExecutor = {
+  class: 'pure',
+  perform: effect =>
+    Promise.resolve(preparation => {
+      const job = jobOf(preparation, effect.data)
+      const rebased = rebaseEdits(preparation, job)
+      const { plan, blobs } = compile(preparation, job, {
+        ...requestOf(preparation, job, group => job.immediate === undefined && locksAtStart(job, group)),
+        documents: rebased.map(({ document }) => document),
+        planned: job.documents,
+        only: job.groups,
+        skipsWait: job.skipsWait === true,
+      })
+      const shared = job.immediate === undefined ? sharedOutcomes(preparation.view, plan, job) : []
+      return {
+        event: {
+          type: 'COMPILED',
+          plan: packPlan(plan) as unknown as CborValue,
+          shared: shared as unknown as CborValue,
+          ...(rebased.length === 0
+            ? {}
+            : { redeclared: rebased.map(({ redeclared }) => redeclared) as never }),
+        },
+        blobs: [...blobs, ...rebased.flatMap(one => one.blobs)],
+      }
+    }),
+  failed: (_, cause) => ({
+    type: 'COMPILE_FAILED',
+    code: isKonorError(cause) ? cause.code : 'KONOR_KERNEL_INPUT_FAULTED',
+    message: messageOf(cause),
+  }),
+}
+
+/** Compiles a running job's plan for one group that other jobs have changed, or the reverse of that plan. */
+const replanStep: StepExecutor = {
+  class: 'pure',
+  perform: effect =>
+    Promise.resolve(preparation => {
+      const { view } = preparation
+      const { group, isRevert } = effect.data as { readonly group: string; readonly isRevert: boolean }
+      const job = jobOf(preparation, effect.data)
+      const committed = groupNamed(view, group)?.committed ?? undefined
+      const hasOtherLayers = jobsRelayering(view, group).some(({ id }) => id !== job.id)
+      const { plan, blobs } = compile(preparation, job, {
+        ...requestOf(preparation, job, () => false),
+        relayered: layersOfJob(job).filter(name => name === group),
+        only: [group],
+        skipsWait: true,
+        ...(hasOtherLayers && { layersOf: () => committed }),
+        ...(isRevert && reversalOf(preparation, job, group)),
+      })
+      return { event: { type: 'PLANNED', plan: (plan.groups[0] ?? null) as unknown as CborValue }, blobs }
+    }),
+  failed: (_, cause) => ({ type: 'PLAN_FAILED', reason: messageOf(cause) }),
+}
 
 /**
  * Evaluates a policy's calendar. Time zone rules vary between machines and over time, so they stay outside the fold,
@@ -140,3 +210,89 @@ export const pureSteps = {
   cohort: cohortStep,
   calendar: calendarStep,
 } as const
+
+function jobOf({ view }: Preparation, data: CborValue): JobContext {
+  const job = contextAt(view, jobAddress((data as { readonly job: string }).job))
+  if (job === undefined) throw new KonorError('KONOR_ENGINE_NOT_FOUND', 'the job no longer exists')
+  return job
+}
+
+function messageOf(cause: unknown): string {
+  return cause instanceof Error ? cause.message : String(cause)
+}
+
+function requestOf(
+  preparation: Preparation,
+  job: JobContext,
+  coalesces: (group: string) => boolean,
+): CompileRequest {
+  const paths = pathsOfJob(job)
+  return {
+    documents: [],
+    touched: job.kind === 'retry' ? job.touched : paths,
+    removed: [],
+    relayered: layersOfJob(job),
+    delivery: {
+      job,
+      changeOf: path => (paths.includes(path) ? changeOfJob(preparation, job, path) : undefined),
+      coalesces,
+    },
+  }
+}
+
+/** The job that a retry waited for may have released all held paths. The plan is then empty. */
+function compile(preparation: Preparation, job: JobContext, request: CompileRequest): CompiledJob {
+  const [group] = job.groups
+  try {
+    return compileJob(
+      preparation,
+      job.kind === 'retry' && group !== undefined ? { ...request, retry: group } : request,
+    )
+  } catch (thrown) {
+    if (!isKonorError(thrown, 'KONOR_PLAN_NOTHING_HELD')) throw thrown
+    return compileJob(preparation, { documents: [], touched: [], removed: [], relayered: [] })
+  }
+}
+
+/** Returns the job's keys and layers in one group to what it ran before the job. Later changes stay. */
+function reversalOf(preparation: Preparation, job: JobContext, group: string): Partial<CompileRequest> {
+  const { committed, revisions = [] } = groupNamed(preparation.view, group) ?? {}
+  const before = revisionBefore(preparation.view, job, group)
+  const after = revisions.find(
+    one => one.job === job.id && one.kind !== 'restore' && one.outcome === 'committed',
+  )
+  if (!committed || before === undefined || after === undefined) return { touched: [], relayered: [] }
+  return {
+    layersOf: () => (layersOfJob(job).includes(group) ? before : committed),
+    pinFor: pins => (_, path, running) => {
+      const [old, own] = [before.pins[path], after.pins[path]]
+      if (old === undefined || own === undefined) return running
+      if (running.digest === own.digest || running.digest === old.digest) return old
+      const [was, became, is] = [old, own, running].map(pin => pinnedEntries(preparation, pin)) as [
+        Entries,
+        Entries,
+        Entries,
+      ]
+      const change = changeOfJob(preparation, job, path)
+      const keys = [...changedKeys(was, became)].filter(
+        key => names(change, key) && !changedKeys(became, is).has(key),
+      )
+      return pins.pinOf(path, withValuesOf(is, was, keys), running, running.plus ?? [])
+    },
+  }
+}
+
+/**
+ * Drops rolled-back values from the heads that a queued edit was declared on. If its groups disagree about them, the
+ * heads stay, and each group receives only the edit.
+ */
+function rebaseEdits(preparation: Preparation, { edits = [], groups }: JobContext) {
+  return edits.flatMap(({ path }) => {
+    const entries = agreedBaseline(() => baselineOf(preparation, path, { among: groups }))
+    const head = declaredSet(preparation, path)
+    const changed = entries && changeOf(path, head, entries, head.labels)
+    if (entries === undefined || changed === undefined || changed.change.declare === null) return []
+    const document = documentAt(path, head.labels, entries)
+    return [{ document, redeclared: { path, declare: changed.change.declare }, blobs: changed.blobs }]
+  })
+}

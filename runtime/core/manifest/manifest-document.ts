@@ -74,6 +74,7 @@ export interface PolicyDocument {
   readonly unverified?: string
   /** Model checker results, never in a manifest: what it did not explore, and likely mistakes. */
   readonly bounded?: string
+  /** Warnings from the policy check. */
   readonly remarks?: readonly string[]
   /** The author's test scenarios. Central does not store them. */
   readonly scenarios?: readonly Scenario[]

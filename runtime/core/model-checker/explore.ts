@@ -123,6 +123,7 @@ export class Exploration {
 }
 
 export interface CounterexampleTrace {
+  /** The lines of the trace. */
   readonly story: readonly string[]
   readonly scenes: readonly Scene[]
 }

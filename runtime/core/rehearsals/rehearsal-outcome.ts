@@ -33,6 +33,7 @@ export interface RehearsalOutcome {
   readonly rejected: Rejection | null
   /** Number of faults in this run. */
   readonly faults: number
+  /** The lines of the trace. */
   readonly story: readonly string[]
 }
 

@@ -10,8 +10,9 @@ import {
   type RehearsalSpec,
   type RehearsalTopology,
   SLOW_P99_MS_DEFAULT,
+  type FaultProfile,
+  type InjectedFault,
 } from './rehearsal-spec.ts'
-import type { RehearsalRequest } from './rehearsal-view.ts'
 import type { Rehearser } from './rehearsal-outcome.ts'
 import { reportOf, assumptionNotes } from './report-of.ts'
 import {
@@ -22,6 +23,7 @@ import {
 } from './injected-faults.ts'
 import { Tally } from './tally.ts'
 import type { RehearsalState, RehearsalView } from '../contract/rehearsal-views.ts'
+import type { RehearsalLimits } from './rehearsal-limits.ts'
 
 /** Maximum number of concurrent rehearsals on a central, each in its own thread. Each caller may run one. */
 export const REHEARSALS_RUNNING_MAX = 3
@@ -71,6 +73,19 @@ interface TrackedRehearsal {
   readonly tally: Tally
   readonly stop: AbortController
   readonly finished: Promise<void>
+}
+
+/** The parameters of a rehearsal. Omitted fields use defaults. */
+export interface RehearsalRequest {
+  /** Number of seeds, starting at `seed`. */
+  readonly seeds?: number
+  readonly seed?: number
+  readonly faults?: FaultProfile
+  /** Injected faults, in addition to the random ones from `faults`. */
+  readonly strikes?: readonly InjectedFault[]
+  readonly rejectShare?: number
+  readonly slowP99Ms?: number
+  readonly limits?: RehearsalLimits
 }
 
 /**

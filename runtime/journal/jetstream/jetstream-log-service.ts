@@ -5,7 +5,7 @@ import {
   type JetStreamClient,
   type JetStreamManager,
 } from '@nats-io/jetstream'
-import { errors, type Msg, type NatsConnection } from '@nats-io/transport-node'
+import { errors, type Msg, type NatsConnection, type Subscription } from '@nats-io/transport-node'
 import type { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type {
   KeyedValue,
@@ -17,7 +17,6 @@ import type {
   PutOutcome,
 } from '../stream/log-service.ts'
 import { unreachable } from '../stream/service-error.ts'
-import { RenewableSubscriptions } from './renewable-subscriptions.ts'
 import { type StorageUsage, readUsage } from './log-storage.ts'
 import { type LogStatus, logStatusOf } from './log-watch.ts'
 import type { LogNames } from './log-names.ts'
@@ -38,6 +37,51 @@ export interface JetStreamParts {
   readonly names: LogNames
   /** False for a stream with `deny_purge`. */
   readonly canCut: boolean
+}
+
+interface SubscriptionSpec {
+  readonly subject: string
+  readonly onMessage: (message: Msg) => void
+}
+
+/**
+ * Subscriptions that can be renewed when a permission is restored. The client closes a subscription permanently when a
+ * server denies it or later revokes the permission.
+ */
+class RenewableSubscriptions {
+  readonly #connection: NatsConnection
+  /** The value is undefined for a denied subscription. */
+  readonly #open = new Map<SubscriptionSpec, Subscription | undefined>()
+
+  constructor(connection: NatsConnection) {
+    this.#connection = connection
+  }
+
+  /** Returns a function that unsubscribes. */
+  add(subject: string, onMessage: SubscriptionSpec['onMessage']): () => void {
+    const wanted = { subject, onMessage }
+    this.#subscribe(wanted)
+    return () => {
+      this.#open.get(wanted)?.unsubscribe()
+      this.#open.delete(wanted)
+    }
+  }
+
+  /** Resubscribes to the denied subjects. */
+  renew(): void {
+    for (const [wanted, subscription] of this.#open) if (subscription === undefined) this.#subscribe(wanted)
+  }
+
+  #subscribe(wanted: SubscriptionSpec): void {
+    const subscription = this.#connection.subscribe(wanted.subject, {
+      callback: (error, message) => {
+        if (error === null) wanted.onMessage(message)
+        // `PermissionWatch` receives the same error and reports it.
+        else if (this.#open.has(wanted)) this.#open.set(wanted, undefined)
+      },
+    })
+    this.#open.set(wanted, subscription)
+  }
 }
 
 /**

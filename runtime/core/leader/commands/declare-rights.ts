@@ -18,6 +18,7 @@ import {
   ROLLBACK_ACTION,
   SEAL_ACTION,
   UNDO_ACTION,
+  type AddedReference,
 } from './declare-body.ts'
 import { checkGroup } from './group-rights.ts'
 import { checkSelectsMachines } from './machine-rights.ts'
@@ -26,9 +27,12 @@ import { groupNamed } from '../state-queries.ts'
 import { checkApprovals } from './approvals.ts'
 import { changesWhatRuns, hasSameLayers, wasPublished } from './group-changes.ts'
 import { checkNewOwner, checkPolicy, checkOwnedDocument } from './owner-rights.ts'
-import { checkReferences } from './reference-rights.ts'
 import type { FoldHooks } from './command.ts'
 import { jobsInGroup } from './waits.ts'
+import { type Address, kindOf, restOf } from '../../../../actors/vocabulary/address.ts'
+import { groupPaths, ownerOf } from '../../governance/access.ts'
+
+const NAMED_BY_PATH = new Set(['configset', 'rule', 'schema'])
 
 export function checkDeclared(
   hooks: readonly FoldHooks[],
@@ -158,4 +162,30 @@ function othersQueuedJobGroups(view: StateView, person: Person, body: DeclareBod
     .map(record => contextOf(record))
     .filter(({ by }) => personOf(view, by).identity !== person.identity)
     .flatMap(({ groups }) => groups)
+}
+
+/** A document must not grant its author permissions that they lack on the resources that it references. */
+function checkReferences(
+  view: StateView,
+  person: Person,
+  references: readonly AddedReference[],
+): InputRefusal | undefined {
+  if (person.isOperator) return undefined
+  return firstOf(references, ({ from, to, needs }) => {
+    if (needs === 'order') return undefined
+    const paths = governingPaths(view, to)
+    if (needs === 'control' && paths.length === 0) {
+      const message = `${from} refers to ${to}, which is in no Namespace: only an operator may add that reference`
+      return { code: 'KONOR_ENGINE_DENIED', message, details: { address: to, needed: 'admin' } }
+    }
+    const refusal = checkPaths(view, person, paths, needs === 'viewer' ? 'viewer' : 'publisher')
+    return refusal && { ...refusal, message: `${from} refers to ${to}: ${refusal.message}` }
+  })
+}
+
+/** Returns the paths in Namespaces whose roles govern a resource. */
+function governingPaths(view: StateView, address: Address): readonly string[] {
+  const [kind, name, owner] = [kindOf(address), restOf(address), ownerOf(view, address)]
+  const unowned = kind === 'group' ? groupPaths(view, name) : NAMED_BY_PATH.has(kind) ? [`/${name}`] : []
+  return (owner === undefined ? unowned : [owner]).filter(path => namespacesOf(view, path).length > 0)
 }

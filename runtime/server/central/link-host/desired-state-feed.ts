@@ -3,7 +3,7 @@ import { subscriptionAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { type Digest, digestOfBytes } from '../../../../actors/vocabulary/canonical/digest.ts'
 import type { SentCandidate } from '../../../core/leader/candidate-for.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
-import { joinedVia } from '../../../core/leader/selection.ts'
+import { joinedVia, rekeyedOf } from '../../../core/leader/selection.ts'
 import { encodeCentralMessage } from '../../../network/links/link-codec.ts'
 import type { Link } from '../../../network/links/link.ts'
 import { LINK_INLINE_BUNDLE_BYTES_MAX } from '../../../network/links/message-bounds.ts'
@@ -23,7 +23,9 @@ import {
   shareOf,
 } from './desired-state.ts'
 import { boundTo } from '../../../core/leader/commands/machine-rights.ts'
-import { keyingOf, groupStateKey, desiredStateKey } from './desired-state-keys.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { overrideLabelNames } from '../../../core/leader/peer-scope.ts'
+import { groupNamed } from '../../../core/leader/state-queries.ts'
 
 /** An outgoing desired state, encoded once and shared by all nodes that get the same one. */
 interface Offer {
@@ -381,4 +383,33 @@ function isNamed({ share }: Offer, digest: Digest): boolean {
 /** Returns the W3C trace context of a desired state: the job's trace, with a span that is the same on every replica. */
 function traceparentOf(trace: string, key: string): string {
   return `00-${trace}-${digestOfBytes(Buffer.from(key)).slice(0, 16)}-01`
+}
+
+/** Changes whenever the peer key of any node of the group does. */
+function keyingOf(view: StateView, group: string): string {
+  return `${rekeyedOf(view, group)} ${overrideLabelNames(groupNamed(view, group)).join()}`
+}
+
+/** A cohort only grows, so its size identifies its members. */
+function reachOf({ cohort }: GroupDesiredState): string {
+  return String(cohort?.members?.length ?? 'all')
+}
+
+function desiredStateKey({
+  committed,
+  candidate,
+  retry,
+  processes = [],
+}: Pick<GroupDesiredState, 'committed' | 'candidate' | 'retry' | 'processes'>): string {
+  const base = `${retry} ${committed?.revision}:${committed?.digest} ${processes.join()}`
+  if (candidate === null) return base
+  const { revision, digest, activate, prepareTimeoutMs, applyTimeoutMs, bake } = candidate
+  const limits = `${prepareTimeoutMs} ${applyTimeoutMs} ${bake?.bakeMs} ${bake?.maxRestarts}`
+  return `${base} ${revision}:${digest} ${activate} ${limits}`
+}
+
+/** Changes whenever the desired state or the peer key of any node of the group may. */
+function groupStateKey(view: StateView, groupState: GroupDesiredState): string {
+  const { group, isGone, isHeld } = groupState
+  return `${isGone} ${isHeld} ${keyingOf(view, group)} ${reachOf(groupState)} ${desiredStateKey(groupState)}`
 }

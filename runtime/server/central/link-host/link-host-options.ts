@@ -69,6 +69,7 @@ export interface LinkHostStats {
   readonly links: number
   /** Welcomed agents. */
   readonly connected: number
+  /** The number of desired states sent. */
   readonly desires: number
   readonly reports: number
   readonly refused: number

@@ -10,9 +10,15 @@ import type { LinkHost } from '../link-host/agent-links.ts'
 import type { ClusterGossip } from '../membership/cluster-gossip.ts'
 import { countMembers } from '../membership/gossip-control.ts'
 import { keyStageOf } from '../membership/gossip-keys.ts'
-import { rolloutMetrics } from './rollout-metrics.ts'
 import type { ServerRegistry } from '../module.ts'
 import { tally } from '../../../lib/ports/tally.ts'
+import type { Address } from '../../../../actors/vocabulary/address.ts'
+
+/** High-water marks. A rollout's counts fall and rise again when a process restarts. */
+interface Counted {
+  applied: number
+  rejected: number
+}
 
 /** Updates the journal metrics for one append. */
 export function countAppended(metrics: Metrics, { durationMs, bytes, inputs }: Appended): void {
@@ -173,4 +179,35 @@ function setGossipGauges(metrics: Metrics, leader: Leader, links: LinkHost, goss
   metrics.set('konor_gossip_key_generation', {}, generation)
   metrics.resetGauge('konor_gossip_rotation')
   metrics.set('konor_gossip_rotation', { phase }, 1)
+}
+
+/**
+ * Measures how soon the processes on each node apply a change, and counts the nodes that reject it. Reads only the
+ * counters of rollouts that started under this leader, and no subscriptions.
+ */
+function rolloutMetrics(metrics: Metrics, leader: Pick<Leader, 'view'>): (folded: Folded) => void {
+  /** Tracked until undone or superseded, so at most two per group. */
+  const watched = new Map<Address, Counted & { isComplete: boolean }>()
+  return ({ outputs, changed, wallMs }) => {
+    for (const { type, data } of outputs) {
+      if (type !== 'rollout.started') continue
+      const address = rolloutAddress(data['group'] as string, data['revision'] as number)
+      watched.set(address, { applied: 0, rejected: 0, isComplete: false })
+    }
+    for (const address of changed) {
+      const counted = watched.get(address)
+      if (counted === undefined) continue
+      const record = leader.view.get(address as Address<'rollout'>)
+      if (record === undefined || isDone(record)) watched.delete(address)
+      if (record === undefined) continue
+      const { counts, programs = counts, startedAtMs } = contextOf(record)
+      for (; counted.rejected < counts.rejected; counted.rejected++)
+        metrics.count('konor_rollout_refusals_total', {})
+      if (counted.isComplete) continue
+      for (; counted.applied < programs.applied; counted.applied++)
+        metrics.observe('konor_time_to_applied_seconds', {}, Math.max(0, wallMs - startedAtMs) / 1_000)
+      // A node or process that starts after this point did not wait for the change, and is not measured.
+      counted.isComplete = counts.applied + counts.rejected >= counts.nodes - counts.offline
+    }
+  }
 }

@@ -6,7 +6,7 @@ import type { ActorFilter } from '../../../core/contract/reads.ts'
 import type { EventView, Page, PageRequest } from '../../../core/contract/views.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
 import type { Journal } from '../../../journal/journal.ts'
-import type { ActorRecord } from '../../../core/kernel/actor-record.ts'
+import { type ActorRecord, contextOf, isDone, isKind, liveAt } from '../../../core/kernel/actor-record.ts'
 import type { Position, StateView } from '../../../core/kernel/kernel-state.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
 import { actorDetailView, actorState, actorView, shownData } from '../../../core/replay/actor-view.ts'
@@ -15,8 +15,11 @@ import { pageOf } from './page-of.ts'
 import type { PastStates } from './past-states.ts'
 import { indexText, outputIdText } from './record-index.ts'
 import { type FoundOutput, scanOutputs } from './scan-outputs.ts'
-import { actorWait } from './actor-wait.ts'
 import type { TimeReference } from './rollout-view.ts'
+import { groupAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { groupView } from './group-view.ts'
+import { jobView } from './job-view.ts'
+import { waitReason } from './wait-view.ts'
 
 /** Reads an actor's state, now or at any record, and its events from the journal. */
 export function createActorReads(
@@ -94,4 +97,33 @@ function actorAt(record: ActorRecord, position: Position, { timeMs, wallMs }: Ti
 function eventView({ id, wallMs, output: { type, address, data } }: FoundOutput): EventView {
   const shown = shownData(address, data) as EventView['data']
   return { id: outputIdText(id), type, at: isoTime(wallMs), address, data: shown }
+}
+
+/** Describes what an actor waits for, with the same text as the views of its job or group. */
+function actorWait(at: PositionedState, record: ActorRecord): string | undefined {
+  const { view } = at
+  if (isDone(record)) return undefined
+  if (isKind(record, 'job')) {
+    const { reason, groups } = jobView(at, record)
+    const rolling = groups.find(({ outcome, revision }) => outcome === 'pending' && revision !== null)
+    return (
+      reason ??
+      (rolling && `${rolling.group}: ${groupWait(view, rolling.group) ?? 'its rollout is in progress'}`)
+    )
+  }
+  if (isKind(record, 'wait')) return waitReason(view, contextOf(record).job, contextOf(record).group)
+  if (isKind(record, 'group')) return groupWait(view, contextOf(record).name)
+  if (isKind(record, 'rollout')) return groupWait(view, contextOf(record).group, contextOf(record).revision)
+  if (isKind(record, 'policy-run'))
+    return groupWait(view, contextOf(record).group, contextOf(record).revision)
+  return undefined
+}
+
+function groupWait(view: StateView, name: string, revision?: number): string | undefined {
+  const record = liveAt(view, groupAddress(name))
+  if (record === undefined) return undefined
+  // The time reference affects only the view's timestamps, which are not used here.
+  const { rollout, waiting, reason } = groupView(view, record, { timeMs: 0, wallMs: 0 })
+  if (revision !== undefined && rollout?.revision !== revision) return undefined
+  return rollout?.waitsFor ?? waiting?.reason ?? reason
 }

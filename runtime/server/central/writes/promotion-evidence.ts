@@ -34,7 +34,9 @@ import { ranMsAtWall } from '../../../../actors/group/run-time.ts'
 import type { Seals } from '../../../lib/sealing/seals.ts'
 import { declaredSet } from '../../../core/leader/documents-to-changes.ts'
 import { comesFrom } from '../../../core/leader/promoted-value.ts'
-import { soakWarnings } from './promotion-warnings.ts'
+import { durationMs } from '../../../../actors/vocabulary/duration.ts'
+import type { Reader } from '../../../core/governance/vocabulary.ts'
+import { groupsLayering } from '../../../core/leader/state-queries.ts'
 
 /** Maximum groups that the evidence names. */
 const GROUPS_MAX = 20
@@ -253,4 +255,23 @@ export function outdatedEvidenceWarnings(
       `the evidence is out of date: a group that uses ${path} is now degraded, or no group runs that path`,
     ]
   }
+}
+
+/** Names the keys whose run time is below the longest soak of the target's groups that the reader may read. */
+function soakWarnings(
+  view: StateView,
+  reader: Reader,
+  { change, origin }: PromotionPlan,
+  ranMsByKey: ReadonlyMap<string, number>,
+): readonly string[] {
+  const [longest] = groupsLayering(view, change.path)
+    .filter(({ name }) => reader.reads(groupAddress(name)))
+    .flatMap(({ name, after }) => (after?.soak === undefined ? [] : [{ name, soak: after.soak }]))
+    .sort((a, b) => durationMs(b.soak) - durationMs(a.soak))
+  if (longest === undefined) return []
+  const keys = Object.keys(change.set).filter(key => (ranMsByKey.get(key) ?? 0) < durationMs(longest.soak))
+  if (keys.length === 0) return []
+  return [
+    `the evidence does not show that ${keysText(keys)} from ${origin.path} ran for ${longest.soak}, the soak time of group ${longest.name}`,
+  ]
 }

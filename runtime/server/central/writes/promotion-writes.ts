@@ -1,6 +1,10 @@
 import { type WritesContext, jobRequest, submitJob, dryRunJob } from './writes-context.ts'
-import type { RequestWrites, PromotionWrites, Promotion } from '../../../core/contract/writes.ts'
-import { compareSides } from './compare-sides.ts'
+import type {
+  RequestWrites,
+  PromotionWrites,
+  Promotion,
+  ComparedSide,
+} from '../../../core/contract/writes.ts'
 import { collectEvidence } from './promotion-evidence.ts'
 import { withWarnings } from './warnings.ts'
 import { PROMOTE_ACTION } from '../../../core/leader/commands/declare-body.ts'
@@ -14,10 +18,16 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { idempotencyOf } from '../../../core/leader/input-of.ts'
 import { receiptOf } from '../../../core/leader/commands/idempotency.ts'
 import { contextOf } from '../../../core/kernel/actor-record.ts'
-import { keysText } from '../../../core/leader/committed-values.ts'
+import { keysText, valueIn } from '../../../core/leader/committed-values.ts'
 import { auditReveal } from './seal-writes.ts'
+import type { ComparedValue, ComparedKey } from '../../../core/contract/promotion-views.ts'
+import { Seals } from '../../../lib/sealing/seals.ts'
+import { sameValue } from '../../../core/planner/resolve-bundle.ts'
+import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 
 const TITLE_LENGTH_MAX = 200
+
+type Cell = Omit<ComparedValue, 'match'> & { readonly layers: readonly string[] }
 
 /** Compares environments, and copies committed values from one to another. */
 export function promotionWrites(
@@ -124,4 +134,33 @@ function titleOf({ changes, origin, change }: PromotionPlan, { message }: Caller
   const keys = keysText(changes.map(({ key }) => key))
   const [line = ''] = (message ?? `Promote ${keys} from ${origin.path} to ${change.path}`).split('\n')
   return line.slice(0, TITLE_LENGTH_MAX).toWellFormed()
+}
+
+/** Returns one row per key, sorted. Sealed values are compared by their plaintext, which stays in central. */
+function compareSides(seals: Seals, sides: readonly ComparedSide[]): readonly ComparedKey[] {
+  const keys = [...new Set(sides.flatMap(({ entries }) => Object.keys(entries)))].sort()
+  return keys.map(key => {
+    const cells = sides.map(({ entries, from, mergedFrom }): Cell | null => {
+      const value = valueIn(entries, key)
+      const path = typeof from === 'string' ? from : (from[key] ?? '')
+      return value === undefined ? null : { value, from: path, layers: mergedFrom ?? [path] }
+    })
+    const values = cells.map(
+      cell =>
+        cell && {
+          value: cell.value,
+          from: cell.from,
+          match: cells.findIndex(other => other !== null && isSame(seals, key, cell, other)),
+        },
+    )
+    return { key, differs: values.some(one => one?.match !== 0), values }
+  })
+}
+
+/** A sealed value never equals a plain one, because that result would reveal it. */
+function isSame(seals: Seals, key: string, one: Cell, other: Cell): boolean {
+  if (sameValue(one.value, other.value)) return true
+  if (!isSealed(one.value) || !isSealed(other.value)) return false
+  const open = ({ value, layers }: Cell) => seals.openLayered(layers, key, value)
+  return sameValue(open(one), open(other))
 }

@@ -23,7 +23,9 @@ import type { ManifestDocument } from '../../../core/manifest/manifest-document.
 import { CROCKFORD, timeOfId } from '../../../../actors/vocabulary/sortable-id.ts'
 import { authorizeCommand } from '../../../core/leader/commands/authorize.ts'
 import { ROLLBACK_ACTION, UNDO_ACTION } from '../../../core/leader/commands/declare-body.ts'
-import { untestedWarnings } from './untested-warnings.ts'
+import { groupAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { readerOf } from '../../../core/governance/reader.ts'
+import { keysText } from '../../../core/leader/committed-values.ts'
 
 /** The part of a module that takes part in writes. */
 export interface WriteHooks {
@@ -57,6 +59,9 @@ export interface WritesContext {
   /** Provides views of the resources that were just written. */
   readonly reads: Pick<Control, 'job' | 'node' | 'request'>
 }
+
+/** Maximum number of groups that get a warning. The job lists the keys of all groups. */
+const WARNINGS_MAX = 5
 
 /** Creates a job request. The ID is generated once, so preparing the input again yields the same job. */
 export function jobRequest(
@@ -165,4 +170,13 @@ export function isAuthorized(
   return (
     caller.scopes.includes('admin') && authorizeCommand(leader, inputOf(caller, route, body)) === undefined
   )
+}
+
+/** Names the keys that a group will receive although no upstream process can run them. */
+function untestedWarnings(view: StateView, { groups }: JobView, { principal }: Caller): readonly string[] {
+  return groups
+    .flatMap(({ group, untested }) => (untested ? [{ group, untested }] : []))
+    .slice(0, WARNINGS_MAX)
+    .filter(({ group }) => readerOf(view, principal).reads(groupAddress(group)))
+    .map(({ group, untested }) => `untested in ${group}: no upstream process can run ${keysText(untested)}`)
 }
