@@ -26,6 +26,7 @@ const failure = await run('python3', [
 ]).then(() => undefined, String)
 const declare =
   failure === undefined ? test : testWithout(`Servers for Python cannot be installed here: ${failure}`)
+const testWithUwsgi = await testWith('uwsgi_python3')
 
 const SHOP = `
 import os
@@ -87,8 +88,6 @@ for (const [name, command] of Object.entries(SERVERS))
     const end = groups.happenings.findLast(({ instance }) => instance === worker?.instance)
     t.is(end?.what, 'bye')
   })
-
-const testWithUwsgi = await testWith('uwsgi_python3')
 
 testWithUwsgi(
   'uWSGI without threads replaces a worker after a change has reached the master',
