@@ -56,7 +56,7 @@ export function followSources(
       if (prune && !personOf(leader.view, principal).isOperator)
         throw new KonorError(
           'KONOR_ENGINE_DENIED',
-          `${principal} may not prune: pruning requires the root key`,
+          `${principal} may not prune: pruning requires the root key or an operator`,
         )
       if (target === true)
         throw new KonorError(
