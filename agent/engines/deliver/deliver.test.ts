@@ -21,6 +21,15 @@ test('commits once despite a concurrent push, skips an unchanged delivery, and c
   t.deepEqual(files(), ['README.md', 'other.yaml'])
 })
 
+test('the data directory can be moved between plan and apply', async t => {
+  const { plan, apply, moveData, files, head } = startDelivering(t)
+  await plan('small')
+  moveData()
+  t.like(await apply(), { result: { is: 'done' }, delivery: { commit: head() } })
+  t.deepEqual(files(), ['README.md', FILE])
+  t.like(await plan('small'), { result: { changes: [] } })
+})
+
 test('Secrets and Konorkestra manifests are never written to files', t => {
   const secret = { ...MAP, kind: 'Secret', stringData: { password: 'hunter2' } }
   t.throws(() => filesOf([secret], NAMES), {

@@ -1,4 +1,4 @@
-import { join } from 'node:path'
+import { join, relative } from 'node:path'
 import { argoOf, type Deliver } from '../../../actors/vocabulary/delivery.ts'
 import { durationMs } from '../../../actors/vocabulary/duration.ts'
 import type { PlanNote } from '../../../actors/vocabulary/engine-plan.ts'
@@ -36,6 +36,7 @@ import {
   type HealthBasis,
   recordObserved,
   readJson,
+  mapPaths,
   seenFileOf,
   type State,
   type Work,
@@ -119,7 +120,10 @@ export async function planDelivery(place: Workplace, deliver: Deliver, isDestroy
     home,
     argo: argo && { ...argo, isAutomated: target.isAutomatic === true },
   }
-  await writeJson(workFileOf(place), work)
+  await writeJson(
+    workFileOf(place),
+    mapPaths(work, file => relative(place.module, file)),
+  )
   const changes = [...inGit.changes, ...(argo?.changes ?? [])]
   const shown = await shownPlan(cluster, work, changes, argo?.waits ?? [])
   // A kill may have occurred between the push and its record in the state.

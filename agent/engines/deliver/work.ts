@@ -91,6 +91,12 @@ export interface Work
   readonly argo?: ArgoWork | undefined
 }
 
+/** A saved plan has paths relative to the module, because the data directory may move while it awaits approval. */
+export function mapPaths(work: Work, map: (path: string) => string): Work {
+  const { copyFolder, seenFile, stateFile } = work
+  return { ...work, copyFolder: map(copyFolder), seenFile: map(seenFile), stateFile: map(stateFile) }
+}
+
 export function workFileOf({ scratch }: Workplace): string {
   return join(scratch, 'delivery.json')
 }

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { join, relative } from 'node:path'
 import process from 'node:process'
 import { fileURLToPath } from 'node:url'
 import { durationMs } from '../../../actors/vocabulary/duration.ts'
@@ -93,7 +93,7 @@ export function clusterEngine(
         const work: Work = {
           ...saved,
           kubectl,
-          stateFile,
+          stateFile: relative(place.module, stateFile),
           timeoutMs: durationMs(options.timeout ?? timeout),
           isNamespaceNew:
             Boolean(isHomeNeeded) && !isHomeMade && !(await cluster.hasNamespace(names.namespace)),

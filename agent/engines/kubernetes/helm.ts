@@ -1,3 +1,4 @@
+import { relative } from 'node:path'
 import { digestOf, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import type { PlanNote, ResourceChange } from '../../../actors/vocabulary/engine-plan.ts'
 import type { Engine } from '../engine.ts'
@@ -179,14 +180,10 @@ async function nextRevision(order: Order): Promise<NextRevision> {
   const { place, run, helm, home, names, newest, inputs } = order
   const first = firstOf(order)
   const number = first === 'uninstall' ? 1 : (newest?.number ?? 0) + 1
+  // Helm runs in the module. The plan saves these arguments, so their paths must survive a move of the data directory.
+  const values = `--values=${relative(place.module, place.valuesFile)}`
   // CRDs in `crds/` affect the whole cluster, and no plan would show them.
-  const chart = [
-    order.release,
-    place.module,
-    `--namespace=${home}`,
-    `--values=${place.valuesFile}`,
-    '--skip-crds',
-  ]
+  const chart = [order.release, '.', `--namespace=${home}`, values, '--skip-crds']
   const labels = `--labels=${DEPLOYMENT_LABEL}=${names.name},${STEP_LABEL}=${number}.${inputs}`
   const upgrade = ['upgrade', '--install', ...chart, '--reset-values', labels]
   const release = await (first === 'nothing'

@@ -13,6 +13,7 @@ export const STALE = 'it has changed since the plan was created: retry to create
 /** A plan as saved for the process that applies it. It contains secrets. */
 export interface Work {
   readonly kubectl: string
+  /** Relative to the module, in which the apply runs. The data directory may move while a plan awaits approval. */
   readonly stateFile: string
   readonly timeoutMs: number
   readonly owner: Owner
