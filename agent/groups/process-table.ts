@@ -47,6 +47,7 @@ export interface MissingProcess {
   readonly said?: string | undefined
   /** When it becomes `gone` or is forgotten, in monotonic milliseconds. */
   readonly dueMs: number
+  /** Consecutive exits of instances that had not responded to any activation. */
   readonly unheardEnds: number
   readonly slow?: true
 }

@@ -26,7 +26,6 @@ import {
 import { groupTagsOf } from './seen-members.ts'
 import { HeartbeatSource } from './heartbeat-source.ts'
 import { KnownMembers, selectSeeds } from './known-members.ts'
-import { MembershipLog } from './membership-log.ts'
 
 /** Timeout for a graceful leave. After it, the other members detect this node as failed instead. */
 export const LEAVE_TIMEOUT_MS = 3_000
@@ -58,6 +57,53 @@ export interface MembershipOptions {
 interface WantedGossip {
   readonly invitation: GossipInvitation | null
   readonly bundleKeys: readonly BundleKey[]
+}
+
+/** Shorter event loop stalls are normal on a busy machine. */
+const STALL_WARN_MS = 1_000
+
+/**
+ * Logs gossip events. Events about other members use debug level because there may be thousands. Events about this
+ * node use higher levels.
+ */
+class MembershipLog {
+  readonly #logger: Logger
+  #stalls = 0
+  #refutations = 0
+
+  constructor(logger: Logger) {
+    this.#logger = logger
+  }
+
+  note(event: MemberEvent): void {
+    const logger = this.#logger
+    switch (event.type) {
+      case 'MEMBER_JOINED':
+      case 'MEMBER_ALIVE':
+      case 'MEMBER_SUSPECT':
+      case 'MEMBER_DEAD':
+      case 'MEMBER_LEFT': {
+        const { id, epoch, address } = event.member
+        return logger.debug({ event: event.type, member: id, epoch, address }, 'gossip member event')
+      }
+      case 'MEMBER_CONFLICT': {
+        const { id, reason, address } = event
+        return logger.warn({ member: id, reason, address }, adviceOn(reason))
+      }
+      case 'SELF_WELCOMED':
+        return logger.info({ by: event.by }, 'joined gossip through a member')
+      case 'SELF_REFUTED': {
+        const fields = { incarnation: event.incarnation, refutations: ++this.#refutations }
+        return logger.warn(fields, 'refuted a suspicion about this node')
+      }
+      case 'SELF_STALLED': {
+        const fields = { lagMs: Math.round(event.lagMs), stalls: ++this.#stalls }
+        const text = 'this process stalled; not suspecting members for probes missed during the stall'
+        return event.lagMs < STALL_WARN_MS ? logger.debug(fields, text) : logger.warn(fields, text)
+      }
+      default:
+    }
+  }
 }
 
 /**
@@ -383,4 +429,18 @@ export class Membership {
 function isSame(one: unknown, other: unknown): boolean {
   const bytesOf = (value: unknown): Uint8Array => encodeCanonical(value as CborValue)
   return Buffer.compare(bytesOf(one), bytesOf(other)) === 0
+}
+
+function adviceOn(reason: Extract<MemberEvent, { type: 'MEMBER_CONFLICT' }>['reason']): string {
+  switch (reason) {
+    case 'own-id-in-use':
+      return 'another process uses the key of this node; do not copy data directories'
+    case 'own-epoch-behind':
+      return 'members know a later boot of this node; its data directory was restored or is in use elsewhere'
+    case 'address-differs':
+    case 'address-reused':
+      return "a member's address differs from the one it advertises"
+    case 'forged':
+      return 'a member relayed an update with an invalid signature'
+  }
 }

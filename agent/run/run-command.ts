@@ -1,11 +1,12 @@
 import { constants } from 'node:os'
+import { basename } from 'node:path'
 import { KonorError, isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../runtime/lib/ports/node/node-random.ts'
 import type { Random } from '../../runtime/lib/ports/random.ts'
 import { NO_ACK } from '../sdk/client-core.ts'
-import type { SocketClient } from '../sdk/connect.ts'
+import { type SocketClient, type ConnectInternals, connectClient } from '../sdk/connect.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
 import { type Delivery, deliveryOf, printRunNote, type RunCommandOptions } from './run-command-options.ts'
 import { describeLastRun, lastVariables } from './last-variables.ts'
@@ -15,7 +16,6 @@ import { RESTARTS_MAX, RestartBudget, STEADY_MS } from './restart-budget.ts'
 import { openReportFile, type ReportFile } from './report-file.ts'
 import { createHealthMonitor } from './health-monitor.ts'
 import { isHookNotRunnable } from './hook-command.ts'
-import { openRunClient } from './open-run-client.ts'
 import { processSignals } from './run-signals.ts'
 import { SignalRelay } from './signal-relay.ts'
 import {
@@ -35,6 +35,9 @@ const REVERIFY_MS = 5_000
 /** How long to wait for the agent at the command's first start, and at a restart. */
 const FIRST_CONNECT_TIMEOUT_MS = 10_000
 const RECONNECT_TIMEOUT_MS = 2_000
+
+/** The delay before printing that it is waiting for the agent. */
+const WAIT_NOTICE_MS = 1_000
 
 /**
  * Runs a command with a group's entries as its environment, and applies every change. Resolves with the command's exit
@@ -397,4 +400,26 @@ class CommandRun {
     void this.#client?.close()
     if (!this.#command.running) this.#finish(128 + constants.signals[signal])
   }
+}
+
+/** Connects the command of `konor run` to the agent, and prints a note if that takes long. */
+function openRunClient(
+  { group, command, socket, secrets, outputMask, process = basename(command[0] ?? '') }: RunCommandOptions,
+  wait: { readonly require: boolean; readonly connectTimeoutMs: number },
+  internals: ConnectInternals & { readonly clock: Clock; readonly warn: (line: string) => void },
+): Promise<SocketClient> {
+  let why = ''
+  const cancelNotice = internals.clock.startTimer(WAIT_NOTICE_MS, () =>
+    internals.warn(`waiting for an agent that serves group ${group}${why}`),
+  )
+  return connectClient(
+    { group, process, ...wait, ...(socket === undefined ? {} : { socket }) },
+    {
+      ...internals,
+      onParted: ({ code, message }) => (why = code === 'KONOR_SOCKET_GROUP_UNKNOWN' ? `: ${message}` : ''),
+      secrets,
+      onSealed: value => outputMask?.add(value),
+      onHello: cancelNotice,
+    },
+  ).finally(cancelNotice)
 }

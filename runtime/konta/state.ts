@@ -19,14 +19,18 @@ export interface KontaState {
   readonly troubles?: Troubles
   /** Each repository's hooks as of its last read, by name. They also run while it is unreadable. */
   readonly hooks?: Readonly<Record<string, string>>
+  /** The failures that receivers were last notified of. */
   readonly told?: KnownFailures
+  /** Webhook deliveries that are still pending. */
   readonly letters?: readonly PendingDelivery[]
   readonly apps: Readonly<Record<string, AppState>>
 }
 
 /** The failures that were last reported: applications and unreadable repositories. */
 export interface KnownFailures {
+  /** The names of failing applications. */
   readonly ill: readonly string[]
+  /** The names of unreadable repositories. */
   readonly unread: readonly string[]
 }
 

@@ -1,5 +1,12 @@
+import { randomInt } from 'node:crypto'
+import { setTimeout } from 'node:timers/promises'
 import type { Diagnostic } from '../../../actors/vocabulary/engine-plan.ts'
-import type { Author } from '../../../runtime/lib/git/branch-folder.ts'
+import {
+  type Author,
+  type BranchFolder,
+  type FolderSnapshot,
+  idOfText,
+} from '../../../runtime/lib/git/branch-folder.ts'
 import { EngineFailure } from '../engine.ts'
 import type { ApplyProcess } from '../kubernetes/apply-process.ts'
 import { Cluster } from '../kubernetes/cluster.ts'
@@ -21,8 +28,18 @@ import {
 } from './application.ts'
 import { Argo } from './argo.ts'
 import { readPermitted } from './preflight.ts'
-import { pushFiles } from './push.ts'
-import { type ArgoWork, recordObserved, readJson, short, type State, type Work, writeJson } from './work.ts'
+import {
+  type ArgoWork,
+  recordObserved,
+  readJson,
+  short,
+  type State,
+  type Work,
+  writeJson,
+  branchOf,
+  conflictAt,
+  editText,
+} from './work.ts'
 
 /**
  * How long a failed or stopped delivery waits for its sync to end. The runner kills a stopped delivery after a minute.
@@ -33,6 +50,18 @@ const DIFFERENCE_HELP =
 
 export interface DeliverContext extends Omit<ApplyProcess, 'saved'> {
   readonly author: Author
+}
+
+/** Each failed attempt lost to another push, so forty concurrent deployments all succeed. */
+const PUSHES_MAX = 40
+/** A push may also fail on the lock of another push that is still in progress. */
+const PUSHES_ON_ONE_HEAD_MAX = 2
+const PAUSE_MS_MAX = 500
+
+interface PushOptions {
+  readonly stop: AbortSignal
+  readonly author: Author
+  readonly log: (text: string) => void
 }
 
 /** Executes exactly one saved delivery. It is crash-safe: the next plan can detect any partial progress. */
@@ -232,3 +261,45 @@ export class Deliver {
 }
 
 type Found = Omit<Wait, 'address'> | undefined
+
+/** Commits the planned files in one commit and returns it. Detects an earlier push whose response was lost. */
+async function pushFiles(work: Work, { stop, author, log }: PushOptions): Promise<string | undefined> {
+  const branch = branchOf(work, stop)
+  const { source, folder } = work.delivery
+  const lost: { readonly head: FolderSnapshot['head']; readonly thrown: unknown }[] = []
+  for (;;) {
+    const at = await branch.fetchHead()
+    const texts = await textsToWrite(work, branch, at)
+    if (texts.size === 0) return branch.deepen(at).then(async () => (await branch.lastChange(at))?.commit)
+    const onThisHead = lost.filter(({ head }) => head === at.head)
+    if (onThisHead.length >= PUSHES_ON_ONE_HEAD_MAX || lost.length >= PUSHES_MAX) throw lost.at(-1)?.thrown
+    if (lost.length > 0 && onThisHead.length === 0 && at.head !== undefined)
+      log(`the branch moved to ${short(at.head)}: retrying`)
+    try {
+      const commit = await branch.push(at, texts, work.message, author)
+      log(`committed ${short(commit)} to ${folder} of ${source}`)
+      return commit
+    } catch (thrown) {
+      lost.push({ head: at.head, thrown })
+    }
+    await setTimeout(randomInt(PAUSE_MS_MAX), undefined, { signal: stop })
+  }
+}
+
+/** A plan may have awaited approval for days. Any change to the folder since then is a conflict. */
+async function textsToWrite(work: Work, branch: BranchFolder, at: FolderSnapshot) {
+  const texts = new Map<string, string | null>()
+  const edited: string[] = []
+  for (const name of new Set([...Object.keys(work.files), ...(work.isDestroy ? [] : at.files.keys())])) {
+    const { seen = null, text = null } = work.files[name] ?? {}
+    const now = at.files.get(name)?.id ?? null
+    if (now === (text === null ? null : idOfText(at, text))) continue
+    if (now === seen) texts.set(name, text)
+    else edited.push(name)
+  }
+  if (edited.length === 0) return texts
+  await branch.deepen(at)
+  const conflicts = []
+  for (const name of edited) conflicts.push(conflictAt(work, name, await editText(branch, at, name)))
+  throw failure(...conflicts)
+}

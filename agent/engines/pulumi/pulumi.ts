@@ -1,9 +1,9 @@
+import process from 'node:process'
 import { existsSync, readFileSync } from 'node:fs'
 import { mkdir, symlink, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
-import process from 'node:process'
-import { stringify } from 'yaml'
+import { stringify, parse } from 'yaml'
 import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import { diagnosticText, type PlanNote } from '../../../actors/vocabulary/engine-plan.ts'
 import { nodeDisk } from '../../../runtime/lib/ports/node/node-disk.ts'
@@ -34,12 +34,34 @@ import {
   addressOf,
   isRealResource,
 } from './events.ts'
-import { configOf, type Project, projectIn, encodeConfigValue } from './project.ts'
 
 /** Maximum number of resources that an error about `--replace` lists. */
 const LISTED_MAX = 20
 /** A shell reports death by signal with exit codes from this value up. The exception is 255, a Pulumi error. */
 const SIGNALLED = 128
+
+/** The parts of `Pulumi.yaml` that the engine needs. */
+interface Project {
+  readonly name: string
+  /** Pulumi programs in other languages need their packages installed. */
+  readonly isYaml: boolean
+  /** The config keys with a `type` other than `string`, as `PROJECT:KEY`. */
+  readonly typedKeys: readonly string[]
+  /** The config keys with `secret: true`, as `PROJECT:KEY`. */
+  readonly secretKeys: readonly string[]
+}
+
+interface Declared {
+  readonly type?: string
+  readonly secret?: boolean
+}
+
+interface ProjectFile {
+  readonly name?: unknown
+  readonly runtime?: string | { readonly name?: string }
+  readonly config?: Readonly<Record<string, Declared | null>>
+}
+
 /** Inherited environment variables that would add flags, move or reduce the state, or contact Pulumi Cloud. */
 const UNSAFE_ENV =
   /^PULUMI_(OPTION_|CONFIG|DIY_|SELF_MANAGED_|DEBUG|CREDENTIAL|ACCESS_TOKEN|API$|STACK$|ENV$|NEO|COPILOT|EXPERIMENTAL|SKIP_CHECKPOINTS|RETAIN_|CONTINUE_ON_ERROR|RUN_PROGRAM|ENABLE_AUTOMATIC)/
@@ -295,4 +317,53 @@ function replaceFlags(given: readonly string[], { checkpoint }: Checkpoint): rea
         : `Use one of: ${choices.slice(0, LISTED_MAX).join(', ')}`
     throw new EngineFailure([{ address, summary, detail }])
   })
+}
+
+async function projectIn(module: string): Promise<Project> {
+  for (const file of ['Pulumi.yaml', 'Pulumi.yml']) {
+    const text = (await readIfThere(join(module, file)))?.toString()
+    if (text === undefined) continue
+    const { name, runtime, config } = parseProjectFile(file, text)
+    if (typeof name !== 'string' || !/^\w[\w.-]*$/.test(name))
+      throw new EngineFailure([{ file, summary: 'expected a name of letters, digits, and _ . -' }])
+    const keysWhere = (holds: (declared: Declared) => boolean) =>
+      Object.entries(config ?? {})
+        .filter(([, declared]) => holds(declared ?? {}))
+        .map(([key]) => (key.includes(':') ? key : `${name}:${key}`))
+    return {
+      name,
+      secretKeys: keysWhere(({ secret }) => secret === true),
+      typedKeys: keysWhere(({ type = 'string' }) => type !== 'string'),
+      isYaml: (typeof runtime === 'string' ? runtime : runtime?.name) === 'yaml',
+    }
+  }
+  throw new EngineFailure([{ summary: "the offer's folder is missing Pulumi.yaml" }])
+}
+
+/** Converts the form's fields to project config. A field can never set provider config, such as `aws:region`. */
+function configOf({ name }: Project, { path, values }: Workplace): readonly (readonly [string, unknown])[] {
+  return Object.entries({ ...values, konor_path: path }).flatMap(([field, value]: [string, unknown]) => {
+    if (field.includes(':'))
+      throw new EngineFailure([
+        { summary: `the field ${field} cannot be a Pulumi config key: it contains a colon` },
+      ])
+    return value === null ? [] : [[`${name}:${field}`, value] as const]
+  })
+}
+
+/**
+ * Pulumi YAML infers the type of a string even if `string` is declared, so `1.10` would become the number 1.1. A
+ * JSON-quoted string is used verbatim.
+ */
+function encodeConfigValue({ isYaml, typedKeys }: Project, key: string, value: unknown): unknown {
+  if (typeof value === 'number' || typeof value === 'boolean') return String(value)
+  return typeof value === 'string' && isYaml && !typedKeys.includes(key) ? JSON.stringify(value) : value
+}
+
+function parseProjectFile(file: string, text: string): ProjectFile {
+  try {
+    return Object(parse(text, { logLevel: 'error' })) as ProjectFile
+  } catch (thrown) {
+    throw new EngineFailure([{ file, summary: (thrown as Error).message }])
+  }
 }

@@ -7,7 +7,6 @@ import { backendIn, pathsReadBy, terraformFilesIn } from '../../../runtime/lib/m
 import { findOnPath, readIfThere } from '../engine-process.ts'
 import { type Engine, EngineFailure, type EnginePlan, jsonIn, type Workplace } from '../engine.ts'
 import { LOCK_FILE } from './providers.ts'
-import { addressesIn, secretsIn, type State } from './pulled-state.ts'
 import { planOf, type ShownPlan } from './shown-plan.ts'
 import { OVERRIDE_FILE, TerraformCli } from './terraform-cli.ts'
 import { diagnosticsOf, errorsIn, readLine, unknownAfter } from './ui-lines.ts'
@@ -16,6 +15,21 @@ type ShownOutputs = Readonly<Record<string, { readonly value: CborValue; readonl
 
 /** Terraform names only the first two such values. `unusedValues` names all of them. */
 const UNDECLARED_VALUE = /^Values? for undeclared variable/
+
+/** The state as `state pull` prints it. That command decrypts an encrypted state. */
+interface State {
+  readonly resources?: readonly {
+    readonly module?: string
+    readonly mode: string
+    readonly type: string
+    readonly name: string
+    readonly instances: readonly {
+      readonly index_key?: string | number
+      readonly attributes?: Readonly<Record<string, unknown>>
+      readonly sensitive_attributes?: readonly (readonly { readonly value: string | { value: string } }[])[]
+    }[]
+  }[]
+}
 
 const EPHEMERAL = /\bvariable\b(?:(?!\n\})[^])*?\bephemeral"?\s*[=:]\s*true/
 
@@ -153,4 +167,26 @@ function planFile({ scratch }: Workplace): string {
 
 function applyValuesFile({ scratch }: Workplace): string {
   return join(scratch, 'apply-values.json')
+}
+
+function secretsIn({ resources = [] }: State): readonly unknown[] {
+  return resources.flatMap(({ instances }) =>
+    instances.flatMap(({ attributes, sensitive_attributes: paths = [] }) =>
+      paths.map(steps =>
+        steps.reduce<unknown>(
+          (at, { value }) => Reflect.get(Object(at), typeof value === 'string' ? value : value.value),
+          attributes,
+        ),
+      ),
+    ),
+  )
+}
+
+function addressesIn({ resources = [] }: State): readonly string[] {
+  return resources.flatMap(({ module, mode, type, name, instances }) => {
+    const address = [module, mode === 'data' && 'data', type, name].filter(Boolean).join('.')
+    return instances.map(({ index_key: key }) =>
+      key === undefined ? address : `${address}[${JSON.stringify(key)}]`,
+    )
+  })
 }

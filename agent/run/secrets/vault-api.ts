@@ -1,10 +1,130 @@
 import { request as requestHttp } from 'node:http'
-import { request as requestHttps } from 'node:https'
+import { request as requestHttps, type RequestOptions } from 'node:https'
+import { readdir, readFile } from 'node:fs/promises'
+import { isIP } from 'node:net'
+import { join } from 'node:path'
+import { checkServerIdentity, rootCertificates } from 'node:tls'
 import { jsonMembers } from './json-members.ts'
-import { unavailable, VaultConnection } from './vault-connection.ts'
+import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { LOOPBACK } from '../run-command-options.ts'
 
 /** A response contains all fields of a secret. */
 const RESPONSE_MAX_BYTES = 2 * 1024 * 1024
+
+const HEADER_VALUE = /^[!-~]+$/
+const AUTHORITY_FILES_MAX = 1_024
+const UNSUPPORTED =
+  /^VAULT_(?:CLIENT_TIMEOUT|HEADERS|HTTP_PROXY|MAX_RETRIES|MFA|PROXY_ADDR|RATE_LIMIT|SRV_LOOKUP|WRAP_TTL)$/
+
+/** Where Vault is, and how to authenticate. Files are read for each request, because Vault Agent replaces them. */
+class VaultConnection {
+  /** The address for messages. */
+  readonly name: string
+  /** Ends with `/v1/`. */
+  readonly url: URL
+  /** Undefined if a local proxy adds the token. */
+  readonly tokenSource: 'file' | 'variable' | undefined
+  readonly #socketPath: string | undefined
+  readonly #environment: NodeJS.ProcessEnv
+
+  /** Throws `KONOR_RUN_USAGE`. */
+  constructor(environment: NodeJS.ProcessEnv) {
+    const { VAULT_AGENT_ADDR, VAULT_ADDR, VAULT_TOKEN, VAULT_TOKEN_FILE, VAULT_NAMESPACE } = environment
+    const given = VAULT_AGENT_ADDR || VAULT_ADDR || ''
+    this.#socketPath = /^unix:\/\/(.+)$/i.exec(given)?.[1]
+    const address = this.#socketPath === undefined ? given : 'http://localhost'
+    if (!/^https?:\/\/[^@?#]+$/i.test(address) || !URL.canParse(address))
+      throw usage(
+        `${VAULT_AGENT_ADDR ? 'VAULT_AGENT_ADDR' : 'VAULT_ADDR'}, such as https://vault.example.com:8200 or unix:///run/vault.sock`,
+      )
+    this.url = new URL(address.replace(/\/*$/, '/v1/'))
+    this.name = this.#socketPath === undefined ? this.url.origin : given
+    this.tokenSource = VAULT_TOKEN_FILE ? 'file' : VAULT_TOKEN ? 'variable' : undefined
+    if (this.tokenSource === undefined && !VAULT_AGENT_ADDR && !LOOPBACK.test(this.url.hostname))
+      throw usage('VAULT_TOKEN or VAULT_TOKEN_FILE, or a proxy that adds the token in VAULT_AGENT_ADDR')
+    if (this.tokenSource === 'variable' && !HEADER_VALUE.test(VAULT_TOKEN?.trim() ?? ''))
+      throw usage('a VAULT_TOKEN of printable ASCII characters')
+    if (VAULT_NAMESPACE && !HEADER_VALUE.test(VAULT_NAMESPACE))
+      throw usage('a VAULT_NAMESPACE of printable ASCII characters')
+    if (!environment['VAULT_CLIENT_CERT'] !== !environment['VAULT_CLIENT_KEY'])
+      throw usage('both VAULT_CLIENT_CERT and VAULT_CLIENT_KEY, or neither')
+    this.#environment = environment
+  }
+
+  /** A warning for each variable that has no effect, or that turns off a protection. */
+  get warnings(): string[] {
+    const environment = this.#environment
+    const ignored = Object.keys(environment).filter(name => environment[name] && UNSUPPORTED.test(name))
+    return [
+      ...ignored.map(name => `--resolve vault ignores ${name}`),
+      ...(skipsVerify(environment) ? ["VAULT_SKIP_VERIFY is set: Vault's certificate is not verified"] : []),
+    ]
+  }
+
+  /** Explains a failure to connect. */
+  unreachable({ code, name }: NodeJS.ErrnoException): KonorError {
+    const { HTTPS_PROXY, https_proxy: proxy = HTTPS_PROXY } = this.#environment
+    const hint = proxy && this.url.protocol === 'https:' ? '. HTTPS_PROXY is ignored' : ''
+    return unavailable(`cannot reach Vault at ${this.name} (${code ?? name})${hint}`)
+  }
+
+  /** Throws `KONOR_SECRET_UNAVAILABLE` if a file cannot be read. */
+  async requestOptions(): Promise<RequestOptions> {
+    const { VAULT_NAMESPACE } = this.#environment
+    const headers = {
+      'X-Vault-Request': 'true',
+      ...(this.tokenSource && { 'X-Vault-Token': await this.#token() }),
+      ...(VAULT_NAMESPACE ? { 'X-Vault-Namespace': VAULT_NAMESPACE } : {}),
+    }
+    const tls = this.url.protocol === 'https:' ? await this.#tlsOptions() : {}
+    return { headers, agent: false, socketPath: this.#socketPath, ...tls }
+  }
+
+  async #tlsOptions(): Promise<RequestOptions> {
+    const { VAULT_CLIENT_CERT, VAULT_TLS_SERVER_NAME: name } = this.#environment
+    const options: RequestOptions = { ca: await this.#authorities() }
+    if (VAULT_CLIENT_CERT) options.cert = await this.#fileOf('VAULT_CLIENT_CERT')
+    if (VAULT_CLIENT_CERT) options.key = await this.#fileOf('VAULT_CLIENT_KEY')
+    if (name) options.checkServerIdentity = (_host, certificate) => checkServerIdentity(name, certificate)
+    if (name && isIP(name) === 0) options.servername = name
+    if (skipsVerify(this.#environment)) options.rejectUnauthorized = false
+    return options
+  }
+
+  /** Vault's own variables replace the default authorities. Those of OpenSSL add to them. */
+  async #authorities(): Promise<string[] | undefined> {
+    const { VAULT_CACERT, VAULT_CACERT_BYTES, VAULT_CAPATH } = this.#environment
+    if (VAULT_CACERT) return [await this.#fileOf('VAULT_CACERT')]
+    if (VAULT_CACERT_BYTES) return [VAULT_CACERT_BYTES]
+    if (VAULT_CAPATH) {
+      const found = await certificatesIn(await filesIn(VAULT_CAPATH))
+      if (found.length === 0) throw unavailable('VAULT_CAPATH is not a readable folder with certificates')
+      return found
+    }
+    const { SSL_CERT_FILE = '', SSL_CERT_DIR = '', NODE_EXTRA_CA_CERTS = '' } = this.#environment
+    if (!SSL_CERT_FILE && !SSL_CERT_DIR) return undefined
+    const listed = await Promise.all(SSL_CERT_DIR.split(':').map(filesIn))
+    const added = await certificatesIn([SSL_CERT_FILE, NODE_EXTRA_CA_CERTS, ...listed.flat()])
+    return [...rootCertificates, ...added]
+  }
+
+  async #token(): Promise<string> {
+    const { VAULT_TOKEN = '' } = this.#environment
+    const token = (this.tokenSource === 'file' ? await this.#fileOf('VAULT_TOKEN_FILE') : VAULT_TOKEN).trim()
+    if (HEADER_VALUE.test(token)) return token
+    throw unavailable('VAULT_TOKEN_FILE does not contain a token')
+  }
+
+  async #fileOf(variable: string): Promise<string> {
+    try {
+      const bytes = await readFile(this.#environment[variable] ?? '')
+      return new TextDecoder(bytes[0] === 0xff ? 'utf-16le' : 'utf-8').decode(bytes)
+    } catch (thrown) {
+      throw unavailable(`cannot read ${variable} (${(thrown as NodeJS.ErrnoException).code})`)
+    }
+  }
+}
+
 /** Besides 5xx: a timeout, a replica that is behind, a rate limit, and the two kinds of standby. */
 const TEMPORARY_STATUSES: ReadonlySet<number> = new Set([408, 412, 429, 472, 473])
 const LOOKUP = 'auth/token/lookup-self'
@@ -109,4 +229,28 @@ export class VaultApi {
 /** Only the text separates a bad token from a policy that denies the path. */
 function isInvalidToken({ status, body = '' }: Response): boolean {
   return status === 403 && /(?:invalid|bad) token/.test(body)
+}
+
+function unavailable(why: string, retryAfterMs = 0): KonorError {
+  return new KonorError('KONOR_SECRET_UNAVAILABLE', why, { details: { retryAfterMs } })
+}
+
+function skipsVerify({ VAULT_SKIP_VERIFY = '' }: NodeJS.ProcessEnv): boolean {
+  return /^(?:1|t|true)$/i.test(VAULT_SKIP_VERIFY)
+}
+
+function usage(need: string): KonorError {
+  return new KonorError('KONOR_RUN_USAGE', `--resolve vault needs ${need}`)
+}
+
+async function filesIn(folder: string): Promise<string[]> {
+  const names = await readdir(folder).catch(() => [])
+  return names.slice(0, AUTHORITY_FILES_MAX).map(name => join(folder, name))
+}
+
+/** Skips what is missing or is no certificate, as OpenSSL does. */
+async function certificatesIn(paths: readonly string[]): Promise<string[]> {
+  const texts: string[] = []
+  for (const path of paths) texts.push(await readFile(path, 'utf8').catch(() => ''))
+  return texts.filter(text => text.includes('-----BEGIN CERTIFICATE-----'))
 }

@@ -8,7 +8,7 @@ import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import { withTrailingNewline } from '../../../agent/run/read-group.ts'
 import { redactedEntries, type EntryRow, entryColumns } from '../output/columns.ts'
 import { renderHistory } from '../output/history-text.ts'
-import { renderTable } from '../output/print.ts'
+import { renderTable, listOf } from '../output/print.ts'
 import type { Session } from '../session.ts'
 import { type Edit, watchEdit } from '../report-edit.ts'
 import { printWarnings } from '../cli-io.ts'
@@ -16,13 +16,15 @@ import { keysFromFiles, lostNumber, typedEntries, versionIn } from '../typed-ent
 import { isPath } from '../../../actors/vocabulary/names.ts'
 import type { Query } from '../../client/requester.ts'
 import { declareConfigFiles } from './config-files.ts'
-import { declareConfigUndo } from './config-undo.ts'
 import { namesText } from '../output/render-diff.ts'
 import { declareConfigEnvironments } from './config-environments.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { type QueueFlags, supersedeOption, urgentOption, urgentQuery } from '../queue-options.ts'
 import { previewEdit } from '../preview-edit.ts'
-import { declareConfigSearch } from './config-search.ts'
+import { sequence, usageError } from '../arguments.ts'
+import { submitJob } from '../follow-job.ts'
+import type { FoundView, SearchView } from '../../core/contract/overview-views.ts'
+import type { Column } from '../../core/kinds/column.ts'
 
 interface ReadOptions {
   readonly at?: string
@@ -37,6 +39,20 @@ interface WriteOptions extends QueueFlags {
   readonly ifVersion?: string
   readonly from?: string
 }
+
+interface UndoOptions {
+  readonly to?: string
+  readonly wait?: boolean
+}
+
+/** The most that central returns. */
+const RESULTS_MAX = 100
+
+const columns: readonly Column<FoundView>[] = [
+  { title: 'PATH', cell: ({ path }) => path },
+  { title: 'KEY', cell: ({ name }) => name },
+  { title: 'VALUE', cell: ({ detail = 'redacted' }) => detail },
+]
 
 export function declareConfig(program: CliCommand): void {
   const config = program
@@ -277,4 +293,52 @@ export async function keyAt(client: Client, named: string, query: Query, noPath:
     }
   }
   throw absent ?? noPath
+}
+
+/** Declares `config undo`, which restores an earlier version of a ConfigSet, even a deleted one. */
+function declareConfigUndo(config: CliCommand): void {
+  config
+    .command('undo')
+    .summary('restore an earlier version of a ConfigSet')
+    .description(
+      'Restore an earlier version of a ConfigSet as a new version. The undo does not wait for group order, soak times, windows, waves or a freeze. The command skips versions that a group rolled back. Each further undo restores the next older version. Publishers need no approvals for an undo, unless the Namespace requires them.',
+    )
+    .argument('<path>', 'ConfigSet path')
+    .option('--to <version>', 'version to restore (default: the previous version)')
+    .option('--wait', 'wait for the job to finish')
+    .example('konor config undo /teams/payments --wait', 'Undo the last change or deletion')
+    .example('konor config undo /teams/payments --to 12', 'Restore version 12')
+    .next(
+      'konor config history PATH shows the versions. To undo one change and keep later ones, run konor job undo ID.',
+    )
+    .run(async (session, namespace: string, options: UndoOptions) => {
+      const version = sequence('--to', options.to, 'a version')
+      await submitJob(session, '/api/v1/admin/rollback', { namespace, version }, options)
+    })
+}
+
+function declareConfigSearch(config: CliCommand): void {
+  config
+    .command('search')
+    .summary('find keys and values')
+    .description(
+      'Find keys and values in the ConfigSets that you may read. Values that are sealed or look like secrets are not searched.',
+    )
+    .argument('<text...>', 'words that must all appear in the path, key or value, in any case')
+    .example('konor config search db.example.com', 'Find the keys that name a host')
+    .example('konor config search payments timeout', 'Find the timeouts of one service')
+    .next('konor describe configset PATH --key KEY lists the groups that use a key.')
+    .run(async (session, words: readonly string[]) => {
+      const search = words.join(' ').trim()
+      if (search === '') throw usageError('expected text to search for')
+      const { items, counts, unseen } = await session
+        .client()
+        .get<SearchView>('/api/v1/search', { search, limit: RESULTS_MAX })
+      const keys = items.filter(({ kind }) => kind === 'key')
+      await session.print(listOf(keys, columns, ({ path, name }) => `${path}/${name}`))
+      const count = counts['key'] ?? 0
+      if (count > keys.length)
+        session.io.note(`showing ${keys.length} of ${count} keys: add a word to narrow the search`)
+      for (const note of unseen) session.io.note(note)
+    })
 }

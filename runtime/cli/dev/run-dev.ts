@@ -1,7 +1,8 @@
-import { mkdtempSync, rmSync } from 'node:fs'
+import process from 'node:process'
+import { mkdtempSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import process from 'node:process'
+import { isDeepStrictEqual } from 'node:util'
 import { listKeys } from '../../../agent/run/process-variables.ts'
 import { type Restart, runOnce } from '../../../agent/run/run-once.ts'
 import { chosenSocketPath, thisSocketHost } from '../../../agent/socket/default-socket-path.ts'
@@ -22,7 +23,7 @@ import { reportError } from '../run-program.ts'
 import { parseLabel } from '../settings/agent-settings.ts'
 import { LocalGroup } from './local-group.ts'
 import { type LocalValues, localValues } from './local-values.ts'
-import { canFollow, manifestEdits } from './manifest-edits.ts'
+import { sleep } from '../sleep.ts'
 
 export interface DevOptions {
   readonly file: readonly string[]
@@ -30,6 +31,12 @@ export interface DevOptions {
   readonly label?: readonly string[]
   readonly socket?: string
 }
+
+const POLL_MS = { min: 200, max: 2_000 }
+/** The pause between two reads, as a multiple of the time that a read takes. */
+const PAUSE_FACTOR = 20
+
+type Reading = { readonly sources: readonly ExpandedSource[] } | { readonly error: unknown }
 
 /** Serves the group until the command ends or a signal arrives. Resolves with the exit code. */
 export async function runDev(command: readonly string[], options: DevOptions, io: CliIo): Promise<number> {
@@ -136,4 +143,38 @@ function stopSignal(): Promise<number> {
   return new Promise(end => {
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => end(0))
   })
+}
+
+/** Standard input and pipes can be read only once. */
+function canFollow(named: readonly string[]): boolean {
+  return named.every(name => name !== '-' && statSync(name, { throwIfNoEntry: false })?.isFIFO() !== true)
+}
+
+/**
+ * Yields the manifests after each edit. It polls, because file events miss links, replaced folders and container
+ * mounts. An edit counts when two reads in a row agree, which skips a file that an editor is still writing.
+ */
+async function* manifestEdits(
+  named: readonly string[],
+  first: readonly ExpandedSource[],
+  signal: AbortSignal,
+): AsyncGenerator<Reading> {
+  let yielded: unknown = first
+  let last = yielded
+  while (!signal.aborted) {
+    const beganMs = nodeClock.monotonicMs()
+    const reading: Reading = await loadManifests(named).then(
+      sources => ({ sources }),
+      (error: unknown) => ({ error }),
+    )
+    const pauseMs = PAUSE_FACTOR * (nodeClock.monotonicMs() - beganMs)
+    const content = 'sources' in reading ? reading.sources : String(reading.error)
+    const isStable = isDeepStrictEqual(content, last)
+    if (isStable && !isDeepStrictEqual(content, yielded)) {
+      yielded = content
+      yield reading
+    }
+    last = content
+    await sleep(isStable ? Math.min(POLL_MS.max, Math.max(POLL_MS.min, pauseMs)) : POLL_MS.min)
+  }
 }

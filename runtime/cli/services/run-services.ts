@@ -1,15 +1,16 @@
-import { dirname, resolve } from 'node:path'
 import process from 'node:process'
+import { dirname, resolve, basename, join } from 'node:path'
 import type { Command } from 'commander'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { readlinkSync, realpathSync } from 'node:fs'
+import { KonorError, isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { reexecUnderInit } from '../../../agent/run/init-process.ts'
 import { OutputMask } from '../../../agent/run/output-mask.ts'
 import { deliveryOf, type RunCommandOptions } from '../../../agent/run/run-command-options.ts'
 import { usesVault, withoutVaultToken } from '../../../agent/run/secrets/vault-token.ts'
 import { openSession } from '../session.ts'
-import { checkServices, checkTemplates } from './check-services.ts'
-import { readServices } from './read-services.ts'
+import { readServices, type DeclaredService } from './read-services.ts'
 import { type ServiceHost, superviseServices } from './supervise-services.ts'
+import { withSecrets } from '../../../agent/run/with-secrets.ts'
 
 /** The flags that apply to the whole file, and are not fields of a service. */
 const FILE_FLAGS = ['services', 'dry-run']
@@ -22,6 +23,8 @@ export interface ServiceRunner<Settings> {
   settingsOf(line: readonly string[], flags: Command): Settings
   start(settings: Settings, host: ServiceHost): Promise<number>
 }
+
+const LINKS_MAX = 40
 
 /** Implements `konor run --services FILE`. Resolves with the exit code. */
 export async function runServices<Settings extends RunCommandOptions & { readonly once?: true }>(
@@ -75,4 +78,98 @@ export async function runServices<Settings extends RunCommandOptions & { readonl
       run: host => runner.start({ ...settings, outputMask, environment: environmentOf(settings) }, host),
     })),
   )
+}
+
+/**
+ * Returns the settings of each service. Throws `KONOR_CLI_CONFIG_INVALID` for flags that `konor run` rejects, and for
+ * two services that share a file or a process name. Relative paths start at the working directory.
+ * The resolvers of `--resolve` are validated against `environment`, and read no secret.
+ */
+async function checkServices<Settings extends RunCommandOptions>(
+  services: readonly DeclaredService[],
+  settingsOf: (service: DeclaredService) => Settings,
+  environment: NodeJS.ProcessEnv,
+): Promise<(readonly [name: string, settings: Settings])[]> {
+  const writers = new Map<string, string>()
+  const processes = new Map<string, string>()
+  const checked: (readonly [string, Settings])[] = []
+  for (const service of services) {
+    const { name } = service
+    const settings = await located(service, () => ({ process: name, ...settingsOf(service) }))
+    await located(service, () =>
+      withSecrets({ ...settings, environment, print: () => {} }, () => Promise.resolve()),
+    )
+    const { files } = await located(service, () => deliveryOf(settings))
+    if (settings.command.length === 0 && files.length === 0 && settings.reload === undefined)
+      throw service.fault('expected a command, a file to write or a reload command')
+    for (const { path } of files) {
+      const target = realPathOf(resolve(path))
+      const writer = writers.get(target)
+      if (writer !== undefined)
+        throw service.fault(`service ${writer} already writes ${target}`, fieldWith(service, path))
+      writers.set(target, name)
+    }
+    const identity = `process ${settings.process} in group ${settings.group}`
+    const other = processes.get(identity)
+    if (other !== undefined) throw service.fault(`service ${other} is already the ${identity}`, 'process')
+    processes.set(identity, name)
+    checked.push([name, settings])
+  }
+  return checked
+}
+
+/**
+ * Throws `KONOR_CLI_CONFIG_INVALID` if a local template cannot be parsed. Only a dry run calls it, because at a real
+ * start one broken template must not stop the other services.
+ */
+async function checkTemplates(service: DeclaredService, settings: RunCommandOptions): Promise<void> {
+  for (const file of deliveryOf(settings).files) {
+    if (!('text' in file)) continue
+    const { checkLiquid } = await import('../../../agent/run/templates/liquid-engine.ts')
+    const template = { name: file.template, text: file.text, isEntry: false }
+    await located(service, () => checkLiquid(template), 'template')
+  }
+}
+
+/** A usage error names its flag first, and the field has the same name. */
+async function located<Result>(
+  service: DeclaredService,
+  check: () => Result | Promise<Result>,
+  field?: string,
+): Promise<Result> {
+  try {
+    return await check()
+  } catch (thrown) {
+    if (!isKonorError(thrown)) throw thrown
+    throw service.fault(thrown.message, field ?? /^--([a-z-]+)/.exec(thrown.message)?.[1])
+  }
+}
+
+function fieldWith({ flags }: DeclaredService, path: string): string | undefined {
+  const endsWithPath = (value: unknown): boolean => typeof value === 'string' && value.endsWith(path)
+  return flags.options
+    .find(one => [flags.getOptionValue(one.attributeName())].flat().some(endsWithPath))
+    ?.name()
+}
+
+/** Follows symbolic links, also to a file or folder that does not exist yet. */
+function realPathOf(path: string, links = 0): string {
+  try {
+    return realpathSync(path)
+  } catch {
+    const folder = realPathOf(dirname(path), links)
+    const target = links < LINKS_MAX ? linkTarget(path) : undefined
+    return target === undefined
+      ? join(folder, basename(path))
+      : realPathOf(resolve(folder, target), links + 1)
+  }
+}
+
+function linkTarget(path: string): string | undefined {
+  try {
+    return readlinkSync(path)
+  } catch {
+    // The path is missing, or it is not a link.
+    return undefined
+  }
 }

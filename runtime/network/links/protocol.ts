@@ -64,6 +64,7 @@ export interface Borrowed {
 export interface MetCentral {
   readonly address: string
   readonly claim: Claim
+  /** Whether that central is in recovery mode. */
   readonly isLooking: boolean
 }
 
