@@ -24,15 +24,16 @@ install_tools() {
 install_conda() {
   local name=$1 prefix=$tools/$1 program
   shift
-  [ "$(cat "$prefix/packages" 2>/dev/null)" != "$*" ] || return 0
-  command -v micromamba >/dev/null || { echo "micromamba is missing, so these are not installed: $*" && return; }
-  rm -rf "$prefix"
-  retry micromamba create --yes --quiet --prefix "$prefix/env" --override-channels --channel conda-forge "$@" || return
-  mkdir "$prefix/bin"
-  for program in "$prefix"/env/bin/{actionlint,argocd,coredns,docker-compose,etcd,helm,kube*,mypy,redis-server,ruff,terraform,tofu,vault}; do
-    [ ! -e "$program" ] || ln -s "$program" "$prefix/bin/"
+  if [ "$(cat "$prefix/packages" 2>/dev/null)" != "$*" ]; then
+    command -v micromamba >/dev/null || { echo "micromamba is missing, so these are not installed: $*" && return; }
+    rm -rf "$prefix"
+    retry micromamba create --yes --quiet --prefix "$prefix/env" --override-channels --channel conda-forge "$@" || return
+    echo "$*" >"$prefix/packages"
+  fi
+  mkdir -p "$prefix/bin"
+  for program in "$prefix"/env/bin/{actionlint,argocd,coredns,docker-compose,etcd,helm,kube*,mypy,redis-{cli,server},ruff,terraform,tofu,vault}; do
+    [ ! -e "$program" ] || ln -sf "$program" "$prefix/bin/"
   done
-  echo "$*" >"$prefix/packages"
 }
 
 # Run level 1 keeps the packages' services from starting. The lock is that of simulations/kit/system-program.test.kit.ts.
