@@ -1,4 +1,6 @@
 import type { ComponentChild } from 'preact'
+import { useEffect, useLayoutEffect } from 'preact/hooks'
+import type * as PlatformPages from '../pages/platform-pages.ts'
 import { INSPECTOR_SECTIONS, type InspectorSection } from '../../core/contract/inspector-sections.ts'
 import { AppPage, AppsPage } from '../pages/apps/apps-pages.tsx'
 import { AuditPage } from '../pages/audit/audit-page.tsx'
@@ -11,7 +13,7 @@ import { NodesPage } from '../pages/nodes/nodes-page.tsx'
 import { OverviewPage } from '../pages/overview/overview-page.tsx'
 import { RequestPage, RequestsPage } from '../pages/requests/requests-pages.tsx'
 import { Heading } from '../parts/panel.tsx'
-import { LazyPage } from './lazy-pages.tsx'
+import { createStore, useStore } from '../data/store.ts'
 
 interface SectionPages {
   list(): ComponentChild
@@ -20,6 +22,8 @@ interface SectionPages {
   /** Renders the form at `NAME/edit`. */
   edit?(name: string): ComponentChild
 }
+
+const platform = createStore<typeof PlatformPages | 'failed' | undefined>(undefined)
 
 const PAGES: Readonly<Record<InspectorSection['path'], SectionPages>> = {
   '/': { list: () => <OverviewPage /> },
@@ -97,4 +101,33 @@ function decoded(path: string): string | undefined {
   } catch {
     return undefined
   }
+}
+
+/** Renders a page from `pages/platform-pages.ts`. That bundle loads when the first of its pages opens. */
+function LazyPage({ page }: { readonly page: (pages: typeof PlatformPages) => ComponentChild }) {
+  const pages = useStore(platform)
+  useEffect(() => {
+    import('../pages/platform-pages.ts').then(
+      found => platform.set(found),
+      () => platform.set('failed'),
+    )
+  }, [])
+  // The heading did not exist yet when the shell tried to focus it for screen readers.
+  useLayoutEffect(() => {
+    if (document.activeElement?.closest('input') === null)
+      document.querySelector<HTMLElement>('h1')?.focus({ preventScroll: true })
+  }, [pages])
+  if (pages === undefined) return <p class="quiet">Loading…</p>
+  if (pages !== 'failed') return <>{page(pages)}</>
+  return (
+    <>
+      <Heading title="This page could not be loaded" />
+      <p role="alert">
+        Central was unreachable, or it has been upgraded.{' '}
+        <button type="button" onClick={() => location.reload()}>
+          Reload
+        </button>
+      </p>
+    </>
+  )
 }

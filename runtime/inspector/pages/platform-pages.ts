@@ -1,4 +1,4 @@
-/** The pages that `app/lazy-pages.tsx` loads as one bundle. Code in the initial bundle must not import them. */
+/** The pages that `app/pages.tsx` loads as one bundle. Code in the initial bundle must not import them. */
 export { GetStartedPage, StepPage } from './setup/get-started-page.tsx'
 export { PointInTimePage } from './audit/point-in-time-page.tsx'
 export { EnvironmentsPage } from './environments/environments-page.tsx'

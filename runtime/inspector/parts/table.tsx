@@ -2,12 +2,12 @@ import type { ComponentChildren } from 'preact'
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { currentRoute, navigate, useRoute, withQuery } from '../app/route.ts'
 import { displayName } from '../../core/contract/display-name.ts'
-import { StateFilter } from './state-filter.tsx'
 import { plural } from './format-text.ts'
 import type { Resource } from '../data/resource.ts'
 import type { Page } from '../../core/contract/views.ts'
 import { Loaded } from './panel.tsx'
 import { KeywordFilter } from './inputs.tsx'
+import { Shape, type Tone, toneOf } from './status.tsx'
 
 export interface Column<Row> {
   readonly title: string
@@ -24,6 +24,15 @@ export interface TableProps<Row> {
   /** Shown if there are no rows. */
   readonly empty: ComponentChildren
 }
+
+interface StateFilterProps<Row> {
+  readonly rows: readonly Row[]
+  readonly statesOf: (row: Row) => readonly string[]
+  /** Prefix of its URL parameters. */
+  readonly prefix: string
+}
+
+const TROUBLE_FIRST: readonly Tone[] = ['bad', 'waits', 'warn', 'busy', 'good', 'quiet']
 
 /** On a narrow screen, each row becomes a card with the column titles before the cells. */
 export function Table<Row>({ caption, columns, rows, keyOf, empty }: TableProps<Row>) {
@@ -211,4 +220,33 @@ export function useAddressText(
     )
   }
   return [text, change]
+}
+
+/** Shows the row count per state. Each count links to a list of only those rows. */
+function StateFilter<Row>({ rows, statesOf, prefix }: StateFilterProps<Row>) {
+  const route = useRoute()
+  const chosen = route.query.get(`${prefix}state`)
+  const counts = useMemo(() => {
+    // The selected state stays visible even if it has no rows.
+    const found = new Map<string, number>(chosen === null ? [] : [[chosen, 0]])
+    for (const row of rows) for (const state of statesOf(row)) found.set(state, (found.get(state) ?? 0) + 1)
+    const rank = (state: string): number => TROUBLE_FIRST.indexOf(toneOf(state))
+    return [...found].sort(([one], [other]) => rank(one) - rank(other) || one.localeCompare(other))
+  }, [rows, statesOf, chosen])
+  if (counts.length === 0) return null
+  const hrefOf = (state: string | null): string =>
+    withQuery(route, { [`${prefix}state`]: state, [`${prefix}page`]: null })
+  return (
+    <div class="state-filter" role="group" aria-label="Filter by state">
+      <a href={hrefOf(null)} aria-current={chosen === null || undefined}>
+        all <b>{rows.length.toLocaleString()}</b>
+      </a>
+      {counts.map(([state, count]) => (
+        <a key={state} href={hrefOf(state)} aria-current={chosen === state || undefined}>
+          <Shape tone={toneOf(state)} />
+          {displayName(state)} <b>{count.toLocaleString()}</b>
+        </a>
+      ))}
+    </div>
+  )
 }

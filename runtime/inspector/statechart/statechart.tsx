@@ -1,15 +1,21 @@
+import ELK from 'elkjs/lib/elk-api.js'
+import './statechart.css'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
-import ELK from 'elkjs/lib/elk-api.js'
 import type { StateConfig } from '../../../actors/vocabulary/statechart.ts'
 import { type StatechartDrawing, drawingOf, type Placed } from '../../core/drawing/statechart-drawing.ts'
 import { ANY_STATE, type GraphNode, graphOf } from '../../core/drawing/statechart-graph.ts'
-import { type Options, disabledStates, arcsOf } from '../../core/drawing/statechart-arcs.ts'
+import {
+  type Options,
+  disabledStates,
+  arcsOf,
+  stateAt,
+  type Arc,
+} from '../../core/drawing/statechart-arcs.ts'
 import { BASE } from '../data/base.ts'
 import { plural } from '../parts/format-text.ts'
 import { StatechartPicture } from './statechart-picture.tsx'
-import { StateCard } from './state-card.tsx'
-import './statechart.css'
+import { refText } from '../../../actors/vocabulary/statechart-parts.ts'
 
 interface StatechartProps {
   readonly chart: StateConfig
@@ -23,6 +29,14 @@ interface StatechartProps {
   readonly follows?: boolean
   /** Content shown next to the drawing. */
   readonly children?: ComponentChildren
+}
+
+interface StateCardProps {
+  readonly chart: StateConfig
+  /** Empty for the root. Undefined if no state is hovered or focused. */
+  readonly path: string | undefined
+  readonly out: readonly Arc[]
+  readonly options: Options | undefined
 }
 
 /**
@@ -121,4 +135,47 @@ let elk: { layout(graph: GraphNode): Promise<unknown> } | undefined
 export function placeInWorker(graph: GraphNode): Promise<Placed> {
   elk ??= new ELK({ workerUrl: `${BASE}/assets/elk-worker.js` }) as unknown as NonNullable<typeof elk>
   return elk.layout(graph) as Promise<Placed>
+}
+
+/** Describes one state: its purpose, entry actions and outgoing transitions. */
+function StateCard({ chart, path, out, options }: StateCardProps) {
+  const state = path === undefined ? undefined : stateAt(chart, path)
+  const does = [state?.entry ?? []].flat().map(refText)
+  return (
+    <div class="state-card" id="state-card">
+      {state === undefined ? (
+        <p class="quiet">
+          The straight line is the normal path. Hover over a state, or focus it with Tab, to see its
+          transitions.
+        </p>
+      ) : (
+        <div>
+          <p>
+            <strong>{path === '' ? 'any state' : path}</strong>
+            {state.description !== undefined &&
+              `: ${state.description.replaceAll('`', '').replace(/[^.]$/, '$&.')}`}
+            {state.type === 'final' && <span class="quiet"> (final state)</span>}
+            {does.length > 0 && <span class="quiet"> On entry: {does.join(', ')}.</span>}
+          </p>
+          <ul>
+            {out.map(({ id, to, when }) => (
+              <li key={id}>
+                → <strong>{to}</strong>{' '}
+                {when
+                  .map(text => withLength(text, options) || (out.length > 1 ? 'otherwise' : 'immediately'))
+                  .join(', ')}
+              </li>
+            ))}
+          </ul>
+        </div>
+      )}
+    </div>
+  )
+}
+
+/** Appends the option's value to a delay: `after bake` becomes `after bake (10m)`. */
+function withLength(text: string, options: Options = {}): string {
+  return text.replace(/^after (\S+)/, (whole, name: string) =>
+    typeof options[name] === 'string' ? `${whole} (${options[name]})` : whole,
+  )
 }

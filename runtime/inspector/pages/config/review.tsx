@@ -1,8 +1,8 @@
-import { useState } from 'preact/hooks'
-import type { EntryDiff } from '../../../core/contract/views.ts'
+import { useState, useEffect } from 'preact/hooks'
+import type { EntryDiff, DiffView } from '../../../core/contract/views.ts'
 import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
 import { navigate } from '../../app/route.ts'
-import { send } from '../../data/api.ts'
+import { send, Problem, problemOf } from '../../data/api.ts'
 import { useBlockerAt } from '../../data/session.ts'
 import { Action } from '../../parts/action.tsx'
 import { EntryChanges } from '../../parts/diff.tsx'
@@ -17,7 +17,8 @@ import { valueOf } from './typed-value.ts'
 import type { Editing } from './use-edits.ts'
 import type { BaseVersion } from './base-version.tsx'
 import { MESSAGE_LENGTH_MAX } from '../../../core/contract/change-message.ts'
-import { EditEffect } from './edit-effect.tsx'
+import { GroupEffects } from '../../parts/group-effects.tsx'
+import { Warnings } from '../../parts/panel.tsx'
 
 interface ReviewProps {
   readonly start: BaseVersion
@@ -25,6 +26,15 @@ interface ReviewProps {
   readonly editing: Editing
   readonly isSecret: IsSecret
   readonly approvals: number
+}
+
+/** Central is asked only after the user stops typing. */
+const DEBOUNCE_MS = 500
+
+interface EditEffectProps {
+  readonly start: BaseVersion
+  readonly change: Change
+  readonly isSecret: IsSecret
 }
 
 /** Shows the changes, their impact and a rehearsal before anything is sent. */
@@ -247,5 +257,38 @@ function ConcurrentChanges({ changes, isSecret, accept }: ConcurrentChangesProps
         Overwrite
       </button>
     </div>
+  )
+}
+
+/** Shows what an unsent edit changes in each group. It previews a request, which needs no approval or publisher role. */
+function EditEffect({ start: { set, from }, change, isSecret }: EditEffectProps) {
+  const body = { changes: [{ path: set.path, ...change, from }] }
+  const id = JSON.stringify([body, set.version])
+  const [result, setResult] = useState<{ readonly id: string; readonly found: DiffView | Problem }>()
+  useEffect(() => {
+    const superseded = new AbortController()
+    const { signal } = superseded
+    const preview = async (): Promise<void> => {
+      const found = await send<{ readonly diff: DiffView }>('POST', '/requests/preview', {
+        body,
+        signal,
+      }).then(({ diff }) => diff, problemOf)
+      if (!signal.aborted) setResult({ id, found })
+    }
+    const timer = window.setTimeout(() => void preview(), DEBOUNCE_MS)
+    return () => {
+      window.clearTimeout(timer)
+      superseded.abort()
+    }
+  }, [id])
+  if (result?.id !== id) return <p class="quiet">Computing the effect in each group…</p>
+  const { found } = result
+  if (found instanceof Problem)
+    return <p class="note warn">Cannot compute the effect in each group: {found.message}</p>
+  return (
+    <>
+      <Warnings of={found.warnings} />
+      <GroupEffects diff={found} isSecret={isSecret} />
+    </>
   )
 }

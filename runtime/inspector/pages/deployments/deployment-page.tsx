@@ -1,10 +1,15 @@
 import { useState } from 'preact/hooks'
 import type { Diagnostic } from '../../../../actors/vocabulary/engine-plan.ts'
-import type { DeploymentView, EnginePlanView, OfferView } from '../../../core/contract/deployment-views.ts'
+import type {
+  DeploymentView,
+  EnginePlanView,
+  OfferView,
+  DeliveryView,
+} from '../../../core/contract/deployment-views.ts'
 import type { JobView } from '../../../core/contract/views.ts'
-import { DEPLOYMENT_TONES } from '../../../core/contract/deployment-states.ts'
+import { DEPLOYMENT_TONES, type DeploymentAction } from '../../../core/contract/deployment-states.ts'
 import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
-import { useRoute } from '../../app/route.ts'
+import { useRoute, navigate } from '../../app/route.ts'
 import { useResource } from '../../data/resource.ts'
 import { useStore } from '../../data/store.ts'
 import { Value } from '../../parts/redacted.tsx'
@@ -23,16 +28,40 @@ import {
 import { OrderForm } from '../catalog/order-form.tsx'
 import { lastOrdered } from '../catalog/order-review.tsx'
 import { JobLog } from '../jobs/job-log.tsx'
-import { Delivery } from './delivery.tsx'
-import { DeploymentActions } from './deployment-actions.tsx'
 import { DeploymentStatus, isUnderWay, nextStepText } from './deployment-status.tsx'
 import { OfferVersion } from './deployments-page.tsx'
-import { EnginePlan, Resources } from './engine-plan.tsx'
+import { EnginePlan, Resources, UnknownChanges, ApprovalEffect } from './engine-plan.tsx'
 import { dependenciesHref, hasReference, References, Referring } from './references.tsx'
 import { NodeLink, LinkList } from '../../parts/links.tsx'
+import { send } from '../../data/api.ts'
+import { Action, OnlyNow } from '../../parts/action.tsx'
 
 interface Of {
   readonly of: DeploymentView
+}
+
+const ACTIONS = {
+  abort: {
+    tail: 'rollout/abort',
+    effect:
+      'The operation is cancelled, and a running apply stops. Resources that it already created remain.',
+  },
+  retry: {
+    tail: 'rollout/retry',
+    effect:
+      'The runner plans and applies the current manifest again, which also repairs drift. A plan that destroys or replaces resources waits for approval.',
+  },
+  undo: {
+    tail: 'rollback',
+    effect:
+      'The runner deploys the previous configuration again. A plan that destroys or replaces resources waits for approval.',
+  },
+} as const satisfies Record<Exclude<DeploymentAction, 'promote'>, unknown>
+
+interface DeploymentActionsProps {
+  readonly deployment: DeploymentView
+  /** The displayed plan. */
+  readonly plan: EnginePlanView | undefined
 }
 
 export function DeploymentPage({ path }: { readonly path: string }) {
@@ -253,6 +282,106 @@ function Values({ caption, values, empty }: ValuesProps) {
             ),
         },
       ]}
+    />
+  )
+}
+
+/** Shows where a deployment's manifests are, and the status that Argo CD reported. */
+function Delivery({ of }: { readonly of: DeliveryView }) {
+  const { source, url, branch, folder, commit, argocd, unwatched } = of
+  return (
+    <Panel title="GitOps delivery">
+      <p>
+        Manifests go to <code>{folder}</code> on branch <code>{branch}</code> of <code>{url}</code> (source{' '}
+        {source}).
+      </p>
+      <p>
+        {commit === undefined ? 'Nothing is committed yet' : 'Commit: '}
+        {commit !== undefined && <code>{commit}</code>}. {unwatched}
+      </p>
+      {argocd !== undefined && (
+        <p>
+          Argo CD reported the Application <code>{argocd.application}</code> as <strong>{argocd.sync}</strong>
+          {argocd.revision !== undefined && (
+            <>
+              {' '}
+              at <code>{argocd.revision.slice(0, 12)}</code>
+            </>
+          )}{' '}
+          and <strong>{argocd.health}</strong>. Last seen: <Time at={argocd.seenAt} />.{' '}
+          <Reason text={argocd.message} />
+        </p>
+      )}
+    </Panel>
+  )
+}
+
+/** One button for each action that central currently allows, named after the `konor rollout` commands. */
+function DeploymentActions({ deployment, plan }: DeploymentActionsProps) {
+  const { path, actions, unknown } = deployment
+  const url = deploymentHref(path)
+  return (
+    <div class="actions">
+      {actions.map(verb =>
+        verb === 'promote' ? (
+          <Promote key={verb} {...{ deployment, plan }} />
+        ) : (
+          <Action
+            key={verb}
+            verb={verb === 'undo' ? 'roll back' : verb}
+            object={path}
+            isGrave={verb === 'abort'}
+            command={`konor rollout ${verb} ${path}`}
+            effect={
+              <>
+                {verb === 'retry' && unknown !== undefined && <UnknownChanges changes={unknown} />}
+                <p>{ACTIONS[verb].effect}</p>
+              </>
+            }
+            act={() => send('POST', `${url}/${ACTIONS[verb].tail}`)}
+          />
+        ),
+      )}
+      <OnlyNow>
+        <button type="button" onClick={() => navigate(`${url}?change=1`)}>
+          Edit
+        </button>
+      </OnlyNow>
+      <Action
+        verb="delete"
+        object={path}
+        isGrave
+        command={`konor delete deployment ${path}`}
+        effect="The runner creates a plan that destroys all resources of this deployment. The plan appears on this page and waits until a publisher promotes it."
+        act={() => send('DELETE', url)}
+      />
+    </div>
+  )
+}
+
+/** Sends the digest of the displayed plan. Central rejects the approval if the plan has changed since. */
+function Promote({ deployment: { path, unknown, planDigest }, plan }: DeploymentActionsProps) {
+  const isUnread = unknown === undefined && plan === undefined
+  const isGrave =
+    unknown !== undefined || (plan !== undefined && plan.counts.replace + plan.counts.destroy > 0)
+  return (
+    <Action
+      verb="promote"
+      object={path}
+      isGrave={isGrave}
+      unless={isUnread ? 'the plan is still loading' : undefined}
+      command={`konor rollout promote ${path}`}
+      effect={
+        unknown === undefined ? (
+          plan && <ApprovalEffect plan={plan} />
+        ) : (
+          <>
+            <UnknownChanges changes={unknown} />
+            <p>The runner creates a new plan, which may repeat these changes.</p>
+          </>
+        )
+      }
+      act={() => send('POST', `${deploymentHref(path)}/rollout/promote`, { body: { plan: planDigest } })}
     />
   )
 }

@@ -11,7 +11,6 @@ import { Evidence } from '../../parts/evidence.tsx'
 import { namesText, plural } from '../../parts/format-text.ts'
 import { Panel, ProblemNotice } from '../../parts/panel.tsx'
 import { layersOf, useReach } from '../groups/reach.ts'
-import { isPromotable, type Pair, pairsOf } from './promotion-pairs.ts'
 import { Select } from '../../parts/inputs.tsx'
 
 /** The dialog shows the equivalent command only up to this many keys. */
@@ -23,6 +22,19 @@ interface PromotionProps {
   readonly rows: readonly ComparedKey[]
   readonly selected: ReadonlySet<string>
   readonly select: (keys: ReadonlySet<string>) => void
+}
+
+/** A column of the comparison. */
+interface Side {
+  readonly at: number
+  readonly sets: readonly string[]
+}
+
+/** Keys that one promotion copies. `to` is undefined if the target group has no ConfigSet of its own. */
+interface Pair {
+  readonly from: string
+  readonly to: string | undefined
+  readonly keys: string[]
 }
 
 /** Promotes the selected keys from one column to another. Each pair of paths is a separate promotion. */
@@ -157,4 +169,29 @@ function Preview({ pair, onLoad }: PreviewProps) {
       <EntryChanges changes={changes} />
     </>
   )
+}
+
+/** Whether the source has a value for this key that the target lacks. */
+function isPromotable({ values }: ComparedKey, source: Side, target: Side): boolean {
+  const value = values[source.at]
+  return value !== null && value?.match !== values[target.at]?.match
+}
+
+/**
+ * Groups keys by their source and target paths. A key is written to the `chosen` path, or else where the target sets it
+ * now. A new key goes to the target's counterpart of the source path. A path that both groups use is never the default.
+ */
+function pairsOf(rows: readonly ComparedKey[], source: Side, target: Side, chosen?: string): readonly Pair[] {
+  const ownOf = (one: Side, other: Side) => one.sets.filter(path => !other.sets.includes(path))
+  const [sourceOwn, targetOwn] = [ownOf(source, target), ownOf(target, source)]
+  const pairs = new Map<string, Pair>()
+  for (const { key, values } of rows.filter(row => isPromotable(row, source, target))) {
+    const from = values[source.at]?.from ?? ''
+    const current = targetOwn.find(path => path === values[target.at]?.from)
+    const to = chosen ?? current ?? targetOwn[sourceOwn.indexOf(from)] ?? targetOwn.at(-1)
+    const pair = pairs.get(`${from} ${to}`) ?? { from, to, keys: [] }
+    pair.keys.push(key)
+    pairs.set(`${from} ${to}`, pair)
+  }
+  return [...pairs.values()]
 }

@@ -12,7 +12,8 @@ import { Loaded, FocusedHeading } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Time } from '../../parts/time.tsx'
 import { plural, nodeHref } from '../../parts/format-text.ts'
-import { labelBindingOf, isLoopback, joinCommand, type Machine, joinProblem } from './join-command.ts'
+import { isName } from '../../../../actors/vocabulary/names.ts'
+import { quoted } from '../config/change-commands.ts'
 
 interface CreatedToken extends NewToken {
   /** Omitted if groups select the node by its labels. */
@@ -28,6 +29,13 @@ const LIFETIMES = [
   ['24h', '1 day'],
   ['7d', '7 days'],
 ] as const
+
+interface Machine {
+  /** Empty to use the host name. */
+  readonly name: string
+  /** Each in the form `zone=eu-1`. */
+  readonly labels: readonly string[]
+}
 
 /** Creates a join command with a token, and shows the nodes that join with it. */
 export function AddMachine() {
@@ -215,4 +223,38 @@ function Joined({ name, group }: { readonly name: string; readonly group: string
       {data !== undefined && <Status is={data.liveness === 'alive' ? data.lifecycle : data.liveness} />}
     </li>
   )
+}
+
+/**
+ * Returns the command that starts an agent and joins. The token is in the environment, because every user of a machine
+ * can read flags.
+ */
+function joinCommand(token: string, { name, labels }: Machine): string {
+  const named = name === '' ? [] : ['--name', quoted(name)]
+  const labelled = labels.flatMap(label => ['--label', quoted(label)])
+  return [`KONOR_TOKEN=${token}`, 'konor agent', ...named, ...labelled].join(' ')
+}
+
+/** Returns the request fields for a token that binds a node's labels. */
+function labelBindingOf({ labels }: Machine, namespace: string) {
+  const pairs = labels.map(label => [label.slice(0, label.indexOf('=')), label.slice(label.indexOf('=') + 1)])
+  return {
+    labels: Object.fromEntries(pairs) as Record<string, string>,
+    ...(namespace !== '' && { namespace }),
+  }
+}
+
+/** Returns why the command would fail, so that the user finds out before running it on the node. */
+function joinProblem({ name, labels }: Machine, uses: number): string | undefined {
+  if (!Number.isSafeInteger(uses) || uses < 1) return 'the number of uses must be a positive integer'
+  if (name !== '' && uses > 1) return 'nodes cannot share a name, so leave the name empty'
+  if (name !== '' && !isName(name))
+    return 'a name may contain only lowercase letters and digits, separated by “-”, “.” or “_”'
+  const wrong = labels.find(label => !label.includes('=') || !isName(label.slice(0, label.indexOf('='))))
+  return wrong === undefined ? undefined : `${wrong} is not a valid label. Use the form zone=eu-1`
+}
+
+/** Whether all of a token's addresses are reachable only from central's own machine. */
+function isLoopback(addresses: string): boolean {
+  return addresses.split(',').every(one => /^(?:127\.|localhost:|\[::1\]:)/.test(one))
 }
