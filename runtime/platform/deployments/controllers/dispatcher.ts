@@ -1,8 +1,8 @@
 import type { Order, StackContext, StackEvent } from '../../../../actors/stack/context.ts'
 import { hasKind } from '../../../../actors/vocabulary/address.ts'
 import { CLUSTER, nodeAddress, stackAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { diagnosticText, type EngineName } from '../../../../actors/vocabulary/engine-plan.ts'
-import type { EnginePreview } from '../../../core/contract/deployment-views.ts'
+import { diagnosticText, type EngineName, countChanges } from '../../../../actors/vocabulary/engine-plan.ts'
+import { type EnginePreview, forgettingText } from '../../../core/contract/deployment-views.ts'
 import { currentOutputsDigest, dependencyWaitOf, dependencyWaitText, dependentsOf } from '../dependencies.ts'
 import type { SealingLeader } from '../../../core/leader/leader.ts'
 import { mayRun, offerDeclaration, runnerAccess } from '../runner-access.ts'
@@ -13,6 +13,7 @@ import {
   encodeRunnerMessage,
   type Progress,
   type RunnerFeature,
+  type TaskResult,
 } from '../../../network/links/runner-protocol.ts'
 import type { CancelTimer, Clock } from '../../../lib/ports/clock.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
@@ -22,7 +23,6 @@ import { newId } from '../../../server/central/writes/writes-context.ts'
 import { recordDelivery } from './deliveries.ts'
 import { OutputFollower } from './follow-outputs.ts'
 import { noRunnerText, Previews, type PreviewPriority } from './previews.ts'
-import { recordForgetting } from './record-forgetting.ts'
 import type { DriftCheckResult } from './record-drift-check.ts'
 import {
   deniedApply,
@@ -36,6 +36,7 @@ import { Upgrader } from './upgrader.ts'
 import { taskOf } from './runner-task.ts'
 import { featuresFor, withoutOrderOptions } from '../order-flags.ts'
 import type { AdmitPreview, Undeclared } from '../writes/engine-previews.ts'
+import { encodeCanonical } from '../../../../actors/vocabulary/canonical/encode-canonical.ts'
 
 /**
  * How long a runner may be disconnected before another takes over its deployments and its running apply becomes
@@ -360,4 +361,28 @@ export class Dispatcher {
   #groupsOf(node: string): readonly string[] {
     return Object.keys(contextAt(this.#options.leader.view, nodeAddress(node))?.groups ?? {}).sort()
   }
+}
+
+/**
+ * Completes the tasks of a forget operation on behalf of the runner, with an empty plan and then an apply without
+ * outputs. The operation therefore passes the approval gate and the rules, and withdraws its outputs, like any
+ * deletion.
+ */
+function recordForgetting(
+  options: Parameters<typeof recordProgress>[0],
+  { path, task, runner }: StackContext,
+): Promise<unknown> | undefined {
+  const { leader } = options
+  if (task === null || runner === null) return undefined
+  if (task.do === 'apply' && contextAt(leader.view, CLUSTER)?.frozen !== null) return undefined
+  const text = forgettingText(path)
+  const result: TaskResult =
+    task.do === 'plan'
+      ? { is: 'planned', counts: countChanges([]), changes: [], text }
+      : { is: 'done', outputs: encodeCanonical({}) }
+  return withBlobs(leader, preparation => deniedApply(preparation, path)).then(async denied => {
+    if (denied !== undefined)
+      return leader.submit(() => ({ input: factsInput({ path, task: task.id, events: [denied] }) }))
+    return recordProgress(options, runner.node, { t: 'progress', task: task.id, path, log: [text], result })
+  })
 }

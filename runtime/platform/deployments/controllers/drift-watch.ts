@@ -40,7 +40,7 @@ interface RunnerQueue {
 
 interface Backoff {
   readonly failures: number
-  readonly givenWay: number
+  readonly preemptions: number
   readonly untilMs: number
   /** The backoff applies until the deployment's next recorded drift check. */
   readonly lookedAtMs: number
@@ -164,7 +164,7 @@ export class DriftWatch {
     const result = await runners.checkDrift(stack, 'daily').catch((thrown: Error) => thrown.message)
     if (this.#isStopped) return
     if (result === PREEMPTED) {
-      if (this.#backOff(stack, 'givenWay') < PREEMPTIONS_MAX) return
+      if (this.#backOff(stack, 'preemptions') < PREEMPTIONS_MAX) return
     } else if (typeof result === 'string' || result.is !== 'planned') this.#backOff(stack, 'failures')
     await recordDriftCheck(leader, stack, result)
   }
@@ -181,11 +181,13 @@ export class DriftWatch {
   }
 
   /** Delays the deployment's drift checks. Returns the number of consecutive occurrences. */
-  #backOff(stack: StackContext, what: 'failures' | 'givenWay'): number {
+  #backOff(stack: StackContext, what: 'failures' | 'preemptions'): number {
     const { leader, clock } = this.#options
-    const { failures = 0, givenWay = 0 } = this.#backoffs.get(stack.path) ?? {}
+    const { failures = 0, preemptions = 0 } = this.#backoffs.get(stack.path) ?? {}
     const counts =
-      what === 'failures' ? { failures: failures + 1, givenWay: 0 } : { failures, givenWay: givenWay + 1 }
+      what === 'failures'
+        ? { failures: failures + 1, preemptions: 0 }
+        : { failures, preemptions: preemptions + 1 }
     const pauseMs = Math.min(
       RETRY_PAUSE_MS * 2 ** failures,
       driftCheckIntervalMs(leader.view, stack.declared.spec.uses) ?? 0,

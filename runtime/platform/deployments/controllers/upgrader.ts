@@ -13,18 +13,28 @@ import {
   type DeploymentUpgradeStatus,
   upgradeStatusOf,
   upgradeStatusesOf,
+  whyNotRollBack,
 } from '../upgrades/upgrade-status.ts'
-import { duePolicyOf, planUpgrade, progressOf } from '../upgrades/upgrade-waves.ts'
+import { duePolicyOf, planUpgrade, progressOf, rollbackTargetOf } from '../upgrades/upgrade-waves.ts'
 import { type ActorRecord, contextAt, contextOf, isIn } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
-import type { CancelTimer } from '../../../lib/ports/clock.ts'
+import type { CancelTimer, Clock } from '../../../lib/ports/clock.ts'
 import type { Random } from '../../../lib/ports/random.ts'
 import { newId } from '../../../server/central/writes/writes-context.ts'
 import { FOLLOWING_MAX } from './follow-outputs.ts'
-import { UpgradeDriftGuard, type UpgradeDriftGuardOptions } from './upgrade-drift-guard.ts'
-import { rollbackStep, upgradeStep, UPGRADER } from './upgrade-orders.ts'
 import type { PlatformCommand } from '../../commands.ts'
 import type { Preparation } from '../../../core/leader/preparation.ts'
+import type { StackContext, Order } from '../../../../actors/stack/context.ts'
+import { driftCheckIntervalMs, orderForDriftCheck } from '../drift-schedule.ts'
+import type { Logger } from '../../../lib/ports/logger.ts'
+import { checkDriftFirst, type DriftChecker } from './check-drift-first.ts'
+import type { UpgradeContext } from '../../../../actors/upgrade/context.ts'
+import type { TurnContext } from '../../../../actors/turn/statechart.ts'
+import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { OfferPin } from '../../../../actors/vocabulary/offer-pin.ts'
+import { orderAt } from '../orders.ts'
+import { refuseDenied } from '../../rules/rules.ts'
+import { prepareOrder } from '../writes/deployment-writes.ts'
 
 /**
  * Maximum number of open operations per upgrade. Each is a job, and plans that wait for approval must not exhaust the
@@ -36,6 +46,63 @@ const ROUND_EVERY_MS = 1_000
 
 interface UpgraderOptions extends UpgradeDriftGuardOptions {
   readonly random: Random
+}
+
+/** How long a clean drift check stays valid for an operation. */
+const FRESH_MS = 60_000
+
+interface UpgradeDriftGuardOptions extends DriftChecker {
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+const UPGRADER = { principal: 'system', scopes: ['admin', 'system'] } as const
+
+/**
+ * Runs a drift check before an upgrade changes a deployment, because the new plan would also revert manual changes. If
+ * it finds drift, that is recorded instead of the operation. A new leader checks again.
+ */
+class UpgradeDriftGuard {
+  readonly #options: UpgradeDriftGuardOptions
+  readonly #onEnded: (offer: string) => void
+  readonly #checking = new Set<string>()
+  /** Maps each path to the time of its clean drift check, oldest first. */
+  readonly #clearAtMs = new Map<string, number>()
+
+  constructor(options: UpgradeDriftGuardOptions, onEnded: (offer: string) => void) {
+    this.#options = options
+    this.#onEnded = onEnded
+  }
+
+  /**
+   * Returns true if the operation may start now. Otherwise a drift check is running, and `onEnded` is called when it
+   * finishes.
+   */
+  allows(stack: StackContext): boolean {
+    const { leader, clock } = this.#options
+    const { path, declared } = stack
+    for (const [one, atMs] of this.#clearAtMs)
+      if (clock.monotonicMs() - atMs > FRESH_MS) this.#clearAtMs.delete(one)
+    const isExempt = driftCheckIntervalMs(leader.view, declared.spec.uses) === undefined
+    if (isExempt || stack.trouble !== null || orderForDriftCheck(stack) === null) return true
+    if (this.#clearAtMs.delete(path)) return true
+    if (!this.#checking.has(path)) void this.#check(stack)
+    return false
+  }
+
+  async #check(stack: StackContext): Promise<void> {
+    const { clock, logger } = this.#options
+    const { path } = stack
+    this.#checking.add(path)
+    try {
+      if (await checkDriftFirst(this.#options, stack)) this.#clearAtMs.set(path, clock.monotonicMs())
+    } catch (err) {
+      logger.warn({ err, path }, 'drift check before an upgrade failed; will retry')
+    } finally {
+      this.#checking.delete(path)
+      this.#onEnded(stack.declared.spec.uses)
+    }
+  }
 }
 
 /**
@@ -233,4 +300,54 @@ function stepInput(step: UpgradeStep) {
 
 function moved(what: string): never {
   throw new KonorError('KONOR_ENGINE_VERSION_MOVED', `${what} has changed since the upgrade read it`)
+}
+
+/** Returns the step that upgrades a deployment, or that records why the operation was rejected. */
+function upgradeStep(
+  preparation: Preparation,
+  job: string,
+  stack: StackContext,
+  { offer, number, to, wave: present, by }: UpgradeContext,
+): UpgradeStep {
+  const wave = present?.wave ?? 0
+  const turn = { path: stack.path, offer, upgrade: number, wave, from: rollbackTargetOf(stack), to }
+  const order = orderOrRefusal(preparation, stack, to)
+  if (typeof order === 'string') return { turn: { ...turn, job: null, reason: order } }
+  // A second job would only join the operation that an earlier upgrade left open, so the `turn` adopts that one.
+  if (stack.order?.digest === order.digest) return { turn: { ...turn, job: stack.job, reason: null } }
+  const message = `upgrade of ${offer} to version ${to.version}, wave ${wave}`
+  const declare = declared(job, 'deployment.upgrade', message, stack.path, { ...order, askedBy: by })
+  return { turn: { ...turn, job, reason: null }, declare }
+}
+
+/** Returns the step that rolls a deployment back to its previous version, or that records why it cannot. */
+function rollbackStep(
+  preparation: Preparation,
+  job: string,
+  stack: StackContext,
+  turn: TurnContext,
+  { back, by }: UpgradeContext,
+): UpgradeStep {
+  const { path, offer, from, to } = turn
+  const order = whyNotRollBack(stack, turn) ?? orderOrRefusal(preparation, stack, from)
+  if (typeof order === 'string') return { path, stranded: order }
+  const message = `rollback of ${offer} from version ${to.version} to version ${from.version}`
+  const attributed = { ...order, askedBy: back?.by ?? by }
+  return { path, job, declare: declared(job, 'deployment.downgrade', message, path, attributed) }
+}
+
+function orderOrRefusal(preparation: Preparation, stack: StackContext, pin: OfferPin): Order | string {
+  try {
+    const placed = orderAt(preparation, stack, pin)
+    refuseDenied(preparation, [placed])
+    return placed.order
+  } catch (thrown) {
+    if (isKonorError(thrown, 'KONOR_ENGINE_INVALID') || isKonorError(thrown, 'KONOR_ENGINE_RULE_DENIED'))
+      return thrown.message
+    throw thrown
+  }
+}
+
+function declared(id: string, action: string, message: string, path: string, order: Order): CborValue {
+  return prepareOrder({ id, caller: { ...UPGRADER, message }, action, options: {} }, path, order).input.body
 }

@@ -46,7 +46,6 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { Entries } from '../../../core/manifest/manifest-document.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
 import type { DecodedBlobs } from '../../../server/central/reads/decoded-blobs.ts'
-import { argoWaitText, deliveryField } from './delivery-view.ts'
 import { listDeployments } from './deployment-list.ts'
 import { notFound } from '../../../server/central/reads/lookup.ts'
 import { runnerWait } from './runner-wait.ts'
@@ -54,9 +53,12 @@ import { pageOf } from '../../../server/central/reads/page-of.ts'
 import { behindOf } from './upgrade-text.ts'
 import { type Cause, causeField } from '../../../core/contract/cause.ts'
 import { engineCause, parseCause } from '../../../core/leader/parse-cause.ts'
+import { isOnlyCommitted } from '../../../../actors/vocabulary/delivery.ts'
 
 const CONFLICT_HINT = 'To continue, revert the change in Git or approve overwriting it after you run'
 const NO_CHANGES = { add: 0, change: 0, replace: 0, destroy: 0 }
+
+const UNWATCHED = 'Central cannot see whether the commit was applied to a cluster.'
 
 export function createDeploymentReads(positioned: PositionedState, blobs: DecodedBlobs): DeploymentReads {
   const stackAt = (path: string): ActorRecord<'stack'> => {
@@ -396,4 +398,22 @@ function orderChanges({ order, applied }: StackContext): string {
   if (order.offer.version !== applied.offer.version)
     shown.unshift(`version ${order.offer.version} of ${order.spec.uses} instead of ${applied.offer.version}`)
   return shown.length === 0 ? '' : `. Requested settings: ${shown.join(', ')}`
+}
+
+function deliveryField({ delivery, touched, declared }: StackContext): Pick<DeploymentView, 'delivery'> {
+  const { deliver } = (touched ?? declared).options ?? {}
+  if (delivery === undefined || deliver === undefined) return {}
+  const { argocd, ...place } = delivery
+  if (argocd === undefined) {
+    const isUnwatched = isOnlyCommitted(deliver) && place.commit !== undefined
+    return { delivery: { ...place, ...(isUnwatched && { unwatched: UNWATCHED }) } }
+  }
+  const { seenAtMs, ...status } = argocd
+  return { delivery: { ...place, argocd: { ...status, seenAt: isoTime(seenAtMs) } } }
+}
+
+/** Returns the last Argo CD status, as a suffix for the message of a running apply. */
+function argoWaitText({ delivery, task }: StackContext): string {
+  const message = task?.do === 'apply' && task.isAssigned ? delivery?.argocd?.message : undefined
+  return message === undefined ? '' : `. Last Argo CD status: ${message}`
 }
