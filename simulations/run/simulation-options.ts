@@ -6,7 +6,7 @@ import { type Feature, FEATURES } from './features.ts'
 import type { SharedLogKind } from '../world/simulated-shared-journal.ts'
 import { OPERATION_KINDS, type DrawnOperationKind } from '../workload/admin-operation.ts'
 
-/** Presets that a run may draw. `wan` is excluded because its timeouts exceed a storm. */
+/** Presets that a run may draw. `wan` is excluded because its timeouts exceed the fault phase. */
 export const GOSSIP_CHOICES = ['off', 'lan', 'safe', 'fast'] as const satisfies readonly (
   | 'off'
   | PresetName
@@ -25,7 +25,7 @@ export interface SimulationOptions {
   readonly policies: readonly PolicyChoice[]
   /** Processes per node. */
   readonly processes: number
-  /** Duration of the safety phase, in which faults start and admins act. */
+  /** Duration of the fault phase, in which faults start and admins act. */
   readonly stormMs: number
   /** Allowed fault kinds, and the number of faults. */
   readonly faults: readonly FaultKind[]
@@ -47,9 +47,9 @@ export interface SimulationOptions {
   readonly largeOneIn: number
   /** Number of webhooks that receive alerts. */
   readonly receivers: number
-  /** Divisor for policy timeouts, so that they expire within a storm. */
+  /** Divisor for policy timeouts, so that they expire within the fault phase. */
   readonly haste: number
-  /** Restarts central after the storm, while the final change may be waiting for a lost machine. */
+  /** Restarts central after the fault phase, while the final change may be waiting for a lost machine. */
   readonly restartsInCalm: boolean
   /** Number of records between checkpoints. A low value makes restarts load a checkpoint. */
   readonly checkpointRecords: number
@@ -57,7 +57,7 @@ export interface SimulationOptions {
   readonly centrals: number
   /** Kind of the shared log. */
   readonly log: SharedLogKind
-  /** Number of machines that are lost permanently after the storm. */
+  /** Number of machines that are lost permanently after the fault phase. */
   readonly lost: number
   /** IDs of the faults and operations to run, or null for all. Shrinking finds the relevant ones. */
   readonly only: readonly string[] | null
@@ -198,15 +198,45 @@ export function describeOptions(options: SimulationOptions): string {
   return Object.entries(options)
     .filter(([name]) => name !== 'seed' && name !== 'only')
     .map(([name, value]) => [SHOWN_NAMES.get(name) ?? name, value] as const)
-    .map(([name, value]) => `${name}=${Array.isArray(value) ? value.join('+') || 'none' : String(value)}`)
+    .map(([name, value]) => `${name}=${Array.isArray(value) ? formatList(value) : String(value)}`)
     .join(' ')
+}
+
+function formatList(kinds: readonly string[]): string {
+  return kinds.map(shownKind).join('+') || 'none'
 }
 
 /** Options whose name in `--set` and the output differs from their JSON name. `--set` accepts both. */
 const SHOWN_NAMES: ReadonlyMap<string, string> = new Map([
   ['deeds', 'operations'],
   ['deedCount', 'operationCount'],
+  ['stormMs', 'faultPhaseMs'],
+  ['haste', 'timeoutDivisor'],
+  ['restartsInCalm', 'restartsAfterFaults'],
 ])
+
+/** Faults and operations whose name in `--set` and the output differs from their JSON name. `--set` accepts both. */
+const SHOWN_KINDS: ReadonlyMap<string, string> = new Map<FaultKind | DrawnOperationKind, string>([
+  ['garble', 'datagram-corrupt'],
+  ['spoilt-bundles', 'corrupt-bundles'],
+  ['parting', 'exit-on-change'],
+  ['journal-unclear', 'journal-ambiguous'],
+  ['log-answers-lost', 'log-responses-lost'],
+  ['log-words-lost', 'log-heartbeats-lost'],
+  ['log-forgets', 'log-no-dedup'],
+  ['twice', 'duplicate-request'],
+  ['late-token', 'expired-token'],
+  ['join-again', 'duplicate-name'],
+])
+
+/** Returns the name under which the output shows a fault or operation kind. */
+export function shownKind(kind: string): string {
+  return SHOWN_KINDS.get(kind) ?? kind
+}
+
+function parseKind(name: string): string {
+  return [...SHOWN_KINDS].find(([, shown]) => shown === name)?.[0] ?? name
+}
 
 function fieldOf(name: string): string {
   return [...SHOWN_NAMES].find(([, shown]) => shown === name)?.[0] ?? name
@@ -260,7 +290,7 @@ export function readOption(text: string): Partial<SimulationOptions> | undefined
   if (name === 'log') return LOG_CHOICES.flatMap(log => (log === value ? [{ log }] : []))[0]
   if (name === 'restartsInCalm' && (value === 'true' || value === 'false'))
     return { [name]: value === 'true' }
-  const kinds = value === 'none' ? [] : value.split('+')
+  const kinds = value === 'none' ? [] : value.split('+').map(parseKind)
   if (name === 'features') return listOf(FEATURES, kinds, 'features')
   if (name === 'faults') return listOf(FAULT_KINDS, kinds, 'faults')
   if (name === 'policies' && value !== 'none') return listOf(POLICY_CHOICES, kinds, 'policies')

@@ -9,6 +9,7 @@ import {
   rangeOf,
   readOption,
   type SimulationOptions,
+  shownKind,
 } from '../../run/simulation-options.ts'
 
 /** Maximum number of seeds per sweep. */
@@ -68,7 +69,7 @@ function validValuesHint(text: string): string {
   const known = KINDS.get(name)
   return known === undefined
     ? ': see the first line of a run for the valid options'
-    : `: use none, or combine any of ${known.join(', ')} with +`
+    : `: use none, or combine any of ${known.map(shownKind).join(', ')} with +`
 }
 
 const KINDS: ReadonlyMap<string, readonly string[]> = new Map<string, readonly string[]>([

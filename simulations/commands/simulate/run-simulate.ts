@@ -4,7 +4,7 @@ import { type RunSummary, summaryOf } from '../../run/run-summary.ts'
 import type { SimulationResult } from '../../run/simulate.ts'
 import { renderTrace } from '../../trace/render-trace.ts'
 import { drawPlan } from '../../run/run-plan.ts'
-import { optionsOfSeed, type SimulationOptions } from '../../run/simulation-options.ts'
+import { optionsOfSeed, type SimulationOptions, shownKind } from '../../run/simulation-options.ts'
 import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../../runtime/lib/ports/node/node-random.ts'
 import { ExitWith } from '../../../runtime/cli/run-program.ts'
@@ -184,14 +184,16 @@ function sweepText(
   holes: readonly string[],
 ): string {
   const seconds = elapsedMs / 1_000
-  const faults = [...struck].map(([kind, times]) => `${kind} ${times}`).join(', ')
-  const operations = [...done].map(([kind, one]) => `${kind} ${one.done}/${one.refused}`).join(', ')
+  const faults = [...struck].map(([kind, times]) => `${shownKind(kind)} ${times}`).join(', ')
+  const operations = [...done]
+    .map(([kind, one]) => `${shownKind(kind)} ${one.done}/${one.refused}`)
+    .join(', ')
   return [
     `${runs} seeds, ${failed.length} failed, ${commits} commits, ${(virtualMs / 3_600_000).toFixed(1)} h of virtual time`,
     `${seconds.toFixed(1)} s, ${Math.round(events / seconds)} events/s, ${Math.round(virtualMs / elapsedMs)} times as fast as real time`,
     `faults: ${faults || 'none'}`,
     `operations, completed/rejected: ${operations}`,
-    ...(holes.length === 0 ? [] : [`FAILED: no seed covered ${holes.join(', ')}`]),
+    ...(holes.length === 0 ? [] : [`FAILED: no seed covered ${holes.map(shownKind).join(', ')}`]),
     '',
   ].join('\n')
 }

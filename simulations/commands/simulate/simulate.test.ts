@@ -57,6 +57,21 @@ test('--trace and --set operations= also work under their deprecated names, whic
   t.notRegex(help.out, /--story|deeds/)
 })
 
+test('renamed options, faults and operations are accepted under both names, and shown under the new one', t => {
+  const names = [
+    ['faultPhaseMs=5', 'stormMs=5'],
+    ['timeoutDivisor=3', 'haste=3'],
+    ['restartsAfterFaults=true', 'restartsInCalm=true'],
+    ['faults=crash+exit-on-change+corrupt-bundles', 'faults=crash+parting+spoilt-bundles'],
+    ['operations=change+duplicate-request', 'operations=change+twice'],
+  ] as const
+  for (const [current, deprecated] of names) {
+    t.truthy(readOption(current))
+    t.deepEqual(readOption(deprecated), readOption(current))
+    t.true(identityOf('c', optionsOfSeed(3, readOption(deprecated))).includes(` ${current} `), current)
+  }
+})
+
 test('a violation names its guarantee, and the printed command reproduces the run', async t => {
   const run = summaryOf(await simulate(optionsOfSeed(2, { only: [], faultCount: 0 })))
   const broken = { ...run, violations: [{ promise: 4, what: 'n1 went back' }] }
