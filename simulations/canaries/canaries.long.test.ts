@@ -10,18 +10,18 @@ const PLANT = new URL('plant.js', import.meta.url).href
 /** Limits how long a hung test can run. */
 const TIMEOUT_MS = 120_000
 
-/** One canary per detecting test file, or all canaries with `KONOR_TEST=full`. */
+/** One bug per detecting test file, or all bugs with `KONOR_TEST=full`. */
 const PLANTED =
   process.env['KONOR_TEST'] === 'full'
     ? CANARIES
     : [...new Map(CANARIES.toReversed().map(canary => [canary.noticedBy, canary])).values()]
 
-// Run serially, because each canary saturates a core.
+// Run serially, because each run saturates a core.
 for (const { name, harm, file, before, noticedBy, title = '*' } of PLANTED)
   test.serial(`${name}: ${harm}`, async t => {
     const places = readFileSync(join(ROOT, 'build', `${file}.js`), 'utf8').split(before).length - 1
-    t.is(places, 1, `${file} has changed: update the canary, or replace it`)
-    const env = { KONOR_CANARY: name, NODE_OPTIONS: `--import ${PLANT}` }
+    t.is(places, 1, `${file} has changed: update the planted bug, or replace it`)
+    const env = { KONOR_PLANTED_BUG: name, NODE_OPTIONS: `--import ${PLANT}` }
     const run = { title, env, timeoutMs: TIMEOUT_MS }
     const failure = await firstFailureOf(ROOT, `build/${noticedBy}.test.js`, run)
     t.log(failure ?? 'nothing failed')

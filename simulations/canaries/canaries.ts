@@ -1,6 +1,4 @@
-import { ROLLOUT_CANARIES } from './rollout-canaries.ts'
-
-/** A seeded fault for mutation testing: a small mistake that a hurried review would miss. Canaries never ship. */
+/** A deliberate bug for mutation testing: a small mistake that a hurried review would miss. */
 export interface Canary {
   readonly name: string
   /** The consequence of the fault. */
@@ -17,6 +15,57 @@ export interface Canary {
   /** Title of the test that detects the fault. Set it if the other tests in the file are slow. */
   readonly title?: string
 }
+
+const noticedBy = 'simulations/run/simulate-sweep.long'
+
+/** Wrong rollout decisions, which the simulator must find within its first 100 seeds. */
+const ROLLOUT_CANARIES: readonly Canary[] = [
+  {
+    name: 'one more failure is tolerated',
+    harm: 'a rejected value reaches the next wave',
+    promise: 20,
+    file: 'policies/vocabulary/guards',
+    before: "context.options['failureBudget'] ?? 0)",
+    after: "context.options['failureBudget'] ?? 0) + 1",
+    noticedBy,
+  },
+  {
+    name: 'a budget of 0 counts as 1',
+    harm: 'a policy that allows no failure commits a rejected value',
+    promise: 20,
+    file: 'policies/vocabulary/guards',
+    before: 'return Number(budget)',
+    after: 'return Number(budget) || 1',
+    noticedBy,
+  },
+  {
+    name: 'a job ignores a pause',
+    harm: 'a job that needs a person is shown as running',
+    promise: 21,
+    file: 'actors/job/statechart',
+    before: "{ target: 'paused', actions: 'setPauseReason' }",
+    after: '{}',
+    noticedBy,
+  },
+  {
+    name: 'a rollback forgets that nodes ran the candidate',
+    harm: 'no revision restores the earlier values',
+    promise: 22,
+    file: 'actors/rollout/statechart',
+    before: 'activated: activate || committed || ran',
+    after: 'activated: committed || ran',
+    noticedBy,
+  },
+  {
+    name: 'a soak ignores its upstream groups',
+    harm: 'production gets a change that staging has rolled back',
+    promise: 22,
+    file: 'actors/wait/statechart',
+    before: 'const DURING_SOAK = {\n    GROUP_STATUS: ON_STATUS,',
+    after: 'const DURING_SOAK = {',
+    noticedBy,
+  },
+]
 
 export const CANARIES: readonly Canary[] = [
   // kernel
@@ -334,7 +383,7 @@ export const CANARIES: readonly Canary[] = [
     name: 'references are not authorized',
     harm: "an offer runs its code on another team's runners",
     promise: 14,
-    file: 'runtime/core/leader/commands/reference-rights',
+    file: 'runtime/core/leader/commands/declare-rights',
     before: "if (needs === 'order')",
     after: "if (needs !== 'viewer')",
     noticedBy: 'runtime/core/governance/owners',

@@ -6,7 +6,7 @@ import { CANARIES } from './canaries.ts'
 
 const PAGE = join('docs', 'architecture.md')
 
-test('every guarantee lists a check that detects a canary', t => {
+test('every guarantee lists a check that detects a planted bug', t => {
   const rows = readFileSync(join(findProjectRoot(), PAGE), 'utf8').matchAll(
     /^\| (\d+) \| ([^|]+) \| (.+) \|$/gm,
   )
@@ -19,7 +19,7 @@ test('every guarantee lists a check that detects a canary', t => {
   for (const { number, promise, checks } of guarantees) {
     const broken = CANARIES.filter(canary => canary.promise === number)
     const named = broken.filter(({ noticedBy }) => checks.includes(`\`${noticedBy}.test.ts\``))
-    t.true(named.length > 0, `${PAGE} names no check of "${promise}" that a canary breaks`)
+    t.true(named.length > 0, `${PAGE} names no check of "${promise}" that a planted bug breaks`)
   }
   const numbers = guarantees.map(({ number }) => number)
   for (const { name, promise } of CANARIES)

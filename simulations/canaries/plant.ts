@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs'
 import { register } from 'node:module'
 import { CANARIES } from './canaries.ts'
 
-// Injects a canary's fault. Run `node --import plant.js …` with `KONOR_CANARY=NAME`. A loader hook patches the module
-// in memory, so files on disk never change. Child processes inherit the fault.
-const canary = CANARIES.find(({ name }) => name === process.env['KONOR_CANARY'])
+// Plants one bug. Run `node --import plant.js …` with `KONOR_PLANTED_BUG=NAME`. A loader hook patches the module
+// in memory, so files on disk never change. Child processes inherit the bug.
+const canary = CANARIES.find(({ name }) => name === process.env['KONOR_PLANTED_BUG'])
 if (canary !== undefined) {
   const url = new URL(`../../${canary.file}.js`, import.meta.url)
   const source = readFileSync(url, 'utf8').replace(canary.before, () => canary.after)

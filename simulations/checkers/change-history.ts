@@ -7,7 +7,7 @@ import type { Evidence, ReadRecord } from './evidence.ts'
 export const PROMPT_MS = 900
 /** Links and sockets may take this long to reconnect after a fault has ended. */
 const RECOVERY_MS = 15_000
-/** A restart after the storm takes less than this. */
+/** A restart after the fault phase takes less than this. */
 const RESTART_MS = 2_000
 
 /** A journal event. `group`, `job` and `revision` are empty or 0 if it has none. */
@@ -124,7 +124,7 @@ export class ChangeHistory {
 
   /** Returns whether a fault may have delayed a message or a decision in this period. */
   hasFaults(fromMs: number, untilMs: number): boolean {
-    // The run itself may restart central after the storm.
+    // The run itself may restart central after the fault phase.
     const restarts = this.ofType('leader.claimed')
       .slice(1)
       .map(({ atMs }) => ({ fromMs: atMs - RESTART_MS, toMs: atMs + RECOVERY_MS }))

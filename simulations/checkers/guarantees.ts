@@ -10,7 +10,7 @@ import { conflictsWait } from './conflicts-wait.ts'
 import { consistentViews } from './consistent-views.ts'
 import { deliveredOptions } from './delivered-options.ts'
 import { effectsOnce } from './effects-once.ts'
-import { asViolations, type Evidence, type Violation } from './evidence.ts'
+import { asViolations, type Evidence, type Violation, type ReadRecord } from './evidence.ts'
 import { freshReads } from './fresh-reads.ts'
 import { honestGroups } from './honest-groups.ts'
 import { honestJobs } from './honest-jobs.ts'
@@ -26,7 +26,6 @@ import { policyLimits } from './policy-limits.ts'
 import { policyProgress } from './policy-progress.ts'
 import { releasedValues } from './released-values.ts'
 import { replacedValues } from './replaced-values.ts'
-import { viewsAfter } from './replayed-views.ts'
 import { returningNodes } from './returning-nodes.ts'
 import { rolloutControls } from './rollout-controls.ts'
 import { sameFold } from './same-fold.ts'
@@ -36,6 +35,12 @@ import { untestedKeys } from './untested-keys.ts'
 import { wholeBakes } from './whole-bakes.ts'
 import { upstreamFirst } from './upstream-first.ts'
 import { urgentChanges } from './urgent-changes.ts'
+import { isDone } from '../../runtime/core/kernel/actor-record.ts'
+import type { KernelState } from '../../runtime/core/kernel/kernel-state.ts'
+import { REGISTRY } from '../../runtime/modules.ts'
+import { groupView } from '../../runtime/server/central/reads/group-view.ts'
+import { jobView } from '../../runtime/server/central/reads/job-view.ts'
+import type { ViewSample } from '../workload/on-call.ts'
 
 type Checker = (evidence: Evidence) => Violation[]
 
@@ -81,6 +86,8 @@ const EXTERNAL_CHECKERS: readonly Checker[] = [
   deliveredOptions,
 ]
 
+const CHANGE_EVENT = /^(?:job|group|rollout|cluster)\./
+
 /**
  * Returns the run's violations of the guarantees in `docs/architecture.md`. `run/calm.ts` checks guarantee 5
  * (convergence) while the cluster settles. The returned evidence also has the API's views from a replay.
@@ -103,4 +110,18 @@ export function checkGuarantees(gathered: Evidence): {
     evidence,
     violations: [...folded, ...checkers.flatMap(holds => holds(evidence)), ...asViolations(21, states)],
   }
+}
+
+/**
+ * Returns what the API shows after a record: all groups, the unfinished jobs, and the jobs that the record ends.
+ * Returns nothing if the record has no event of a change and no result of an effect.
+ */
+function viewsAfter(view: KernelState, { record, atMs, inputs, outputs }: ReadRecord): ViewSample[] {
+  if (!outputs.some(({ type }) => CHANGE_EVENT.test(type)) && !inputs.some(({ route }) => route === 'effect'))
+    return []
+  const { seq } = record
+  const at = { view, position: view.position, registry: REGISTRY }
+  const groups = view.list('group').flatMap(one => (isDone(one) ? [] : groupView(view, one, record)))
+  const jobs = view.list('job').flatMap(one => (isDone(one) && one.changedSeq < seq ? [] : jobView(at, one)))
+  return [{ atMs, seq, groups, jobs }]
 }

@@ -24,7 +24,7 @@ import { SharedRun, type Work } from './shared-run.ts'
 import { REGISTRY } from '../../runtime/modules.ts'
 
 export const LINK_PORT = 7601
-/** Timeout of an admin request. It is shorter than a storm, so that the admin retries during the storm. */
+/** Timeout of an admin request. It is shorter than the fault phase, so that the admin retries during it. */
 const REQUEST_TIMEOUT_MS = 10_000
 /** The CLI's timeout. It applies once one of several centrals has the request, and outlasts its forwarding. */
 const FORWARDED_TIMEOUT_MS = 30_000
@@ -34,7 +34,7 @@ const ROLE_MESSAGES = { follows: 'became a follower', leads: 'became the leader'
 const SUPERVISOR_MS = 1_000
 const API_KEY = 'konor_simulated'
 
-/** Thresholds low enough that a storm raises alerts and that they clear before it ends. */
+/** Thresholds low enough that the fault phase raises alerts and that they clear before it ends. */
 const EAGER_ANOMALIES: AnomalyConfig = {
   ...ANOMALIES,
   flapping: { windowMs: 15_000, transitionsMin: 1, transitionsCalm: 0 },

@@ -37,8 +37,8 @@ export class SimulatedReceiver {
   readonly received: Received[] = []
   /** One entry for each lookup that found its delivery absent. */
   readonly absences: string[] = []
-  /** Faults change `mood` and `slowMs`. */
-  mood: ReceiverMode = 'takes'
+  /** Faults change `mode` and `slowMs`. */
+  mode: ReceiverMode = 'takes'
   slowMs = 0
   readonly #network: Network
   readonly #machine: Machine
@@ -56,12 +56,12 @@ export class SimulatedReceiver {
       new Promise((resolve, reject) => {
         signal.addEventListener('abort', () => reject(new Error('aborted')))
         this.#roundTrip(program, () => {
-          const mood = this.#currentMode()
-          if (mood === 'away') return () => reject(new Error('connection refused'))
-          if (mood === 'refuses') return () => resolve({ status: UNAVAILABLE })
+          const mode = this.#currentMode()
+          if (mode === 'away') return () => reject(new Error('connection refused'))
+          if (mode === 'refuses') return () => resolve({ status: UNAVAILABLE })
           const delivery = headers[DELIVERY_HEADER] ?? ''
           this.received.push({ atMs: this.#machine.world.nowMs, delivery, body })
-          return mood === 'takes' ? () => resolve({ status: OK }) : undefined
+          return mode === 'takes' ? () => resolve({ status: OK }) : undefined
         })
       })
   }
@@ -71,8 +71,8 @@ export class SimulatedReceiver {
     return new Promise(resolve => {
       program.later(LOOKUP_MS, () => resolve('unknown'))
       this.#roundTrip(program, () => {
-        const mood = this.#currentMode()
-        if (mood === 'away' || mood === 'swallows') return undefined
+        const mode = this.#currentMode()
+        if (mode === 'away' || mode === 'swallows') return undefined
         const isThere = this.received.some(one => one.delivery === delivery)
         if (!isThere) this.absences.push(delivery)
         return () => resolve(isThere ? 'there' : 'absent')
@@ -81,7 +81,7 @@ export class SimulatedReceiver {
   }
 
   #currentMode(): Exclude<ReceiverMode, 'fickle'> {
-    if (this.mood !== 'fickle') return this.mood
+    if (this.mode !== 'fickle') return this.mode
     return RANDOM_MODES[this.#random.integer(RANDOM_MODES.length)] ?? 'takes'
   }
 

@@ -51,7 +51,7 @@ export interface FaultSpan {
   toMs: number | undefined
 }
 
-/** Returns the recipe of a kind. Callers must pass it only details of that kind. */
+/** Returns the definition of a kind. Callers must pass it only details of that kind. */
 export function recipeOf(kind: FaultKind): Recipe<object> {
   return FAULTS[kind] as unknown as Recipe<object>
 }

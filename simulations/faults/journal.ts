@@ -42,7 +42,7 @@ export const JOURNAL_FAULTS: Recipes<{
     describe: ({ agoMs, forMs, isSame }) =>
       `an operator stops central, restores a backup from ${seconds(agoMs)} ago${isSame ? ' (or the last restored backup),' : ','} ` +
       `and starts it after ${seconds(forMs)}`,
-    /** The backup is never older than the storm, so the initial joins are never lost. */
+    /** The backup is never older than the fault phase, so the initial joins are never lost. */
     inject({ cluster, atMs, lasts }, { agoMs, isSame, forMs }) {
       const { world } = cluster
       const { store, all } = cluster.central

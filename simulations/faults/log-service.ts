@@ -47,7 +47,7 @@ export const LOG_FAULTS: Recipes<{
     },
   },
   'log-lag': logFault('log replicas lag', share => ({ lagMs: share * 6_000 })),
-  'log-answers-lost': logFault('log responses are lost', share => ({ answersLost: share })),
+  'log-answers-lost': logFault('log responses are lost', share => ({ responsesLost: share })),
   'log-late': logFault('requests reach the log after they time out', share => ({
     requestsLate: share,
   })),
@@ -55,14 +55,14 @@ export const LOG_FAULTS: Recipes<{
     inFlight: share,
   })),
   'log-redelivery': logFault('the log duplicates some messages and skips others', share => ({
-    doubled: share,
+    duplicated: share,
     skipped: share / 4,
   })),
   'log-stall': logFault('log consumers stall', share => ({ stalls: share })),
   'log-words-lost': logFault('leader heartbeats are lost', share => ({ heartbeatsLost: share })),
   'log-forgets': logFault('the log does not deduplicate messages, and its responses are lost', share => ({
     dedupeMs: 0,
-    answersLost: share,
+    responsesLost: share,
   })),
   'log-slow': logFault('the log is slow', share => ({ slowMs: share * 1_000 })),
 }

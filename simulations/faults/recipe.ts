@@ -11,14 +11,14 @@ export interface Recipe<Detail> {
   inject(injection: Injection, fault: Detail): void
 }
 
-/** Recipes keyed by fault kind. */
+/** Definitions keyed by fault kind. */
 export type Recipes<Details> = { readonly [Kind in keyof Details]: Recipe<Details[Kind]> }
 
 /** The context of one fault's injection. */
 export interface Injection {
   readonly cluster: Cluster
   readonly id: string
-  /** Time from the start of the storm to the fault. */
+  /** Time from the start of the fault phase to the fault. */
   readonly atMs: number
   /** Records an instantaneous fault in the trace and in the sweep's counts. */
   once(): void

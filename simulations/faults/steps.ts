@@ -13,7 +13,7 @@ const FAILURES_MAX = 16
 
 /** Faults of job steps and of the alert receiver. */
 export const STEP_FAULTS: Recipes<{
-  receiver: { readonly mood: ReceiverMode; readonly slowMs: number; readonly forMs: number }
+  receiver: { readonly mode: ReceiverMode; readonly slowMs: number; readonly forMs: number }
   /** The next `times` steps fail, before or after their effect. */
   'failing-step': {
     readonly point: 'engine.before-effect' | 'engine.after-effect'
@@ -23,15 +23,15 @@ export const STEP_FAULTS: Recipes<{
 }> = {
   receiver: {
     draw: draw => ({
-      mood: draw.pick(Object.keys(MODE_DESCRIPTIONS) as ReceiverMode[]),
+      mode: draw.pick(Object.keys(MODE_DESCRIPTIONS) as ReceiverMode[]),
       slowMs: draw.integer(15_000),
       forMs: draw.around(20_000),
     }),
-    describe: ({ mood, forMs }) => `the alert receiver ${MODE_DESCRIPTIONS[mood]} for ${seconds(forMs)}`,
-    inject({ cluster: { receiver }, lasts }, { mood, slowMs, forMs }) {
+    describe: ({ mode, forMs }) => `the alert receiver ${MODE_DESCRIPTIONS[mode]} for ${seconds(forMs)}`,
+    inject({ cluster: { receiver }, lasts }, { mode, slowMs, forMs }) {
       if (receiver === undefined) return
-      Object.assign(receiver, { mood, slowMs: mood === 'takes' ? slowMs : 0 })
-      lasts(forMs, () => Object.assign(receiver, { mood: 'takes', slowMs: 0 }))
+      Object.assign(receiver, { mode, slowMs: mode === 'takes' ? slowMs : 0 })
+      lasts(forMs, () => Object.assign(receiver, { mode: 'takes', slowMs: 0 }))
     },
   },
   'failing-step': {

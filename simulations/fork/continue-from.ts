@@ -14,7 +14,7 @@ import { readFork } from './journal-fork.ts'
 export const FORK_FAULTS = ['none', 'light', 'heavy', 'swarm'] as const
 export type ForkFaults = (typeof FORK_FAULTS)[number]
 
-/** Faults start within this time. A run without faults skips the storm. */
+/** Faults start within this time. A run without faults skips the fault phase. */
 const STORM_MS = 30_000
 /** Maximum wait for rollouts, which may be waiting for users or policy timeouts. */
 const SETTLE_TIMEOUT_MS = 2 * 3_600_000

@@ -28,10 +28,10 @@ export interface RunPlan {
   /** Sorted by time, as are the operations. Times are relative to the end of cluster startup. */
   readonly faults: readonly Fault[]
   readonly operations: readonly AdminOperation[]
-  /** Idle time before the storm. Defaults to 0. */
+  /** Idle time before the fault phase. Defaults to 0. */
   readonly restMs?: number
   readonly stormMs: number
-  /** Machines that are lost permanently after the storm. */
+  /** Machines that are lost permanently after the fault phase. */
   readonly lost: readonly string[]
   /** An engineer watches the groups, and acts on each rollout that waits for a person. */
   readonly hasOnCall?: boolean

@@ -13,6 +13,7 @@ export interface RunSummary {
   readonly virtualMs: number
   readonly records: number
   readonly commits: number
+  /** Number of injected faults by kind. */
   readonly struck: Readonly<Partial<Record<FaultKind, number>>>
   readonly done: Readonly<Partial<Record<OperationKind, OperationCount>>>
 }

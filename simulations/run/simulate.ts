@@ -36,7 +36,7 @@ import { awaitCalm } from './calm.ts'
 import { drawPlan, type RunPlan } from './run-plan.ts'
 import type { SimulationOptions } from './simulation-options.ts'
 
-/** Timeouts for a fault-free cluster start, and for admins to get their last responses after the storm. */
+/** Timeouts for a fault-free cluster start, and for admins to get their last responses after the fault phase. */
 const START_MS_MAX = 60_000
 const RESPONSES_MS_MAX = 120_000
 /** Event rate limit, several times that of the busiest runs, plus an allowance per node. */
@@ -63,7 +63,7 @@ export interface SimulationResult {
   /** Hash of all events, and its intermediate values after every 1,024 events. */
   readonly traceHash: string
   readonly traceMarks: readonly string[]
-  /** Start of the storm, in true time. */
+  /** Start of the fault phase, in true time. */
   readonly stormAtMs: number
   /** Builds the run's trace on demand. */
   readonly traceLines: () => readonly TraceLine[]
@@ -84,7 +84,7 @@ export interface SimulationResult {
 }
 
 /**
- * Runs one deterministic simulation. The cluster starts without faults, then goes through a storm of faults and admin
+ * Runs one deterministic simulation. The cluster starts without faults, then goes through a phase of faults and admin
  * operations. Afterwards, with some machines lost permanently, it must settle and accept one more change. Finally all
  * checkers run.
  */
@@ -102,7 +102,7 @@ class Simulation {
   readonly #injector: Injector
   readonly #admins: Admins
   readonly #onCall: OnCall
-  /** Acts after the storm. With Namespaces, only the root key may do everything. */
+  /** Acts after the fault phase. With Namespaces, only the root key may do everything. */
   readonly #operator: Caller
   readonly #wire: readonly WireEntry[]
   readonly #states: StateSample[] = []

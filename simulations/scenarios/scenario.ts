@@ -37,9 +37,17 @@ export function planOf({ name, topology, events, lastsS }: Scenario): RunPlan {
         ...event.operation,
       })
   }
-  const stormMs = lastsS * 1_000
-  const timing = { restMs: REST_MS, stormMs, isSteady: true }
-  return { label: `scenario ${name}`, topology, faults, operations, ...timing, lost: [], finale: 'settle' }
+  return {
+    label: `scenario ${name}`,
+    topology,
+    faults,
+    operations,
+    restMs: REST_MS,
+    stormMs: lastsS * 1_000,
+    isSteady: true,
+    lost: [],
+    finale: 'settle',
+  }
 }
 
 export function fault(atS: number, detail: FaultDetail): Event {

@@ -56,12 +56,14 @@ export type OperationDetail =
       readonly kind: 'control'
       readonly group: string
       readonly action: 'pause' | 'resume' | 'promote' | 'abort' | 'retry'
+      /** If set, the admin first searches for a target. */
       readonly look?: TargetSearch
     }
   | {
       readonly kind: 'cancel'
       readonly which: number
       readonly mode: 'stop-after-current' | 'abort-and-observe'
+      /** If set, the admin first searches for a target. */
       readonly look?: TargetSearch
     }
   | { readonly kind: 'freeze'; readonly forMs: number }

@@ -41,7 +41,7 @@ interface Series {
   readonly of: string
 }
 
-/** Draws the releases of a run, spread over its storm. Each is a write with the operations that follow it. */
+/** Draws the releases of a run, spread over its fault phase. Each is a write with the operations that follow it. */
 export function drawReleases(
   random: SeededRandom,
   topology: Topology,

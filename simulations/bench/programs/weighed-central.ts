@@ -5,7 +5,7 @@ import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../../runtime/lib/ports/node/node-random.ts'
 import { createPinoLogger } from '../../../runtime/lib/ports/node/pino-logger.ts'
 import { KINDS_URL, REGISTRY } from '../../../runtime/modules.ts'
-import { assumeGossip } from './assume-gossip.ts'
+import { ClusterGossip } from '../../../runtime/server/central/membership/cluster-gossip.ts'
 
 // weighed-central DIR HTTP LINK [assume-gossip | links-only] [NATS_URL KEY_FILE]
 //
@@ -42,4 +42,20 @@ else {
   const { startSharedCentral } = await import('../../../runtime/server/central/start-shared-central.ts')
   const { natsAddressOf } = await import('../../../runtime/journal/jetstream/nats-address.ts')
   await startSharedCentral({ ...options, log: natsAddressOf(journal, { name: undefined }), clusterKeyFile })
+}
+
+/**
+ * Makes central's gossip member report every node as alive from its welcome on. Simulated agents are not gossip
+ * members, because each member stores a record of every other, and one machine cannot hold thousands of them.
+ */
+function assumeGossip(): void {
+  let notify: Parameters<ClusterGossip['watch']>[0] | undefined
+  ClusterGossip.prototype.watch = listener => {
+    notify = listener
+    return () => {}
+  }
+  ClusterGossip.prototype.postFor = node => {
+    notify?.(node, { status: 'alive', epoch: 1 })
+    return {}
+  }
 }

@@ -11,7 +11,7 @@ import {
 } from './memberlist-config.ts'
 import { type Claim, type MemberlistMessage, packetBytes, roomBytes } from './memberlist-message.ts'
 import { MemberlistQueue } from './memberlist-queue.ts'
-import { ShuffledRound } from './shuffled-round.ts'
+import { Feistel } from '../../../runtime/network/gossip/core/probe-order.ts'
 
 type NodeState = 'alive' | 'suspect' | 'dead'
 
@@ -50,6 +50,30 @@ export interface MemberlistOptions {
 }
 
 const UNTOUCHED: NodeRecord = { state: 'alive', incarnation: 1, version: 0, sinceMs: -Infinity }
+
+/** memberlist's probe order, which reshuffles the whole list for each pass. */
+class ShuffledRound {
+  readonly #random: GossipRandom
+  readonly #size: number
+  #order: Feistel
+  #position: number
+
+  /** Starts at a random position in a pass, like a cluster that has been running for a while. */
+  constructor(random: GossipRandom, size: number) {
+    this.#random = random
+    this.#size = size
+    this.#order = new Feistel(random, size)
+    this.#position = Math.floor(random.fraction() * size)
+  }
+
+  next(): number {
+    if (this.#position >= this.#size) {
+      this.#order = new Feistel(this.#random, this.#size)
+      this.#position = 0
+    }
+    return this.#order.permute(this.#position++)
+  }
+}
 
 /**
  * A model of hashicorp/memberlist v0.6.0 (state.go, suspicion.go, net.go and queue.go at 1b4c746), with its own

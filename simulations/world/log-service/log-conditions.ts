@@ -12,11 +12,11 @@ export interface LogConditions {
   /** Fraction of requests that arrive after their sender has timed out. */
   requestsLate: number
   /** Fraction of requests that succeed but lose their response. */
-  answersLost: number
+  responsesLost: number
   /** Fraction of publishes that are rejected as conflicting with one in flight. */
   inFlight: number
   /** Fractions of consumer deliveries that are duplicated, skipped, or followed by a stall. */
-  doubled: number
+  duplicated: number
   skipped: number
   stalls: number
   heartbeatsLost: number
@@ -29,9 +29,9 @@ export const GOOD_LOG: Readonly<LogConditions> = {
   lagMs: 0.5,
   requestsLost: 0,
   requestsLate: 0,
-  answersLost: 0,
+  responsesLost: 0,
   inFlight: 0,
-  doubled: 0,
+  duplicated: 0,
   skipped: 0,
   stalls: 0,
   heartbeatsLost: 0,

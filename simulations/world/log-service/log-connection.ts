@@ -148,8 +148,8 @@ export class LogConnection implements LogService, LogSubscriber {
     share:
       | 'requestsLost'
       | 'requestsLate'
-      | 'answersLost'
-      | 'doubled'
+      | 'responsesLost'
+      | 'duplicated'
       | 'skipped'
       | 'stalls'
       | 'heartbeatsLost',
@@ -210,7 +210,7 @@ export class LogConnection implements LogService, LogSubscriber {
     service.world.after(this.#outboundDelayMs() + lateMs, () => {
       if (service.isCutFrom(this.#machine)) return
       work(value => {
-        if (isUnclear || this.hits('answersLost')) return
+        if (isUnclear || this.hits('responsesLost')) return
         service.world.after(this.inboundDelayMs(), () => {
           if (!service.isCutTo(this.#machine)) program.enter(() => onResponse(value))
         })
@@ -270,7 +270,8 @@ class LogConsumer {
     const delayMs = this.#connection.inboundDelayMs() + service.exponential(service.conditions.lagMs)
     this.#lastArrivalMs = Math.max(this.#lastArrivalMs, service.world.nowMs + delayMs)
     this.#arrive(message, this.#lastArrivalMs - service.world.nowMs)
-    if (this.#connection.hits('doubled')) this.#arrive(message, delayMs + service.exponential(REDELIVERY_MS))
+    if (this.#connection.hits('duplicated'))
+      this.#arrive(message, delayMs + service.exponential(REDELIVERY_MS))
   }
 
   #arrive(message: LogMessage, delayMs: number): void {

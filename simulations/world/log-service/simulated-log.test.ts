@@ -70,7 +70,7 @@ historyConformance(test, async t => {
 
 test('no needed data is lost while another central deletes history under lost and late requests', async t => {
   const { service, store, a, b } = createRunningScene(t)
-  Object.assign(service.conditions, { lagMs: 200, requestsLate: 0.03, answersLost: 0.03 })
+  Object.assign(service.conditions, { lagMs: 200, requestsLate: 0.03, responsesLost: 0.03 })
   const [writer, { history }] = [
     openSimulatedStreamJournal(service, a),
     openSimulatedStreamJournal(service, b),
