@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import test from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
-import { governed, manifests } from '../core/governance/central.test.kit.ts'
+import { manifests, startTestCentral } from '../../simulations/kit/central.test.kit.ts'
 import { runKonor } from './run-konor.test.kit.ts'
 
 const MAIN = fileURLToPath(new URL('main.js', import.meta.url))
@@ -14,11 +14,11 @@ COMP_POINT=\${#COMP_LINE}; COMP_WORDS=($COMP_LINE); COMP_CWORD=$((\${#COMP_WORDS
 _konor; echo -n "\${COMPREPLY[@]}"`
 
 test('bash completes names from the central that the line selects, and is silent without one', async t => {
-  const { first, url, rootKey, close } = await governed(t)
+  const { root, url, rootKey, close } = await startTestCentral(t)
   const groups = ['shop-dev', 'shop-prod', 'mail'].map(
     name => `Group ${name} { sets: [/shop/base], policy: eventual }`,
   )
-  await first('POST', 'apply', manifests('ConfigSet /shop/base { entries: { a: 1 } }', ...groups))
+  await root('POST', 'apply', manifests('ConfigSet /shop/base { entries: { a: 1 } }', ...groups))
   const home = tempDir(t)
   writeFileSync(join(home, 'script'), (await runKonor(home, ['completion', 'bash'])).out)
   const offered = async (words: string): Promise<string> => {

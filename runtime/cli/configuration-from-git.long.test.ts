@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 import test, { type ExecutionContext } from 'ava'
 import { parse } from 'yaml'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
-import { governed, manifests } from '../core/governance/central.test.kit.ts'
+import { manifests, startTestCentral } from '../../simulations/kit/central.test.kit.ts'
 import { CONFIG_MAPS, CONSUL_EXPORT } from './formats/exports.test.kit.ts'
 import type { RunResult } from './run-konor.test.kit.ts'
 
@@ -23,7 +23,7 @@ function blockWith(text: string): string {
 
 /** Starts a central, and creates the guide's repository. `sh` runs a script there. */
 async function checkout(t: ExecutionContext) {
-  const central = await governed(t)
+  const central = await startTestCentral(t)
   const cwd = tempDir(t)
   mkdirSync(join(cwd, 'config'))
   const write = (file: string, text: string): void => writeFileSync(join(cwd, file), text)
@@ -56,10 +56,10 @@ function scriptsOf(file: string): Readonly<Record<'diff' | 'apply', string>> {
 }
 
 test("the guide's pipelines diff with a read-only key, and apply and prune on merge", async t => {
-  const { first, cwd, write, sh, ok } = await checkout(t)
+  const { root, cwd, write, sh, ok } = await checkout(t)
   const { diff, apply } = scriptsOf('# .github/workflows')
   t.deepEqual(scriptsOf('# .gitlab-ci.yml'), { diff, apply }, 'both pipelines run the same commands')
-  await first('POST', 'apply', manifests('Namespace /shop { roles: { admin: [shop-ci] }, approvals: 0 }'))
+  await root('POST', 'apply', manifests('Namespace /shop { roles: { admin: [shop-ci] }, approvals: 0 }'))
   const [diffKey = '', applyKey = ''] = (await ok(blockWith('key create ci-diff'))).trim().split('\n')
   write('password.txt', 'correct horse battery')
   const sealed = await ok(blockWith('konor seal value'), diffKey)
@@ -78,9 +78,9 @@ test("the guide's pipelines diff with a read-only key, and apply and prune on me
   t.notRegex(proposed, /correct horse/)
   t.regex((await sh(apply, diffKey)).err, /DENIED/)
   await ok(apply, applyKey)
-  t.is((await first('GET', 'config/shop/prod/db-password?reveal=true')).body.value, 'correct horse battery')
+  t.is((await root('GET', 'config/shop/prod/db-password?reveal=true')).body.value, 'correct horse battery')
   t.regex(await ok(diff, diffKey), /no changes/)
-  const [version] = (await first('GET', 'history/shop/prod')).body.items
+  const [version] = (await root('GET', 'history/shop/prod')).body.items
   t.regex(version.message, /^\w+ Open\n\nFür alle\.$/)
   t.regex(await ok('konor config history /shop/prod'), /^1 .* \w+ Open$/m)
   t.regex((await sh(`konor job show ${version.job}`)).err, /Open\n {2}\| \n {2}\| Für alle\./)
@@ -89,25 +89,25 @@ test("the guide's pipelines diff with a read-only key, and apply and prune on me
   t.regex(await ok(diff, diffKey), /^configset\/shop\/old is deleted$/m)
   write('config/broken.yaml', 'a: [')
   t.like(await sh(apply, applyKey), { code: 2 })
-  t.is((await first('GET', 'config/shop/old/a')).status, 200)
+  t.is((await root('GET', 'config/shop/old/a')).status, 200)
   rmSync(join(cwd, 'config/broken.yaml'))
   await ok(apply, applyKey)
-  t.is((await first('GET', 'config/shop/old/a')).status, 404)
-  t.is((await first('GET', 'history/shop/prod')).body.items.length, 1)
+  t.is((await root('GET', 'config/shop/old/a')).status, 404)
+  t.is((await root('GET', 'history/shop/prod')).body.items.length, 1)
 })
 
 test("the guide's imports are one job each, and their export applies without a change", async t => {
-  const { first, write, ok } = await checkout(t)
-  await first('PATCH', 'config/teams/shop/db/', { set: { kept: 1 } })
+  const { root, write, ok } = await checkout(t)
+  await root('PATCH', 'config/teams/shop/db/', { set: { kept: 1 } })
   write('kv.json', CONSUL_EXPORT)
   write('maps.yaml', CONFIG_MAPS)
   const out = await ok(blockWith('consul kv export').replaceAll(/^(consul|kubectl) .*/gm, ''))
   t.regex(out, /^\/teams\/shop\/db +port +number +5432$/m)
   t.notRegex(out, /hunter2/)
-  t.is((await first('GET', 'jobs')).body.items.length, 3)
+  t.is((await root('GET', 'jobs')).body.items.length, 3)
   const db = JSON.parse(await ok('konor config get /teams/shop/db -o json'))
   t.like(db, { kept: 1, port: 5432 })
   t.truthy(db.password.$sealed)
-  t.is((await first('GET', 'config/teams/web/proxy/PORT')).body.value, 8080)
+  t.is((await root('GET', 'config/teams/web/proxy/PORT')).body.value, 8080)
   t.is(await ok('konor diff -f config/teams.yaml --prune /teams'), 'no changes\n')
 })

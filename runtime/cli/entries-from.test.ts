@@ -1,7 +1,7 @@
 import { mkdirSync, rmdirSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
-import { manifests } from '../core/governance/central.test.kit.ts'
+import { manifests } from '../../simulations/kit/central.test.kit.ts'
 import { parseManifests } from '../core/manifest/parse-manifests.ts'
 import { KINDS } from '../kinds.ts'
 import { readManifests } from './manifest-files.ts'

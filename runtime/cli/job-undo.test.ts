@@ -1,31 +1,31 @@
 import test, { type ExecutionContext } from 'ava'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
-import { governed, manifests } from '../core/governance/central.test.kit.ts'
+import { manifests, startTestCentral } from '../../simulations/kit/central.test.kit.ts'
 import { runKonor } from './run-konor.test.kit.ts'
 
 async function startShop(t: ExecutionContext) {
-  const { first, url, rootKey, control } = await governed(t)
+  const { root, url, rootKey, control } = await startTestCentral(t)
   const declared = manifests(
     'ConfigSet /shop { entries: { pool: 10 } }',
     'Group shop { sets: [/shop], policy: eventual }',
   )
-  await first('POST', 'apply', declared, { prefer: 'wait=20' })
+  await root('POST', 'apply', declared, { prefer: 'wait=20' })
   const home = tempDir(t)
   const env = { KONOR_URL: url, KONOR_API_KEY: rootKey }
   const konor = (line: string) => runKonor(home, line.split(' '), { env })
   const set = async (entries: object, prefer = 'wait=20'): Promise<string> =>
-    (await first('PATCH', 'config/shop/', { set: entries }, { prefer })).body.id
+    (await root('PATCH', 'config/shop/', { set: entries }, { prefer })).body.id
   const values = async () => (await control.effective('shop')).entries
-  return { first, control, konor, set, values }
+  return { root, control, konor, set, values }
 }
 
 test('job undo previews, passes a freeze, keeps other keys, and exits with 4 on a conflict', async t => {
-  const { first, konor, set, values } = await startShop(t)
+  const { root, konor, set, values } = await startShop(t)
   const bad = await set({ pool: 666 })
   const other = await set({ region: 'eu' })
   const later = await set({ region: 'us' })
-  await first('POST', 'freeze')
+  await root('POST', 'freeze')
 
   t.regex((await konor(`job undo ${bad} --dry-run`)).out, /-pool: 666\n\+pool: 10\ngroup\/shop/)
   t.deepEqual(await values(), { pool: 666, region: 'us' })
@@ -40,8 +40,8 @@ test('job undo previews, passes a freeze, keeps other keys, and exits with 4 on 
 })
 
 test('--urgent needs a message, and marks the job and its audit entry', async t => {
-  const { first, konor, values } = await startShop(t)
-  await first('POST', 'freeze')
+  const { root, konor, values } = await startShop(t)
+  await root('POST', 'freeze')
   for (const line of ['config set /shop a=1', 'config rm /shop pool', 'apply -f none', 'request publish r']) {
     const { code, err } = await konor(`${line} --urgent`)
     t.is(code, 2, line)
@@ -54,8 +54,8 @@ test('--urgent needs a message, and marks the job and its audit entry', async t 
 })
 
 test('the waiter of a replaced job follows its successor, and gets its outcome and a note', async t => {
-  const { first, control, konor, set, values } = await startShop(t)
-  await first('POST', 'freeze')
+  const { root, control, konor, set, values } = await startShop(t)
+  await root('POST', 'freeze')
   const waiter = konor('config set /shop pool=666 --wait')
   const { id } = await pollUntil('the job is queued', () => {
     const [newest] = control.jobs({ limit: 1 }, {}).items
@@ -64,7 +64,7 @@ test('the waiter of a replaced job follows its successor, and gets its outcome a
   const later = await set({ pool: 12 }, 'wait=0')
   const note = new RegExp(`^note: job ${later} replaced a value`, 'm')
   t.regex((await konor(`job show ${id}`)).err, note)
-  await first('POST', 'thaw')
+  await root('POST', 'thaw')
 
   const { code, err } = await waiter
   t.is(code, 0)
@@ -75,13 +75,13 @@ test('the waiter of a replaced job follows its successor, and gets its outcome a
 })
 
 test('--wait on a repeated write follows the job that still rolls the value out', async t => {
-  const { first, konor, set } = await startShop(t)
+  const { root, konor, set } = await startShop(t)
   const window = '{ freezes: [{ from: "2000-01-01", to: "2999-01-01" }] }'
   const closed = manifests(
     `Policy closed { uses: constrained, with: ${window} }`,
     'Group shop { sets: [/shop], policy: closed }',
   )
-  await first('POST', 'apply', closed, { prefer: 'wait=20' })
+  await root('POST', 'apply', closed, { prefer: 'wait=20' })
   const rolling = await set({ pool: 20 }, 'wait=0')
   const { code, err } = await konor('config set /shop pool=20 --wait --timeout 1s')
   t.not(code, 0)

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
-import { governed, manifests } from '../core/governance/central.test.kit.ts'
+import { manifests, startTestCentral } from '../../simulations/kit/central.test.kit.ts'
 import { flagEntry, splitEntry } from '../core/manifest/flags/flag.test.kit.ts'
 import { runKonor } from './run-konor.test.kit.ts'
 
@@ -12,9 +12,9 @@ const WAIT = { prefer: 'wait=60' }
 const NO_EFFECT = /no effect in prod: overridden by \/shop\/prod/
 
 async function startShop(t: ExecutionContext) {
-  const central = await governed(t)
+  const central = await startTestCentral(t)
   const apply = async (...lines: readonly string[]): Promise<void> => {
-    const { body } = await central.first('POST', 'apply', manifests(...lines), WAIT)
+    const { body } = await central.root('POST', 'apply', manifests(...lines), WAIT)
     t.is(body.state, 'succeeded', JSON.stringify(body))
   }
   await apply(
@@ -28,7 +28,7 @@ async function startShop(t: ExecutionContext) {
   const env = { KONOR_URL: central.url, KONOR_API_KEY: central.rootKey }
   const konor = (line: string) => runKonor(home, line.split(' '), { env })
   const set = (path: string, entries: object, seal: readonly string[] = []) =>
-    central.first('PATCH', `config${path}/`, { set: entries, seal }, WAIT)
+    central.root('PATCH', `config${path}/`, { set: entries, seal }, WAIT)
   return { ...central, home, apply, konor, set }
 }
 
@@ -200,16 +200,16 @@ test('get values falls back to the committed values for an older central or an i
 })
 
 test('a request to change layers has a preview, and its job has a diff', async t => {
-  const { first, konor, control } = await startShop(t)
+  const { root, konor, control } = await startShop(t)
   const documents = manifests(
     'Group dev { sets: [/shop/base, /shop/eu], policy: eventual }',
     'ConfigSet /shop/prod { entries: { pool: 41, db: { name: shop } } }',
   )
-  t.like((await first('POST', 'requests/preview', { documents })).body, {
+  t.like((await root('POST', 'requests/preview', { documents })).body, {
     diff: { groups: [{ group: 'dev', changes: [{ key: 'host', after: 'eu' }] }] },
   })
-  const { id } = (await first('POST', 'requests', { documents, submit: true })).body
-  await control.waitForJob((await first('POST', `requests/${id}/publish`)).body.job, 60_000)
+  const { id } = (await root('POST', 'requests', { documents, submit: true })).body
+  await control.waitForJob((await root('POST', `requests/${id}/publish`)).body.job, 60_000)
   t.regex((await konor('get jobs --group dev')).out, /group\/dev\n +host .*main.* → .*eu/)
   t.regex((await konor('config history /shop/prod')).out, new RegExp(`^2 .* ${id} .*\n1 `, 'm'))
 })

@@ -1,5 +1,5 @@
 import type { Page } from 'playwright-core'
-import { manifests } from '../../runtime/core/governance/central.test.kit.ts'
+import { manifests } from '../kit/central.test.kit.ts'
 import { paste } from '../kit/paste-line.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
 import { InspectorUser } from './browse.ts'

@@ -1,5 +1,5 @@
 import type { NeedsView } from '../../runtime/core/contract/overview-views.ts'
-import { governed } from '../../runtime/core/governance/central.test.kit.ts'
+import { startTestCentral } from '../kit/central.test.kit.ts'
 import { CrashCluster, manifest } from '../crash/crash-cluster.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
@@ -85,8 +85,8 @@ testInBrowser(
   async (t, chromium) => {
     t.timeout(5 * 60_000)
     const browser = await openBrowser(t, chromium)
-    const { first, url } = await governed(t)
-    const { body } = await first('POST', 'keys', { name: 'ana' })
+    const { root, url } = await startTestCentral(t)
+    const { body } = await root('POST', 'keys', { name: 'ana' })
     const newcomer = await InspectorUser.signIn(browser, { control: { url, apiKey: () => body.key } })
     await newcomer.page.getByRole('main').getByRole('link', { name: 'Get started' }).click()
     await newcomer.page.waitForURL('**/begin')

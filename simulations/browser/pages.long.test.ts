@@ -1,4 +1,4 @@
-import { manifests } from '../../runtime/core/governance/central.test.kit.ts'
+import { manifests } from '../kit/central.test.kit.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
 import { type Scenario, runScenarios } from './run-scenarios.test.kit.ts'

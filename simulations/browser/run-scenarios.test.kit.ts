@@ -1,6 +1,6 @@
 import type { ExecutionContext } from 'ava'
 import type { Page } from 'playwright-core'
-import { type ApiCall, governed } from '../../runtime/core/governance/central.test.kit.ts'
+import { type ApiCall, startTestCentral } from '../kit/central.test.kit.ts'
 import { openBrowser, InspectorUser } from './browse.ts'
 
 interface Admin {
@@ -20,7 +20,7 @@ export async function runScenarios(
 ): Promise<void> {
   t.timeout(4 * 60_000)
   const browser = await openBrowser(t, chromium)
-  const { first: ben, url } = await governed(t)
+  const { root: ben, url } = await startTestCentral(t)
   const { body } = await ben('POST', 'keys', { name: 'ana' })
   const person = await InspectorUser.signIn(browser, { control: { url, apiKey: () => body.key } })
   for (const scenario of scenarios) {

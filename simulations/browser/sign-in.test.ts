@@ -1,4 +1,4 @@
-import { governed, manifests } from '../../runtime/core/governance/central.test.kit.ts'
+import { manifests, startTestCentral } from '../kit/central.test.kit.ts'
 import { OidcProvider } from '../../runtime/core/identity/oidc-provider.ts'
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import { CLIENT, TestOidcProvider } from '../kit/oidc-provider.test.kit.ts'
@@ -13,8 +13,8 @@ testInBrowser(
     const provider = await TestOidcProvider.start(t)
     const settings = { ...CLIENT, nameClaim: 'email', scopes: ['openid'], audiences: [CLIENT.clientId] }
     const identity = new OidcProvider({ ...settings, issuer: new URL(provider.issuer) }, nodeClock)
-    const { first, url } = await governed(t, { identity })
-    await first('POST', 'apply', manifests('Team devs { claims: [{ groups: devs }] }'))
+    const { root, url } = await startTestCentral(t, { identity })
+    await root('POST', 'apply', manifests('Team devs { claims: [{ groups: devs }] }'))
     const browser = await openBrowser(t, chromium)
     const page = await browser.newPage()
 

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { manifests } from '../../core/governance/central.test.kit.ts'
+import { manifests } from '../../../simulations/kit/central.test.kit.ts'
 import { directoryWith } from '../repository.test.kit.ts'
 import { runKonor } from '../run-konor.test.kit.ts'
 import { validateManifests } from './validate-manifests.ts'

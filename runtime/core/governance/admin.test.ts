@@ -1,26 +1,26 @@
 import test from 'ava'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { changedValues } from '../../server/api/routes/admin.ts'
-import { governed, manifests } from './central.test.kit.ts'
+import { manifests, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
 
-async function shop(t: Parameters<typeof governed>[0], rollback: string) {
-  const { first, person } = await governed(t)
+async function shop(t: Parameters<typeof startTestCentral>[0], rollback: string) {
+  const { root, person } = await startTestCentral(t)
   const [ana, bo] = [await person('ana', 'devs'), await person('bo', 'leads')]
-  await first('POST', 'apply', manifests('ConfigSet /shop/web { entries: { limit: 1, old: true } }'))
-  await first('PATCH', 'config/shop/web/', { set: { limit: 2 } })
-  await first('PATCH', 'config/shop/web/', { set: { limit: 3, new: 1 }, remove: ['old'] })
-  await first(
+  await root('POST', 'apply', manifests('ConfigSet /shop/web { entries: { limit: 1, old: true } }'))
+  await root('PATCH', 'config/shop/web/', { set: { limit: 2 } })
+  await root('PATCH', 'config/shop/web/', { set: { limit: 3, new: 1 }, remove: ['old'] })
+  await root(
     'POST',
     'apply',
     manifests(
       `Namespace /shop { approvals: 1, rollback: ${rollback}, roles: { editor: [devs], publisher: [leads] } }`,
     ),
   )
-  return { first, ana, bo }
+  return { root, ana, bo }
 }
 
 test('publishers roll back without approvals unless the Namespace requires them', async t => {
-  const { first, ana, bo } = await shop(t, 'instant')
+  const { root, ana, bo } = await shop(t, 'instant')
   const back = { namespace: '/shop/web' }
   t.is((await ana('POST', 'admin/rollback', back)).status, 403)
   t.is((await bo('POST', 'admin/rollback', back)).status, 202)
@@ -33,7 +33,7 @@ test('publishers roll back without approvals unless the Namespace requires them'
     403,
     'an edit is not a rollback',
   )
-  await first('DELETE', 'config/shop/web/')
+  await root('DELETE', 'config/shop/web/')
   t.is((await bo('POST', 'admin/rollback', back)).status, 202)
   t.deepEqual((await bo('GET', 'config/shop/web/limit')).body['value'], 1, 'also from a deletion')
 
@@ -45,7 +45,7 @@ test('publishers roll back without approvals unless the Namespace requires them'
 })
 
 test('the audit log of a Namespace shows old and new values, the caller and the IP address', async t => {
-  const { first, ana } = await shop(t, 'instant')
+  const { root, ana } = await shop(t, 'instant')
   await ana('PUT', 'config/shop/web/limit', { value: 'not-published' })
   const { items } = (await ana('GET', 'admin/audit/shop')).body
   const [refused, namespace, several, one, created] = items
@@ -66,7 +66,7 @@ test('the audit log of a Namespace shows old and new values, the caller and the 
   t.true(several.raftIndex > one.raftIndex)
   t.is((await ana('GET', 'admin/audit/elsewhere')).body['items'].length, 0)
 
-  const status = (await first('GET', 'admin/status')).body
+  const status = (await root('GET', 'admin/status')).body
   t.like(status, { status: 'healthy', leader: { role: 'leading' }, raftTerm: 1, frozen: false })
 })
 
@@ -78,8 +78,8 @@ test('the audit log has no values for compacted versions', async t => {
 })
 
 test('deleting the only Namespace that protects a path requires force', async t => {
-  const { first } = await governed(t)
-  const declared = await first(
+  const { root } = await startTestCentral(t)
+  const declared = await root(
     'POST',
     'apply',
     manifests(
@@ -90,7 +90,7 @@ test('deleting the only Namespace that protects a path requires force', async t 
     ),
   )
   t.is(declared.status, 202)
-  const remove = (name: string) => first('DELETE', `namespaces/${encodeURIComponent(name)}`)
+  const remove = (name: string) => root('DELETE', `namespaces/${encodeURIComponent(name)}`)
   t.is((await remove('/app/team')).status, 202, "the parent's rule also applies there")
   const refused = await remove('/app')
   t.like(refused, { status: 409, body: { code: 'KONOR_ENGINE_IN_USE' } })
@@ -98,7 +98,7 @@ test('deleting the only Namespace that protects a path requires force', async t 
     refused.body.detail,
     /every API key could read and change the ConfigSets \/app\/one, \/app\/team\/two/,
   )
-  for (const path of ['app/one', 'app/team/two']) t.is((await first('DELETE', `config/${path}/`)).status, 202)
+  for (const path of ['app/one', 'app/team/two']) t.is((await root('DELETE', `config/${path}/`)).status, 202)
   t.is((await remove('/app')).status, 409, 'what they held is in their history')
-  t.is((await first('DELETE', `namespaces/${encodeURIComponent('/app')}?force=true`)).status, 202)
+  t.is((await root('DELETE', `namespaces/${encodeURIComponent('/app')}?force=true`)).status, 202)
 })

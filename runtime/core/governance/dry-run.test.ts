@@ -1,5 +1,5 @@
 import test from 'ava'
-import { type TestResponse, governed, manifests } from './central.test.kit.ts'
+import { type TestResponse, manifests, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
 
 const STRICT = 'Schema /rules { schema: { properties: { limit: { type: integer, minimum: 1 } } } }'
 /** Commits before any node has the value. */
@@ -80,10 +80,10 @@ const REFUSED: readonly (readonly [who: string, what: string, code: string, ...l
 ]
 
 test('dry run, diff and plan fail with the same error as the apply', async t => {
-  const { first, person, withNewKey } = await governed(t)
-  const people = { first, ana: await person('ana', 'devs'), vic: await person('vic') }
+  const { root, person, withNewKey } = await startTestCentral(t)
+  const people = { root, ana: await person('ana', 'devs'), vic: await person('vic') }
   const reader = await withNewKey({ name: 'eye', readOnly: true })
-  const declared = await first(
+  const declared = await root(
     'POST',
     'apply',
     manifests(
@@ -118,8 +118,8 @@ test('dry run, diff and plan fail with the same error as the apply', async t => 
   }
   const fine = manifests('ConfigSet /open { entries: { limit: 7 } }')
   const other = `plan=${'0'.repeat(64)}`
-  const moved = said(await first('POST', `apply?dryRun=true&${other}`, fine))
-  t.deepEqual(moved, said(await first('POST', `apply?${other}`, fine)))
+  const moved = said(await root('POST', `apply?dryRun=true&${other}`, fine))
+  t.deepEqual(moved, said(await root('POST', `apply?${other}`, fine)))
   t.is(moved.code, 'KONOR_ENGINE_PLAN_MOVED')
   t.like(await reader('POST', 'apply?dryRun=true', fine), {
     status: 403,

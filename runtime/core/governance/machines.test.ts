@@ -5,7 +5,7 @@ import { decodeCentralMessage, encodeAgentMessage } from '../../network/links/li
 import { createKeyPair } from '../../network/links/secret-stream.ts'
 import type { AgentMessage, CentralMessage } from '../../network/links/protocol.ts'
 import { createTcpTransport } from '../../network/links/tcp-link.ts'
-import { type ApiCall, governed, manifests } from './central.test.kit.ts'
+import { type ApiCall, manifests, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
 
 const WEB = { role: 'web' }
 
@@ -41,27 +41,27 @@ async function members(ask: ApiCall, name: string): Promise<readonly string[]> {
 }
 
 test('a selector matches token labels, warns before moving nodes, and keeps nodes that joined by token', async t => {
-  const { first } = await governed(t)
+  const { root } = await startTestCentral(t)
   const selecting = (labels: string): string => group('shop', '/shop', `nodes: {${labels}}`)
-  const made = await apply(first, 'ConfigSet /shop {entries: {a: 1}}', selecting('role: web'))
+  const made = await apply(root, 'ConfigSet /shop {entries: {a: 1}}', selecting('role: web'))
   t.regex(made.body.warnings[0], /group shop selects role=web, which matches no node/)
-  await first('GET', `jobs/${made.body.id}`, undefined, { prefer: 'wait=30' })
+  await root('GET', `jobs/${made.body.id}`, undefined, { prefer: 'wait=30' })
 
-  const web = await tokenOf(first, { labels: WEB, uses: 2 })
+  const web = await tokenOf(root, { labels: WEB, uses: 2 })
   const n1 = await fakeAgent(t, 'n1', [web], { labels: { role: 'db', zone: 'a' } })
-  await fakeAgent(t, 'n2', [web, await tokenOf(first, { group: 'shop' })])
-  const db = await fakeAgent(t, 'db', [await tokenOf(first, { labels: { role: 'db' } })])
-  await fakeAgent(t, 'claims', [await tokenOf(first, { labels: { rack: '1' } })], { labels: { role: 'db' } })
-  t.deepEqual(await members(first, 'shop'), ['n1 by labels', 'n2 by token'])
-  t.like((await first('GET', 'nodes/n1')).body, { labels: { ...WEB, zone: 'a' }, bound: { labels: WEB } })
+  await fakeAgent(t, 'n2', [web, await tokenOf(root, { group: 'shop' })])
+  const db = await fakeAgent(t, 'db', [await tokenOf(root, { labels: { role: 'db' } })])
+  await fakeAgent(t, 'claims', [await tokenOf(root, { labels: { rack: '1' } })], { labels: { role: 'db' } })
+  t.deepEqual(await members(root, 'shop'), ['n1 by labels', 'n2 by token'])
+  t.like((await root('GET', 'nodes/n1')).body, { labels: { ...WEB, zone: 'a' }, bound: { labels: WEB } })
 
-  const { nodes } = (await first('POST', 'diff', manifests(selecting('role: db')))).body
+  const { nodes } = (await root('POST', 'diff', manifests(selecting('role: db')))).body
   t.deepEqual(nodes, [{ group: 'shop', joining: ['db'], leaving: ['n1'] }])
-  await first('POST', 'freeze', {})
-  t.regex((await apply(first, selecting('role: db'))).body.detail, /the cluster is frozen/)
-  await first('POST', 'thaw', {})
-  await apply(first, selecting('role: db'))
-  t.deepEqual(await members(first, 'shop'), ['db by labels', 'n2 by token'])
+  await root('POST', 'freeze', {})
+  t.regex((await apply(root, selecting('role: db'))).body.detail, /the cluster is frozen/)
+  await root('POST', 'thaw', {})
+  await apply(root, selecting('role: db'))
+  t.deepEqual(await members(root, 'shop'), ['db by labels', 'n2 by token'])
   await pollUntil('n1 loses it', () => n1.heard.some(one => one.t === 'desire' && one.desire.removed))
   const update = await pollUntil('db gains it', () => db.heard.find(one => one.t === 'groups'))
   t.deepEqual(
@@ -69,52 +69,52 @@ test('a selector matches token labels, warns before moving nodes, and keeps node
     ['shop'],
   )
 
-  const printed = JSON.stringify((await first('GET', 'groups/shop')).body)
-  t.like((await first('POST', 'diff', printed)).body, { changed: false }, 'what get prints declares the same')
+  const printed = JSON.stringify((await root('GET', 'groups/shop')).body)
+  t.like((await root('POST', 'diff', printed)).body, { changed: false }, 'what get prints declares the same')
 
-  db.redeem(await tokenOf(first, { labels: { role: 'cache' } }))
-  await pollUntil('a newer token moves db out', async () => (await members(first, 'shop')).length === 1)
+  db.redeem(await tokenOf(root, { labels: { role: 'cache' } }))
+  await pollUntil('a newer token moves db out', async () => (await members(root, 'shop')).length === 1)
 })
 
 /** Sets up a group `shop` that runs on `w1`, and a node `d1` with another role. */
 async function runningShop(t: ExecutionContext) {
-  const central = await governed(t)
-  const { first } = central
+  const central = await startTestCentral(t)
+  const { root } = central
   const sets = ['/shop', '/open'].map(path => `ConfigSet ${path} {entries: {a: 1}}`)
-  const made = await apply(first, ...sets, group('shop', '/shop', 'nodes: {role: web}'))
-  await first('GET', `jobs/${made.body.id}`, undefined, { prefer: 'wait=30' })
-  await fakeAgent(t, 'w1', [await tokenOf(first, { labels: WEB })])
-  await fakeAgent(t, 'd1', [await tokenOf(first, { labels: { role: 'db' } })])
+  const made = await apply(root, ...sets, group('shop', '/shop', 'nodes: {role: web}'))
+  await root('GET', `jobs/${made.body.id}`, undefined, { prefer: 'wait=30' })
+  await fakeAgent(t, 'w1', [await tokenOf(root, { labels: WEB })])
+  await fakeAgent(t, 'd1', [await tokenOf(root, { labels: { role: 'db' } })])
   return central
 }
 
 test('a selector is rejected if it would match no node or expose a dropped path', async t => {
-  const { first } = await runningShop(t)
-  const typo = await apply(first, group('shop', '/shop', 'nodes: {role: wbe}'))
+  const { root } = await runningShop(t)
+  const typo = await apply(root, group('shop', '/shop', 'nodes: {role: wbe}'))
   t.regex(typo.body.detail, /role=wbe matches no node.*omit spec\.nodes/)
-  const both = await apply(first, group('shop', '/open', 'nodes: {role: db}'))
+  const both = await apply(root, group('shop', '/open', 'nodes: {role: db}'))
   t.regex(both.body.detail, /still runs \/shop/)
-  await apply(first, group('shop', '/open', 'nodes: {role: web}'))
-  const early = await apply(first, group('shop', '/open', 'nodes: {role: db}'))
+  await apply(root, group('shop', '/open', 'nodes: {role: web}'))
+  const early = await apply(root, group('shop', '/open', 'nodes: {role: db}'))
   t.regex(early.body.detail, /still runs \/shop/, 'w1 has not taken the rollout')
-  t.deepEqual(await members(first, 'shop'), ['w1 by labels'])
+  t.deepEqual(await members(root, 'shop'), ['w1 by labels'])
 
   t.regex(
-    (await apply(first, group('shop', '/open'))).body.warnings[0],
+    (await apply(root, group('shop', '/open'))).body.warnings[0],
     /1 node will leave group shop immediately/,
   )
-  t.deepEqual(await members(first, 'shop'), [])
+  t.deepEqual(await members(root, 'shop'), [])
 })
 
 test('removing a node from a group rotates the peer key, and only remaining nodes receive it', async t => {
-  const { first } = await runningShop(t)
-  const tokenOfShop = () => tokenOf(first, { group: 'shop' })
+  const { root } = await runningShop(t)
+  const tokenOfShop = () => tokenOf(root, { group: 'shop' })
   const before = await tokenOfShop()
   const [stays, lost] = [
     await fakeAgent(t, 'stays', [before]),
-    await fakeAgent(t, 'lost', [await tokenOf(first, { labels: WEB })]),
+    await fakeAgent(t, 'lost', [await tokenOf(root, { labels: WEB })]),
   ]
-  await apply(first, group('shop', '/shop', 'nodes: {role: db}'))
+  await apply(root, group('shop', '/shop', 'nodes: {role: db}'))
   const update = await pollUntil('the node is notified', () => stays.heard.find(one => one.t === 'groups'))
   const key = update.bundleKeys?.[0]?.key
   t.notDeepEqual(key, decodeToken(before).bundleKey)
@@ -124,50 +124,50 @@ test('removing a node from a group rotates the peer key, and only remaining node
 })
 
 test('a plan digest, and therefore an approval, covers exactly one selector change', async t => {
-  const { first } = await runningShop(t)
+  const { root } = await runningShop(t)
   const [same, moved, none] = ['nodes: {role: web}', 'nodes: {role: db}', ''].map(more =>
     manifests(group('shop', '/shop', more)),
   )
-  const planOf = async (text?: string): Promise<string> => (await first('POST', 'plan', text)).body.digest
+  const planOf = async (text?: string): Promise<string> => (await root('POST', 'plan', text)).body.digest
   const [ofSame, ofMoved] = [await planOf(same), await planOf(moved)]
   const codeOf = async (plan: string, text?: string) =>
-    (await first('POST', `apply?plan=${plan}`, text)).body.code
+    (await root('POST', `apply?plan=${plan}`, text)).body.code
   t.is(await codeOf(ofSame, moved), 'KONOR_ENGINE_PLAN_MOVED')
   t.is(await codeOf(ofMoved, none), 'KONOR_ENGINE_PLAN_MOVED')
   t.is(await codeOf(ofMoved, moved), undefined)
   t.is(await codeOf(ofSame, same), 'KONOR_ENGINE_PLAN_MOVED', 'by now that would move nodes back')
-  t.deepEqual(await members(first, 'shop'), ['d1 by labels'])
+  t.deepEqual(await members(root, 'shop'), ['d1 by labels'])
 })
 
 test('a selected node keeps its status when it is offline, draining or on an older agent', async t => {
-  const { first } = await governed(t)
-  const web = await tokenOf(first, { labels: WEB, uses: 3 })
+  const { root } = await startTestCentral(t)
+  const web = await tokenOf(root, { labels: WEB, uses: 3 })
   const [offline, old] = [
     await fakeAgent(t, 'away', [web]),
     await fakeAgent(t, 'old', [web], { regroups: false }),
   ]
   await fakeAgent(t, 'drained', [web])
   offline.say({ t: 'leave' })
-  await pollUntil('it has left', async () => (await first('GET', 'nodes/away')).body.liveness === 'left')
-  await first('POST', 'nodes/drained/drain', {})
-  await apply(first, 'ConfigSet /shop {entries: {a: 1}}', group('shop', '/shop', 'nodes: {role: web}'))
+  await pollUntil('it has left', async () => (await root('GET', 'nodes/away')).body.liveness === 'left')
+  await root('POST', 'nodes/drained/drain', {})
+  await apply(root, 'ConfigSet /shop {entries: {a: 1}}', group('shop', '/shop', 'nodes: {role: web}'))
   await old.link.closed
   t.false(
     old.heard.some(one => one.t === 'groups' || one.t === 'desire'),
     'its next welcome names the group',
   )
-  const { items } = (await first('GET', 'groups/shop/nodes')).body
+  const { items } = (await root('GET', 'groups/shop/nodes')).body
   t.like(items[1], { node: 'drained', draining: true })
   await pollUntil(
     'the group does without the one that left',
-    async () => (await first('GET', 'groups/shop/nodes')).body.items[0].absent === true,
+    async () => (await root('GET', 'groups/shop/nodes')).body.items[0].absent === true,
   )
 })
 
 test("a team can neither configure another team's nodes nor get its values through labels", async t => {
-  const { first, person } = await governed(t)
+  const { root, person } = await startTestCentral(t)
   await apply(
-    first,
+    root,
     'Namespace /a {approvals: 0, roles: {admin: [a], publisher: [tenants]}}',
     'Namespace /b {approvals: 0, roles: {admin: [b]}}',
     'Namespace /c {approvals: 0, roles: {admin: [tenants]}}',
@@ -180,7 +180,7 @@ test("a team can neither configure another team's nodes nor get its values throu
   t.is((await apply(cy, on('c', '/a'))).status, 202, 'a publisher there puts a group on its machines')
   const made = (await ana('POST', 'tokens', { labels: WEB, namespace: '/a' })).body
   const a1 = await fakeAgent(t, 'a1', [made.token])
-  t.deepEqual([await members(first, 'b'), await members(first, 'c')], [[], ['a1 by labels']])
+  t.deepEqual([await members(root, 'b'), await members(root, 'c')], [[], ['a1 by labels']])
 
   const refused = [
     await ana('POST', 'tokens', { labels: WEB }),
@@ -203,7 +203,7 @@ test("a team can neither configure another team's nodes nor get its values throu
   t.regex(refused[0]?.body.detail, /For your own nodes, use --namespace \/a/)
   t.is((await ana('POST', 'tokens', { labels: WEB, namespace: '/a/typo' })).status, 404)
   t.regex((await apply(bo, on('b', '/b/later'))).body.detail, /\/b\/later, which is not a Namespace/)
-  await apply(first, 'Namespace /b/fleet {}', on('b', '/b/fleet'))
+  await apply(root, 'Namespace /b/fleet {}', on('b', '/b/fleet'))
   t.regex((await bo('DELETE', 'namespaces/b/fleet')).body.detail, /used by the group b/)
 
   a1.redeem(await tokenOf(bo, { labels: WEB, namespace: '/b' }))

@@ -11,7 +11,7 @@ import { noFaults } from '../../lib/ports/fault-points.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../lib/ports/node/node-random.ts'
-import { type ApiCall, governed, manifests } from './central.test.kit.ts'
+import { type ApiCall, manifests, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
 
 /** Prefix of every string that only the bank may read. */
 export const PRIVATE = 'zqprivate'
@@ -40,7 +40,7 @@ const WAIT = { prefer: 'wait=60' }
 const withMessage = (what: string) => ({ ...WAIT, 'konor-message': `${PRIVATE}-message-of-${what}` })
 
 export async function markedCluster(t: ExecutionContext, isStrict: boolean) {
-  const central = await governed(t, { access: { strict: isStrict, operators: null } })
+  const central = await startTestCentral(t, { access: { strict: isStrict, operators: null } })
   const must =
     (ask: ApiCall): ApiCall =>
     async (...request) => {
@@ -48,7 +48,7 @@ export async function markedCluster(t: ExecutionContext, isStrict: boolean) {
       if (answer.status >= 300) throw new Error(`${request[0]} ${request[1]}: ${JSON.stringify(answer.body)}`)
       return answer
     }
-  const root = must(central.first)
+  const root = must(central.root)
   const createKey = async (name: string, ...teams: string[]): Promise<string> =>
     String((await root('POST', 'keys', { name, teams })).body.key)
   const keys = {

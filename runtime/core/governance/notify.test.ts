@@ -8,7 +8,7 @@ import test, { type ExecutionContext } from 'ava'
 import { allBytesIn } from '../../journal/all-bytes.test.kit.ts'
 import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
-import { governed, manifests } from './central.test.kit.ts'
+import { manifests, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
 
 interface ReceivedRequest {
   readonly path: string
@@ -39,9 +39,9 @@ async function receiver(t: ExecutionContext) {
 test('webhooks of the nearest Namespace receive signed notifications, with a retry after a failure', async t => {
   const { got: received, url } = await receiver(t)
   const dataDir = join(tempDir(t), 'data')
-  const { first, person } = await governed(t, { dataDir })
+  const { root, person } = await startTestCentral(t, { dataDir })
   const [ana, bo] = [await person('ana', 'devs'), await person('bo', 'leads')]
-  const declared = await first(
+  const declared = await root(
     'POST',
     'apply',
     manifests(
@@ -76,19 +76,19 @@ test('webhooks of the nearest Namespace receive signed notifications, with a ret
   )
   t.is(received.filter(({ path }) => path === '/chat').length, 1)
   await pollUntil('no delivery is pending', async () => {
-    const { items } = (await first('GET', 'actors?kind=notice')).body
+    const { items } = (await root('GET', 'actors?kind=notice')).body
     return items.length === 0
   })
 })
 
 test('only admins of a Namespace can see its webhook URLs', async t => {
-  const { first, person } = await governed(t)
+  const { root, person } = await startTestCentral(t)
   const [ana, vic] = [await person('ana', 'leads'), await person('vic')]
   const namespace = (secret: string) =>
     manifests(
       `Namespace /app { roles: { viewer: [everyone], admin: [leads] }, notify: [{ url: https://hooks.example/${secret} }] }`,
     )
-  await first('POST', 'apply', namespace('of-theirs'))
+  await root('POST', 'apply', namespace('of-theirs'))
   const asked = [
     'namespaces',
     'namespaces/app',
@@ -112,10 +112,10 @@ test('only admins of a Namespace can see its webhook URLs', async t => {
 test('webhook URLs are stored sealed, survive key changes and can be reapplied', async t => {
   const { got: received, url } = await receiver(t)
   const dataDir = join(tempDir(t), 'data')
-  const { first, close } = await governed(t, { dataDir })
+  const { root, close } = await startTestCentral(t, { dataDir })
   const namespace = (address: string) =>
-    first('POST', 'apply', manifests(`Namespace /app { approvals: 1, notify: [{ url: '${address}' }] }`))
-  const shown = async () => (await first('GET', 'namespaces/app')).body
+    root('POST', 'apply', manifests(`Namespace /app { approvals: 1, notify: [{ url: '${address}' }] }`))
+  const shown = async () => (await root('GET', 'namespaces/app')).body
   t.is((await namespace(`${url}/hook?key=of-theirs`)).status, 202)
   const before = await shown()
   await namespace(`${url}/hook?key=of-theirs`)
@@ -125,13 +125,13 @@ test('webhook URLs are stored sealed, survive key changes and can be reapplied',
   t.like((await namespace(moved)).body, { code: 'KONOR_SEAL_KEY_UNKNOWN' }, 'no other host is sent the rest')
   for (const wrong of [`${url}/…`, before['notify'][0].url.slice(0, -90), before['notify'][0].url.slice(7)])
     t.is((await namespace(wrong)).status, 422, 'a placeholder for an address, or for a part of it')
-  const [old] = (await first('GET', 'seal')).body['keys']
+  const [old] = (await root('GET', 'seal')).body['keys']
   t.is(old.values, 1)
-  await first('POST', 'seal/keys')
-  t.like((await first('POST', 'seal/renewal')).body, { job: { kind: 'apply' }, skipped: [], left: 0 })
-  t.is((await first('DELETE', `seal/keys/${old.id}`)).status, 204)
+  await root('POST', 'seal/keys')
+  t.like((await root('POST', 'seal/renewal')).body, { job: { kind: 'apply' }, skipped: [], left: 0 })
+  t.is((await root('DELETE', `seal/keys/${old.id}`)).status, 204)
   t.notDeepEqual(await shown(), before)
-  await first('POST', 'requests', { changes: [{ path: '/app', set: { limit: 2 } }], submit: true })
+  await root('POST', 'requests', { changes: [{ path: '/app', set: { limit: 2 } }], submit: true })
   await pollUntil('the receiver is notified', () => received.length > 0)
   t.is(received[0]?.path, '/hook?key=of-theirs')
   await close()
@@ -141,9 +141,9 @@ test('webhook URLs are stored sealed, survive key changes and can be reapplied',
 })
 
 test('an unsafe webhook URL is rejected when it is declared', async t => {
-  const { first } = await governed(t)
+  const { root } = await startTestCentral(t)
   for (const url of ['http://hooks.example/x', 'https://u:p@hooks.example/x', 'no url'])
-    t.like(await first('POST', 'apply', manifests(`Namespace /app { notify: [{ url: '${url}' }] }`)), {
+    t.like(await root('POST', 'apply', manifests(`Namespace /app { notify: [{ url: '${url}' }] }`)), {
       status: 422,
       body: { errors: [{ pointer: '/spec/notify/0/url' }] },
     })
@@ -151,10 +151,10 @@ test('an unsafe webhook URL is rejected when it is declared', async t => {
 
 test('a webhook receives only the paths of its own Namespace', async t => {
   const { got: received, url } = await receiver(t)
-  const { first, person } = await governed(t)
+  const { root, person } = await startTestCentral(t)
   const namespace = (name: string): string =>
     `Namespace /${name} { roles: { editor: [devs] }, notify: [{ url: ${url}/${name} }] }`
-  await first('POST', 'apply', manifests(namespace('shop'), namespace('bank')))
+  await root('POST', 'apply', manifests(namespace('shop'), namespace('bank')))
   const changes = ['/shop/app', '/bank/app'].map(path => ({ path, set: { limit: 2 } }))
   await (
     await person('ana', 'devs')

@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
-import { manifests } from './central.test.kit.ts'
+import { manifests } from '../../../simulations/kit/central.test.kit.ts'
 import { DENIED, NEEDS_REQUEST, outcome, scriptOffer, twoTeams } from './two-teams.test.kit.ts'
 
 const RUNNERS = ['shop', 'bank', 'open'].flatMap(team => [

@@ -3,7 +3,7 @@ import { CLIENT, TestOidcProvider } from '../../../simulations/kit/oidc-provider
 import { SESSION_MS } from '../../server/api/sessions/sessions.ts'
 import { OidcProvider } from '../identity/oidc-provider.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
-import { governed, manifests } from './central.test.kit.ts'
+import { manifests, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
 
 const TEAMS = manifests(
   'Team devs { claims: [{ groups: developers }] }',
@@ -12,7 +12,7 @@ const TEAMS = manifests(
 const ANA = { sub: '1', email: 'ana@example.com', groups: ['developers'] }
 const BO = { ...ANA, sub: '2', email: 'bo@example.com', realm_access: { roles: ['lead'] } }
 
-async function withProvider(t: Parameters<typeof governed>[0]) {
+async function withProvider(t: Parameters<typeof startTestCentral>[0]) {
   const at = await TestOidcProvider.start(t)
   const identity = new OidcProvider(
     {
@@ -24,9 +24,9 @@ async function withProvider(t: Parameters<typeof governed>[0]) {
     },
     nodeClock,
   )
-  const central = await governed(t, { identity })
-  const { first, withKey } = central
-  await first('POST', 'apply', TEAMS)
+  const central = await startTestCentral(t, { identity })
+  const { root, withKey } = central
+  await root('POST', 'apply', TEAMS)
   const as = async (claims: object, aheadMs = 0) =>
     withKey(await at.token({ ...claims }, nodeClock.wallMs() + aheadMs))
   return { ...central, at, as, ...browserOf(central.url) }
@@ -53,7 +53,7 @@ function browserOf(url: string) {
 }
 
 test('users get the teams that their claims match, and all others are denied', async t => {
-  const { first, as } = await withProvider(t)
+  const { root, as } = await withProvider(t)
   const [ana, bo] = [await as(ANA), await as(BO)]
   t.like((await ana('GET', 'whoami')).body, { name: 'ana@example.com', kind: 'person', teams: ['devs'] })
   t.like((await bo('GET', 'whoami')).body, { teams: ['devs', 'leads'] })
@@ -63,7 +63,7 @@ test('users get the teams that their claims match, and all others are denied', a
   t.like(await stranger('GET', 'whoami'), { status: 403, body: { code: 'KONOR_API_NO_TEAM' } })
   t.is((await (await as({ ...ANA, aud: 'another' }))('GET', 'whoami')).status, 401)
 
-  await first('POST', 'apply', manifests('Namespace /app { approvals: 0, roles: { editor: [devs] } }'))
+  await root('POST', 'apply', manifests('Namespace /app { approvals: 0, roles: { editor: [devs] } }'))
   t.is((await ana('PATCH', 'config/app/', { set: { limit: 1 } })).status, 202)
   // The provider now issues different claims for her, so the older token's claims no longer count.
   const moved = await as({ ...ANA, groups: ['sales'] }, 1_000)
@@ -75,13 +75,13 @@ test('users get the teams that their claims match, and all others are denied', a
   t.is(await statusOf({ ...ANA, ...bare }), 200)
   t.is(await statusOf(bare, SESSION_MS - 60_000), 200, 'the token does not list her groups')
   t.is(await statusOf(bare, SESSION_MS + 60_000), 403, 'and that expires')
-  await first('POST', 'apply', manifests('Team devs { claims: [{ groups: engineers }] }'))
+  await root('POST', 'apply', manifests('Team devs { claims: [{ groups: engineers }] }'))
   t.like((await bo('GET', 'whoami')).body, { teams: ['leads'] })
 })
 
 test('each sign-in retains browser-only claims for one more session', async t => {
-  const { first, control } = await withProvider(t)
-  await first('GET', 'whoami')
+  const { root, control } = await withProvider(t)
+  await root('GET', 'whoami')
   const whole = { name: 'di@example.com', claims: { groups: ['developers'] }, isComplete: true as const }
   const hourMs = 60 * 60 * 1_000
   for (const issuedAtMs of [0, 24 * hourMs]) await control.meet({ ...whole, issuedAtMs })
@@ -91,10 +91,10 @@ test('each sign-in retains browser-only claims for one more session', async t =>
 })
 
 test('a user with two keys and a token can neither self-approve nor approve twice', async t => {
-  const { first, withKey, as } = await withProvider(t)
+  const { root, withKey, as } = await withProvider(t)
   const keyOf = async (name: string, person: string) =>
-    withKey((await first('POST', 'keys', { name, person, teams: ['leads'] })).body['key'])
-  await first(
+    withKey((await root('POST', 'keys', { name, person, teams: ['leads'] })).body['key'])
+  await root(
     'POST',
     'apply',
     manifests(
@@ -121,13 +121,13 @@ test('a user with two keys and a token can neither self-approve nor approve twic
   const di = await as({ ...BO, sub: '4', email: 'di@example.com' })
   t.like((await di('POST', `requests/${id}/approve`)).body, { state: 'approved' })
   // No claims match the leads team now, so earlier approvals by those users no longer count.
-  await first('POST', 'apply', manifests('Team leads { members: [cy-1] }'))
+  await root('POST', 'apply', manifests('Team leads { members: [cy-1] }'))
   t.regex((await cy('POST', `requests/${id}/publish`)).body.detail, /1 of 2 approvals/)
 })
 
 test('identity follows the subject when a name is reassigned or a user is renamed', async t => {
-  const { first, as, withKey } = await withProvider(t)
-  await first(
+  const { root, as, withKey } = await withProvider(t)
+  await root(
     'POST',
     'apply',
     manifests(
@@ -138,7 +138,7 @@ test('identity follows the subject when a name is reassigned or a user is rename
   const change = { changes: [{ path: '/app', set: { limit: 2 } }], submit: true }
   const bo = await as(BO)
   const { id } = (await bo('POST', 'requests', change)).body
-  const { key } = (await first('POST', 'keys', { name: 'laptop', person: BO.email, teams: ['leads'] })).body
+  const { key } = (await root('POST', 'keys', { name: 'laptop', person: BO.email, teams: ['leads'] })).body
 
   const renamed = await as({ ...BO, email: 'bo.new@example.com' }, 1_000)
   t.like((await renamed('GET', 'whoami')).body, { name: 'bo.new@example.com', teams: ['devs', 'leads'] })
@@ -148,20 +148,20 @@ test('identity follows the subject when a name is reassigned or a user is rename
   const heir = await as({ ...BO, sub: '12' }, 2_000)
   t.like((await heir('GET', 'whoami')).body, { name: 'bo@example.com~2', teams: ['devs', 'leads'] })
   t.like((await heir('POST', `requests/${id}/approve`)).body, { state: 'approved' })
-  const { items } = (await first('GET', 'audit?action=request.approve')).body
+  const { items } = (await root('GET', 'audit?action=request.approve')).body
   t.is(items[0].actor, 'person/bo@example.com~2')
 })
 
 test('a lockout applies everywhere immediately, until an admin lifts it', async t => {
-  const { first, as, withKey, url, at, post, cookieOf, go: visitProvider } = await withProvider(t)
+  const { root, as, withKey, url, at, post, cookieOf, go: visitProvider } = await withProvider(t)
   const governed = 'Namespace /app { approvals: 1, roles: { publisher: [leads] } }'
-  await first('POST', 'apply', manifests('ConfigSet /app { entries: { limit: 1 } }', governed))
+  await root('POST', 'apply', manifests('ConfigSet /app { entries: { limit: 1 } }', governed))
   const { id } = (
-    await first('POST', 'requests', { changes: [{ path: '/app', set: { limit: 2 } }], submit: true })
+    await root('POST', 'requests', { changes: [{ path: '/app', set: { limit: 2 } }], submit: true })
   ).body
   const bo = await as(BO)
   t.like((await bo('POST', `requests/${id}/approve`)).body, { state: 'approved' })
-  const { key } = (await first('POST', 'keys', { name: 'laptop', person: BO.email, teams: ['leads'] })).body
+  const { key } = (await root('POST', 'keys', { name: 'laptop', person: BO.email, teams: ['leads'] })).body
   at.as = BO
   const signIn = async () => {
     const { returned, cookie } = await visitProvider()
@@ -178,7 +178,7 @@ test('a lockout applies everywhere immediately, until an admin lifts it', async 
   )
 
   const person = encodeURIComponent(`person/${BO.email}`)
-  t.is((await first('DELETE', `keys/${person}`)).status, 204)
+  t.is((await root('DELETE', `keys/${person}`)).status, 204)
   await t.notThrowsAsync(Promise.all(streams.map(stream => stream.text())), 'what was open ends')
   const isOut = async () => {
     t.deepEqual(await Promise.all(browsers.map(whoamiStatus)), [401, 401])
@@ -189,16 +189,16 @@ test('a lockout applies everywhere immediately, until an admin lifts it', async 
   t.is((await (await as({ ...BO, email: 'other@example.com' }, 1_000))('GET', 'whoami')).status, 403)
   t.is((await withKey(key)('GET', 'whoami')).status, 401)
   t.is((await signIn()).status, 403)
-  t.regex((await first('POST', `requests/${id}/publish`)).body.detail, /0 of 1 approvals/)
-  const { items } = (await first('GET', 'keys')).body
+  t.regex((await root('POST', `requests/${id}/publish`)).body.detail, /0 of 1 approvals/)
+  const { items } = (await root('GET', 'keys')).body
   t.like(items.at(-1), { id: `person/${BO.email}`, state: 'revoked', by: 'key/admin' })
 
-  t.is((await first('POST', `keys/${person}/allow`)).status, 204)
+  t.is((await root('POST', `keys/${person}/allow`)).status, 204)
   t.is((await bo('GET', 'whoami')).status, 200)
   t.is((await withKey(key)('GET', 'whoami')).status, 200)
   await isOut()
   t.is((await signIn()).status, 200)
-  const audit = (await first('GET', `audit?resource=${person}`)).body.items
+  const audit = (await root('GET', `audit?resource=${person}`)).body.items
   t.deepEqual(
     audit
       .map(({ action }: { action: string }) => action)
@@ -208,8 +208,8 @@ test('a lockout applies everywhere immediately, until an admin lifts it', async 
 })
 
 test('a user that an earlier release stored by name only keeps their teams', async t => {
-  const { first, control, as } = await withProvider(t)
-  await first('GET', 'whoami')
+  const { root, control, as } = await withProvider(t)
+  await root('GET', 'whoami')
   const issuedAtMs = nodeClock.wallMs() - 60_000
   await control.meet({ name: ANA.email, claims: ANA, issuedAtMs })
   const ana = await as({ sub: ANA.sub, email: ANA.email })
@@ -219,8 +219,8 @@ test('a user that an earlier release stored by name only keeps their teams', asy
 })
 
 test('when a token omits groups for its size, teams last a week and then the error explains why', async t => {
-  const { first, control, as } = await withProvider(t)
-  await first('GET', 'whoami')
+  const { root, control, as } = await withProvider(t)
+  await root('GET', 'whoami')
   const dayMs = 24 * 60 * 60 * 1_000
   const di = { name: 'di@example.com', subject: 'a.di', isComplete: true } as const
   await control.meet({ ...di, claims: { groups: ['developers'] }, issuedAtMs: 0 })

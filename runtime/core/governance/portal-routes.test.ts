@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from 'ava'
-import { type TestResponse, governed, manifests } from './central.test.kit.ts'
+import { type TestResponse, manifests, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
 
 const db = (path: string, chosen: object = {}) => ({ path, uses: 'db', with: chosen })
 const from = (path: string) => ({ peer: { $output: `${path}#id` } })
@@ -11,7 +11,7 @@ function checksIn({ body }: TestResponse): readonly string[] {
 }
 
 async function start(t: ExecutionContext) {
-  const { first, person, withNewKey } = await governed(t)
+  const { root, person, withNewKey } = await startTestCentral(t)
   const form = '{ properties: { size: { enum: [small, large] }, count: { type: integer }, peer: {} } }'
   const setUp = manifests(
     'Team a { members: [ana] }',
@@ -23,14 +23,14 @@ async function start(t: ExecutionContext) {
     `Offer db { form: ${form}, engines: [{ script: /db }] }`,
     'Deployment /zoo/zebra { uses: db }',
   )
-  t.is((await first('POST', 'apply', setUp)).status, 202)
+  t.is((await root('POST', 'apply', setUp)).status, 202)
   const ci = await withNewKey({ name: 'ci', teams: ['a'], readOnly: true })
-  return { first, ci, ana: await person('ana'), ben: await person('ben', 'b') }
+  return { root, ci, ana: await person('ana'), ben: await person('ben', 'b') }
 }
 
 test('validation reports every violation, changes nothing and agrees with a real deploy', async t => {
-  const { first, ana, ben, ci } = await start(t)
-  const audited = async () => (await first('GET', 'audit?limit=1')).body.items
+  const { root, ana, ben, ci } = await start(t)
+  const audited = async () => (await root('GET', 'audit?limit=1')).body.items
   const before = await audited()
   const deployments = [
     db('/org/a/one', { size: 'large', count: 'x', colour: 1, ...from('/org/a/two') }),
@@ -52,10 +52,10 @@ test('validation reports every violation, changes nothing and agrees with a real
     'rule /org/a/one',
   ]
   t.deepEqual(checksIn(await ana('POST', 'validate-dependencies', { deployments })), all)
-  for (const ask of [first, ci])
+  for (const ask of [root, ci])
     t.deepEqual(checksIn(await ask('POST', 'teams/a/validate', { deployments })), all)
   t.is((await ben('POST', 'teams/a/validate', { deployments })).status, 403)
-  t.is((await first('POST', 'teams/typo/validate', { deployments })).status, 404)
+  t.is((await root('POST', 'teams/typo/validate', { deployments })).status, 404)
   const lost = { deployments: [{ ...db('/org/a/one'), for: ['no-group'] }] }
   t.regex((await ana('POST', 'validate-dependencies', lost)).body.violations[0].message, /no-group/)
 
@@ -84,7 +84,7 @@ test('validation reports every violation, changes nothing and agrees with a real
 })
 
 test('a team is returned with the roles and quotas that the caller may see', async t => {
-  const { first, ana, ben } = await start(t)
+  const { root, ana, ben } = await start(t)
   const [team] = (await ana('GET', 'teams')).body.items
   const roles = [
     { path: '/b', role: 'viewer' },
@@ -92,18 +92,18 @@ test('a team is returned with the roles and quotas that the caller may see', asy
   ]
   t.like(team, { name: 'a', members: ['ana'], status: { roles } })
   t.deepEqual((await ben('GET', 'teams/a')).body.status.roles, roles.slice(0, 1))
-  t.is((await first('POST', 'apply', team)).status, 202)
-  const pathsFor = async (ask: typeof first) =>
+  t.is((await root('POST', 'apply', team)).status, 202)
+  const pathsFor = async (ask: typeof root) =>
     (await ask('GET', 'teams/a/quotas')).body.items.map(({ path }: Record<string, string>) => path)
-  t.deepEqual(await Promise.all([first, ana, ben].map(pathsFor)), [['/org', '/org/a'], ['/org/a'], []])
-  t.is((await first('GET', 'teams/typo/quotas')).status, 404)
+  t.deepEqual(await Promise.all([root, ana, ben].map(pathsFor)), [['/org', '/org/a'], ['/org/a'], []])
+  t.is((await root('GET', 'teams/typo/quotas')).status, 404)
 })
 
 test('a quota error names only the deployments that the caller may see, also for a read-only key', async t => {
-  const { first, ci } = await start(t)
-  await first('POST', 'apply', manifests('Namespace /org { quota: { db: 2 }, roles: { viewer: [nobody] } }'))
-  await first('POST', 'deploy', db('/org/merger'))
-  await first('POST', 'deploy', { ...db('/org/a/one'), upgrade: 'never' })
+  const { root, ci } = await start(t)
+  await root('POST', 'apply', manifests('Namespace /org { quota: { db: 2 }, roles: { viewer: [nobody] } }'))
+  await root('POST', 'deploy', db('/org/merger'))
+  await root('POST', 'deploy', { ...db('/org/a/one'), upgrade: 'never' })
   t.like((await ci('GET', 'deployments/org/a/one')).body, { upgrade: 'never' })
   for (const route of ['diff', 'plan']) {
     const { body } = await ci('POST', route, manifests('Deployment /org/a/two { uses: db }'))

@@ -1,19 +1,19 @@
 import test from 'ava'
-import { type ApiCall, governed, manifests } from './central.test.kit.ts'
+import { type ApiCall, manifests, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
 
 const NAMESPACE = 'Namespace /app { approvals: 2, roles: { editor: [devs], publisher: [ops] } }'
 
-async function app(t: Parameters<typeof governed>[0]) {
-  const { first, person } = await governed(t)
+async function app(t: Parameters<typeof startTestCentral>[0]) {
+  const { root, person } = await startTestCentral(t)
   const people = {
-    first,
+    root,
     person,
     ana: await person('ana', 'devs', 'ops'),
     bo: await person('bo', 'ops'),
     cy: await person('cy', 'ops'),
     di: await person('di', 'devs'),
   }
-  await first(
+  await root(
     'POST',
     'apply',
     manifests(
@@ -28,7 +28,7 @@ async function app(t: Parameters<typeof governed>[0]) {
 }
 
 test('a change request can be published once enough other users approve its plan', async t => {
-  const { first, ana, bo, cy, ask } = await app(t)
+  const { root, ana, bo, cy, ask } = await app(t)
   const id = await ask(ana, { limit: 2 })
   t.like(await ana('POST', `requests/${id}/approve`), { status: 403, body: { code: 'KONOR_REQUEST_OWN' } })
   t.is((await ana('POST', `requests/${id}/publish`)).status, 409)
@@ -41,18 +41,18 @@ test('a change request can be published once enough other users approve its plan
   const published = await ana('POST', `requests/${id}/publish`, { reason: 'for the sale' })
   t.like(published.body, { state: 'published', reason: 'for the sale' })
   t.is((await ana('GET', 'config/app/limit')).body['value'], 2)
-  t.is((await first('GET', `jobs/${published.body['job']}`)).status, 200)
+  t.is((await root('GET', `jobs/${published.body['job']}`)).status, 200)
   t.is((await bo('POST', `requests/${id}/reject`)).status, 409)
 })
 
 test('a change request accepts manifests as large as an apply does', async t => {
-  const { first } = await app(t)
+  const { root } = await app(t)
   const entries = JSON.stringify({ text: 'x'.repeat(2 * 1024 * 1024) })
   const documents = manifests(`ConfigSet /apart { entries: ${entries} }`)
-  const { status, body } = await first('POST', 'requests', { documents, submit: true })
+  const { status, body } = await root('POST', 'requests', { documents, submit: true })
   t.like({ status, body }, { status: 201, body: { documents, problems: [] } })
-  t.is((await first('GET', 'requests')).body['items'][0].documents, undefined)
-  t.like((await first('POST', `requests/${body.id}/publish`)).body, { state: 'published' })
+  t.is((await root('GET', 'requests')).body['items'][0].documents, undefined)
+  t.like((await root('POST', `requests/${body.id}/publish`)).body, { state: 'published' })
 })
 
 test('a step can be retried with an idempotency key after a lost response', async t => {
@@ -74,11 +74,11 @@ test('a step can be retried with an idempotency key after a lost response', asyn
 })
 
 test('an approval from a revoked key does not count, and other users can replace it', async t => {
-  const { first, person, ana, bo, cy, ask } = await app(t)
+  const { root, person, ana, bo, cy, ask } = await app(t)
   const id = await ask(ana, { limit: 2 })
   await bo('POST', `requests/${id}/approve`)
   t.like((await cy('POST', `requests/${id}/approve`)).body, { state: 'approved' })
-  await first('DELETE', 'keys/bo')
+  await root('DELETE', 'keys/bo')
   t.regex((await ana('POST', `requests/${id}/publish`)).body.detail, /1 of 2 approvals/)
   const seen = (await ana('GET', `requests/${id}`)).body
   t.regex(seen.unless.publish, /1 of 2 approvals/)
@@ -90,7 +90,7 @@ test('an approval from a revoked key does not count, and other users can replace
 })
 
 test('a change request lists the actions that the caller may not perform, and why', async t => {
-  const { first, ana, bo, di, ask } = await app(t)
+  const { root, ana, bo, di, ask } = await app(t)
   const id = await ask(di, { limit: 2 })
   const unless = async (by: ApiCall) => (await by('GET', `requests/${id}`)).body['unless']
   t.regex((await unless(di)).approve, /is an author of request/)
@@ -102,14 +102,14 @@ test('a change request lists the actions that the caller may not perform, and wh
     (await by('GET', `whoami?about=${address}`)).body['unless']
   t.regex(await about(di, 'group/web'), /requires publisher/)
   t.deepEqual(
-    [await about(ana, 'group/web'), await about(di, 'configset/app'), await about(first, 'node/none')],
+    [await about(ana, 'group/web'), await about(di, 'configset/app'), await about(root, 'node/none')],
     [undefined, undefined, undefined],
   )
   t.is((await ana('POST', 'gossip/rotation')).status, 403, 'it is cluster-wide')
 })
 
 test('an edit clears approvals, and a change to one of its paths makes a request stale', async t => {
-  const { first, ana, bo, cy, di, ask } = await app(t)
+  const { root, ana, bo, cy, di, ask } = await app(t)
   const id = await ask(ana, { limit: 2 })
   const seen = (await bo('GET', `requests/${id}`)).body['plan'].digest
   await bo('POST', `requests/${id}/approve`)
@@ -121,17 +121,17 @@ test('an edit clears approvals, and a change to one of its paths makes a request
     body: { code: 'KONOR_ENGINE_PLAN_MOVED' },
   })
   const other = await ask(di, { old: false })
-  const forced = await first('POST', `requests/${other}/publish`, { breakGlass: 'the shop is down' })
+  const forced = await root('POST', `requests/${other}/publish`, { breakGlass: 'the shop is down' })
   t.like(forced.body, { state: 'published', reason: 'the shop is down' })
   t.like((await ana('GET', `requests/${id}`)).body, { state: 'stale', approvals: [] })
   t.is((await cy('POST', `requests/${id}/approve`)).status, 409)
   t.like((await ana('POST', `requests/${id}/submit`)).body, { state: 'pending-review' })
-  const { items } = (await first('GET', 'audit?action=request.break-glass')).body
+  const { items } = (await root('GET', 'audit?action=request.break-glass')).body
   t.like(items[0], { actor: 'key/admin', detail: { request: { id: other, force: 'the shop is down' } } })
 })
 
 test('an invalid draft lists its problems and cannot be submitted for review', async t => {
-  const { first, di, ask } = await app(t)
+  const { root, di, ask } = await app(t)
   const unfit = await ask(di, { limit: 2, $order: 1, secret: { $secret: '' } }, false)
   const found = (await di('GET', `requests/${unfit}`)).body
   t.deepEqual(
@@ -139,7 +139,7 @@ test('an invalid draft lists its problems and cannot be submitted for review', a
     ['/changes/0/set/$order', '/changes/0/set/secret/$secret'],
   )
   t.is((await di('POST', `requests/${unfit}/submit`)).status, 422)
-  await first(
+  await root(
     'POST',
     'apply',
     manifests(
@@ -163,26 +163,26 @@ test('an invalid draft lists its problems and cannot be submitted for review', a
   })
   t.is((await di('PUT', 'config/app/size', { value: 's' })).status, 202)
   const unknown = 'Schema /schemas/app { schema: { properties: { limit: { x-confman-secret: true } } } }'
-  t.like(await first('POST', 'apply', manifests(unknown)), {
+  t.like(await root('POST', 'apply', manifests(unknown)), {
     status: 422,
     body: { errors: [{ pointer: '/spec/schema/properties/limit/x-confman-secret' }] },
   })
   const pattern = (text: string) =>
-    first('POST', 'apply', manifests(`Schema /schemas/text { schema: { pattern: '${text}' } }`))
+    root('POST', 'apply', manifests(`Schema /schemas/text { schema: { pattern: '${text}' } }`))
   for (const slow of ['^(a+)+$', '^([a-z]*)*$', '(?:\\w+){2,}!'])
     t.is((await pattern(slow)).status, 422, slow)
   t.is((await pattern('^(a|a)*$')).status, 202, 'a reviewer cannot see that it is slow')
-  await first('POST', 'apply', manifests('Namespace /text { approvals: 0, schema: /schemas/text }'))
-  await first(
+  await root('POST', 'apply', manifests('Namespace /text { approvals: 0, schema: /schemas/text }'))
+  await root(
     'POST',
     'apply',
     manifests("Schema /schemas/text { schema: { properties: { a: { pattern: '^(a|a)*$' } } } }"),
   )
-  t.like(await first('PUT', 'config/text/a', { value: `${'a'.repeat(40)}!` }), {
+  t.like(await root('PUT', 'config/text/a', { value: `${'a'.repeat(40)}!` }), {
     status: 422,
     body: { errors: [{ message: 'takes too long to validate: check the schema for a slow pattern' }] },
   })
-  t.is((await first('PUT', 'config/text/a', { value: 'aaa' })).status, 202)
+  t.is((await root('PUT', 'config/text/a', { value: 'aaa' })).status, 202)
   for (const quick of ['^[a-z]+(-[a-z0-9]+)*$', '^([a-z]+\\.)+[a-z]+$', '(a+)?'])
     t.is((await pattern(quick)).status, 202, quick)
 })
@@ -202,18 +202,18 @@ test("concurrent approvals and edits leave a request's state consistent with its
 })
 
 test('an unparsable draft is stored after a Schema was deleted', async t => {
-  const { first } = await governed(t)
-  await first('POST', 'apply', manifests('Schema /gone { schema: { type: object } }'))
-  t.is((await first('DELETE', 'schemas/%2Fgone')).status, 202)
-  t.like(await first('POST', 'requests', { documents: 'kind: [' }), { status: 201, body: { state: 'draft' } })
+  const { root } = await startTestCentral(t)
+  await root('POST', 'apply', manifests('Schema /gone { schema: { type: object } }'))
+  t.is((await root('DELETE', 'schemas/%2Fgone')).status, 202)
+  t.like(await root('POST', 'requests', { documents: 'kind: [' }), { status: 201, body: { state: 'draft' } })
 })
 
 test('a draft with invalid manifests is accessible only to editors of their paths', async t => {
-  const { first, person } = await governed(t)
+  const { root, person } = await startTestCentral(t)
   const ana = await person('ana', 'devs')
   const di = await person('di', 'devs')
   const eve = await person('eve', 'others')
-  const declared = await first(
+  const declared = await root(
     'POST',
     'apply',
     manifests(
@@ -243,15 +243,15 @@ test('a draft with invalid manifests is accessible only to editors of their path
   t.deepEqual(await statuses(group.id, eve), [false, 403, 403, 403])
   t.is((await di('GET', `requests/${unfit.id}`)).status, 200)
   t.is((await di('GET', `requests/${unread.id}`)).status, 403, 'its effect is unknown')
-  const any = await first('POST', 'apply', manifests('Schema /schemas/app { schema: { type: object } }'))
+  const any = await root('POST', 'apply', manifests('Schema /schemas/app { schema: { type: object } }'))
   t.is(any.status, 202)
   t.is((await eve('POST', `requests/${unfit.id}/publish`, { breakGlass: 'it fits now' })).status, 403)
   t.is((await ana('POST', `requests/${unread.id}/withdraw`)).status, 200)
 })
 
 test('a change request must name its base version when groups run different ones', async t => {
-  const { first, ana, bo, cy } = await app(t)
-  const twin = await first('POST', 'apply', manifests('Group twin { sets: [/app], policy: eventual }'))
+  const { root, ana, bo, cy } = await app(t)
+  const twin = await root('POST', 'apply', manifests('Group twin { sets: [/app], policy: eventual }'))
   t.is(twin.status, 202)
   const publish = async (id: string) => {
     for (const by of [bo, cy]) await by('POST', `requests/${id}/approve`)
@@ -262,7 +262,7 @@ test('a change request must name its base version when groups run different ones
   t.like(await publish((await ask({ set: { limit: 2 } })).body['id']), { state: 'published' })
   const set = { old: false }
   const before = (await ask({ set })).body['id']
-  t.is((await first('POST', 'groups/twin/rollback', undefined, { prefer: 'wait=5' })).status, 200)
+  t.is((await root('POST', 'groups/twin/rollback', undefined, { prefer: 'wait=5' })).status, 200)
   t.like(await bo('POST', `requests/${before}/approve`), {
     status: 409,
     body: { code: 'KONOR_REQUEST_STALE' },
@@ -281,15 +281,15 @@ test('a change request must name its base version when groups run different ones
 })
 
 test('approving a request that can no longer be published fails and explains what to do', async t => {
-  const { first, ana, bo, cy, ask } = await app(t)
+  const { root, ana, bo, cy, ask } = await app(t)
   const more = manifests(
     'ConfigSet /free { entries: { a: 1 } }',
     'Group web { sets: [/app, /free], policy: eventual }',
   )
-  t.is((await first('POST', 'apply', more, { prefer: 'wait=5' })).status, 200)
+  t.is((await root('POST', 'apply', more, { prefer: 'wait=5' })).status, 200)
   const id = await ask(ana, { limit: 2 })
   t.is((await bo('POST', `requests/${id}/approve`)).status, 200)
-  t.is((await first('PATCH', 'config/free/', { set: { a: 2 } }, { prefer: 'wait=5' })).status, 200)
+  t.is((await root('PATCH', 'config/free/', { set: { a: 2 } }, { prefer: 'wait=5' })).status, 200)
   t.like(await cy('POST', `requests/${id}/approve`), { status: 409, body: { code: 'KONOR_REQUEST_STALE' } })
   t.like((await ana('GET', `requests/${id}`)).body, { state: 'stale', approvals: [] })
   const approved = async () => {
@@ -297,7 +297,7 @@ test('approving a request that can no longer be published fails and explains wha
     for (const by of [bo, cy]) t.is((await by('POST', `requests/${id}/approve`)).status, 200)
   }
   await approved()
-  t.is((await first('PATCH', 'config/free/', { set: { a: 3 } }, { prefer: 'wait=5' })).status, 200)
+  t.is((await root('PATCH', 'config/free/', { set: { a: 3 } }, { prefer: 'wait=5' })).status, 200)
   const late = await ana('POST', `requests/${id}/publish`)
   t.like(late, { status: 409, body: { code: 'KONOR_REQUEST_STALE' } })
   await approved()

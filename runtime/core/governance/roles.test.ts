@@ -1,5 +1,5 @@
 import test from 'ava'
-import { type ApiCall, governed, manifests } from './central.test.kit.ts'
+import { type ApiCall, manifests, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
 
 const ROLES = ['nobody', 'viewer', 'editor', 'publisher', 'admin'] as const
 
@@ -30,14 +30,14 @@ const PLACES = {
 
 for (const [place, { at, path, isGiven }] of Object.entries(PLACES)) {
   test(`each role may perform exactly its actions, ${place}`, async t => {
-    const { first, person } = await governed(t)
+    const { root, person } = await startTestCentral(t)
     const people = new Map<string, ApiCall>()
     for (const role of ROLES) people.set(role, await person(`one-${role}`, `${role}s`))
     const author = await person('author', 'authors')
     const other = await person('other', 'others')
     const inner = `${path.slice(0, path.lastIndexOf('/'))}`
     const roles = `{ viewer: [viewers], editor: [editors, authors], publisher: [publishers, others], admin: [admins] }`
-    const declared = await first(
+    const declared = await root(
       'POST',
       'apply',
       manifests(
@@ -84,7 +84,7 @@ for (const [place, { at, path, isGiven }] of Object.entries(PLACES)) {
       },
       'change how a rollout goes': async ask => {
         const documents = manifests(`Policy quick { uses: eventual, with: { floor: ${++floor} } }`)
-        const { id } = (await first('POST', 'requests', { documents, submit: true })).body
+        const { id } = (await root('POST', 'requests', { documents, submit: true })).body
         const approval = await ask('POST', `requests/${id}/approve`)
         return approval.status >= 300 ? approval : ask('POST', `requests/${id}/publish`)
       },
@@ -97,7 +97,7 @@ for (const [place, { at, path, isGiven }] of Object.entries(PLACES)) {
     t.deepEqual(Object.keys(actions), Object.keys(NEEDED))
     for (const [action, act] of Object.entries(actions)) {
       for (const role of ROLES) {
-        const { status } = await act(people.get(role) ?? first)
+        const { status } = await act(people.get(role) ?? root)
         const needed = NEEDED[action] ?? 'admin'
         const may = isGiven && ROLES.indexOf(role) >= ROLES.indexOf(needed)
         // Only 403 counts. An action can fail for other reasons, such as a rollback in a group with one revision.
@@ -108,20 +108,20 @@ for (const [place, { at, path, isGiven }] of Object.entries(PLACES)) {
 }
 
 test('a change that needs approval cannot be made directly, and role revocation is immediate', async t => {
-  const { first, person } = await governed(t)
+  const { root, person } = await startTestCentral(t)
   const ana = await person('ana', 'devs')
   let limit = 0
   const change = () => ana('PATCH', 'config/app/', { set: { limit: ++limit } })
   t.is((await change()).status, 202)
   const namespace = (approvals: number, editors: string) =>
-    first(
+    root(
       'POST',
       'apply',
       manifests(`Namespace /app { approvals: ${approvals}, roles: { editor: ${editors} } }`),
     )
   await namespace(1, '[devs]')
   t.like(await change(), { status: 403, body: { code: 'KONOR_REQUEST_NEEDED' } })
-  t.like(await first('PATCH', 'config/app/', { set: { limit: 9 } }), { status: 403 })
+  t.like(await root('PATCH', 'config/app/', { set: { limit: 9 } }), { status: 403 })
   await namespace(0, '[devs]')
   t.is((await change()).status, 202)
   await namespace(0, '[]')
@@ -131,9 +131,9 @@ test('a change that needs approval cannot be made directly, and role revocation 
 })
 
 test('lists, counts, the audit log and diffs omit what the caller may not read', async t => {
-  const { first, person } = await governed(t)
+  const { root, person } = await startTestCentral(t)
   const bo = await person('bo', 'others')
-  await first(
+  await root(
     'POST',
     'apply',
     manifests(
@@ -178,13 +178,13 @@ test('lists, counts, the audit log and diffs omit what the caller may not read',
     roles: [],
     elsewhere: 'admin',
   })
-  t.deepEqual((await first('GET', 'whoami')).body['roles'], [{ path: '/', role: 'admin' }])
+  t.deepEqual((await root('GET', 'whoami')).body['roles'], [{ path: '/', role: 'admin' }])
 })
 
 test('a user who may not view a path gets the same response for right and wrong guesses', async t => {
-  const { first, person } = await governed(t)
+  const { root, person } = await startTestCentral(t)
   const bo = await person('bo', 'others')
-  await first(
+  await root(
     'POST',
     'apply',
     manifests(
@@ -213,15 +213,15 @@ test('a user who may not view a path gets the same response for right and wrong 
     gone.map(({ status }) => status),
     [403, 403],
   )
-  const { items } = (await first('GET', 'audit?actor=key/bo')).body
+  const { items } = (await root('GET', 'audit?actor=key/bo')).body
   t.true(items.length > 0, 'the audit log records the attempt')
 })
 
 test('drafts are hidden from viewers', async t => {
-  const { first, person } = await governed(t)
+  const { root, person } = await startTestCentral(t)
   const ana = await person('ana', 'devs')
   const vic = await person('vic')
-  await first('POST', 'apply', manifests('Namespace /app { roles: { viewer: [everyone], editor: [devs] } }'))
+  await root('POST', 'apply', manifests('Namespace /app { roles: { viewer: [everyone], editor: [devs] } }'))
   const { id } = (await ana('POST', 'requests', { changes: [{ path: '/app', set: { a: 1 } }] })).body
   for (const [ask, status, seen] of [
     [vic, 403, 0],
@@ -236,26 +236,26 @@ test('drafts are hidden from viewers', async t => {
 })
 
 test('an unknown team causes a warning, not an error', async t => {
-  const { first, person } = await governed(t)
+  const { root, person } = await startTestCentral(t)
   await person('ana', 'shop-devs')
   const namespace = (team: string) => `Namespace /shop { roles: { editor: [${team}, shop-devs, everyone] } }`
   const slip = manifests(namespace('shop-laeds'), 'Team shop-leads { members: [bo] }')
   const warnings = [
     'Namespace /shop grants a role to team shop-laeds, which has no Team resource and no API keys (did you mean "shop-leads"?)',
   ]
-  t.like((await first('POST', 'diff', slip)).body, { warnings })
-  t.like((await first('POST', 'apply?dryRun=true', slip)).body, { diff: { warnings } })
-  t.like(await first('POST', 'apply', slip), { status: 202, body: { warnings } })
-  t.like((await first('POST', 'apply', slip, { prefer: 'wait=5' })).body, { state: 'succeeded', warnings })
+  t.like((await root('POST', 'diff', slip)).body, { warnings })
+  t.like((await root('POST', 'apply?dryRun=true', slip)).body, { diff: { warnings } })
+  t.like(await root('POST', 'apply', slip), { status: 202, body: { warnings } })
+  t.like((await root('POST', 'apply', slip, { prefer: 'wait=5' })).body, { state: 'succeeded', warnings })
   const right = manifests(namespace('shop-ops'), 'Team shop-ops { members: [cy] }')
-  t.is((await first('POST', 'diff', right)).body['warnings'], undefined, 'it is declared with it')
-  t.is((await first('POST', 'apply', right)).body['warnings'], undefined)
+  t.is((await root('POST', 'diff', right)).body['warnings'], undefined, 'it is declared with it')
+  t.is((await root('POST', 'apply', right)).body['warnings'], undefined)
 })
 
 test('an approver sees a change even if a group also layers a path that is hidden from them', async t => {
-  const { first, person, withNewKey } = await governed(t)
+  const { root, person, withNewKey } = await startTestCentral(t)
   const [ana, bo] = [await person('ana', 'devs'), await person('bo', 'leads')]
-  const declared = await first(
+  const declared = await root(
     'POST',
     'apply',
     manifests(
@@ -296,9 +296,9 @@ test('an approver sees a change even if a group also layers a path that is hidde
 })
 
 test('a publisher of one path in a request reviews that path and cannot see the others', async t => {
-  const { first, person } = await governed(t)
+  const { root, person } = await startTestCentral(t)
   const [ana, bo, eve] = [await person('ana', 'devs'), await person('bo', 'leads'), await person('eve')]
-  const declared = await first(
+  const declared = await root(
     'POST',
     'apply',
     manifests(
@@ -322,10 +322,10 @@ test('a publisher of one path in a request reviews that path and cannot see the 
 })
 
 test('a schema for an invalid ConfigSet path is rejected with the correct path as a hint', async t => {
-  const { first } = await governed(t)
+  const { root } = await startTestCentral(t)
   const schema = 'Schema /schemas/app { schema: { properties: { pin: { x-confman-encrypted: true } } } }'
   const apply = (place: string) =>
-    first(
+    root(
       'POST',
       'apply',
       manifests(
@@ -366,8 +366,8 @@ test('a schema for an invalid ConfigSet path is rejected with the correct path a
         warnings: [`Namespace /shop sets a schema for /${path}, but no ConfigSet exists at that path`],
       },
     })
-    await first('PUT', `config/${path}/pin`, { value: 'hidden' })
-    t.regex(JSON.stringify((await first('GET', `config/${path}/pin`)).body.value), /^\{"\$sealed"/)
+    await root('PUT', `config/${path}/pin`, { value: 'hidden' })
+    t.regex(JSON.stringify((await root('GET', `config/${path}/pin`)).body.value), /^\{"\$sealed"/)
     t.is((await apply(place)).body.warnings, undefined)
   }
 })

@@ -3,7 +3,7 @@
 
 import test, { type ExecutionContext } from 'ava'
 import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
-import { manifests } from './central.test.kit.ts'
+import { manifests } from '../../../simulations/kit/central.test.kit.ts'
 import { BANK, NAMED, PRIVATE, markedCluster } from './marked-cluster.test.kit.ts'
 import { type Member, outcome, twoTeams } from './two-teams.test.kit.ts'
 

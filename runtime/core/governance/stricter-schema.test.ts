@@ -1,6 +1,6 @@
-import test from 'ava'
+import test, { type ExecutionContext } from 'ava'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
-import { governed, manifests } from './central.test.kit.ts'
+import { manifests, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
 
 const rules = (code: string): string => `Schema /rules { schema: { properties: { code: { ${code} } } } }`
 const STRICT = rules('type: string, minLength: 3')
@@ -10,10 +10,10 @@ const STRICT = rules('type: string, minLength: 3')
  */
 const FROZEN_CLOCK = { ...nodeClock, monotonicMs: () => 0 }
 
-async function setUp(t: Parameters<typeof governed>[0]) {
-  const { first, person } = await governed(t, { clock: FROZEN_CLOCK })
+async function setUp(t: ExecutionContext) {
+  const { root, person } = await startTestCentral(t, { clock: FROZEN_CLOCK })
   const ana = await person('ana', 'devs')
-  const declared = await first(
+  const declared = await root(
     'POST',
     'apply',
     manifests(
@@ -28,17 +28,17 @@ async function setUp(t: Parameters<typeof governed>[0]) {
     ),
   )
   t.is(declared.status, 202, JSON.stringify(declared.body))
-  return { first, ana }
+  return { root, ana }
 }
 
 test('tightening a schema warns about the violating values that the caller may view', async t => {
-  const { first, ana } = await setUp(t)
+  const { root, ana } = await setUp(t)
   const stricter = manifests(STRICT)
   const warning =
     'existing values do not match schema /rules: /till (code). They remain in use until you change them'
   t.deepEqual((await ana('POST', 'diff', stricter)).body['warnings'], [warning])
   t.deepEqual((await ana('POST', 'apply?dryRun=true', stricter)).body['diff'].warnings, [warning])
-  const all = (await first('POST', 'diff', stricter)).body['warnings']
+  const all = (await root('POST', 'diff', stricter)).body['warnings']
   t.deepEqual(all, [warning.replace('/till', '/safe/door (code), /till')])
   t.deepEqual((await ana('POST', 'apply', stricter)).body['warnings'], [warning])
   t.is((await ana('POST', 'apply', stricter)).body['warnings'], undefined, 'nothing became stricter')
@@ -46,7 +46,7 @@ test('tightening a schema warns about the violating values that the caller may v
     warnings: { code: 'does not match schema /rules: expected at least 3 characters' },
   })
   const bound = manifests('Schema /keys { schema: { required: [key] } }', 'Namespace /shop { schema: /keys }')
-  t.deepEqual((await first('POST', 'apply', bound)).body['warnings'], [
+  t.deepEqual((await root('POST', 'apply', bound)).body['warnings'], [
     'existing values do not match schema /keys: /shop (expected the field "key"). They remain in use until you change them',
   ])
 })

@@ -1,6 +1,6 @@
 import test from 'ava'
 import fc from 'fast-check'
-import { manifests } from './central.test.kit.ts'
+import { manifests } from '../../../simulations/kit/central.test.kit.ts'
 import { type Member, rolesOf, scriptOffer, twoTeams } from './two-teams.test.kit.ts'
 
 const IS_FULL = process.env['KONOR_TEST'] === 'full'

@@ -1,6 +1,11 @@
 import type { ExecutionContext } from 'ava'
 import type { CentralOptions } from '../../server/central/start-central.ts'
-import { type TestResponse, type ApiCall, governed, manifests } from './central.test.kit.ts'
+import {
+  type TestResponse,
+  type ApiCall,
+  manifests,
+  startTestCentral,
+} from '../../../simulations/kit/central.test.kit.ts'
 
 /** An API key with the calls that access control tests use most. */
 export interface Member {
@@ -35,7 +40,7 @@ export async function twoTeams(
   lines: readonly string[],
   more: Partial<CentralOptions> = {},
 ) {
-  const central = await governed(t, more)
+  const central = await startTestCentral(t, more)
   const key = async (name: string, ...teams: readonly string[]) =>
     member(await central.person(name, ...teams))
   const team = async (name: string) => ({
@@ -43,7 +48,7 @@ export async function twoTeams(
     publisher: await key(`${name}-publisher`, `${name}-publisher`),
     admin: await key(`${name}-admin`, `${name}-admin`),
   })
-  const [root, shop, bank] = [member(central.first), await team('shop'), await team('bank')]
+  const [root, shop, bank] = [member(central.root), await team('shop'), await team('bank')]
   const declared = await root.apply(
     `Namespace /shop { approvals: 0, ${rolesOf('shop')} }`,
     `Namespace /bank { approvals: 1, ${rolesOf('bank')} }`,

@@ -1,8 +1,8 @@
 import test, { type ExecutionContext } from 'ava'
-import { governed, manifests } from './central.test.kit.ts'
+import { manifests, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
 
 async function start(t: ExecutionContext) {
-  const { first, person, withNewKey } = await governed(t)
+  const { root, person, withNewKey } = await startTestCentral(t)
   const setUp = manifests(
     'Namespace /a { approvals: 0, roles: { admin: [a] } }',
     'Namespace /b { approvals: 0, roles: { admin: [b] } }',
@@ -11,14 +11,14 @@ async function start(t: ExecutionContext) {
     'Offer open { engines: [{ script: /open }] }',
     'Offer closed { for: [a], form: { properties: { okapi: {} } }, engines: [{ script: /closed }] }',
   )
-  await first('POST', 'apply', setUp)
+  await root('POST', 'apply', setUp)
   const [ana, ben] = [await person('ana', 'a'), await person('ben', 'b')]
   const job = (await ana('POST', 'apply', manifests('Deployment /a/zebra { uses: open, for: [both] }'))).body
-  return { first, ben, job, ci: await withNewKey({ name: 'ci', teams: ['b'], readOnly: true }) }
+  return { root, ben, job, ci: await withNewKey({ name: 'ci', teams: ['b'], readOnly: true }) }
 }
 
 test('errors, warnings, pages and historical reads reveal nothing about another team', async t => {
-  const { first, ben, ci, job } = await start(t)
+  const { root, ben, ci, job } = await start(t)
   const order = (spec: string, ...more: string[]) => manifests(`Deployment /b/db ${spec}`, ...more)
   const ownOffer = 'Offer closed { engines: [{ script: /mine }] }'
   const answers = [
@@ -36,16 +36,16 @@ test('errors, warnings, pages and historical reads reveal nothing about another 
   }
   const own = await ben('POST', 'apply', order('{ uses: open, for: [both] }'))
   t.like(own.body, { kind: 'deploy', warnings: undefined })
-  t.regex((await first('DELETE', 'offers/open')).body.detail, /zebra/)
+  t.regex((await root('DELETE', 'offers/open')).body.detail, /zebra/)
   for (const list of ['offers', 'catalog', 'deployments'])
     t.like((await ben('GET', `${list}?limit=1`)).body, { next: null }, list)
   t.is((await ben('GET', 'deployments')).body.counts.changing, 1)
 
   // An offer that a team can no longer use is also hidden from its historical reads.
   const [, seq] = job.index.split('-')
-  await first('POST', 'apply', manifests('Offer open { for: [a], engines: [{ script: /open }] }'))
+  await root('POST', 'apply', manifests('Offer open { for: [a], engines: [{ script: /open }] }'))
   for (const route of ['catalog/open', 'offers/open', `jobs/${job.id}`]) {
     t.is((await ben('GET', `${route}?at=${seq}`)).status, 404, route)
-    t.is((await first('GET', `${route}?at=${seq}`)).status, 200, route)
+    t.is((await root('GET', `${route}?at=${seq}`)).status, 200, route)
   }
 })

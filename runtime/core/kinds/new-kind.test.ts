@@ -1,16 +1,12 @@
-import { readFileSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import test, { type ExecutionContext } from 'ava'
+import { startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
-import { startCentral } from '../../server/central/start-central.ts'
 import { createKonor } from '../../../simulations/commands/konor.ts'
 import { array, closed, time, text, integer } from '../manifest/json-schema.ts'
 import { nameSchema } from '../manifest/schemas.ts'
-import { noFaults } from '../../lib/ports/fault-points.ts'
-import { silentLogger } from '../../lib/ports/logger.ts'
-import { nodeClock } from '../../lib/ports/node/node-clock.ts'
-import { nodeRandom } from '../../lib/ports/node/node-random.ts'
 import { plainKind } from './plain-kind.ts'
 import { REGISTRY } from '../../modules.ts'
 import { createRegistry } from '../leader/registry.ts'
@@ -67,27 +63,11 @@ spec: { members: [ana, bo], since: '2026-01-02T03:04:05Z' }
 `
 
 async function central(t: ExecutionContext, dataDir: string) {
-  const running = await startCentral({
-    dataDir,
-    http: '127.0.0.1:0',
-    link: '127.0.0.1:0',
-    gossip: '127.0.0.1:0',
-    version: '0.0.0-test',
-    registry,
-    clock: nodeClock,
-    random: nodeRandom,
-    logger: silentLogger,
-    faults: noFaults,
-  })
-  t.teardown(() => running.close())
-  const key = readFileSync(running.adminKeyFile, 'utf8').trim()
-  const api = async (method: string, path: string, headers: Readonly<Record<string, string>> = {}) => {
-    const url = `${running.httpUrl}/api/v1/${path}`
-    const response = await fetch(url, { method, headers: { 'x-api-key': key, ...headers } })
-    return { status: response.status, body: JSON.parse(await response.text()) }
-  }
+  const running = await startTestCentral(t, { dataDir, registry })
+  const api = (method: string, path: string, headers: Readonly<Record<string, string>> = {}) =>
+    running.root(method, path, undefined, headers)
   const konor = (...args: readonly string[]): Promise<string> =>
-    captureOutput(args, ['--url', running.httpUrl, '--api-key-file', running.adminKeyFile])
+    captureOutput(args, ['--url', running.url, '--api-key-file', running.adminKeyFile])
   return { ...running, api, konor }
 }
 

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { governed, manifests } from '../governance/central.test.kit.ts'
+import { manifests, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
 
 const SET = 'ConfigSet /a { entries: { a: 1 } }'
 const RESOURCES = {
@@ -9,14 +9,14 @@ const RESOURCES = {
 
 for (const [path, line] of Object.entries(RESOURCES))
   test(`ifSpec accepts only one of two concurrent edits of ${path}`, async t => {
-    const { first } = await governed(t)
-    await first('POST', 'apply', manifests(SET, line(2)))
-    const { specDigest: ifSpec } = (await first('GET', path)).body
-    const apply = async (...lines: string[]) => first('POST', `apply?ifSpec=${ifSpec}`, manifests(...lines))
+    const { root } = await startTestCentral(t)
+    await root('POST', 'apply', manifests(SET, line(2)))
+    const { specDigest: ifSpec } = (await root('GET', path)).body
+    const apply = async (...lines: string[]) => root('POST', `apply?ifSpec=${ifSpec}`, manifests(...lines))
     const request = async () =>
-      (await first('POST', 'requests', { documents: manifests(line(5)), ifSpec })).status
+      (await root('POST', 'requests', { documents: manifests(line(5)), ifSpec })).status
     // A rollout does not change the declaration.
-    await first('PUT', 'config/a/a', { value: 2 }, { prefer: 'wait=30' })
+    await root('PUT', 'config/a/a', { value: 2 }, { prefer: 'wait=30' })
     t.is(await request(), 201)
     t.regex((await apply(line(3), SET)).body.detail, /exactly one manifest/)
     const answers = await Promise.all([apply(line(3)), apply(line(4))])
@@ -25,7 +25,7 @@ for (const [path, line] of Object.entries(RESOURCES))
   })
 
 test('ifSpec does not confirm a guess about the policy of another team', async t => {
-  const { first, withNewKey } = await governed(t)
+  const { root, withNewKey } = await startTestCentral(t)
   const stranger = await withNewKey({ name: 'eve' })
   const policy = {
     apiVersion: 'konorkestra/v1',
@@ -33,9 +33,9 @@ test('ifSpec does not confirm a guess about the policy of another team', async t
     metadata: { name: 'p', namespace: '/a' },
     spec: { uses: 'strong' },
   }
-  await first('POST', 'apply', manifests('Namespace /a { approvals: 0 }'))
-  await first('POST', 'apply', policy)
-  for (const ifSpec of [(await first('GET', 'policies/p')).body.specDigest, '0'.repeat(64)]) {
+  await root('POST', 'apply', manifests('Namespace /a { approvals: 0 }'))
+  await root('POST', 'apply', policy)
+  for (const ifSpec of [(await root('GET', 'policies/p')).body.specDigest, '0'.repeat(64)]) {
     t.is((await stranger('POST', `apply?ifSpec=${ifSpec}`, policy)).status, 403)
     t.is((await stranger('POST', 'requests', { documents: [policy], ifSpec })).status, 403)
   }

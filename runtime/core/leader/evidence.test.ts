@@ -3,7 +3,7 @@ import { watchRollouts } from '../../monitoring/health/watch-rollouts.ts'
 import { groupCase } from '../../server/api/overview/group-cases.ts'
 import { createReads } from '../../server/central/reads/create-reads.ts'
 import { readsOf } from '../../server/central/writes/writes.test.kit.ts'
-import { manifests } from '../governance/central.test.kit.ts'
+import { manifests } from '../../../simulations/kit/central.test.kit.ts'
 import { ADMIN } from './core.test.kit.ts'
 import { MINUTE, Pipeline } from './pipeline.test.kit.ts'
 

@@ -1,5 +1,5 @@
 import { writesOf } from '../../server/central/writes/writes.test.kit.ts'
-import { manifests } from '../governance/central.test.kit.ts'
+import { manifests } from '../../../simulations/kit/central.test.kit.ts'
 import { ROOT, SYSTEM, type TestCore } from './core.test.kit.ts'
 
 function environments(pool: number): string {

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { governed, manifests } from '../governance/central.test.kit.ts'
+import { manifests, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
 import { checkFinalState } from './check-invariants.ts'
 import { waitOf } from './commands/waits.ts'
 import { ADMIN, TestCore } from './core.test.kit.ts'
@@ -297,7 +297,7 @@ test('a cycle and an unknown upstream group are refused by name', async t => {
 })
 
 test('the order is visible over REST, and only a publisher can skip it or remove it', async t => {
-  const { first, person } = await governed(t)
+  const { root, person } = await startTestCentral(t)
   const [editor, publisher] = [await person('ana', 'devs'), await person('bo', 'leads')]
   const prod = (after: string) => `Group prod { sets: [/shop/app], policy: eventual${after} }`
   const base = (value: number) => `ConfigSet /shop/app { entries: { a: ${value} } }`
@@ -307,20 +307,20 @@ test('the order is visible over REST, and only a publisher can skip it or remove
     'Group staging { sets: [/shop/app], policy: eventual }',
     prod(', after: { groups: [staging], soak: 1h }'),
   )
-  t.is((await first('POST', 'apply', declared)).body.state, 'succeeded', 'a first revision has no soak')
-  const { steps } = (await first('POST', 'plan', manifests(base(2)))).body.plan
+  t.is((await root('POST', 'apply', declared)).body.state, 'succeeded', 'a first revision has no soak')
+  const { steps } = (await root('POST', 'plan', manifests(base(2)))).body.plan
   t.like(steps[0], { target: 'group/prod', needs: ['rollout-staging'], after: { soakMs: 60 * MINUTE } })
   const { id } = (await editor('POST', 'apply', manifests(base(2)))).body
   t.like((await editor('GET', 'groups/prod')).body.waiting, {
     job: id,
     reason: 'soaking for 1h in staging (no nodes in staging)',
   })
-  t.is((await first('DELETE', 'groups/staging')).body.code, 'KONOR_ENGINE_IN_USE')
+  t.is((await root('DELETE', 'groups/staging')).body.code, 'KONOR_ENGINE_IN_USE')
   t.is((await editor('POST', 'apply', manifests(prod('')))).status, 403)
   for (const body of [{}, { retry: true }])
     t.is((await editor('POST', 'groups/prod/rollout/skip-wait', body)).status, 403)
   t.like((await publisher('POST', 'groups/prod/rollout/skip-wait')).body, { id, state: 'succeeded' })
-  const { items } = (await first('GET', 'audit')).body
+  const { items } = (await root('GET', 'audit')).body
   const skip = items.find(
     (one: { action: string; outcome: string }) =>
       one.action === 'rollout.skip-wait' && one.outcome === 'accepted',

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { manifests } from '../governance/central.test.kit.ts'
+import { manifests } from '../../../simulations/kit/central.test.kit.ts'
 import { twoTeams } from '../governance/two-teams.test.kit.ts'
 import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import { ADMIN } from './core.test.kit.ts'
@@ -70,7 +70,7 @@ test('an urgent change and a restored version pass a closed window and waves', a
 })
 
 test('an urgent change needs a message and the rights of each group, and waits for a freeze that its caller cannot end', async t => {
-  const { first, shop } = await twoTeams(t, [
+  const { root, shop } = await twoTeams(t, [
     'Namespace /shop/open { approvals: 0 }',
     'ConfigSet /shop/open/app { entries: { a: 1 } }',
     'Namespace /zoo { approvals: 0 }',
@@ -79,13 +79,16 @@ test('an urgent change needs a message and the rights of each group, and waits f
     'Group open { sets: [/shop/open/app], policy: eventual }',
   ])
   const route = 'config/shop/open/app/a?urgent=true'
-  t.is((await first('PUT', route, { value: 2 })).body.code, 'KONOR_ENGINE_INVALID')
+  t.is((await root.ask('PUT', route, { value: 2 })).body.code, 'KONOR_ENGINE_INVALID')
   t.is((await shop.editor.ask('PUT', route, { value: 2 }, { 'konor-message': 'why' })).status, 403)
-  await first('POST', 'freeze')
+  await root.ask('POST', 'freeze')
   const { id, state } = (await shop.publisher.ask('PUT', route, { value: 2 }, { 'konor-message': 'why' }))
     .body
   t.is(state, 'queued')
-  await first('POST', 'thaw')
-  await pollUntil('the job ends', async () => (await first('GET', `jobs/${id}`)).body.state === 'succeeded')
-  t.is((await first('GET', 'groups/open/effective')).body.entries.a, 2)
+  await root.ask('POST', 'thaw')
+  await pollUntil(
+    'the job ends',
+    async () => (await root.ask('GET', `jobs/${id}`)).body.state === 'succeeded',
+  )
+  t.is((await root.ask('GET', 'groups/open/effective')).body.entries.a, 2)
 })

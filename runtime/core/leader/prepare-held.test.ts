@@ -1,7 +1,7 @@
 import test from 'ava'
 import { createReads } from '../../server/central/reads/create-reads.ts'
 import { readsOf, writesOf } from '../../server/central/writes/writes.test.kit.ts'
-import { governed, manifests } from '../governance/central.test.kit.ts'
+import { manifests, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
 import { ADMIN, declare, TestCore } from './core.test.kit.ts'
 import { NODES, PolicyScenario } from './policies.test.kit.ts'
 
@@ -50,14 +50,14 @@ test("keeping the running version is rejected if it would change another group's
 })
 
 test('keeping the running version requires permission to control the group', async t => {
-  const { first, person } = await governed(t)
+  const { root, person } = await startTestCentral(t)
   const [editor, publisher] = [await person('ana', 'devs'), await person('bo', 'leads')]
   const declared = manifests(
     'Namespace /shop { roles: { editor: [devs], publisher: [leads] } }',
     'ConfigSet /shop/app { entries: { a: 1 } }',
     'Group shop { sets: [/shop/app], policy: eventual }',
   )
-  t.true((await first('POST', 'apply', declared)).status < 300)
+  t.true((await root('POST', 'apply', declared)).status < 300)
   t.is((await editor('POST', 'groups/shop/rollout/keep')).status, 403)
   t.is((await publisher('POST', 'groups/shop/rollout/keep')).body.code, NOT_POSSIBLE)
 })

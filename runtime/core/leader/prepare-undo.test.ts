@@ -1,5 +1,5 @@
 import test from 'ava'
-import { governed, manifests } from '../governance/central.test.kit.ts'
+import { manifests, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
 import { ADMIN } from './core.test.kit.ts'
 import { ENVIRONMENTS, GROUPS, MINUTE, Pipeline } from './pipeline.test.kit.ts'
 
@@ -194,16 +194,16 @@ test('a rollback that only stops a candidate names the job whose values still ru
 })
 
 test('an undo needs the publisher role, and approvals where rollbacks need them', async t => {
-  const { first, person } = await governed(t)
+  const { root, person } = await startTestCentral(t)
   const [editor, publisher] = [await person('ana', 'devs'), await person('bo', 'leads')]
   const namespace = (rollback: string) =>
     `Namespace /shop { roles: { editor: [devs], publisher: [leads] }, approvals: 1, rollback: ${rollback} }`
   const set = (value: number) => `ConfigSet /shop/app { entries: { a: ${value} } }`
-  await first('POST', 'apply', manifests(set(1), 'Group shop { sets: [/shop/app], policy: eventual }'))
-  const { id } = (await first('POST', 'apply', manifests(set(2)))).body
-  await first('POST', 'apply', manifests(namespace('approval')))
+  await root('POST', 'apply', manifests(set(1), 'Group shop { sets: [/shop/app], policy: eventual }'))
+  const { id } = (await root('POST', 'apply', manifests(set(2)))).body
+  await root('POST', 'apply', manifests(namespace('approval')))
   t.is((await publisher('POST', `jobs/${id}/undo`)).body.code, 'KONOR_REQUEST_NEEDED')
-  await first('POST', 'apply', manifests(namespace('instant')))
+  await root('POST', 'apply', manifests(namespace('instant')))
   t.is((await editor('POST', `jobs/${id}/undo`)).body.code, 'KONOR_ENGINE_DENIED')
   t.is((await publisher('POST', `jobs/${id}/undo`)).body.state, 'succeeded')
   t.is((await editor('POST', `jobs/${id}/undo`)).status, 403)

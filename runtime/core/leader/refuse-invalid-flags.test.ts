@@ -1,6 +1,6 @@
 import test from 'ava'
 import { writesOf } from '../../server/central/writes/writes.test.kit.ts'
-import { governed, manifests } from '../governance/central.test.kit.ts'
+import { manifests, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
 import { flagEntry } from '../manifest/flags/flag.test.kit.ts'
 import { ADMIN, TestCore } from './core.test.kit.ts'
 import { SEAL_ACTION } from './commands/declare-body.ts'
@@ -12,15 +12,15 @@ const declaring = (entries: object): string =>
   manifests(`ConfigSet /shop ${JSON.stringify({ entries }, null, 1).replaceAll('\n', '\n ')}`)
 
 test('every write path refuses an invalid flag, and names its pointer', async t => {
-  const { first } = await governed(t)
+  const { root } = await startTestCentral(t)
   const responses = {
-    put: await first('PUT', 'config/shop/k', { value: bad }),
-    patch: await first('PATCH', 'config/shop/', { set: { k: bad }, remove: [] }),
-    sealed: await first('PATCH', 'config/shop/', { set: { k: bad }, remove: [], seal: ['k'] }),
-    import: await first('POST', 'import', { changes: [{ path: '/shop', set: { k: bad } }] }),
-    apply: await first('POST', 'apply', declaring({ k: bad })),
-    diff: await first('POST', 'diff', declaring({ k: bad })),
-    request: await first('POST', 'requests', { changes: [{ path: '/shop', set: { k: bad } }], submit: true }),
+    put: await root('PUT', 'config/shop/k', { value: bad }),
+    patch: await root('PATCH', 'config/shop/', { set: { k: bad }, remove: [] }),
+    sealed: await root('PATCH', 'config/shop/', { set: { k: bad }, remove: [], seal: ['k'] }),
+    import: await root('POST', 'import', { changes: [{ path: '/shop', set: { k: bad } }] }),
+    apply: await root('POST', 'apply', declaring({ k: bad })),
+    diff: await root('POST', 'diff', declaring({ k: bad })),
+    request: await root('POST', 'requests', { changes: [{ path: '/shop', set: { k: bad } }], submit: true }),
   }
   for (const [name, { status, body }] of Object.entries(responses)) {
     t.true(status >= 400, name)
@@ -28,7 +28,7 @@ test('every write path refuses an invalid flag, and names its pointer', async t 
     t.notRegex(JSON.stringify(body), /zq-secret/, name)
   }
   t.like(responses.apply.body.errors[0], { pointer: '/spec/entries/k/$flag/defaultVariant', line: 13 })
-  t.is((await first('GET', 'config/shop/k')).status, 404)
+  t.is((await root('GET', 'config/shop/k')).status, 404)
 })
 
 test('an invalid flag of an earlier release blocks neither other changes nor an undo', async t => {
@@ -63,26 +63,26 @@ test('one job validates a bounded amount of flags, and unchanged flags do not co
 })
 
 test('a write cannot turn a flag into text, in its own ConfigSet or in a later layer', async t => {
-  const { first } = await governed(t)
+  const { root } = await startTestCentral(t)
   const wait = { prefer: 'wait=30' }
   const theme = flagEntry({ variants: { on: 'dark', off: 'light' } })
   const layers = manifests(
     'ConfigSet /eu { entries: {} }',
     'Group shop { sets: [/shop, /eu], policy: eventual }',
   )
-  await first('POST', 'apply', `${declaring({ k: flagEntry(), theme, old: 'text' })}---\n${layers}`, wait)
+  await root('POST', 'apply', `${declaring({ k: flagEntry(), theme, old: 'text' })}---\n${layers}`, wait)
   const put = (key: string, value: unknown, seal = false) =>
-    first('PUT', `config/${key}`, { value, seal }, wait)
+    root('PUT', `config/${key}`, { value, seal }, wait)
   for (const { body } of [
     await put('shop/k', 'off'),
     await put('shop/k', '{"$flag": {', true),
     await put('eu/k', 'off'),
-    await first('POST', 'apply', declaring({ k: 'off' })),
+    await root('POST', 'apply', declaring({ k: 'off' })),
   ])
     t.regex(body.detail, /^cannot set k in \/\w+ to text, because it is a flag/)
   t.regex((await put('eu/k', { defaultVariant: 'on' })).body.detail, /to a part of a flag/)
   t.is((await put('shop/theme', 'dark')).status, 200)
   t.is((await put('shop/k', false)).status, 200)
   const { id } = (await put('shop/old', flagEntry())).body
-  t.is((await first('POST', `jobs/${id}/undo`, {}, wait)).status, 200)
+  t.is((await root('POST', `jobs/${id}/undo`, {}, wait)).status, 200)
 })

@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from 'ava'
-import { manifests } from '../governance/central.test.kit.ts'
+import { manifests } from '../../../simulations/kit/central.test.kit.ts'
 import { type Member, outcome, twoTeams } from '../governance/two-teams.test.kit.ts'
 
 const schema = (more = ''): string =>

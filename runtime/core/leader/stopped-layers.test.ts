@@ -1,5 +1,5 @@
 import test from 'ava'
-import { manifests } from '../governance/central.test.kit.ts'
+import { manifests } from '../../../simulations/kit/central.test.kit.ts'
 import { ADMIN } from './core.test.kit.ts'
 import { MINUTE, Pipeline } from './pipeline.test.kit.ts'
 

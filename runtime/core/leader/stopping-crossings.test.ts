@@ -1,6 +1,6 @@
 // Where the rules that stop a change meet other features.
 import test from 'ava'
-import { governed, manifests } from '../governance/central.test.kit.ts'
+import { manifests, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
 import { ADMIN } from './core.test.kit.ts'
 import { GROUPS, MINUTE, Pipeline } from './pipeline.test.kit.ts'
 
@@ -165,9 +165,9 @@ test('a revert keeps the rejected keys of a manifest out', async t => {
 })
 
 test('an editor cannot pass a freeze with a new value', async t => {
-  const { first, person } = await governed(t)
+  const { root, person } = await startTestCentral(t)
   const editor = await person('ana', 'devs')
-  await first(
+  await root(
     'POST',
     'apply',
     manifests(
@@ -176,10 +176,10 @@ test('an editor cannot pass a freeze with a new value', async t => {
       'Namespace /shop { approvals: 0, roles: { editor: [devs], publisher: [leads] } }',
     ),
   )
-  await first('POST', 'freeze', {})
+  await root('POST', 'freeze', {})
   for (const set of [{ b: 666 }, { a: 2 }, { a: 1, b: 666 }])
     await editor('PATCH', 'config/shop/app/', { set })
-  const g = (await first('GET', 'groups/shop')).body
+  const g = (await root('GET', 'groups/shop')).body
   t.is(g.committed.revision, 1)
 })
 

@@ -1,7 +1,7 @@
 import test from 'ava'
 import fc from 'fast-check'
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { manifests } from '../governance/central.test.kit.ts'
+import { manifests } from '../../../simulations/kit/central.test.kit.ts'
 import { checkFinalState } from './check-invariants.ts'
 import { ADMIN } from './core.test.kit.ts'
 import { checkInvariants } from './invariants.test.kit.ts'

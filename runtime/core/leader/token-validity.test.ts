@@ -3,7 +3,7 @@ import { tokenAddress } from '../../../actors/vocabulary/addresses.ts'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { expiringTokens } from '../../monitoring/health/expiring-tokens.ts'
 import type { Caller } from '../contract/caller.ts'
-import { governed, manifests } from '../governance/central.test.kit.ts'
+import { manifests, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
 import { contextAt } from '../kernel/actor-record.ts'
 import { ROOT, NODE, TestCore } from './core.test.kit.ts'
 import { PROPOSALS_PER_PERSON_MAX } from './commands/request-limits.ts'
@@ -122,8 +122,8 @@ test("the token limit applies per user, across all of the user's keys", async t 
 })
 
 test("the change request limit applies per user, across all of the user's keys", async t => {
-  const { first, person, withNewKey } = await governed(t)
-  await first('POST', 'apply', manifests(...GROUP, NAMESPACE, TEAM))
+  const { root, person, withNewKey } = await startTestCentral(t)
+  await root('POST', 'apply', manifests(...GROUP, NAMESPACE, TEAM))
   const [ana, bo, ci] = [
     await person('ana'),
     await person('bo'),
@@ -139,14 +139,14 @@ test("the change request limit applies per user, across all of the user's keys",
 })
 
 test('the token list shows that a token is invalid, and why', async t => {
-  const { first, person } = await governed(t)
-  await first('POST', 'apply', manifests(...GROUP, NAMESPACE, TEAM))
+  const { root, person } = await startTestCentral(t)
+  await root('POST', 'apply', manifests(...GROUP, NAMESPACE, TEAM))
   await (
     await person('ana')
   )('POST', 'tokens', { group: 'bank' })
-  t.like((await first('GET', 'tokens')).body.items, [{ state: 'active', reason: undefined }])
-  await first('DELETE', 'keys/ana')
-  t.like((await first('GET', 'tokens')).body.items, [
+  t.like((await root('GET', 'tokens')).body.items, [{ state: 'active', reason: undefined }])
+  await root('DELETE', 'keys/ana')
+  t.like((await root('GET', 'tokens')).body.items, [
     { state: 'invalid', reason: 'its creator key/ana was revoked' },
   ])
 })

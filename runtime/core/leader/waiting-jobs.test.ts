@@ -1,7 +1,7 @@
 import test, { type ExecutionContext } from 'ava'
 import { createReads } from '../../server/central/reads/create-reads.ts'
 import { readsOf } from '../../server/central/writes/writes.test.kit.ts'
-import { manifests } from '../governance/central.test.kit.ts'
+import { manifests } from '../../../simulations/kit/central.test.kit.ts'
 import { ADMIN } from './core.test.kit.ts'
 import { MINUTE, Pipeline } from './pipeline.test.kit.ts'
 

@@ -7,7 +7,7 @@ import { TestCore } from '../../core/leader/core.test.kit.ts'
 import { denialsOf } from './rules.ts'
 import { STACK_PATH, type StackAction, stackScenario } from '../../core/leader/stack-scenario.test.kit.ts'
 import { contextAt } from '../../core/kernel/actor-record.ts'
-import { governed, manifests } from '../../core/governance/central.test.kit.ts'
+import { manifests, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
 import { evaluateInline } from '../../core/manifest/evaluation.ts'
 
 const CREATE_STEPS: readonly StackAction[] = ['order 1', 'assign', 'add', 'assign', 'done']
@@ -111,7 +111,7 @@ test('a promotion cannot bypass a rule declared during approval, and rules see r
 })
 
 test("child Namespaces can only add rules, and their admins cannot weaken a parent's rule", async t => {
-  const { first, person, withNewKey } = await governed(t)
+  const { root, person, withNewKey } = await startTestCentral(t)
   const own = 'Namespace /shop/dev { inherit: false, roles: { admin: [devs] }, rules: [] }'
   const setUp = manifests(
     'Offer db { engines: [{ script: /db }] }',
@@ -119,14 +119,14 @@ test("child Namespaces can only add rules, and their admins cannot weaken a pare
     'Namespace /shop { roles: { admin: [platform] }, rules: [/shop/dev/leads] }',
     own,
   )
-  t.true((await first('POST', 'apply', setUp)).status < 300)
+  t.true((await root('POST', 'apply', setUp)).status < 300)
   const [dev, lead] = [await person('ana', 'devs'), await person('ben', 'devs', 'leads')]
   const reader = await withNewKey({ name: 'ci', teams: ['devs', 'leads'], readOnly: true })
   const order = 'Deployment /shop/dev/db { uses: db }'
   for (const route of ['apply', 'apply?dryRun=true', 'diff'])
     t.is((await dev('POST', route, manifests(own, order))).body.code, 'KONOR_ENGINE_RULE_DENIED', route)
   t.is((await dev('POST', 'apply', manifests(ruleAt('/shop/dev/leads', 'true'), order))).status, 403)
-  for (const ask of [dev, first])
+  for (const ask of [dev, root])
     t.is((await ask('DELETE', 'rules/%2Fshop%2Fdev%2Fleads?force=true')).body.code, 'KONOR_ENGINE_IN_USE')
   t.true((await dev('POST', 'apply', manifests(ruleAt('/shop/dev/mine', 'true')))).status < 300)
   t.is((await reader('POST', 'diff', manifests(order))).status, 200)

@@ -67,7 +67,7 @@ test('a remote repository is synced with its token, triggered by webhooks, and s
   writeFileSync(webhookSecretFile, 'hook-secret\n')
   const central = await centralAt(t, data)
   const konor = (...args: readonly string[]) =>
-    runKonor(home, ['--url', central.httpUrl, '--api-key-file', central.adminKeyFile, ...args])
+    runKonor(home, ['--url', central.url, '--api-key-file', central.adminKeyFile, ...args])
   await central.follow('main', { url: host.url, path: 'catalog', tokenFile, webhookSecretFile })
   const refused = await konor('source', 'sync', 'main')
   t.is(refused.code, 6)
@@ -82,7 +82,7 @@ test('a remote repository is synced with its token, triggered by webhooks, and s
     const body = JSON.stringify({ ref: `refs/heads/${branch}` })
     const signature = `sha256=${createHmac('sha256', secret).update(body).digest('hex')}`
     const headers = { 'content-type': 'application/json', 'x-hub-signature-256': signature }
-    const response = await fetch(`${central.httpUrl}/api/v1/hooks/git`, { method: 'POST', headers, body })
+    const response = await fetch(`${central.url}/api/v1/hooks/git`, { method: 'POST', headers, body })
     return JSON.parse(await response.text())
   }
   t.like(await hook('wrong', 'main'), { status: 401 })

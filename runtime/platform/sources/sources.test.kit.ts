@@ -1,14 +1,9 @@
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { ExecutionContext } from 'ava'
+import { startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import type { SyncView } from '../../core/contract/source-views.ts'
-import { noFaults } from '../../lib/ports/fault-points.ts'
-import { silentLogger } from '../../lib/ports/logger.ts'
-import { nodeClock } from '../../lib/ports/node/node-clock.ts'
-import { nodeRandom } from '../../lib/ports/node/node-random.ts'
-import { startCentral } from '../../server/central/start-central.ts'
-import { REGISTRY } from '../../modules.ts'
 
 export function manifest(kind: string, name: string, spec: object): string {
   const metadata = JSON.stringify(name.startsWith('/') ? { path: name } : { name })
@@ -36,28 +31,12 @@ export function summarizeSync({ changes, source: { status } }: SyncView): readon
   ]
 }
 
-/** Starts a real central in this process. */
+/** Starts a central and returns the calls that tests of Sources use most. */
 export async function centralAt(t: ExecutionContext, dataDir = tempDir(t)) {
-  const ports = { http: '127.0.0.1:0', link: '127.0.0.1:0', gossip: '127.0.0.1:0' }
-  const world = { clock: nodeClock, random: nodeRandom, logger: silentLogger, faults: noFaults }
-  const running = await startCentral({
-    registry: REGISTRY,
-    dataDir,
-    version: '0.0.0-test',
-    ...ports,
-    ...world,
-  })
-  t.teardown(() => running.close())
-  const rootKey = readFileSync(running.adminKeyFile, 'utf8').trim()
-  const ask = async (method: string, path: string, body?: string, key = rootKey) => {
-    const type = body?.startsWith('{') === true ? 'application/json' : 'application/yaml'
-    const headers = { 'x-api-key': key, ...(body && { 'content-type': type }) }
-    const response = await fetch(`${running.httpUrl}/api/v1/${path}`, {
-      method,
-      headers,
-      ...(body && { body }),
-    })
-    return JSON.parse(await response.text())
+  const running = await startTestCentral(t, { dataDir })
+  const ask = async (method: string, path: string, body?: string, key = running.rootKey) => {
+    const sent: unknown = body?.startsWith('{') === true ? JSON.parse(body) : body
+    return (await running.withKey(key)(method, path, sent)).body
   }
   const sync = (name: string, query = ''): Promise<SyncView> => ask('POST', `sources/${name}/sync${query}`)
   const follow = async (name: string, spec: object): Promise<SyncView> => {

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { governed, manifests } from '../../core/governance/central.test.kit.ts'
+import { manifests, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
 import { BANK, markedCluster } from '../../core/governance/marked-cluster.test.kit.ts'
 import { anyValue, array, nullable, object, ref, renamed, text } from '../../core/manifest/json-schema.ts'
 import { aliasAdder } from './add-aliases.ts'
@@ -26,33 +26,33 @@ test('aliases follow the schema through references and lists, and leave values a
 })
 
 test('an Offer accepts and returns both names of its interval, and a rename creates no version', async t => {
-  const { first } = await governed(t)
+  const { root } = await startTestCentral(t)
   const spellings = ['lookEvery: 6h', 'driftCheckInterval: 6h', 'driftCheckInterval: 6h, lookEvery: 6h']
   for (const fields of spellings) {
-    t.is((await first('POST', 'apply', offer(fields), { prefer: 'wait=30' })).status, 200)
-    t.like((await first('GET', 'offers/db')).body, { driftCheckInterval: '6h', lookEvery: '6h', version: 1 })
+    t.is((await root('POST', 'apply', offer(fields), { prefer: 'wait=30' })).status, 200)
+    t.like((await root('GET', 'offers/db')).body, { driftCheckInterval: '6h', lookEvery: '6h', version: 1 })
   }
 })
 
 test('an invalid interval is reported under the name that the manifest uses', async t => {
-  const { first } = await governed(t)
+  const { root } = await startTestCentral(t)
   const pointerOf = async (fields: string) =>
-    (await first('POST', 'apply', offer(fields))).body.errors[0].pointer
+    (await root('POST', 'apply', offer(fields))).body.errors[0].pointer
   t.is(await pointerOf('driftCheckInterval: 1ms'), '/spec/driftCheckInterval')
   t.is(await pointerOf('lookEvery: 1ms'), '/spec/lookEvery')
   t.is(await pointerOf('driftCheckInterval: 1h, lookEvery: 2h'), '/spec/lookEvery')
 })
 
 test('the rollout timeline is served at its new and its old route', async t => {
-  const { first } = await governed(t)
+  const { root } = await startTestCentral(t)
   const documents = manifests(
     'ConfigSet /a { entries: { k: 1 } }',
     'Group web { sets: [/a], policy: eventual }',
   )
-  await first('POST', 'apply', documents, { prefer: 'wait=30' })
-  const timeline = await first('GET', 'groups/web/revisions/1/timeline')
+  await root('POST', 'apply', documents, { prefer: 'wait=30' })
+  const timeline = await root('GET', 'groups/web/revisions/1/timeline')
   t.like(timeline.body, { group: 'web', revision: 1 })
-  t.like((await first('GET', 'groups/web/revisions/1/course')).body, { group: 'web', revision: 1 })
+  t.like((await root('GET', 'groups/web/revisions/1/course')).body, { group: 'web', revision: 1 })
 })
 
 test('a group and the node map return their renamed fields under both names', async t => {

@@ -1,15 +1,11 @@
 import { readFileSync, rmSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
+import { startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
 import { freePort } from '../../../simulations/kit/free-port.test.kit.ts'
 import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import { smallDisk, testWithSmallDisk } from '../../../simulations/kit/small-disk.test.kit.ts'
-import { noFaults } from '../../lib/ports/fault-points.ts'
-import { silentLogger } from '../../lib/ports/logger.ts'
-import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../lib/ports/node/node-random.ts'
-import { startCentral } from './start-central.ts'
-import { REGISTRY } from '../../modules.ts'
 
 /** Writes until the disk is completely full. */
 async function fill(file: string): Promise<void> {
@@ -27,19 +23,7 @@ testWithSmallDisk(
     const disk = await smallDisk(t)
     const [dataDir, ballast] = [join(disk, 'central'), join(disk, 'ballast')]
     const url = `http://127.0.0.1:${await freePort()}`
-    const start = () =>
-      startCentral({
-        registry: REGISTRY,
-        dataDir,
-        http: new URL(url).host,
-        link: '127.0.0.1:0',
-        gossip: '127.0.0.1:0',
-        version: 'test',
-        clock: nodeClock,
-        random: nodeRandom,
-        logger: silentLogger,
-        faults: noFaults,
-      })
+    const start = () => startTestCentral(t, { dataDir, http: new URL(url).host })
     const statusOf = async (path: string, init: RequestInit = {}): Promise<number> => {
       const key = readFileSync(join(dataDir, 'admin.key'), 'utf8').trim()
       const headers = { 'x-api-key': key, 'content-type': 'application/json', connection: 'close' }
@@ -66,8 +50,7 @@ testWithSmallDisk(
     t.is(await statusOf('/api/v1/config/a/x'), 200)
     t.is(await write(), 507)
     rmSync(ballast)
-    const central = await starting
-    t.teardown(() => central.close())
+    await starting
     t.is(await statusOf('/health/ready'), 200)
     t.true((await write()) < 300)
 

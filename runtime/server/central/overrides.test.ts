@@ -5,7 +5,7 @@ import type { GroupHost } from '../../../agent/groups/group-host.ts'
 import { connect } from '../../../agent/sdk/connect.ts'
 import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
-import { type ApiCall, governed, manifests } from '../../core/governance/central.test.kit.ts'
+import { type ApiCall, manifests, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
 import { noFaults } from '../../lib/ports/fault-points.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
@@ -25,9 +25,9 @@ const DEEP = `merge: deep, overrides: ${OVERRIDES}`
 
 /** Starts a central with the group `shop`, and returns helpers for its nodes. */
 async function shop(t: ExecutionContext, fields = DEEP) {
-  const central = await governed(t)
+  const central = await startTestCentral(t)
   const ask: ApiCall = async (method, path, body, headers = WAIT) => {
-    const answer = await central.first(method, path, body, headers)
+    const answer = await central.root(method, path, body, headers)
     if (answer.status >= 300) throw new Error(`${method} ${path}: ${JSON.stringify(answer.body)}`)
     return answer
   }

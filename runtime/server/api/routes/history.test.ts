@@ -1,23 +1,23 @@
 import test, { type ExecutionContext } from 'ava'
 import type { AuditView, JobView } from '../../../core/contract/views.ts'
-import { type ApiCall, governed, manifests } from '../../../core/governance/central.test.kit.ts'
+import { type ApiCall, manifests, startTestCentral } from '../../../../simulations/kit/central.test.kit.ts'
 
 const WAIT = { prefer: 'wait=20' }
 
 async function startTeams(t: ExecutionContext) {
-  const { first, person } = await governed(t)
+  const { root, person } = await startTestCentral(t)
   const [ana, bo] = [await person('ana', 'shop'), await person('bo', 'shop')]
   const apply = async (...lines: string[]): Promise<JobView> =>
-    (await first('POST', 'apply', manifests(...lines), WAIT)).body
+    (await root('POST', 'apply', manifests(...lines), WAIT)).body
   const set = async (path: string, entries: object): Promise<JobView> =>
-    (await first('PATCH', `config${path}/`, { set: entries }, WAIT)).body
+    (await root('PATCH', `config${path}/`, { set: entries }, WAIT)).body
   const created = await apply(
     'ConfigSet /shop/base { entries: { pool: 10 } }',
     'ConfigSet /shopping { entries: { rate: 1 } }',
     'Group shop { sets: [/shop/base], policy: eventual }',
     'Group other { sets: [/shopping], policy: eventual }',
   )
-  return { first, ana, bo, apply, set, created }
+  return { root, ana, bo, apply, set, created }
 }
 
 async function jobIds(by: ApiCall, query: string): Promise<readonly string[]> {
@@ -25,35 +25,35 @@ async function jobIds(by: ApiCall, query: string): Promise<readonly string[]> {
 }
 
 test('jobs and audit entries are found by the group and the path that they changed', async t => {
-  const { first, set, created } = await startTeams(t)
+  const { root, set, created } = await startTeams(t)
   const own = await set('/shop/base', { pool: 25 })
   const other = await set('/shopping', { rate: 2 })
   const diff = { sets: [{ path: '/shop/base', changes: [{ key: 'pool', before: 10, after: 25 }] }] }
   for (const query of ['group=shop&since=1h', 'path=/shop', 'path=/shop/base/']) {
-    t.deepEqual(await jobIds(first, query), [own.id, created.id], query)
-    const { items } = (await first('GET', `jobs?${query}&diff=true`)).body
+    t.deepEqual(await jobIds(root, query), [own.id, created.id], query)
+    const { items } = (await root('GET', `jobs?${query}&diff=true`)).body
     t.like(items[0], { diff })
     t.is(items[1].diff.sets.length, 1)
   }
   const audited = async (resource: string): Promise<AuditView[]> =>
-    (await first('GET', `audit?resource=${resource}&diff=true`)).body.items
+    (await root('GET', `audit?resource=${resource}&diff=true`)).body.items
   t.like(await audited('group/shop'), [{ diff }, { detail: { job: created.id } }])
   t.deepEqual(
     (await audited('configset/shopping')).map(({ detail }) => detail['job']),
     [other.id],
   )
 
-  await first('POST', 'freeze')
-  const { body: open } = await first('PUT', 'config/shopping/rate', { value: 3 })
-  t.deepEqual(await jobIds(first, 'since=2999-01-01T00:00:00Z'), [open.id])
-  t.regex((await first('GET', `actors/job/${open.id}`)).body.waitsFor, /^frozen since/)
-  t.regex((await first('GET', 'jobs?since=1')).body.detail, /since: expected a duration/)
-  t.regex((await first('GET', 'jobs?path=shop')).body.detail, /path: expected a path/)
+  await root('POST', 'freeze')
+  const { body: open } = await root('PUT', 'config/shopping/rate', { value: 3 })
+  t.deepEqual(await jobIds(root, 'since=2999-01-01T00:00:00Z'), [open.id])
+  t.regex((await root('GET', `actors/job/${open.id}`)).body.waitsFor, /^frozen since/)
+  t.regex((await root('GET', 'jobs?since=1')).body.detail, /since: expected a duration/)
+  t.regex((await root('GET', 'jobs?path=shop')).body.detail, /path: expected a path/)
 })
 
 test('the diff of a job counts the ConfigSets and keys that exceed its limits', async t => {
-  const { first, apply, set } = await startTeams(t)
-  const diffOf = async ({ id }: JobView) => (await first('GET', `jobs/${id}?diff=true`)).body.diff
+  const { root, apply, set } = await startTeams(t)
+  const diffOf = async ({ id }: JobView) => (await root('GET', `jobs/${id}?diff=true`)).body.diff
   const many = Array.from({ length: 12 }, (_, at) => `ConfigSet /many/s${at} { entries: { a: 1 } }`)
   t.like(await diffOf(await apply(...many)), { moreSets: 2 })
   const large = await set('/shopping', { large: 'x'.repeat(200_000), rate: 2 })
@@ -61,10 +61,10 @@ test('the diff of a job counts the ConfigSets and keys that exceed its limits', 
 })
 
 test("filters, diffs and requests reveal nothing of another team's part of a job", async t => {
-  const { first, ana, apply, created } = await startTeams(t)
+  const { root, ana, apply, created } = await startTeams(t)
   const changes = ['/shop/base', '/shopping'].map(path => ({ path, set: { both: 1 } }))
-  const { id } = (await first('POST', 'requests', { title: 'private', changes, submit: true })).body
-  const { job } = (await first('POST', `requests/${id}/publish`)).body
+  const { id } = (await root('POST', 'requests', { title: 'private', changes, submit: true })).body
+  const { job } = (await root('POST', `requests/${id}/publish`)).body
   await apply(
     'Namespace /shop { roles: { viewer: [shop] } }',
     'Namespace /shopping { roles: { viewer: [others] } }',
@@ -76,13 +76,13 @@ test("filters, diffs and requests reveal nothing of another team's part of a job
     const { status, body } = await ana('GET', route)
     t.is(status, 200)
     t.notRegex(JSON.stringify(body), hidden, route)
-    t.regex(JSON.stringify((await first('GET', route)).body), hidden, route)
+    t.regex(JSON.stringify((await root('GET', route)).body), hidden, route)
   }
   t.is((await ana('GET', 'records/3?actor=group/shop')).status, 403)
 })
 
 test('the job and the version of a published request name its author and its approver', async t => {
-  const { first, ana, bo, apply } = await startTeams(t)
+  const { root, ana, bo, apply } = await startTeams(t)
   await apply('Namespace /shop { approvals: 1, roles: { publisher: [shop] } }')
   const changes = [{ path: '/shop/base', set: { pool: 25 } }]
   const { id } = (await ana('POST', 'requests', { title: 'More', changes, submit: true })).body
@@ -95,9 +95,8 @@ test('the job and the version of a published request name its author and its app
   t.like((await ana('GET', `jobs/${job}`)).body, expected)
   t.like((await ana('GET', 'history/shop/base?key=pool')).body.items[0], expected)
 
-  const stepsAt = async (seq: number) =>
-    (await first('GET', `records/${seq}?actor=proposal/${id}`)).body.actor
-  const last = await stepsAt((await first('GET', `actors/proposal/${id}`)).body.changedSeq)
+  const stepsAt = async (seq: number) => (await root('GET', `records/${seq}?actor=proposal/${id}`)).body.actor
+  const last = await stepsAt((await root('GET', `actors/proposal/${id}`)).body.changedSeq)
   t.like(last.steps, [
     { cause: 'request.publish by key/bo', received: ['PUBLISH'], from: 'approved', to: 'published' },
   ])
@@ -105,19 +104,19 @@ test('the job and the version of a published request name its author and its app
 })
 
 test('an edit after a rollback is compared with the values that its group ran', async t => {
-  const { first, ana, apply, set } = await startTeams(t)
-  const diffOf = async ({ id }: JobView, by = first) => (await by('GET', `jobs/${id}?diff=true`)).body.diff
+  const { root, ana, apply, set } = await startTeams(t)
+  const diffOf = async ({ id }: JobView, by = root) => (await by('GET', `jobs/${id}?diff=true`)).body.diff
   const layered = await apply(
     'ConfigSet /top { entries: { pool: 40 } }',
     'Group shop { sets: [/shop/base, /top], policy: eventual }',
   )
   await set('/shop/base', { timeout: 3, pool: 11 })
-  const { body: rollback } = await first('POST', 'groups/shop/rollback', {}, WAIT)
+  const { body: rollback } = await root('POST', 'groups/shop/rollback', {}, WAIT)
   const edit = await set('/shop/base', { pool: 25 })
   const overridden = [{ group: 'shop', by: ['/top'] }]
   const changes = [{ key: 'pool', op: 'changed', before: 10, after: 25 }]
   t.deepEqual((await diffOf(edit)).sets, [{ path: '/shop/base', changes, moreKeys: 0, overridden }])
-  t.like((await first('GET', 'history/shop/base?changes=true')).body.items[0], { overridden })
+  t.like((await root('GET', 'history/shop/base?changes=true')).body.items[0], { overridden })
   t.like(await diffOf(rollback), {
     groups: [{ group: 'shop', changes: [{ key: 'timeout', op: 'removed' }] }],
   })
@@ -132,21 +131,21 @@ test('an edit after a rollback is compared with the values that its group ran', 
 })
 
 test('the audit log of a group omits changes that reached only a group with a longer name', async t => {
-  const { first, apply, set } = await startTeams(t)
+  const { root, apply, set } = await startTeams(t)
   await apply('Group shop-eu { sets: [/shopping], policy: eventual }')
   const { id } = await set('/shopping', { rate: 2 })
-  t.false(JSON.stringify((await first('GET', 'audit?resource=group/shop')).body).includes(id))
+  t.false(JSON.stringify((await root('GET', 'audit?resource=group/shop')).body).includes(id))
 })
 
 test('diffs and checks for "no effect" report that they reached their byte limits', async t => {
-  const { first, apply, set } = await startTeams(t)
+  const { root, apply, set } = await startTeams(t)
   await set('/large', Object.fromEntries([1, 2, 3, 4].map(at => [`k${at}`, 'x '.repeat(110_000)])))
   for (let count = 0; count < 11; count++) await set('/large', { count })
-  const { items } = (await first('GET', 'jobs?path=/large&diff=true')).body
+  const { items } = (await root('GET', 'jobs?path=/large&diff=true')).body
   t.like(items[0].diff, { sets: [{ changes: [{ after: 10 }] }], incomplete: undefined })
   t.deepEqual(items.at(-1).diff, { sets: [], moreSets: 1, incomplete: true })
 
   await apply(...[1, 2, 3, 4].map(at => `Group g${at} { sets: [/shop/base, /large], policy: eventual }`))
   await set('/shop/base', { count: 0 })
-  t.like((await first('GET', 'history/shop/base?changes=true')).body.items[0], { unchecked: ['g4'] })
+  t.like((await root('GET', 'history/shop/base?changes=true')).body.items[0], { unchecked: ['g4'] })
 })

@@ -5,7 +5,7 @@ import { startAgent } from '../../../../agent/agent.ts'
 import type { AppsHost } from '../../../../agent/central-link/central-link-options.ts'
 import { pollUntil } from '../../../../simulations/kit/poll-until.test.kit.ts'
 import { tempDir } from '../../../../simulations/kit/temp-dir.test.kit.ts'
-import { governed, manifests } from '../../../core/governance/central.test.kit.ts'
+import { manifests, startTestCentral } from '../../../../simulations/kit/central.test.kit.ts'
 import type { AppReport, AppControlMessage } from '../../../network/links/protocol.ts'
 import { createTcpTransport } from '../../../network/links/tcp-link.ts'
 import { noFaults } from '../../../lib/ports/fault-points.ts'
@@ -38,14 +38,14 @@ class Server implements AppsHost {
 }
 
 async function serverWithApp(t: ExecutionContext) {
-  const { first, withNewKey } = await governed(t)
-  await first(
+  const { root, withNewKey } = await startTestCentral(t)
+  await root(
     'POST',
     'apply',
     manifests('ConfigSet /a {entries: {a: 1}}', 'Group g {sets: [/a], policy: eventual}'),
   )
   const token = await pollUntil('the group is there', async () => {
-    const { body } = await first('POST', 'groups/g/tokens', {})
+    const { body } = await root('POST', 'groups/g/tokens', {})
     return body.token as string | undefined
   })
   const directory = tempDir(t)
@@ -67,44 +67,44 @@ async function serverWithApp(t: ExecutionContext) {
   t.teardown(() => agent.stop())
   await pollUntil(
     'central knows the application',
-    async () => (await first('GET', 'apps')).body.items.length > 0,
+    async () => (await root('GET', 'apps')).body.items.length > 0,
   )
-  return { first, withNewKey, server, agent }
+  return { root, withNewKey, server, agent }
 }
 
 test("central lists and controls a server's applications, and audits the caller", async t => {
-  const { first, withNewKey, server, agent } = await serverWithApp(t)
-  const { body } = await first('GET', 'apps/vps0/web')
+  const { root, withNewKey, server, agent } = await serverWithApp(t)
+  const { body } = await root('GET', 'apps/vps0/web')
   t.like(body, { node: 'vps0', liveness: 'alive', name: 'web', state: 'healthy', applied: 'a'.repeat(40) })
   t.regex(body.reason, /^r+…$/)
 
-  t.is((await first('POST', 'apps/vps0/web/rollback', { to: 'aaaa' })).status, 202)
+  t.is((await root('POST', 'apps/vps0/web/rollback', { to: 'aaaa' })).status, 202)
   t.deepEqual(server.requests, [{ app: 'web', action: 'rollback', to: 'aaaa' }])
   for (const to of ['aaaa', 'aaaa'])
-    await first('POST', 'apps/vps0/web/rollback', { to }, { 'idempotency-key': 'one' })
+    await root('POST', 'apps/vps0/web/rollback', { to }, { 'idempotency-key': 'one' })
   const [, one, again] = server.requests
   t.truthy(one?.request)
   t.deepEqual(one, again, 'a server can detect a repeated request')
   const reader = await withNewKey({ name: 'reader', readOnly: true })
   t.is((await reader('POST', 'apps/vps0/web/unpin')).status, 403)
   t.is(server.requests.length, 3)
-  await pollUntil('it is pinned', async () => (await first('GET', 'apps/vps0/web')).body.state === 'pinned')
-  const refused = await first('POST', 'apps/vps0/web/retry')
+  await pollUntil('it is pinned', async () => (await root('GET', 'apps/vps0/web')).body.state === 'pinned')
+  const refused = await root('POST', 'apps/vps0/web/retry')
   t.like(refused, { status: 404, body: { code: 'KONOR_APPS_UNKNOWN' } })
-  const audit = await first('GET', 'audit?action=app.rollback')
+  const audit = await root('GET', 'audit?action=app.rollback')
   t.like(audit.body.items[0], { action: 'app.rollback', resource: 'node/vps0' })
 
   await agent.stop()
-  t.like(await first('POST', 'apps/vps0/web/unpin'), {
+  t.like(await root('POST', 'apps/vps0/web/unpin'), {
     status: 503,
     body: { code: 'KONOR_APPS_SERVER_AWAY' },
   })
   // The last report remains, together with the node's liveness.
   const last = await pollUntil('the server is known to have left', async () => {
-    const { body } = await first('GET', 'apps/vps0/web')
+    const { body } = await root('GET', 'apps/vps0/web')
     return body.liveness === 'left' && body
   })
   t.is(last.state, 'pinned')
-  await first('DELETE', 'nodes/vps0')
-  t.deepEqual((await first('GET', 'apps')).body.items, [])
+  await root('DELETE', 'nodes/vps0')
+  t.deepEqual((await root('GET', 'apps')).body.items, [])
 })

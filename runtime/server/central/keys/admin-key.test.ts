@@ -2,7 +2,7 @@ import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
 import { tempDir } from '../../../../simulations/kit/temp-dir.test.kit.ts'
-import { governed, startTestCentral } from '../../../core/governance/central.test.kit.ts'
+import { startTestCentral } from '../../../../simulations/kit/central.test.kit.ts'
 import { silentLogger } from '../../../lib/ports/logger.ts'
 
 test('an existing cluster gets no new root key, and a start without the file logs a warning', async t => {
@@ -40,18 +40,18 @@ test('central refuses to start on a journal without its cluster key', async t =>
 test('the root key rotates itself, and the old key stays invalid even if its file is restored', async t => {
   const dataDir = join(tempDir(t), 'data')
   const file = join(dataDir, 'admin.key')
-  const { first, person, withKey, close } = await governed(t, { dataDir })
+  const { root, person, withKey, close } = await startTestCentral(t, { dataDir })
   const old = readFileSync(file, 'utf8')
   t.is((await (await person('ana'))('POST', 'keys/rotation')).status, 403, 'a key like any other')
-  const made = await first('POST', 'keys/rotation')
+  const made = await root('POST', 'keys/rotation')
   t.like(made, { status: 201, body: { id: 'admin', readOnly: false } })
-  t.is((await first('GET', 'whoami')).status, 401)
+  t.is((await root('GET', 'whoami')).status, 401)
   t.like((await withKey(made.body['key'])('GET', 'whoami')).body, { name: 'admin', elsewhere: 'admin' })
   await close()
   t.is(readFileSync(file, 'utf8'), `${made.body['key']}\n`)
   writeFileSync(file, old)
-  const again = await governed(t, { dataDir })
+  const again = await startTestCentral(t, { dataDir })
   t.is(readFileSync(file, 'utf8'), `${made.body['key']}\n`)
   t.is((await again.withKey(old.trim())('GET', 'whoami')).status, 401)
-  t.is((await again.first('POST', 'keys/rotation')).status, 201, 'and so on')
+  t.is((await again.root('POST', 'keys/rotation')).status, 201, 'and so on')
 })

@@ -1,7 +1,7 @@
 import test, { type ExecutionContext } from 'ava'
 import { digestOfBytes } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../../../actors/vocabulary/canonical/encode-canonical.ts'
-import { manifests } from '../../../core/governance/central.test.kit.ts'
+import { manifests } from '../../../../simulations/kit/central.test.kit.ts'
 import { ReceivedDeltas } from '../../../network/links/bundle-delta.ts'
 import { DeltaCache } from './delta-cache.ts'
 import { settle, type TestAgent, TestHost } from './link-host.test.kit.ts'

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { manifests } from '../../../core/governance/central.test.kit.ts'
+import { manifests } from '../../../../simulations/kit/central.test.kit.ts'
 import { mapInBlob } from '../../../core/manifest/canonical-entries.ts'
 import { isSealed, partsOf } from '../../../lib/sealing/sealed-value.ts'
 import { openValue } from '../../../lib/sealing/value-key.ts'

@@ -1,6 +1,6 @@
 import test, { type ExecutionContext } from 'ava'
 import { bundleFor } from '../../../../actors/vocabulary/layering.ts'
-import { manifests } from '../../../core/governance/central.test.kit.ts'
+import { manifests } from '../../../../simulations/kit/central.test.kit.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 import { verifyCommitted } from '../../../network/links/committed-proof.ts'
 import { keyPairOf, TestHost } from './link-host.test.kit.ts'

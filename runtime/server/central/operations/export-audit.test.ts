@@ -1,12 +1,12 @@
 import test from 'ava'
-import { governed, manifests } from '../../../core/governance/central.test.kit.ts'
+import { manifests, startTestCentral } from '../../../../simulations/kit/central.test.kit.ts'
 import type { AuditLine } from '../../../lib/ports/audit-log.ts'
 
 const SECRET = 'correct-horse'
 
 test('the audit log has every audit entry, denial, preview and secret read, and no secret', async t => {
   const lines: AuditLine[] = []
-  const { first, person, withKey } = await governed(t, {
+  const { root, person, withKey } = await startTestCentral(t, {
     auditLog: { write: (_, line) => void lines.push(line) },
   })
   const set = `ConfigSet /bank/app { entries: { pin: ${SECRET} } }`
@@ -15,7 +15,7 @@ test('the audit log has every audit entry, denial, preview and secret read, and 
     'Namespace /bank { approvals: 0, schema: /bank/schema, roles: { admin: [bank] } }',
     set,
   )
-  await first('POST', 'apply', declared)
+  await root('POST', 'apply', declared)
   const [ana, stranger] = [await person('ana', 'bank'), await person('stranger')]
   t.is((await ana('GET', 'config/bank/app/pin?reveal=true')).body.value, SECRET)
   for (const route of ['diff', 'apply?dryRun=true']) await ana('POST', route, manifests(set))
@@ -31,7 +31,7 @@ test('the audit log has every audit entry, denial, preview and secret read, and 
     { actor: 'key/stranger', status: 403, path: '/api/v1/config/bank/app/' },
     { actor: null, status: 401, path: '/api/v1/groups' },
   ])
-  const { items } = (await first('GET', 'audit')).body as {
+  const { items } = (await root('GET', 'audit')).body as {
     readonly items: readonly { readonly id: string }[]
   }
   t.deepEqual(

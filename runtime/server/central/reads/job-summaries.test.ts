@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from 'ava'
-import { type TestResponse, type ApiCall, manifests } from '../../../core/governance/central.test.kit.ts'
+import { type TestResponse, type ApiCall, manifests } from '../../../../simulations/kit/central.test.kit.ts'
 import { rolesOf, scriptOffer, twoTeams } from '../../../core/governance/two-teams.test.kit.ts'
 import { KEYS_COMPARED_MAX } from './changed-keys.ts'
 import { TestCluster } from './cluster.test.kit.ts'
@@ -26,10 +26,10 @@ function entries(count: number, value: number, prefix = 'k'): string {
 }
 
 test('a summary names the changed keys, and no value', async t => {
-  const { root, first } = await twoTeams(t, [])
-  const applied = async (...lines: string[]) => summaryOf(t, first, await root.apply(...lines))
+  const { root } = await twoTeams(t, [])
+  const applied = async (...lines: string[]) => summaryOf(t, root.ask, await root.apply(...lines))
   const written = async (method: string, route: string, body?: object) =>
-    summaryOf(t, first, await first(method, route, body, WAIT))
+    summaryOf(t, root.ask, await root.ask(method, route, body, WAIT))
   const group = 'Group checkout { sets: [/edge], policy: eventual }'
   t.is(
     await applied('ConfigSet /edge { entries: { rate-limit: 1, timeout: 2, same: 3 } }', group),
@@ -45,7 +45,7 @@ test('a summary names the changed keys, and no value', async t => {
   t.is(await written('POST', 'groups/checkout/rollout/retry'), 'retried the rollout of checkout')
   t.is(await written('DELETE', 'groups/checkout'), 'deleted group checkout')
   t.is(await written('DELETE', 'config/edge/'), '/edge: deleted')
-  t.notRegex(JSON.stringify((await first('GET', 'jobs')).body), /hunter2/)
+  t.notRegex(JSON.stringify((await root.ask('GET', 'jobs')).body), /hunter2/)
 })
 
 test('a rollback during a rollout names the revision that it restores', async t => {
@@ -66,14 +66,18 @@ test('a rollback during a rollout names the revision that it restores', async t 
 })
 
 test('a summary names policies, documents and deployments', async t => {
-  const { root, first } = await twoTeams(t, [scriptOffer('postgres', '')])
-  const applied = async (line: string) => summaryOf(t, first, await first('POST', 'apply', manifests(line)))
-  const deleted = async (route: string) => summaryOf(t, first, await first('DELETE', route))
+  const { root } = await twoTeams(t, [scriptOffer('postgres', '')])
+  const applied = async (line: string) =>
+    summaryOf(t, root.ask, await root.ask('POST', 'apply', manifests(line)))
+  const deleted = async (route: string) => summaryOf(t, root.ask, await root.ask('DELETE', route))
   t.is(await applied('Team ops { members: [ana] }'), 'created team ops')
   t.is(await applied('Team ops { members: [ben] }'), 'updated team ops')
   t.is(await deleted('teams/ops'), 'deleted team ops')
   t.is(await applied('Namespace /zoo { approvals: 0 }'), 'created namespace /zoo')
-  t.is(await summaryOf(t, first, await root.apply('Policy fast { uses: eventual }')), 'applied policy fast')
+  t.is(
+    await summaryOf(t, root.ask, await root.apply('Policy fast { uses: eventual }')),
+    'applied policy fast',
+  )
   t.is(await deleted('policies/fast'), 'deleted policy fast')
   t.is(await applied('Deployment /shop/db { uses: postgres }'), 'deployed postgres at /shop/db')
   t.is(await applied('Deployment /shop/db { uses: postgres }'), 'redeployed postgres at /shop/db')
@@ -82,8 +86,8 @@ test('a summary names policies, documents and deployments', async t => {
 })
 
 test('a summary is bounded, and large ConfigSets are not compared', async t => {
-  const { root, first } = await twoTeams(t, [])
-  const applied = async (...lines: string[]) => summaryOf(t, first, await root.apply(...lines))
+  const { root } = await twoTeams(t, [])
+  const applied = async (...lines: string[]) => summaryOf(t, root.ask, await root.apply(...lines))
   const five = (spec: string) => ['a', 'b', 'c', 'd', 'e'].map(name => `ConfigSet /${name} ${spec}`)
   await root.apply(...five(entries(5, 1)))
   t.is(await applied(`ConfigSet /a ${entries(5, 2)}`), '/a: set k0, k1, k2 and 2 more')
@@ -94,14 +98,14 @@ test('a summary is bounded, and large ConfigSets are not compared', async t => {
 })
 
 test('a summary neither names nor counts changes that the caller may not see', async t => {
-  const { root, first, shop, key } = await twoTeams(t, [
+  const { root, shop, key } = await twoTeams(t, [
     `Namespace /zoo { approvals: 0, ${rolesOf('zoo')} }`,
     'ConfigSet /shop/app { entries: { a: 1 } }',
     'ConfigSet /zoo/zebra { entries: { a: 1 } }',
     scriptOffer('db', ''),
   ])
   const zoo = await key('keeper', 'zoo-editor')
-  const both = await first(
+  const both = await root.ask(
     'POST',
     'apply',
     manifests(
@@ -125,7 +129,7 @@ test('a summary neither names nor counts changes that the caller may not see', a
 
 test('the summary and the audit log name a change of only the order', async t => {
   const prod = (after = '') => `Group prod { sets: [/a], policy: eventual${after} }`
-  const { root, first } = await twoTeams(t, [
+  const { root } = await twoTeams(t, [
     'ConfigSet /a { entries: { a: 1 } }',
     'Group staging { sets: [/a], policy: eventual }',
     prod(),
@@ -138,9 +142,9 @@ test('the summary and the audit log name a change of only the order', async t =>
     [prod(), changed, { prod: null }],
   ] as const) {
     const job = await root.apply(line)
-    const { items } = (await first('GET', 'audit')).body
+    const { items } = (await root.ask('GET', 'audit')).body
     const entry = items.find(({ detail }: { detail: { job?: string } }) => detail.job === job.body.id)
     t.deepEqual(entry.detail.after, after)
-    t.is(await summaryOf(t, first, job), summary)
+    t.is(await summaryOf(t, root.ask, job), summary)
   }
 })

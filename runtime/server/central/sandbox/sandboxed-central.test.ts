@@ -1,5 +1,5 @@
 import test from 'ava'
-import { governed, manifests } from '../../../core/governance/central.test.kit.ts'
+import { manifests, startTestCentral } from '../../../../simulations/kit/central.test.kit.ts'
 import { doubling } from './expressions.test.kit.ts'
 
 const HUGE = doubling("'x'", 27, "size(LAST.split('')) > 0")
@@ -8,16 +8,16 @@ const rule = (path: string, expression: string, more: object = {}) =>
 const namespace = (more: string) => `Namespace /shop { approvals: 0, roles: { admin: [shop] }, ${more} }`
 
 test.serial('a rule that exhausts memory denies that deployment, and only that rule is named', async t => {
-  const { first } = await governed(t)
+  const { root } = await startTestCentral(t)
   const declared = manifests(
     'Offer thing { engines: [{ script: /thing }], form: { properties: { big: { type: boolean } } } }',
     rule('/shop/fine', 'true'),
     rule('/shop/huge', `!deployment.with.big || ${HUGE}`),
     namespace('rules: [/shop/fine, /shop/huge]'),
   )
-  t.is((await first('POST', 'apply', declared)).body.code, undefined)
+  t.is((await root('POST', 'apply', declared)).body.code, undefined)
   const order = (big: boolean) =>
-    first('POST', 'apply', manifests(`Deployment /shop/a { uses: thing, with: { big: ${big} } }`))
+    root('POST', 'apply', manifests(`Deployment /shop/a { uses: thing, with: { big: ${big} } }`))
   const { body } = await order(true)
   t.is(body.code, 'KONOR_ENGINE_RULE_DENIED')
   t.regex(
@@ -28,8 +28,8 @@ test.serial('a rule that exhausts memory denies that deployment, and only that r
 })
 
 test.serial('the examples of a rule run only for a caller who may declare it', async t => {
-  const { first, person } = await governed(t)
-  await first('POST', 'apply', manifests(namespace('')))
+  const { root, person } = await startTestCentral(t)
+  await root('POST', 'apply', manifests(namespace('')))
   const wrong = manifests(rule('/shop/rule', 'false', { examples: [{ name: 'one', expect: 'allow' }] }))
   for (const route of ['diff', 'apply']) {
     const stranger = await person(`stranger-${route}`)
@@ -37,37 +37,37 @@ test.serial('the examples of a rule run only for a caller who may declare it', a
     const { body } = await (await person(`admin-${route}`, 'shop'))('POST', route, wrong)
     t.like(body, { code: 'KONOR_MANIFEST_INVALID', errors: [{ pointer: '/spec/examples/0', line: 4 }] })
   }
-  t.is((await first('GET', 'rules/%2Fshop%2Frule')).status, 404)
+  t.is((await root('GET', 'rules/%2Fshop%2Frule')).status, 404)
 })
 
 test.serial('concurrent writes to one path with a schema are all validated and none is lost', async t => {
-  const { first } = await governed(t)
+  const { root } = await startTestCentral(t)
   const declared = manifests(
     'Schema /shop/schema { schema: { additionalProperties: { type: integer } } }',
     namespace('schema: /shop/schema'),
     'ConfigSet /shop/app { entries: {} }',
   )
-  await first('POST', 'apply', declared)
+  await root('POST', 'apply', declared)
   const values = Array.from({ length: 80 }, (_, index) => (index % 10 === 0 ? 'text' : index))
   const answers = await Promise.all(
-    values.map((value, at) => first('PUT', `config/shop/app/k${at}`, { value })),
+    values.map((value, at) => root('PUT', `config/shop/app/k${at}`, { value })),
   )
   t.deepEqual(
     answers.map(({ status }) => status < 300),
     values.map(value => value !== 'text'),
   )
-  t.is((await first('GET', 'config/shop/app/?limit=100')).body.items.length, 72)
+  t.is((await root('GET', 'config/shop/app/?limit=100')).body.items.length, 72)
 })
 
 test.serial('a slow pattern in a schema does not hang a read of existing keys', async t => {
-  const { first } = await governed(t)
+  const { root } = await startTestCentral(t)
   const key = `${'a'.repeat(60)}b`
-  await first('POST', 'apply', manifests(`ConfigSet /shop/app { entries: { ${key}: 1 } }`))
+  await root('POST', 'apply', manifests(`ConfigSet /shop/app { entries: { ${key}: 1 } }`))
   const schema = { patternProperties: { '^(a|aa)+$': { 'x-confman-encrypted': true } } }
   const declared = manifests(
     `Schema /shop/schema ${JSON.stringify({ schema })}`,
     namespace('schema: /shop/schema'),
   )
-  t.is((await first('POST', 'apply', declared)).body.code, undefined)
-  t.like((await first('GET', 'config/shop/app/')).body, { items: [{ key, value: 1 }] })
+  t.is((await root('POST', 'apply', declared)).body.code, undefined)
+  t.like((await root('GET', 'config/shop/app/')).body, { items: [{ key, value: 1 }] })
 })

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { governed, manifests } from '../../../core/governance/central.test.kit.ts'
+import { manifests, startTestCentral } from '../../../../simulations/kit/central.test.kit.ts'
 
 const HIDDEN = [
   'ConfigSet /bank/app { entries: { a: 1 } }',
@@ -11,9 +11,9 @@ const HIDDEN = [
 ]
 
 test('a read-only key cannot diff a document that it cannot read, changed or not', async t => {
-  const { first, withNewKey } = await governed(t)
+  const { root, withNewKey } = await startTestCentral(t)
   const shop = ['Namespace /shop { roles: { viewer: [shop] } }', 'ConfigSet /shop/app { entries: { a: 1 } }']
-  t.is((await first('POST', 'apply', manifests(...HIDDEN, ...shop))).body.code, undefined)
+  t.is((await root('POST', 'apply', manifests(...HIDDEN, ...shop))).body.code, undefined)
   const reader = await withNewKey({ name: 'dashboard', teams: ['shop'], readOnly: true })
   for (const line of [...HIDDEN, 'Source gitops { url: /other }'])
     for (const route of ['diff', 'plan'])

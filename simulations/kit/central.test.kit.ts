@@ -1,13 +1,15 @@
+// The harness for a real central in the test's own process. `cluster.test.kit.ts` starts child processes instead.
+
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { ExecutionContext } from 'ava'
-import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
-import { type CentralOptions, startCentral } from '../../server/central/start-central.ts'
-import { noFaults } from '../../lib/ports/fault-points.ts'
-import { silentLogger } from '../../lib/ports/logger.ts'
-import { nodeClock } from '../../lib/ports/node/node-clock.ts'
-import { nodeRandom } from '../../lib/ports/node/node-random.ts'
-import { REGISTRY, KINDS_URL } from '../../modules.ts'
+import { type CentralOptions, startCentral } from '../../runtime/server/central/start-central.ts'
+import { noFaults } from '../../runtime/lib/ports/fault-points.ts'
+import { silentLogger } from '../../runtime/lib/ports/logger.ts'
+import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
+import { nodeRandom } from '../../runtime/lib/ports/node/node-random.ts'
+import { REGISTRY, KINDS_URL } from '../../runtime/modules.ts'
+import type { TeardownContext } from './teardown-context.test.kit.ts'
+import { tempDir } from './temp-dir.test.kit.ts'
 
 export interface TestResponse {
   readonly status: number
@@ -22,11 +24,11 @@ export type ApiCall = (
   headers?: Readonly<Record<string, string>>,
 ) => Promise<TestResponse>
 
-/** Starts a central on ephemeral ports and stops it when the test finishes. */
-export async function startTestCentral(t: ExecutionContext, more: Partial<CentralOptions> = {}) {
+/** Starts a central on ephemeral ports and stops it when the test ends. `root` calls it with the root key. */
+export async function startTestCentral(t: TeardownContext, more: Partial<CentralOptions> = {}) {
   const running = await startCentral({
     registry: REGISTRY,
-    kindsUrl: KINDS_URL,
+    ...(more.registry === undefined ? { kindsUrl: KINDS_URL } : {}),
     dataDir: join(tempDir(t), 'data'),
     http: '127.0.0.1:0',
     link: '127.0.0.1:0',
@@ -39,17 +41,12 @@ export async function startTestCentral(t: ExecutionContext, more: Partial<Centra
     ...more,
   })
   t.teardown(() => running.close())
-  return running
-}
-
-/** Starts a central and returns helpers that create users with their own API keys. */
-export async function governed(t: ExecutionContext, more: Partial<CentralOptions> = {}) {
-  const running = await startTestCentral(t, more)
+  const { control, httpUrl: url, adminKeyFile } = running
   const withKey =
     (key: string): ApiCall =>
     async (method, path, body, headers = {}) => {
       const isText = typeof body === 'string'
-      const response = await fetch(`${running.httpUrl}/api/v1/${path}`, {
+      const response = await fetch(`${url}/api/v1/${path}`, {
         method,
         headers: {
           'x-api-key': key,
@@ -61,13 +58,22 @@ export async function governed(t: ExecutionContext, more: Partial<CentralOptions
       const text = await response.text()
       return { status: response.status, body: text === '' ? {} : JSON.parse(text) }
     }
-  const rootKey = readFileSync(running.adminKeyFile, 'utf8').trim()
-  const first = withKey(rootKey)
+  const rootKey = readFileSync(adminKeyFile, 'utf8').trim()
+  const root = withKey(rootKey)
   const withNewKey = async (request: object): Promise<ApiCall> =>
-    withKey(String((await first('POST', 'keys', request)).body['key']))
+    withKey(String((await root('POST', 'keys', request)).body['key']))
   const person = (name: string, ...teams: readonly string[]): Promise<ApiCall> => withNewKey({ name, teams })
-  const { control, httpUrl: url } = running
-  return { first, rootKey, person, withNewKey, withKey, control, url, close: () => running.close() }
+  return {
+    root,
+    rootKey,
+    person,
+    withNewKey,
+    withKey,
+    control,
+    url,
+    adminKeyFile,
+    close: () => running.close(),
+  }
 }
 
 /** Builds manifests from `KIND NAME-OR-PATH {spec}` lines. `NAME@/bank` sets a document's owning Namespace. */
