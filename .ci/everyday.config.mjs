@@ -37,7 +37,7 @@ const WAITING_PATTERNS = [
   // Real time.
   /nodeClock|\bsetTimeout/,
   // Servers, the disk, and test kits that use either.
-  /createTcp|start-test-api|(central|two-teams)\.test\.kit|serve-groups|temporaryDirectory|\/kit\//,
+  /createTcp|(central|two-teams)\.test\.kit|serve-groups|temporaryDirectory|\/kit\//,
   // Node's modules, except the purely computational ones.
   /from 'node:(?!path|util|url|crypto|buffer|events)/,
   /\bprocess\.(?!env\['KONOR_TEST'\])/,

@@ -6,7 +6,7 @@ import { gzipSync } from 'node:zlib'
 import test, { type ExecutionContext } from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { startCluster } from './cluster.test.kit.ts'
-import { runKonor } from './run-konor.test.kit.ts'
+import { runKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
 
 const MAIN = fileURLToPath(new URL('main.js', import.meta.url))
 const KEYS = ['cluster.key', 'admin.key', 'values.keys']

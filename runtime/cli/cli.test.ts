@@ -1,15 +1,27 @@
 import { execFileSync } from 'node:child_process'
 import { chmodSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import test from 'ava'
-import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
+import test, { type ExecutionContext } from 'ava'
 import { freePort } from '../../simulations/kit/free-port.test.kit.ts'
-import { spawnKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
+import { spawnKonor, runKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
-import { GOOD_KEY } from '../server/api/memory-control.test.kit.ts'
-import { konorWithServer, runKonor } from './run-konor.test.kit.ts'
+import { konorWithServer, manifests } from '../../simulations/kit/central.test.kit.ts'
+import { declarePayments, runPayments, withLimit } from '../../simulations/kit/payments.test.kit.ts'
 
-const MANIFEST = 'apiVersion: konorkestra/v1\nkind: Group\n'
+/** Starts a central with the group `payments`, which has no nodes. */
+async function withGroup(t: ExecutionContext) {
+  const central = await konorWithServer(t)
+  await declarePayments(central)
+  return central
+}
+
+/** Starts a central with a job that keeps running until the test calls `accept` or `reject`. */
+async function withHeldJob(t: ExecutionContext) {
+  const central = await konorWithServer(t)
+  const verdicts = await runPayments(t, central)
+  const id = String((await central.root('POST', 'apply', withLimit('held'))).body.id)
+  return { ...central, ...verdicts, id }
+}
 
 test('version and help need no central, and wrong usage exits with 2 and a hint', async t => {
   const home = tempDir(t)
@@ -76,7 +88,7 @@ test('an unreachable address exits with 6 and suggests a next step', async t => 
 })
 
 test('standard output contains only the JSON result', async t => {
-  const { konor } = await konorWithServer(t)
+  const { konor } = await withGroup(t)
   const ran = await konor(['get', 'groups', '-o', 'json'])
   t.is(ran.code, 0)
   t.like(JSON.parse(ran.out), { items: [{ name: 'payments', state: 'steady' }], next: null })
@@ -84,83 +96,78 @@ test('standard output contains only the JSON result', async t => {
   t.is((await konor(['get', 'groups', '-o', 'name'])).out, 'group/payments\n')
   t.like(JSON.parse((await konor(['get', 'groups', '-o', 'jsonl'])).out), { name: 'payments' })
   t.regex((await konor(['get', 'group', 'payments', '-o', 'yaml'])).out, /^name: payments$/m)
-  t.regex((await konor(['get', 'groups'])).out, /^NAME +STATE +POLICY[^\n]*\npayments +steady +strong/)
+  t.regex((await konor(['get', 'groups'])).out, /^NAME +STATE +POLICY[^\n]*\npayments +steady +patient/)
 })
 
 test('exit codes follow the response: 3 not found, 5 denied, 4 conflict', async t => {
   const { konor } = await konorWithServer(t)
   const missing = await konor(['get', 'group', 'nothing'])
   t.is(missing.code, 3)
-  t.regex(missing.err, /^error KONOR_API_NOT_FOUND: no group nothing\n/)
+  t.regex(missing.err, /^error KONOR_ENGINE_NOT_FOUND: .*nothing/)
   t.regex(missing.err, /trace: [0-9a-f]{32}/)
   t.is((await konor(['get', 'groups'], { env: { KONOR_API_KEY: 'wrong' } })).code, 5)
 })
 
 test('apply prints the job, and an error names the file and line', async t => {
-  const { konor, home } = await konorWithServer(t)
-  writeFileSync(join(home, 'a.yaml'), MANIFEST)
+  const central = await konorWithServer(t)
+  const { konor, home } = central
+  await runPayments(t, central)
+  writeFileSync(join(home, 'a.yaml'), withLimit('held'))
   const applied = await konor(['apply', '-f', 'a.yaml', '-o', 'json'])
   t.is(applied.code, 0)
-  t.like(JSON.parse(applied.out), { kind: 'apply', state: 'accepted' })
-  t.regex(applied.err, /konor wait job\/j1 --for=succeeded/)
-  t.is((await konor(['apply', '-f', '-'], { input: MANIFEST })).code, 0)
+  const job = JSON.parse(applied.out) as { id: string }
+  t.like(job, { kind: 'apply', state: 'running' })
+  t.true(applied.err.includes(`konor wait job/${job.id} --for=succeeded`), applied.err)
+  t.is((await konor(['apply', '-f', '-'], { input: withLimit(2) })).code, 0)
 
   mkdirSync(join(home, 'dir'))
   writeFileSync(join(home, 'dir', 'empty.yaml'), '')
   const refused = await konor(['apply', '-f', 'dir'])
   t.is(refused.code, 2)
-  t.regex(refused.err, /dir\/empty\.yaml:1: expected a document/)
+  t.regex(refused.err, /dir\/empty\.yaml:1: expected at least one document/)
   t.is((await konor(['apply', '-f', 'nowhere.yaml'])).code, 2)
 })
 
 test('apply --wait exits with 0 on success, 8 with the reason on failure, and 7 on timeout', async t => {
-  const { konor, control, finish } = await konorWithServer(t)
-  const endNext = async (state: 'succeeded' | 'failed') => {
-    const before = control.jobs({ limit: 100 }).items.length
-    const running = konor(['apply', '-f', '-', '--wait', '-o', 'json'], { input: MANIFEST })
-    // All tests in this file start their processes at once, and this one may be scheduled last.
-    const accepted = pollUntil('the job is accepted', () => control.jobs({ limit: 100 }).items[before], {
-      timeoutMs: 150_000,
-    })
-    const early = running.then(ran => Promise.reject(new Error(`ended early: ${ran.err}`)))
-    const job = await Promise.race([accepted, early])
-    early.catch(() => undefined)
-    finish(job.id, state, 'n1 rejected it')
-    return running
-  }
-  const good = await endNext('succeeded')
+  const central = await konorWithServer(t)
+  await runPayments(t, central)
+  const apply = (input: string, ...flags: readonly string[]) =>
+    central.konor(['apply', '-f', '-', '--wait', '-o', 'json', ...flags], { input })
+  const good = await apply(withLimit(2))
   t.is(good.code, 0, good.err)
   t.like(JSON.parse(good.out), { state: 'succeeded' })
-  const bad = await endNext('failed')
+  const bad = await apply(withLimit('bad'))
   t.is(bad.code, 8)
   t.like(JSON.parse(bad.out), { state: 'failed' })
-  t.regex(bad.err, /KONOR_CLI_JOB_FAILED: job j2 failed \(n1 rejected it\)/)
-  t.is((await konor(['apply', '-f', '-', '--wait', '--timeout', '300ms'], { input: MANIFEST })).code, 7)
+  t.regex(bad.err, /KONOR_CLI_JOB_FAILED: job \w+ failed\n {2}payments revision 3 .*n1: app: not a number/)
+  t.is((await apply(withLimit('held'), '--timeout', '300ms')).code, 7)
 })
 
 test('a job that keeps running or has already finished is not reported as cancelled', async t => {
-  const { konor, finish } = await konorWithServer(t)
-  await konor(['apply', '-f', '-'], { input: MANIFEST })
-  const goesOn = await konor(['job', 'cancel', 'j1'])
+  const { konor, control, id } = await withHeldJob(t)
+  const goesOn = await konor(['job', 'cancel', id])
   t.is(goesOn.code, 4)
-  t.regex(goesOn.err, /^error KONOR_ENGINE_NOT_POSSIBLE: job j1 goes on\n/)
-  t.is((await konor(['job', 'cancel', 'j1', '--abort'])).code, 0)
-  finish('j1', 'succeeded')
-  t.is((await konor(['job', 'cancel', 'j1', '--abort', '--wait'])).code, 4)
+  t.regex(
+    goesOn.err,
+    /^error KONOR_ENGINE_NOT_POSSIBLE: job \w+ is already rolling out and was not cancelled/,
+  )
+  t.is((await konor(['job', 'cancel', id, '--abort'])).code, 0)
+  const succeeded = control.jobs({ limit: 10 }).items.find(({ state }) => state === 'succeeded')
+  t.is((await konor(['job', 'cancel', succeeded?.id ?? '', '--abort', '--wait'])).code, 4)
 })
 
 test('wait exits with 0 if the condition holds, 1 if it never will, and 7 on timeout', async t => {
-  const { konor, finish } = await konorWithServer(t)
-  await konor(['apply', '-f', '-'], { input: MANIFEST })
-  t.is((await konor(['wait', 'job/j1', '--for=succeeded', '--timeout', '300ms'])).code, 7)
-  t.is((await konor(['wait', 'group/payments', '--for=steady'])).code, 0)
+  const { konor, id, reject } = await withHeldJob(t)
+  const job = `job/${id}`
+  t.is((await konor(['wait', job, '--for=succeeded', '--timeout', '300ms'])).code, 7)
   t.is((await konor(['wait', 'group/nothing', '--for=deleted'])).code, 0)
-  finish('j1', 'failed', 'n1 rejected it')
-  const never = await konor(['wait', 'job/j1', '--for=succeeded'])
+  reject()
+  const never = await konor(['wait', job, '--for=succeeded'])
   t.is(never.code, 1)
-  t.is(never.err, 'job/j1 failed: n1 rejected it\n')
-  t.is((await konor(['wait', 'job/j1', '--for=ended'])).code, 0)
-  t.is((await konor(['wait', 'job/j1', '--for=wonderful'])).code, 2)
+  t.is(never.err, `${job} failed: payments rolled-back (rejected: n1: app: not a number)\n`)
+  t.is((await konor(['wait', 'group/payments', '--for=steady'])).code, 0)
+  t.is((await konor(['wait', job, '--for=ended'])).code, 0)
+  t.is((await konor(['wait', job, '--for=wonderful'])).code, 2)
 })
 
 test('config sets several keys in one job, reads them and removes one', async t => {
@@ -195,9 +202,11 @@ test('a path with dot segments does not resolve to the parent ConfigSet', async 
 })
 
 test('token create prints only the token, and notes go to standard error', async t => {
-  const { konor } = await konorWithServer(t)
-  const ran = await konor(['token', 'create', 'payments', '--uses', '3', '--expires', '24h'])
-  t.is(ran.out, 'secret-86400000\n')
+  const { konor, root } = await withGroup(t)
+  const ran = await konor(['token', 'create', 'payments', '--uses', '3', '--expires', '36h'])
+  t.regex(ran.out, /^\S{40,}\n$/)
+  const [{ createdAt, expiresAt }] = (await root('GET', 'tokens')).body.items
+  t.is(Math.round((Date.parse(expiresAt) - Date.parse(createdAt)) / 3_600_000), 36)
   t.regex(ran.err, /3 nodes may join payments/)
   t.is((await konor(['token', 'create', 'payments', '-q'])).err, '')
 })
@@ -210,27 +219,33 @@ test("freeze and thaw change the cluster's freeze status", async t => {
 })
 
 test('watch prints events as they arrive and exits cleanly', async t => {
-  const { publish, home, url } = await konorWithServer(t)
-  publish('GROUP_STEADY', 'group/payments', { revision: 1 })
-  const env = { HOME: home, KONOR_URL: url, KONOR_API_KEY: GOOD_KEY }
+  const { root, home, url, rootKey } = await withGroup(t)
+  const env = { HOME: home, KONOR_URL: url, KONOR_API_KEY: rootKey }
   const watching = spawnKonor(t, ['watch', 'payments', '--since', '1-0.0'], { env, cwd: home })
-  await watching.waitForOutput(/group\/payments {2}GROUP_STEADY {2}revision=1\n/)
-  publish('GROUP_STEADY', 'group/orders', { revision: 7 })
-  publish('GROUP_DEGRADED', 'group/payments', { revision: 2 })
-  await watching.waitForOutput(/GROUP_DEGRADED {2}revision=2\n/)
+  await watching.waitForOutput(/group\/payments {2}group\.committed {2}.*revision=1\b/)
+  await root(
+    'POST',
+    'apply',
+    manifests(
+      'ConfigSet /orders { entries: { a: 1 } }',
+      'Group orders { sets: [/orders], policy: eventual }',
+    ),
+  )
+  await root('POST', 'apply', withLimit(2))
+  await watching.waitForOutput(/group\/payments {2}group\.committed {2}.*revision=2\b/)
   t.false(watching.stdout.includes('orders'))
   t.deepEqual(await watching.stop(), { code: 0, signal: null })
 })
 
 test('flags override variables, variables override konor.yaml, and unknown keys are rejected', async t => {
-  const { konor, home, url } = await konorWithServer(t)
+  const { konor, home, url, rootKey } = await withGroup(t)
   const dead = `http://127.0.0.1:${await freePort()}`
   writeFileSync(join(home, 'konor.yaml'), `url: ${dead}\noutput: name\n`)
   t.is((await konor(['get', 'groups'])).out, 'group/payments\n')
   t.regex((await konor(['get', 'groups'], { env: { KONOR_OUTPUT: 'table' } })).out, /^NAME/)
   t.is((await konor(['get', 'groups', '--url', dead])).code, 6)
-  t.is((await runKonor(home, ['get', 'groups'], { env: { KONOR_API_KEY: GOOD_KEY } })).code, 6)
-  t.is((await runKonor(home, ['get', 'groups', '--url', url], { env: { KONOR_API_KEY: GOOD_KEY } })).code, 0)
+  t.is((await runKonor(home, ['get', 'groups'], { env: { KONOR_API_KEY: rootKey } })).code, 6)
+  t.is((await runKonor(home, ['get', 'groups', '--url', url], { env: { KONOR_API_KEY: rootKey } })).code, 0)
 
   writeFileSync(join(home, 'konor.yaml'), 'urll: x\n')
   const refused = await konor(['get', 'groups'])
@@ -241,15 +256,15 @@ test('flags override variables, variables override konor.yaml, and unknown keys 
 })
 
 test('contexts are readable only by the user, and can be selected by name or as the default', async t => {
-  const { home, url } = await konorWithServer(t)
-  writeFileSync(join(home, 'key'), `${GOOD_KEY}\n`)
+  const { home, url, rootKey } = await withGroup(t)
+  writeFileSync(join(home, 'key'), `${rootKey}\n`)
   chmodSync(join(home, 'key'), 0o600)
   const set = await runKonor(home, ['context', 'set', 'test', '--url', url, '--api-key-file', 'key'])
   t.is(set.code, 0, set.err)
   const file = join(home, '.config', 'konor', 'contexts.json')
   t.true(existsSync(file))
   t.is(statSync(file).mode & 0o777, 0o600)
-  t.false(readFileSync(file, 'utf8').includes(GOOD_KEY))
+  t.false(readFileSync(file, 'utf8').includes(rootKey))
   t.is((await runKonor(home, ['get', 'groups', '--context', 'test', '-o', 'name'])).out, 'group/payments\n')
   t.is((await runKonor(home, ['get', 'groups', '-o', 'name'])).out, 'group/payments\n')
   t.is((await runKonor(home, ['context', 'use', 'nothing'])).code, 3)
@@ -277,11 +292,8 @@ test('completion covers every command, and bash suggests valid next words', asyn
 })
 
 test('an abort succeeds however the job ends', async t => {
-  const { konor, control, finish } = await konorWithServer(t)
-  const aborting = konor(['rollout', 'abort', 'payments', '--wait', '-o', 'json'])
-  const job = await pollUntil('it is accepted', () => control.jobs({ limit: 1 }).items[0])
-  finish(job.id, 'failed', 'aborted')
-  const { code, out, err } = await aborting
+  const { konor } = await withHeldJob(t)
+  const { code, out, err } = await konor(['rollout', 'abort', 'payments', '--wait', '-o', 'json'])
   t.is(code, 0, err)
-  t.like(JSON.parse(out), { state: 'failed', reason: 'aborted' })
+  t.like(JSON.parse(out), { state: 'failed', reason: 'payments aborted' })
 })

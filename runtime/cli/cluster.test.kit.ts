@@ -3,10 +3,14 @@ import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
 import type { ChildProgram } from '../../simulations/kit/child-program.test.kit.ts'
 import { freePort } from '../../simulations/kit/free-port.test.kit.ts'
-import { spawnKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
+import {
+  spawnKonor,
+  type RunResult,
+  runKonor,
+  type RunOptions,
+} from '../../simulations/kit/spawn-konor.test.kit.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { journalDirectory, placeJournal } from '../../simulations/kit/test-journal.test.kit.ts'
-import { type RunResult, runKonor, type RunOptions } from './run-konor.test.kit.ts'
 
 export const MANIFEST = `apiVersion: konorkestra/v1
 kind: ConfigSet

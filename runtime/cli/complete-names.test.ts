@@ -6,7 +6,7 @@ import { promisify } from 'node:util'
 import test from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { manifests, startTestCentral } from '../../simulations/kit/central.test.kit.ts'
-import { runKonor } from './run-konor.test.kit.ts'
+import { runKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
 
 const MAIN = fileURLToPath(new URL('main.js', import.meta.url))
 const PRESS_TAB = `konor() { "$NODE" "$MAIN" "$@"; }; . ./script

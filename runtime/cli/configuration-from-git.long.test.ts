@@ -8,7 +8,7 @@ import { parse } from 'yaml'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { manifests, startTestCentral } from '../../simulations/kit/central.test.kit.ts'
 import { CONFIG_MAPS, CONSUL_EXPORT } from './formats/exports.test.kit.ts'
-import type { RunResult } from './run-konor.test.kit.ts'
+import type { RunResult } from '../../simulations/kit/spawn-konor.test.kit.ts'
 
 const GUIDE = readFileSync(
   new URL('../../../docs/guides/operate/configuration-from-git.md', import.meta.url),

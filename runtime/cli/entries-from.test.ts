@@ -6,7 +6,7 @@ import { parseManifests } from '../core/manifest/parse-manifests.ts'
 import { KINDS } from '../kinds.ts'
 import { readManifests } from './manifest-files.ts'
 import { directoryWith } from './repository.test.kit.ts'
-import { runKonor } from './run-konor.test.kit.ts'
+import { runKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
 
 const reading = (item: string): string => manifests(`ConfigSet /edge { entriesFrom: [${item}] }`)
 

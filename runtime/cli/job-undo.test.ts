@@ -1,19 +1,15 @@
 import test, { type ExecutionContext } from 'ava'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
-import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
-import { manifests, startTestCentral } from '../../simulations/kit/central.test.kit.ts'
-import { runKonor } from './run-konor.test.kit.ts'
+import { konorWithServer, manifests } from '../../simulations/kit/central.test.kit.ts'
 
 async function startShop(t: ExecutionContext) {
-  const { root, url, rootKey, control } = await startTestCentral(t)
+  const { root, control, konor: run } = await konorWithServer(t)
   const declared = manifests(
     'ConfigSet /shop { entries: { pool: 10 } }',
     'Group shop { sets: [/shop], policy: eventual }',
   )
   await root('POST', 'apply', declared, { prefer: 'wait=20' })
-  const home = tempDir(t)
-  const env = { KONOR_URL: url, KONOR_API_KEY: rootKey }
-  const konor = (line: string) => runKonor(home, line.split(' '), { env })
+  const konor = (line: string) => run(line.split(' '))
   const set = async (entries: object, prefer = 'wait=20'): Promise<string> =>
     (await root('PATCH', 'config/shop/', { set: entries }, { prefer })).body.id
   const values = async () => (await control.effective('shop')).entries

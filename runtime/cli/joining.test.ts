@@ -5,10 +5,9 @@ import { privateKeyOf, publicBytesOf } from '../../actors/vocabulary/raw-keys.ts
 import { decodeToken, encodeToken } from '../../actors/vocabulary/token.ts'
 import { connect } from '../../agent/sdk/connect.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
-import { spawnKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
+import { spawnKonor, runKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { startCluster } from './cluster.test.kit.ts'
-import { runKonor } from './run-konor.test.kit.ts'
 
 test('an agent that cannot join reports why to its processes and operator, and a valid token fixes it', async t => {
   const { home, up, agent, konor } = await startCluster(t)

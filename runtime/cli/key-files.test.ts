@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import test from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { keysToBackUp } from './commands/backup.ts'
-import { runKonor } from './run-konor.test.kit.ts'
+import { runKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
 
 test('a backup accepts an existing key file with the same keys and never overwrites different keys', t => {
   const dataDir = tempDir(t)

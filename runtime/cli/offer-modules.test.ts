@@ -5,7 +5,7 @@ import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { OFFER_BYTES_MAX } from '../platform/offers/kind.ts'
 import type { ManifestSource } from '../core/manifest/manifest-document.ts'
 import { manifestBody } from './manifest-files.ts'
-import { runKonor } from './run-konor.test.kit.ts'
+import { runKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
 
 const offerText = (spec = ''): string => `apiVersion: konorkestra/v1
 kind: Offer

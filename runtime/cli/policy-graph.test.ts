@@ -1,6 +1,6 @@
 import test from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
-import { runKonor } from './run-konor.test.kit.ts'
+import { runKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
 
 test('exports a built-in policy to XState with its options, under a name that can be declared', async t => {
   const home = tempDir(t)

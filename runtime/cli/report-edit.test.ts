@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
-import { konorWithServer } from './run-konor.test.kit.ts'
+import { konorWithServer } from '../../simulations/kit/central.test.kit.ts'
 
 test('importing a file with sixty keys reports only the changed key', async t => {
   const { konor } = await konorWithServer(t)

@@ -1,6 +1,6 @@
 import test from 'ava'
 import { startCluster } from './cluster.test.kit.ts'
-import { konorWithServer } from './run-konor.test.kit.ts'
+import { konorWithServer } from '../../simulations/kit/central.test.kit.ts'
 
 const JSON_BODY = { 'content-type': 'application/json' }
 

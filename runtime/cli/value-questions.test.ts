@@ -4,15 +4,15 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
-import { manifests, startTestCentral } from '../../simulations/kit/central.test.kit.ts'
+import { konorWithServer, manifests } from '../../simulations/kit/central.test.kit.ts'
 import { flagEntry, splitEntry } from '../core/manifest/flags/flag.test.kit.ts'
-import { runKonor } from './run-konor.test.kit.ts'
+import { runKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
 
 const WAIT = { prefer: 'wait=60' }
 const NO_EFFECT = /no effect in prod: overridden by \/shop\/prod/
 
 async function startShop(t: ExecutionContext) {
-  const central = await startTestCentral(t)
+  const central = await konorWithServer(t)
   const apply = async (...lines: readonly string[]): Promise<void> => {
     const { body } = await central.root('POST', 'apply', manifests(...lines), WAIT)
     t.is(body.state, 'succeeded', JSON.stringify(body))
@@ -24,12 +24,10 @@ async function startShop(t: ExecutionContext) {
     'Group dev { sets: [/shop/base], policy: eventual }',
     'Group prod { sets: [/shop/base, /shop/prod], policy: eventual, merge: deep, overrides: [{ where: { region: eu }, set: /shop/eu }] }',
   )
-  const home = tempDir(t)
-  const env = { KONOR_URL: central.url, KONOR_API_KEY: central.rootKey }
-  const konor = (line: string) => runKonor(home, line.split(' '), { env })
+  const konor = (line: string) => central.konor(line.split(' '))
   const set = (path: string, entries: object, seal: readonly string[] = []) =>
     central.root('PATCH', `config${path}/`, { set: entries, seal }, WAIT)
-  return { ...central, home, apply, konor, set }
+  return { ...central, apply, konor, set }
 }
 
 test('a dry run and the history name the groups in which an edit has no effect', async t => {

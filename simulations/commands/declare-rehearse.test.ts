@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
 import { tempDir } from '../kit/temp-dir.test.kit.ts'
-import { runKonor } from '../../runtime/cli/run-konor.test.kit.ts'
+import { runKonor } from '../kit/spawn-konor.test.kit.ts'
 
 const CHANGE = `apiVersion: konorkestra/v1
 kind: ConfigSet

@@ -1,3 +1,5 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import { type ChildOptions, ChildProgram } from './child-program.test.kit.ts'
 import type { TeardownContext } from './teardown-context.test.kit.ts'
@@ -31,4 +33,33 @@ export function spawnKonor(
     ...options.env,
   }
   return new ChildProgram(t, process.execPath, [main, ...args], { ...options, env })
+}
+
+export interface RunResult {
+  readonly code: number | null
+  readonly out: string
+  readonly err: string
+}
+
+export interface RunOptions {
+  readonly env?: Readonly<Record<string, string>>
+  readonly cwd?: string
+  readonly input?: string
+}
+
+/** Runs the built `konor` to completion, with an empty home and no inherited settings. */
+export async function runKonor(
+  home: string,
+  args: readonly string[],
+  options: RunOptions = {},
+): Promise<RunResult> {
+  const path = process.env['PATH'] ?? ''
+  const env = { PATH: path, HOME: home, NO_COLOR: '1', KONOR_GOSSIP: '127.0.0.1:0', ...options.env }
+  const child = spawn(process.execPath, [KONOR_MAIN, ...args], { cwd: options.cwd ?? home, env })
+  const captured = { out: '', err: '' }
+  child.stdout.setEncoding('utf8').on('data', (text: string) => (captured.out += text))
+  child.stderr.setEncoding('utf8').on('data', (text: string) => (captured.err += text))
+  child.stdin.end(options.input ?? '')
+  const [code] = (await once(child, 'close')) as [number | null]
+  return { code, ...captured }
 }

@@ -2,10 +2,9 @@ import { existsSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node
 import { dirname, join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { manifest } from '../../../simulations/crash/crash-cluster.ts'
-import { spawnKonor } from '../../../simulations/kit/spawn-konor.test.kit.ts'
+import { spawnKonor, runKonor } from '../../../simulations/kit/spawn-konor.test.kit.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import { sealedOf } from '../../lib/sealing/sealed-value.ts'
-import { runKonor } from '../run-konor.test.kit.ts'
 
 const DEV = ['dev', '-f', '.', '--group', 'shop']
 const SDK = new URL('../../../agent/sdk/index.js', import.meta.url).href

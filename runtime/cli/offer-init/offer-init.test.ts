@@ -4,7 +4,7 @@ import test, { type ExecutionContext } from 'ava'
 import { parse } from 'yaml'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import type { Schema } from '../../core/manifest/json-schema.ts'
-import { runKonor } from '../run-konor.test.kit.ts'
+import { runKonor } from '../../../simulations/kit/spawn-konor.test.kit.ts'
 import { fits } from './derived-form.ts'
 import { initOffer } from './init-offer.ts'
 

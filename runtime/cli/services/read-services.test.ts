@@ -4,7 +4,7 @@ import test from 'ava'
 import { Option } from 'commander'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import { declareRun } from '../commands/run.ts'
-import { runKonor } from '../run-konor.test.kit.ts'
+import { runKonor } from '../../../simulations/kit/spawn-konor.test.kit.ts'
 import { readServices } from './read-services.ts'
 import { CliCommand } from '../cli-command.ts'
 

@@ -6,10 +6,9 @@ import { connect } from 'node:tls'
 import test from 'ava'
 import type { ChildProgram } from '../../../simulations/kit/child-program.test.kit.ts'
 import { selfSigned } from '../../../simulations/kit/self-signed.test.kit.ts'
-import { spawnKonor } from '../../../simulations/kit/spawn-konor.test.kit.ts'
+import { spawnKonor, runKonor } from '../../../simulations/kit/spawn-konor.test.kit.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import { testWith } from '../../../simulations/kit/test-with.test.kit.ts'
-import { runKonor } from '../run-konor.test.kit.ts'
 
 const UP = ['up', '--data', 'central', '--http', '127.0.0.1:0', '--link', '127.0.0.1:0']
 const GROUP =

@@ -1,7 +1,7 @@
 import test from 'ava'
 import { manifests } from '../../../simulations/kit/central.test.kit.ts'
 import { directoryWith } from '../repository.test.kit.ts'
-import { runKonor } from '../run-konor.test.kit.ts'
+import { runKonor } from '../../../simulations/kit/spawn-konor.test.kit.ts'
 import { validateManifests } from './validate-manifests.ts'
 
 const RULES = manifests(

@@ -2,16 +2,14 @@
 
 import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
-import { startAgent } from '../../../agent/agent.ts'
-import { connect } from '../../../agent/sdk/index.ts'
 import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
-import { createTcpTransport } from '../../network/links/tcp-link.ts'
-import { noFaults } from '../../lib/ports/fault-points.ts'
-import { silentLogger } from '../../lib/ports/logger.ts'
-import { nodeClock } from '../../lib/ports/node/node-clock.ts'
-import { nodeRandom } from '../../lib/ports/node/node-random.ts'
-import { type ApiCall, manifests, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
+import {
+  type ApiCall,
+  joinNode,
+  manifests,
+  startTestCentral,
+} from '../../../simulations/kit/central.test.kit.ts'
 
 /** Prefix of every string that only the bank may read. */
 export const PRIVATE = 'zqprivate'
@@ -113,31 +111,17 @@ function declarations(sourceDirectory: string): string {
 
 /** Starts a bank node with an application, and a process that quotes the value that it rejects. */
 async function startRejectingProcess(t: ExecutionContext, token: string): Promise<void> {
-  const directory = tempDir(t)
   const commit = 'a'.repeat(40)
   const app = { name: BANK.app, state: 'healthy', wanted: commit, applied: commit, services: [] } as const
-  const agent = await startAgent({
-    dataDir: directory,
-    tokens: [token],
+  const client = await joinNode(t, BANK.group, {
     name: BANK.node,
-    socketPath: join(directory, 'konor.sock'),
-    gossip: '127.0.0.1:0',
-    transport: createTcpTransport(),
-    version: '0.0.0-test',
+    tokens: [token],
     apps: {
       list: () => [{ ...app, reason: PRIVATE }],
       onChanged: () => undefined,
       control: async () => undefined,
     },
-    clock: nodeClock,
-    random: nodeRandom,
-    logger: silentLogger,
-    faults: noFaults,
   })
-  t.teardown(() => agent.stop())
-  const options = { group: BANK.group, process: 'app', socket: agent.socketPath, require: true }
-  const client = await pollUntil('the agent serves the group', () => connect(options))
-  t.teardown(() => client.close())
   client.onPrepare(({ next: { values } }) =>
     typeof values['limit'] === 'number'
       ? undefined

@@ -3,8 +3,12 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Control } from '../../core/contract/control.ts'
 import type { IdentityProvider } from '../../core/identity/identity-provider.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
-import { createMemoryControl } from './memory-control.test.kit.ts'
-import { fakeCentrals, startTestApi } from './start-test-api.test.kit.ts'
+import {
+  fakeCentrals,
+  manifests,
+  serveApi,
+  startTestCentral,
+} from '../../../simulations/kit/central.test.kit.ts'
 
 const TOKEN = 'eyJhbGciOiJub25lIn0.e30.c2ln'
 
@@ -12,8 +16,8 @@ const identity: IdentityProvider = {
   name: 'login.example',
   verify: async () => ({
     name: 'ana@example.com',
-    claims: {},
-    issuedAtMs: 0,
+    claims: { groups: ['developers'] },
+    issuedAtMs: nodeClock.wallMs(),
     expiresAtMs: nodeClock.wallMs() + 60_000,
   }),
   begin: () => Promise.reject(new Error('nobody signs in here')),
@@ -21,12 +25,14 @@ const identity: IdentityProvider = {
 }
 
 test("a follower forwards a new user's request to the leader, even a read", async t => {
-  const ana = { principal: 'person/ana@example.com', scopes: ['admin'] }
-  const withMeet = (meet: Control['meet']): Control => ({ ...createMemoryControl().control, meet })
-  const leader = await startTestApi(t, { identity }, nodeClock, { control: withMeet(async () => ana) })
-  const refusing = withMeet(() => Promise.reject(new KonorError('KONOR_ENGINE_NO_LEADER', 'it follows')))
-  const centrals = fakeCentrals(leader.url)
-  const follower = await startTestApi(t, { identity }, nodeClock, { control: refusing, centrals })
+  const leader = await startTestCentral(t, { identity })
+  await leader.root('POST', 'apply', manifests('Team devs { claims: [{ groups: developers }] }'))
+  const meet: Control['meet'] = () => Promise.reject(new KonorError('KONOR_ENGINE_NO_LEADER', 'it follows'))
+  const follower = await serveApi(t, leader, {
+    options: { identity },
+    control: { ...leader.control, meet },
+    centrals: fakeCentrals(leader.url),
+  })
   const read = await fetch(`${follower.url}/api/v1/groups`, { headers: { authorization: `Bearer ${TOKEN}` } })
   t.is(read.status, 200)
   t.is((await fetch(`${follower.url}/api/v1/groups`)).status, 401)

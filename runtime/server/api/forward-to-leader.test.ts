@@ -4,19 +4,34 @@ import type { AddressInfo } from 'node:net'
 import { gzipSync } from 'node:zlib'
 import { createServer as createTlsServer } from 'node:https'
 import test, { type ExecutionContext } from 'ava'
-import type { Caller } from '../../core/contract/caller.ts'
 import type { Control } from '../../core/contract/control.ts'
+import type { Clock } from '../../lib/ports/clock.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { selfSigned } from '../../../simulations/kit/self-signed.test.kit.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import { testWith } from '../../../simulations/kit/test-with.test.kit.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'
-import { createMemoryControl } from './memory-control.test.kit.ts'
 import { FORWARDED_HEADER, signForwardedFor, unsentBy } from './forward-to-leader.ts'
-import { fakeCentrals, startTestApi } from './start-test-api.test.kit.ts'
+import {
+  fakeCentrals,
+  manifests,
+  serveApi,
+  startTestCentral,
+} from '../../../simulations/kit/central.test.kit.ts'
 
-/** Runs 100 times faster than real time. */
-const fast = { ...nodeClock, monotonicMs: () => nodeClock.monotonicMs() * 100 }
+/** Runs 100 times faster than its timers. It stands still while other tests block the event loop. */
+function fastClock(): Clock {
+  let nowMs = 0
+  return {
+    ...nodeClock,
+    monotonicMs: () => nowMs,
+    startTimer: (delayMs, fire) =>
+      nodeClock.startTimer(delayMs, () => {
+        nowMs += delayMs * 100
+        fire()
+      }),
+  }
+}
 
 /** Starts a fake leader. By default it accepts each request and drops the connection. */
 async function startFakeLeader(
@@ -31,8 +46,9 @@ async function startFakeLeader(
 }
 
 test('a write that the leader received but did not answer is undecided, and an unsent one is not', async t => {
+  const central = await startTestCentral(t)
   const codeAt = async (leaderUrl: string, method = 'POST', path = '/api/v1/freeze'): Promise<string> => {
-    const { call } = await startTestApi(t, {}, fast, { centrals: fakeCentrals(leaderUrl) })
+    const { call } = await serveApi(t, central, { clock: fastClock(), centrals: fakeCentrals(leaderUrl) })
     return ((await (await call(path, { method })).json()) as { readonly code: string }).code
   }
   const url = await startFakeLeader(t)
@@ -47,13 +63,8 @@ test('a write that the leader received but did not answer is undecided, and an u
 })
 
 test("the audit log gets a forwarded client's address only if a central signed it", async t => {
-  const received: (string | undefined)[] = []
-  const { control } = createMemoryControl()
-  const freeze: Control['freeze'] = async ({ ip }: Caller) => void received.push(ip)
-  const leader = await startTestApi(t, {}, nodeClock, {
-    control: { ...control, freeze },
-    centrals: fakeCentrals(),
-  })
+  const central = await startTestCentral(t)
+  const leader = await serveApi(t, central, { centrals: fakeCentrals() })
   await leader.call('/api/v1/freeze', {
     method: 'POST',
     headers: { [FORWARDED_HEADER]: '192.0.2.7 made-up' },
@@ -61,18 +72,20 @@ test("the audit log gets a forwarded client's address only if a central signed i
   const key = { 'idempotency-key': 'one' }
   const said = signForwardedFor(fakeCentrals(), '192.0.2.7', { method: 'POST', headers: key })
   await leader.call('/api/v1/freeze', { method: 'POST', headers: { ...key, [FORWARDED_HEADER]: said } })
-  const follower = await startTestApi(t, {}, nodeClock, { centrals: fakeCentrals(leader.url) })
+  const follower = await serveApi(t, central, { centrals: fakeCentrals(leader.url) })
   await follower.call('/api/v1/freeze', { method: 'POST' })
-  t.deepEqual(received, ['127.0.0.1', '192.0.2.7', '127.0.0.1'])
+  const { items } = (await central.root('GET', 'audit?action=cluster.freeze')).body
+  t.deepEqual(
+    items.map(({ ip }: { readonly ip: string }) => ip),
+    ['127.0.0.1', '192.0.2.7', '127.0.0.1'],
+  )
 })
 
 test('a follower enforces the same body limits as the leader', async t => {
-  const leader = await startTestApi(t, {}, nodeClock, { centrals: fakeCentrals() })
-  const follower = await startTestApi(t, {}, nodeClock, {
-    control: leader.control,
-    centrals: fakeCentrals(leader.url),
-  })
-  const body = `# ${'x'.repeat(2 * 1024 * 1024)}`
+  const central = await startTestCentral(t)
+  const leader = await serveApi(t, central, { centrals: fakeCentrals() })
+  const follower = await serveApi(t, central, { centrals: fakeCentrals(leader.url) })
+  const body = `# ${'x'.repeat(2 * 1024 * 1024)}\n${manifests('ConfigSet /a { entries: { key: 1 } }')}`
   for (const { call } of [leader, follower]) {
     const json = { method: 'PUT', body, headers: { 'content-type': 'application/json' } }
     t.is((await call('/api/v1/config/a/key', json)).status, 413)
@@ -87,7 +100,7 @@ test('a response that a proxy in front of the leader compressed is readable', as
     const headers = { 'content-type': 'application/json', 'content-encoding': 'gzip' }
     response.writeHead(200, headers).end(gzipSync('{"said":"yes"}'))
   })
-  const { call } = await startTestApi(t, {}, nodeClock, { centrals: fakeCentrals(url) })
+  const { call } = await serveApi(t, await startTestCentral(t), { centrals: fakeCentrals(url) })
   t.deepEqual(await (await call('/api/v1/freeze', { method: 'POST' })).json(), { said: 'yes' })
 })
 
@@ -108,7 +121,8 @@ testWithOpenssl(
     const url = `https://127.0.0.1:${(leader.address() as AddressInfo).port}`
     const warnings: string[] = []
     const logger = { ...silentLogger, warn: (_: object, message: string) => void warnings.push(message) }
-    const { call } = await startTestApi(t, {}, fast, { centrals: fakeCentrals(url), logger })
+    const central = await startTestCentral(t)
+    const { call } = await serveApi(t, central, { clock: fastClock(), centrals: fakeCentrals(url), logger })
     for (let request = 0; request < 2; request++) {
       const problem = (await (await call('/api/v1/freeze', { method: 'POST' })).json()) as Record<
         string,
@@ -143,7 +157,7 @@ test('only failures before the request is sent count as unsent', async t => {
 })
 
 test('a follower runs no local handler for a forwarded write whose client disconnects', async t => {
-  const { control } = createMemoryControl()
+  const central = await startTestCentral(t)
   const freeze: Control['freeze'] = async () => void t.fail('the follower handled the write')
   const leaving = new AbortController()
   const held: (() => void)[] = []
@@ -152,8 +166,8 @@ test('a follower runs no local handler for a forwarded write whose client discon
     held.push(() => response.end())
     leaving.abort()
   })
-  const { call } = await startTestApi(t, {}, nodeClock, {
-    control: { ...control, freeze },
+  const { call } = await serveApi(t, central, {
+    control: { ...central.control, freeze },
     centrals: fakeCentrals(url),
   })
   await t.throwsAsync(call('/api/v1/freeze', { method: 'POST', signal: leaving.signal }), { any: true })

@@ -6,12 +6,12 @@ import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../lib/ports/node/node-random.ts'
 import { createValidator, rewriteActorUrl, rewriteConfigUrl } from './parse-request.ts'
 import { createStreamLimits } from './event-stream.ts'
-import { createMemoryControl } from './memory-control.test.kit.ts'
 import { createMetrics } from './metrics/create-metrics.ts'
 import { routes } from './routes/index.ts'
 import { componentsOf } from './schemas/components.ts'
 import { Sessions } from './sessions/sessions.ts'
 import { KINDS } from '../../kinds.ts'
+import { startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
 
 const segment = fc.stringMatching(/^[a-z0-9]([a-z0-9._-]{0,10}[a-z0-9])?$/)
 
@@ -78,7 +78,7 @@ test("every route's request schema compiles", async t => {
     }
   })
   const context = {
-    control: createMemoryControl().control,
+    control: (await startTestCentral(t)).control,
     logger: silentLogger,
     clock: nodeClock,
     random: nodeRandom,

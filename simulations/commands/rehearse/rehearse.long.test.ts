@@ -1,10 +1,9 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
-import { spawnKonor } from '../../kit/spawn-konor.test.kit.ts'
+import { spawnKonor, runKonor } from '../../kit/spawn-konor.test.kit.ts'
 import { tempDir } from '../../kit/temp-dir.test.kit.ts'
 import { testInFull } from '../../kit/test-in-full.test.kit.ts'
-import { runKonor } from '../../../runtime/cli/run-konor.test.kit.ts'
 import type { RehearsalReport } from '../../../runtime/core/rehearsals/rehearsal-report.ts'
 
 const CHANGE = `apiVersion: konorkestra/v1

@@ -4,7 +4,7 @@ import { testInFull } from '../../kit/test-in-full.test.kit.ts'
 import { summaryOf } from '../../run/run-summary.ts'
 import { simulate } from '../../run/simulate.ts'
 import { optionsOfSeed, readOption } from '../../run/simulation-options.ts'
-import { runKonor } from '../../../runtime/cli/run-konor.test.kit.ts'
+import { runKonor } from '../../kit/spawn-konor.test.kit.ts'
 import { commandOf, identityOf, verdictOf } from './render-run.ts'
 import { Sweep } from './run-simulate.ts'
 

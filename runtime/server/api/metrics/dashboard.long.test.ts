@@ -5,11 +5,10 @@ import { ChildProgram } from '../../../../simulations/kit/child-program.test.kit
 import { freePort } from '../../../../simulations/kit/free-port.test.kit.ts'
 import { startNats } from '../../../../simulations/kit/nats-servers.test.kit.ts'
 import { pollUntil } from '../../../../simulations/kit/poll-until.test.kit.ts'
-import { spawnKonor } from '../../../../simulations/kit/spawn-konor.test.kit.ts'
+import { spawnKonor, runKonor } from '../../../../simulations/kit/spawn-konor.test.kit.ts'
 import { needSystemProgram } from '../../../../simulations/kit/system-program.test.kit.ts'
 import { testWith, testWithout } from '../../../../simulations/kit/test-with.test.kit.ts'
 import { startCluster } from '../../../cli/cluster.test.kit.ts'
-import { runKonor } from '../../../cli/run-konor.test.kit.ts'
 import { dashboardQueries } from './dashboard.test.kit.ts'
 
 const nats = await needSystemProgram('nats-server')

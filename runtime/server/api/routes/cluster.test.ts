@@ -1,8 +1,8 @@
 import test from 'ava'
-import { startTestApi } from '../start-test-api.test.kit.ts'
+import { startTestCentral } from '../../../../simulations/kit/central.test.kit.ts'
 
 test('a single central reports that it has no successor for a handover', async t => {
-  const { send } = await startTestApi(t)
+  const { send } = await startTestCentral(t)
   const answer = await send('POST', '/api/v1/centrals/hand-over', {})
   t.is(answer.status, 409)
   t.regex(

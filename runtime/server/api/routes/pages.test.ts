@@ -5,9 +5,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { brotliDecompressSync, gzipSync } from 'node:zlib'
 import test, { type ExecutionContext } from 'ava'
-import { nodeClock } from '../../../lib/ports/node/node-clock.ts'
 import { readPageFiles } from '../page-files.ts'
-import { startTestApi } from '../start-test-api.test.kit.ts'
+import { serveApi, startTestCentral } from '../../../../simulations/kit/central.test.kit.ts'
 
 const INDEX =
   '<!doctype html><title>Konorkestra</title><script type="module" src="/assets/app-4F2A7K1Q.js"></script>'
@@ -23,7 +22,7 @@ async function servePages(t: ExecutionContext) {
   await writeFile(join(folder, 'icon.svg'), '<svg xmlns="http://www.w3.org/2000/svg"/>')
   await writeFile(join(folder, 'assets', 'app-4F2A7K1Q.js'), SCRIPT)
   await writeFile(join(folder, 'assets', 'app-4F2A7K1Q.js.gz'), gzipSync(`${SCRIPT}// by the build`))
-  return startTestApi(t, {}, nodeClock, { pages: await readPageFiles(folder) })
+  return serveApi(t, await startTestCentral(t), { pages: await readPageFiles(folder) })
 }
 
 /** Sends a raw request. `fetch` would normalize the path and decompress the body. */
@@ -78,7 +77,7 @@ test('no request path reaches the disk, and the API still requires a key', async
 })
 
 test('without a build, the page explains how to create one', async t => {
-  const { url } = await startTestApi(t)
+  const { url } = await serveApi(t, await startTestCentral(t))
   const page = await fetch(`${url}/groups/web`)
   t.is(page.status, 503)
   t.regex(await page.text(), /npm run build/)

@@ -2,11 +2,10 @@ import test, { type ExecutionContext } from 'ava'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import { nodeClock } from '../../../lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../../lib/ports/node/node-random.ts'
-import { GOOD_KEY, READ_KEY } from '../memory-control.test.kit.ts'
 import { PageFile } from '../page-files.ts'
 import { EndedSessions } from '../sessions/ended-sessions.ts'
 import { Sessions, TICKET_MS } from '../sessions/sessions.ts'
-import { fakeCentrals, startTestApi } from '../start-test-api.test.kit.ts'
+import { fakeCentrals, serveApi, startTestCentral } from '../../../../simulations/kit/central.test.kit.ts'
 
 interface SessionView {
   readonly name: string
@@ -21,7 +20,7 @@ function post(url: string, path: string, headers: Record<string, string>, body: 
   return fetch(`${url}/api/v1/session${path}`, init)
 }
 
-/** Starts two centrals of one cluster that share their ended sessions. */
+/** Starts two REST servers of one cluster that share their ended sessions. */
 async function startTwo(t: ExecutionContext) {
   let aheadMs = 0
   let isLed = true
@@ -30,16 +29,21 @@ async function startTwo(t: ExecutionContext) {
     wallMs: () => nodeClock.wallMs() + aheadMs,
     startTimer: (delayMs, fire) => nodeClock.startTimer(delayMs, fire),
   }
+  const central = await startTestCentral(t)
+  const reader = await central.root('POST', 'keys', { name: 'reader', readOnly: true })
   const [secret, ended] = [nodeRandom.bytes(32), new EndedSessions(clock)]
   const centrals = { ...fakeCentrals(), leads: () => isLed }
   const start = () => {
     const sessions = new Sessions({ secret, clock, random: nodeRandom, ended })
-    return startTestApi(t, {}, clock, { sessions, centrals })
+    return serveApi(t, central, { clock, sessions, centrals })
   }
   const [first, second] = [await start(), await start()]
   return {
     first,
     second,
+    rootKey: central.rootKey,
+    readKey: String(reader.body.key),
+    revokeReader: () => central.root('DELETE', 'keys/reader'),
     /** Signs in at the first central and returns the headers that the browser then sends. */
     async signIn(apiKey: string) {
       const answer = await post(first.url, '', {}, { apiKey })
@@ -58,8 +62,8 @@ async function startTwo(t: ExecutionContext) {
 }
 
 test('a ticket continues a session at another central once, even without a leader', async t => {
-  const { first, second, signIn, ticketOf, goOn, loseLeader } = await startTwo(t)
-  const reader = await signIn(READ_KEY)
+  const { first, second, signIn, ticketOf, goOn, loseLeader, readKey } = await startTwo(t)
+  const reader = await signIn(readKey)
   loseLeader()
   const ticket = await ticketOf(reader)
   const came = await goOn(ticket)
@@ -73,8 +77,8 @@ test('a ticket continues a session at another central once, even without a leade
 })
 
 test('a ticket expires after a few minutes, or with its session or credential', async t => {
-  const { first, second, signIn, ticketOf, goOn, forward } = await startTwo(t)
-  const one = await signIn(GOOD_KEY)
+  const { first, signIn, ticketOf, goOn, forward, readKey, revokeReader, rootKey } = await startTwo(t)
+  const one = await signIn(rootKey)
   const [fresh, old] = [await ticketOf(one), await ticketOf(one)]
   t.is((await goOn(fresh)).status, 200)
   forward(TICKET_MS)
@@ -84,15 +88,15 @@ test('a ticket expires after a few minutes, or with its session or credential', 
   t.is((await fetch(`${first.url}/api/v1/session`, { method: 'DELETE', headers: one })).status, 204)
   t.is((await goOn(left)).status, 401, 'a user who signed out is rejected')
 
-  const revoked = await ticketOf(await signIn(READ_KEY))
-  second.revoke(READ_KEY)
+  const revoked = await ticketOf(await signIn(readKey))
+  await revokeReader()
   t.is((await goOn(revoked)).status, 401, 'its key is revoked')
 })
 
 test('only a signed-in browser gets a ticket, and forged tickets and cookies are rejected', async t => {
-  const { first, signIn, goOn } = await startTwo(t)
-  t.is((await post(first.url, '/tickets', { 'x-api-key': GOOD_KEY })).status, 401)
-  const { cookie } = await signIn(GOOD_KEY)
+  const { first, signIn, goOn, rootKey } = await startTwo(t)
+  t.is((await post(first.url, '/tickets', { 'x-api-key': rootKey })).status, 401)
+  const { cookie } = await signIn(rootKey)
   t.is((await post(first.url, '/tickets', { cookie })).status, 403, 'another site cannot ask for one')
   for (const made of ['', 'x', 'A'.repeat(200), cookie.slice(cookie.indexOf('=') + 1)])
     t.is((await goOn(made)).status, 401)
@@ -107,7 +111,7 @@ test('the CSP allows connections to the other centrals, and the ETag changes wit
   ]
   const centrals = { ...fakeCentrals(), urls: () => urls }
   const pages = new Map([['index.html', new PageFile('index.html', Buffer.from('<!doctype html>'))]])
-  const { url } = await startTestApi(t, {}, nodeClock, { centrals, pages })
+  const { url } = await serveApi(t, await startTestCentral(t), { centrals, pages })
   const page = await fetch(url)
   const policy = page.headers.get('content-security-policy') ?? ''
   t.regex(policy, /; connect-src 'self' http:\/\/konor-2:7600 https:\/\/\*:7600; worker-src/)

@@ -1,7 +1,6 @@
 import test from 'ava'
-import { fakeCentrals, startTestApi } from '../../api/start-test-api.test.kit.ts'
-import { nodeClock } from '../../../lib/ports/node/node-clock.ts'
 import { ADMIN, ADMIN_KEY, TestCentrals } from '../centrals.test.kit.ts'
+import { fakeCentrals, serveApi } from '../../../../simulations/kit/central.test.kit.ts'
 
 const MANIFESTS = `
 apiVersion: konorkestra/v1
@@ -34,13 +33,15 @@ test('every GET route returns the same response from a follower and the leader',
   const request = await control.createRequest(asked, ADMIN)
   await centrals.until('it is folded', () => two.control?.index() === control.index())
 
-  const leader = await startTestApi(t, {}, nodeClock, { control, centrals: fakeCentrals() })
-  const follower = await startTestApi(t, {}, nodeClock, {
-    control: two.control,
-    centrals: fakeCentrals(leader.url),
-  })
+  const rootKey = ADMIN_KEY
+  const leader = await serveApi(t, { control, rootKey }, { centrals: fakeCentrals() })
+  const follower = await serveApi(
+    t,
+    { control: two.control, rootKey },
+    { centrals: fakeCentrals(leader.url) },
+  )
   const answerOf = async ({ call }: typeof leader, url: string) => {
-    const answer = await call(url, { headers: { 'x-api-key': ADMIN_KEY } })
+    const answer = await call(url)
     const { traceId: _, ...body } = (await answer.json()) as Record<string, unknown>
     return { status: answer.status, body }
   }
