@@ -8,7 +8,7 @@ import test from 'ava'
 import { freePort } from '../../simulations/kit/free-port.test.kit.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { PASSWORD, startMailServer } from '../monitoring/notifications/alerts/mail-server.test.kit.ts'
-import { MANIFEST, startCluster } from './cluster.test.kit.ts'
+import { MANIFEST, startCluster } from '../../simulations/kit/cluster.test.kit.ts'
 
 const KEY = 'routingkey'.padEnd(32, '0')
 const PATIENT = { timeoutMs: 120_000 }

@@ -1,6 +1,6 @@
 import test from 'ava'
 import type { AuditView, HistoryView } from '../core/contract/views.ts'
-import { startCluster } from './cluster.test.kit.ts'
+import { startCluster } from '../../simulations/kit/cluster.test.kit.ts'
 
 interface List<Item> {
   readonly items: readonly Item[]

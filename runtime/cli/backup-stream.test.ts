@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { gzipSync } from 'node:zlib'
 import test, { type ExecutionContext } from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
-import { startCluster } from './cluster.test.kit.ts'
+import { startCluster } from '../../simulations/kit/cluster.test.kit.ts'
 import { runKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
 
 const MAIN = fileURLToPath(new URL('main.js', import.meta.url))

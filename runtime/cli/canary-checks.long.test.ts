@@ -4,7 +4,7 @@ import test from 'ava'
 import type { GroupView } from '../core/contract/views.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { spawnKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
-import { startCluster } from './cluster.test.kit.ts'
+import { startCluster } from '../../simulations/kit/cluster.test.kit.ts'
 
 const POLICY = `apiVersion: konorkestra/v1
 kind: Policy

@@ -2,7 +2,7 @@ import test from 'ava'
 import type { ChildProgram } from '../../simulations/kit/child-program.test.kit.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import type { JobView } from '../core/contract/views.ts'
-import { startCluster } from './cluster.test.kit.ts'
+import { startCluster } from '../../simulations/kit/cluster.test.kit.ts'
 
 type Line = Readonly<Record<string, unknown>>
 

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { startCluster } from './cluster.test.kit.ts'
+import { startCluster } from '../../simulations/kit/cluster.test.kit.ts'
 
 test('a change reports its effect, and each blocker explains how to proceed', async t => {
   const { up, konor } = await startCluster(t)

@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
 import { MODULES, worldOf } from '../../agent/engines/modules.test.kit.ts'
-import { startCluster } from './cluster.test.kit.ts'
+import { startCluster } from '../../simulations/kit/cluster.test.kit.ts'
 
 export const DB = '/shop/orders-db'
 const OFFER = `apiVersion: konorkestra/v1

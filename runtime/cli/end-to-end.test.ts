@@ -5,7 +5,7 @@ import { spawnKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
 import { isJournalInFiles } from '../../simulations/kit/test-journal.test.kit.ts'
 import { testInFull } from '../../simulations/kit/test-in-full.test.kit.ts'
 import type { GroupView, JobView } from '../core/contract/views.ts'
-import { startCluster } from './cluster.test.kit.ts'
+import { startCluster } from '../../simulations/kit/cluster.test.kit.ts'
 
 const JSON_TYPE = { 'content-type': 'application/json' }
 

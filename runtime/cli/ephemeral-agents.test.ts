@@ -1,7 +1,7 @@
 import test, { type ExecutionContext } from 'ava'
 import { freePort } from '../../simulations/kit/free-port.test.kit.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
-import { startCluster } from './cluster.test.kit.ts'
+import { startCluster } from '../../simulations/kit/cluster.test.kit.ts'
 
 const WELCOMED = /central welcomed this node/
 

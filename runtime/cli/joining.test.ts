@@ -7,7 +7,7 @@ import { connect } from '../../agent/sdk/connect.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { spawnKonor, runKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
-import { startCluster } from './cluster.test.kit.ts'
+import { startCluster } from '../../simulations/kit/cluster.test.kit.ts'
 
 test('an agent that cannot join reports why to its processes and operator, and a valid token fixes it', async t => {
   const { home, up, agent, konor } = await startCluster(t)

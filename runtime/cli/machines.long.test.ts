@@ -4,7 +4,7 @@ import test from 'ava'
 import { freePort } from '../../simulations/kit/free-port.test.kit.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { manifests } from '../../simulations/kit/central.test.kit.ts'
-import { startCluster } from './cluster.test.kit.ts'
+import { startCluster } from '../../simulations/kit/cluster.test.kit.ts'
 
 test('a machine joins with one command, gains and loses groups automatically, and follows a moved central', async t => {
   t.timeout(5 * 60_000)

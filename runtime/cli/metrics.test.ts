@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import test from 'ava'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { spawnKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
-import { startCluster } from './cluster.test.kit.ts'
+import { startCluster } from '../../simulations/kit/cluster.test.kit.ts'
 
 test('an agent exports revision, process and staleness metrics, and central exports disk and backup metrics', async t => {
   const { home, up, konor, agent, call } = await startCluster(t)

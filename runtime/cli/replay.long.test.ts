@@ -2,7 +2,7 @@ import test from 'ava'
 import type { ActorAtView } from '../core/contract/actor-views.ts'
 import type { StateSummary } from '../core/replay/state-summary.ts'
 import type { TraceRecord } from '../core/replay/trace-records.ts'
-import { startCluster } from './cluster.test.kit.ts'
+import { startCluster } from '../../simulations/kit/cluster.test.kit.ts'
 
 test('a journal replays to any point, whether central is running or stopped', async t => {
   const { up, konor, call } = await startCluster(t)

@@ -10,7 +10,7 @@ import { freePort } from '../../simulations/kit/free-port.test.kit.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { spawnKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
 import { testWith } from '../../simulations/kit/test-with.test.kit.ts'
-import { startCluster } from './cluster.test.kit.ts'
+import { startCluster } from '../../simulations/kit/cluster.test.kit.ts'
 
 const testWithNginx = await testWith('nginx')
 const testWithRedis = await testWith('redis-server')

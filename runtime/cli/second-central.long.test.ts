@@ -6,7 +6,7 @@ import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { isJournalInFiles } from '../../simulations/kit/test-journal.test.kit.ts'
 import type { FleetDiffView } from '../core/contract/fleet-views.ts'
 import type { GroupView } from '../core/contract/views.ts'
-import { MANIFEST, startCluster } from './cluster.test.kit.ts'
+import { MANIFEST, startCluster } from '../../simulations/kit/cluster.test.kit.ts'
 
 const BY_HAND = `${MANIFEST.replace('policy: eventual', 'policy: by-hand')}---
 apiVersion: konorkestra/v1

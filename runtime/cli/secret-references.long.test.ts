@@ -6,7 +6,7 @@ import { spawnKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { testWith } from '../../simulations/kit/test-with.test.kit.ts'
 import { startVault } from '../../simulations/kit/vault.test.kit.ts'
-import { MANIFEST, startCluster } from './cluster.test.kit.ts'
+import { MANIFEST, startCluster } from '../../simulations/kit/cluster.test.kit.ts'
 
 const testWithVault = await testWith('vault')
 /** The wait for Vault must not expire on a slow machine. */

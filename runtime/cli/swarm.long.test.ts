@@ -3,7 +3,7 @@ import test from 'ava'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { startLoopbackDht } from '../network/links/swarm/loopback-dht.test.kit.ts'
-import { startCluster } from './cluster.test.kit.ts'
+import { startCluster } from '../../simulations/kit/cluster.test.kit.ts'
 import { runKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
 
 test('an agent without an address for central finds it through a swarm, also after a restart', async t => {

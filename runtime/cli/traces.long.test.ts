@@ -3,7 +3,7 @@ import test from 'ava'
 import { type CollectedSpan, startCollector } from '../../simulations/kit/otlp-collector.test.kit.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { spawnKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
-import { startCluster } from './cluster.test.kit.ts'
+import { startCluster } from '../../simulations/kit/cluster.test.kit.ts'
 
 test("a change produces one trace, from the caller's span to the process that applied it", async t => {
   const collector = await startCollector(t)

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { startCluster } from './cluster.test.kit.ts'
+import { startCluster } from '../../simulations/kit/cluster.test.kit.ts'
 import { konorWithServer } from '../../simulations/kit/central.test.kit.ts'
 
 const JSON_BODY = { 'content-type': 'application/json' }

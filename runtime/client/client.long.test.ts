@@ -4,7 +4,7 @@ import { promisify } from 'node:util'
 import test from 'ava'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { spawnKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
-import { MANIFEST, startCluster } from '../cli/cluster.test.kit.ts'
+import { MANIFEST, startCluster } from '../../simulations/kit/cluster.test.kit.ts'
 import { createClient, type EventOrGap } from './index.ts'
 import { scripted } from './scripted-central.test.kit.ts'
 

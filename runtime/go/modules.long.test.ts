@@ -2,7 +2,7 @@ import { cpSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ChildProgram } from '../../simulations/kit/child-program.test.kit.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
-import { startCluster } from '../cli/cluster.test.kit.ts'
+import { startCluster } from '../../simulations/kit/cluster.test.kit.ts'
 import { runTool, testNeeding } from '../../simulations/kit/go-tool.test.kit.ts'
 import { buildProgram, variablesFor } from './go.test.kit.ts'
 

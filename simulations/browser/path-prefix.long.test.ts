@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { createServer, request as ask } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { ExecutionContext } from 'ava'
-import { startCluster } from '../../runtime/cli/cluster.test.kit.ts'
+import { startCluster } from '../kit/cluster.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
 import { openBrowser, InspectorUser } from './browse.ts'
 

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import process from 'node:process'
 import test from 'ava'
 import { findTerraform } from '../../agent/engines/terraform/terraform.ts'
-import { startCluster } from '../../runtime/cli/cluster.test.kit.ts'
+import { startCluster } from '../kit/cluster.test.kit.ts'
 import { testWithout } from '../kit/test-with.test.kit.ts'
 import { filesWith } from './platform.test.kit.ts'
 

@@ -4,10 +4,9 @@ import type { NodeView } from '../../runtime/core/contract/views.ts'
 import { ControlClient } from '../crash/control-client.ts'
 import { manifest } from '../crash/crash-cluster.ts'
 import type { ChildProgram } from '../kit/child-program.test.kit.ts'
-import { freePort } from '../kit/free-port.test.kit.ts'
+import { startCluster } from '../kit/cluster.test.kit.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { spawnKonor } from '../kit/spawn-konor.test.kit.ts'
-import { tempDir } from '../kit/temp-dir.test.kit.ts'
 
 /** Log fields that show an agent's view of other members, and its own ID. */
 interface LogFields {
@@ -66,21 +65,28 @@ class GossipingCluster {
   readonly agents: AgentProgram[] = []
   readonly #t: ExecutionContext
   readonly #directory: string
-  readonly #listenFlags: readonly string[]
+  readonly #up: () => Promise<ChildProgram>
   central: ChildProgram
 
-  private constructor(t: ExecutionContext, directory: string, httpPort: number, linkPort: number) {
+  private constructor(
+    t: ExecutionContext,
+    home: string,
+    url: string,
+    up: () => Promise<ChildProgram>,
+    central: ChildProgram,
+  ) {
     this.#t = t
-    this.#directory = directory
-    this.#listenFlags = ['--http', `127.0.0.1:${httpPort}`, '--link', `127.0.0.1:${linkPort}`]
-    this.control = new ControlClient(`http://127.0.0.1:${httpPort}`, join(directory, 'central', 'admin.key'))
-    this.central = this.startCentral()
+    this.#directory = home
+    this.#up = up
+    this.control = new ControlClient(url, join(home, 'central', 'admin.key'))
+    this.central = central
   }
 
   static async start(t: ExecutionContext, names: readonly string[]): Promise<GossipingCluster> {
-    const cluster = new GossipingCluster(t, tempDir(t), await freePort(), await freePort())
+    const { home, url, up } = await startCluster(t)
+    const upFast = () => up('central', ['--gossip-preset', 'fast'])
+    const cluster = new GossipingCluster(t, home, url, upFast, await upFast())
     const { control } = cluster
-    await control.get('/health/ready')
     const documents = [
       manifest('ConfigSet', { path: '/web' }, { entries: { limit: 1 } }),
       manifest('Group', { name: 'web' }, { sets: ['/web'], policy: 'eventual' }),
@@ -97,11 +103,8 @@ class GossipingCluster {
     return cluster
   }
 
-  startCentral(): ChildProgram {
-    const place = ['up', '--data', join(this.#directory, 'central'), ...this.#listenFlags]
-    const gossip = ['--gossip', '127.0.0.1:0', '--gossip-preset', 'fast']
-    this.central = spawnKonor(this.#t, [...place, ...gossip])
-    return this.central
+  async restartCentral(): Promise<void> {
+    this.central = await this.#up()
   }
 
   async liveness(name: string): Promise<string> {
@@ -148,7 +151,7 @@ test.serial(
     await until('and knows them', () => others.every(agent => n3.believesAlive(agent.id)))
     t.is(n3.id, id, 'its key identifies it')
 
-    cluster.startCentral()
+    await cluster.restartCentral()
     await until('all are alive for central', async () => {
       const seen = await Promise.all(cluster.agents.map(({ name }) => cluster.liveness(name)))
       return seen.every(liveness => liveness === 'alive')

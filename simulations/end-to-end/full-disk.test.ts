@@ -3,10 +3,9 @@ import { statfsSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ControlClient } from '../crash/control-client.ts'
 import { manifest } from '../crash/crash-cluster.ts'
-import { freePort } from '../kit/free-port.test.kit.ts'
+import { startCluster } from '../kit/cluster.test.kit.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { smallDisk, testWithSmallDisk } from '../kit/small-disk.test.kit.ts'
-import { spawnKonor } from '../kit/spawn-konor.test.kit.ts'
 
 const VALUE_BYTES = 150_000
 
@@ -15,14 +14,10 @@ testWithSmallDisk(
   async t => {
     t.timeout(2 * 60_000)
     const disk = await smallDisk(t)
-    const [http, link] = [`127.0.0.1:${await freePort()}`, '127.0.0.1:0']
+    const { url, up } = await startCluster(t)
     const dataDir = join(disk, 'data')
-    const central = spawnKonor(t, ['up', '--data', dataDir, '--http', http, '--link', link])
-    const control = new ControlClient(`http://${http}`, join(dataDir, 'admin.key'))
-    await pollUntil(
-      'central is ready',
-      async () => (await control.send('GET', '/health/ready')).status === 200,
-    )
+    const central = await up(dataDir)
+    const control = new ControlClient(url, join(dataDir, 'admin.key'))
     const body = manifest('ConfigSet', { path: '/app' }, { entries: { limit: 1 } })
     t.is((await control.run({ method: 'POST', path: '/api/v1/apply', body }))?.state, 'succeeded')
 

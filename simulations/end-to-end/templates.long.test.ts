@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
-import { startCluster } from '../../runtime/cli/cluster.test.kit.ts'
+import { startCluster } from '../kit/cluster.test.kit.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { spawnKonor } from '../kit/spawn-konor.test.kit.ts'
 

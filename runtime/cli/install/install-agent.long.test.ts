@@ -4,7 +4,7 @@ import test from 'ava'
 import { type ChildProgram, killGroup } from '../../../simulations/kit/child-program.test.kit.ts'
 import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import { spawnKonor } from '../../../simulations/kit/spawn-konor.test.kit.ts'
-import { startCluster } from '../cluster.test.kit.ts'
+import { startCluster } from '../../../simulations/kit/cluster.test.kit.ts'
 import { PATHS } from './service-steps.ts'
 import { type JoinStatus, joinStatusOf } from './join-status.ts'
 

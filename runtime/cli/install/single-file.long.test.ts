@@ -9,7 +9,7 @@ import { ChildProgram } from '../../../simulations/kit/child-program.test.kit.ts
 import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import { findProgram } from '../../../simulations/kit/system-program.test.kit.ts'
 import { testWithout } from '../../../simulations/kit/test-with.test.kit.ts'
-import { startCluster } from '../cluster.test.kit.ts'
+import { startCluster } from '../../../simulations/kit/cluster.test.kit.ts'
 
 const ROOT = fileURLToPath(new URL('../../../../', import.meta.url))
 const DOWNLOAD_BYTES_MAX = 60_000_000

@@ -8,7 +8,7 @@ import {
 } from '../../../simulations/kit/oidc-provider.test.kit.ts'
 import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import { spawnKonor, runKonor } from '../../../simulations/kit/spawn-konor.test.kit.ts'
-import { startCluster } from '../cluster.test.kit.ts'
+import { startCluster } from '../../../simulations/kit/cluster.test.kit.ts'
 
 const TEAM = `apiVersion: konorkestra/v1
 kind: Team

@@ -7,7 +7,7 @@ import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import { spawnKonor } from '../../../simulations/kit/spawn-konor.test.kit.ts'
 import { testWith } from '../../../simulations/kit/test-with.test.kit.ts'
 import { startVault } from '../../../simulations/kit/vault.test.kit.ts'
-import { startCluster } from '../cluster.test.kit.ts'
+import { startCluster } from '../../../simulations/kit/cluster.test.kit.ts'
 
 const testWithVault = await testWith('vault')
 

@@ -6,11 +6,10 @@ import { connect } from 'node:tls'
 import test from 'ava'
 import type { ChildProgram } from '../../../simulations/kit/child-program.test.kit.ts'
 import { selfSigned } from '../../../simulations/kit/self-signed.test.kit.ts'
-import { spawnKonor, runKonor } from '../../../simulations/kit/spawn-konor.test.kit.ts'
-import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
+import { spawnKonor } from '../../../simulations/kit/spawn-konor.test.kit.ts'
 import { testWith } from '../../../simulations/kit/test-with.test.kit.ts'
+import { startCluster } from '../../../simulations/kit/cluster.test.kit.ts'
 
-const UP = ['up', '--data', 'central', '--http', '127.0.0.1:0', '--link', '127.0.0.1:0']
 const GROUP =
   '{ apiVersion: konorkestra/v1, kind: Group, metadata: { name: shop }, spec: { sets: [/shop], policy: eventual } }'
 
@@ -25,7 +24,7 @@ async function reload(program: ChildProgram): Promise<string> {
 }
 
 testWithOpenssl('SIGHUP applies valid changes, and reports and ignores invalid ones', async (t, openssl) => {
-  const home = tempDir(t)
+  const { home, url, up } = await startCluster(t)
   const at = (name: string): string => join(home, name)
   const [old, renewed] = [selfSigned(openssl, home, 'old'), selfSigned(openssl, home, 'renewed')]
   writeFileSync(at('hook.secret'), 'the first of two secrets')
@@ -38,10 +37,9 @@ testWithOpenssl('SIGHUP applies valid changes, and reports and ignores invalid o
     '--alert-webhook-secret-file',
     'hook.secret',
   ]
-  const central = spawnKonor(t, [...UP, ...files, '--value-keys', at('values.keys')], { cwd: home })
-  const [, port] = await central.waitForOutput(/https:\/\/127\.0\.0\.1:(\d+)/)
+  const central = await up('central', [...files, '--value-keys', at('values.keys')])
   const shown = async (): Promise<unknown> => {
-    const socket = connect({ port: Number(port), host: '127.0.0.1', rejectUnauthorized: false })
+    const socket = connect({ port: Number(new URL(url).port), host: '127.0.0.1', rejectUnauthorized: false })
     await once(socket, 'secureConnect')
     const { subject } = socket.getPeerCertificate()
     socket.destroy()
@@ -79,12 +77,11 @@ testWithOpenssl('SIGHUP applies valid changes, and reports and ignores invalid o
 })
 
 test('an agent reloads its log level on SIGHUP and keeps running, and `get nodes` shows its version', async t => {
-  const home = tempDir(t)
-  const [, url = ''] = await spawnKonor(t, UP, { cwd: home }).waitForOutput(/http +(\S+)\n/)
-  const env = { KONOR_URL: url, KONOR_DATA: join(home, 'central') }
-  const konor = async (...args: string[]): Promise<string> => (await runKonor(home, args, { env })).out
+  const { home, up, konor: run } = await startCluster(t)
+  await up()
+  const konor = async (...args: string[]): Promise<string> => (await run(args)).out
   await konor('config', 'set', '/shop', 'greeting=hello')
-  await runKonor(home, ['apply', '-f', '-'], { env, input: GROUP })
+  await run(['apply', '-f', '-'], { input: GROUP })
   writeFileSync(join(home, 'token'), await konor('token', 'create', 'shop'))
   writeFileSync(join(home, 'konor.yaml'), 'agent: { log-level: silent }')
   const own = ['--data', 'agent', '--socket', join(home, 'socket'), '--name', 'n1', '--token-file', 'token']

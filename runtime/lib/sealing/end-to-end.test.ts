@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import test from 'ava'
 import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import { spawnKonor } from '../../../simulations/kit/spawn-konor.test.kit.ts'
-import { startCluster } from '../../cli/cluster.test.kit.ts'
+import { startCluster } from '../../../simulations/kit/cluster.test.kit.ts'
 import { allBytesIn } from '../../journal/all-bytes.test.kit.ts'
 
 const SECRET = 'correct-horse-battery'

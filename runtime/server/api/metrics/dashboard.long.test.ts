@@ -8,7 +8,7 @@ import { pollUntil } from '../../../../simulations/kit/poll-until.test.kit.ts'
 import { spawnKonor, runKonor } from '../../../../simulations/kit/spawn-konor.test.kit.ts'
 import { needSystemProgram } from '../../../../simulations/kit/system-program.test.kit.ts'
 import { testWith, testWithout } from '../../../../simulations/kit/test-with.test.kit.ts'
-import { startCluster } from '../../../cli/cluster.test.kit.ts'
+import { startCluster } from '../../../../simulations/kit/cluster.test.kit.ts'
 import { dashboardQueries } from './dashboard.test.kit.ts'
 
 const nats = await needSystemProgram('nats-server')

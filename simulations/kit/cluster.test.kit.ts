@@ -1,16 +1,13 @@
+// The harness for a central and agents as child processes. `central.test.kit.ts` starts one in process instead.
+
 import { readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import type { ExecutionContext } from 'ava'
-import type { ChildProgram } from '../../simulations/kit/child-program.test.kit.ts'
-import { freePort } from '../../simulations/kit/free-port.test.kit.ts'
-import {
-  spawnKonor,
-  type RunResult,
-  runKonor,
-  type RunOptions,
-} from '../../simulations/kit/spawn-konor.test.kit.ts'
-import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
-import { journalDirectory, placeJournal } from '../../simulations/kit/test-journal.test.kit.ts'
+import type { ChildProgram } from './child-program.test.kit.ts'
+import { freePort } from './free-port.test.kit.ts'
+import { spawnKonor, type RunResult, runKonor, type RunOptions } from './spawn-konor.test.kit.ts'
+import { tempDir } from './temp-dir.test.kit.ts'
+import { journalDirectory, placeJournal } from './test-journal.test.kit.ts'
 
 export const MANIFEST = `apiVersion: konorkestra/v1
 kind: ConfigSet
@@ -45,14 +42,14 @@ export async function startCluster(t: ExecutionContext) {
   }
   /** Returns the data directory with a stopped central's journal, for commands that inspect one. */
   const journalOf = (data = 'central'): Promise<string> =>
-    journalDirectory(args => runKonor(home, args), join(home, data))
+    journalDirectory(args => runKonor(home, args), resolve(home, data))
   /** Restores a backup for a central to start from. */
   const restore = async (backup: string, data: string): Promise<RunResult> => {
     const restored = await runKonor(home, ['restore', backup, '--data', data])
-    if (restored.code === 0) await placeJournal(args => runKonor(home, args), join(home, data))
+    if (restored.code === 0) await placeJournal(args => runKonor(home, args), resolve(home, data))
     return restored
   }
-  const key = (data = 'central'): string => readFileSync(join(home, data, 'admin.key'), 'utf8').trim()
+  const key = (data = 'central'): string => readFileSync(resolve(home, data, 'admin.key'), 'utf8').trim()
   const konor = (args: readonly string[], options: RunOptions = {}): Promise<RunResult> =>
     runKonor(home, args, { ...options, env: { KONOR_URL: url, KONOR_API_KEY: key(), ...options.env } })
   /** Resolves when the socket is up, which may be before the agent has joined. */
