@@ -1,6 +1,6 @@
 // The harness for a real central in the test's own process. `cluster.test.kit.ts` starts child processes instead.
 
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type AgentOptions, startAgent } from '../../agent/agent.ts'
 import { connect } from '../../agent/sdk/index.ts'
@@ -70,7 +70,8 @@ export async function startTestCentral(t: TeardownContext, more: Partial<Central
       const text = await response.text()
       return { status: response.status, body: text === '' ? {} : JSON.parse(text) }
     }
-  const rootKey = readFileSync(adminKeyFile, 'utf8').trim()
+  // An existing cluster also starts without the file.
+  const rootKey = existsSync(adminKeyFile) ? readFileSync(adminKeyFile, 'utf8').trim() : ''
   const root = withKey(rootKey)
   const withNewKey = async (request: object): Promise<ApiCall> =>
     withKey(String((await root('POST', 'keys', request)).body['key']))
