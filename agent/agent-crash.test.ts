@@ -10,7 +10,7 @@ import { pollUntil } from '../simulations/kit/poll-until.test.kit.ts'
 import { tempDir } from '../simulations/kit/temp-dir.test.kit.ts'
 import { type RunningAgent, startAgent } from './agent.ts'
 import type { GroupEvent, Registration } from './groups/group-service.ts'
-import { type CrashTiming, DyingDisk } from './dying-disk.test.kit.ts'
+import { type CrashTiming, CrashingDisk } from './dying-disk.test.kit.ts'
 import { TestCentral } from './test-central.test.kit.ts'
 
 /** A process that prepares and applies every event, and records what each activation referred to. */
@@ -55,8 +55,8 @@ async function dieAt(t: ExecutionContext, change: number, death: CrashTiming): P
   await central.listen(transport)
   const tokens = [central.token('web')]
   const witness = new Witness()
-  const disk = new DyingDisk(change, death)
-  const start = async (through: typeof nodeDisk | DyingDisk): Promise<RunningAgent> => {
+  const disk = new CrashingDisk(change, death)
+  const start = async (through: typeof nodeDisk | CrashingDisk): Promise<RunningAgent> => {
     const ports = { clock: nodeClock, random: nodeRandom, logger: silentLogger, faults: noFaults, transport }
     const socketPath = join(directory, 'konor.sock')
     const backoff = { minMs: 1, maxMs: 20 }
@@ -65,8 +65,8 @@ async function dieAt(t: ExecutionContext, change: number, death: CrashTiming): P
   }
   const run = async (agent: RunningAgent, instance: string, isOver: () => boolean): Promise<void> => {
     witness.see(agent)
-    await pollUntil('the agent joined', () => isOver() || agent.groups.belongs('web'))
-    if (agent.groups.belongs('web')) witness.join(agent, instance)
+    await pollUntil('the agent joined', () => isOver() || agent.groups.isMember('web'))
+    if (agent.groups.isMember('web')) witness.join(agent, instance)
     for (const revision of [1, 2, 3]) {
       const committed = revision === 1 ? null : central.generation(revision - 1, { revision: revision - 1 })
       const next = central.generation(revision, { revision })

@@ -5,7 +5,7 @@ import type { ListenLocal } from '../runtime/lib/ports/local-stream.ts'
 import { type ReleaseDirectory, claimDirectory } from '../runtime/lib/ports/node/claim-directory.ts'
 import { platformFacts } from '../runtime/lib/ports/node/platform-facts.ts'
 import type { StartGossipHost } from './membership/gossip-host.ts'
-import type { Gauge } from './vitals/vitals.ts'
+import type { ResourceSampler } from './vitals/vitals.ts'
 
 /** The machine facilities that an agent needs in addition to clock, disk and network. */
 export interface AgentHost {
@@ -23,14 +23,14 @@ export interface AgentHost {
   /** Starts the gossip transport. Defaults to UDP and TCP sockets. */
   readonly startGossip?: StartGossipHost
   /** Starts to measure the process and the machine. If omitted, nothing is measured. */
-  startGauge?(): Gauge
+  startSampler?(): ResourceSampler
 }
 
 /** The machine that this process runs on. */
 export const nodeAgentHost: AgentHost = {
   name: hostname,
   platform: platformFacts,
-  startGauge: createNodeGauge,
+  startSampler: createResourceSampler,
   async claim(directory) {
     await mkdir(directory, { recursive: true, mode: 0o700 })
     return claimDirectory(directory)
@@ -41,7 +41,7 @@ export const nodeAgentHost: AgentHost = {
 const LAG_SAMPLE_MS = 1_000
 
 /** Measures the event loop lag as the lateness of a timer. */
-export function createNodeGauge(sampleMs = LAG_SAMPLE_MS): Gauge {
+export function createResourceSampler(sampleMs = LAG_SAMPLE_MS): ResourceSampler {
   let sampledAtMs = performance.now()
   let worstMs = 0
   const timer = setInterval(() => {

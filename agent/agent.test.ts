@@ -14,8 +14,8 @@ import { tempDir } from '../simulations/kit/temp-dir.test.kit.ts'
 import { type AgentOptions, type RunningAgent, startAgent } from './agent.ts'
 import { SEQS_PER_BOOT } from './central-link/central-link.ts'
 import { connect } from './sdk/connect.ts'
-import { DyingDisk } from './dying-disk.test.kit.ts'
-import { CARRIED_BUNDLE_BYTES_MAX } from './store/generations.ts'
+import { CrashingDisk } from './dying-disk.test.kit.ts'
+import { INLINED_BUNDLE_BYTES_MAX } from './store/generations.ts'
 import { TestCentral } from './test-central.test.kit.ts'
 
 interface World {
@@ -129,7 +129,7 @@ test('a later token adds its group, and a token of another cluster is rejected',
   const second = await start({ tokens: [central.token('db')] })
   central.desire('db', { committed: central.generation(1, { a: 1 }) })
   await pollUntil('the new group is applied', () => phase(central, 'db') === 'applied')
-  t.true(second.groups.belongs('web'))
+  t.true(second.groups.isMember('web'))
 })
 
 test('without central, the agent serves its last revision as stale until it reconnects', async t => {
@@ -156,7 +156,7 @@ test('a corrupt generation causes a reported fallback and is repaired from centr
   const agent = await start({ tokens: [central.token('web')] })
   central.desire('web', { committed: central.generation(1, { a: 1 }) })
   await pollUntil('revision 1 is applied', () => phase(central) === 'applied')
-  const two = central.generation(2, { a: 2, long: 'x'.repeat(CARRIED_BUNDLE_BYTES_MAX) })
+  const two = central.generation(2, { a: 2, long: 'x'.repeat(INLINED_BUNDLE_BYTES_MAX) })
   central.desire('web', { committed: two })
   await pollUntil('revision 2 is applied', () => central.reports.get('web')?.active === 2)
   await pollUntil('revision 2 is applied', () => phase(central) === 'applied')
@@ -235,7 +235,7 @@ test('the applied revision is served even if the disk rejects all writes', async
   central.desire('db', { committed: central.generation(2, { a: 2 }) })
   await pollUntil('db is undecided', () => agent.groups.state('db')?.revision === 2)
   await agent.stop()
-  const full = new DyingDisk(1, 'before')
+  const full = new CrashingDisk(1, 'before')
   const started = await start({ disk: full })
   t.like(started.groups.state('web'), { revision: 1, stale: true })
   t.is(started.groups.state('db'), undefined, 'its rollback must be written first')
@@ -250,7 +250,7 @@ test('a node that is removed from a group stops serving it and deletes its gener
     await pollUntil(`${group} is applied`, () => phase(central, group) === 'applied')
   central.groups = ['db']
   central.cut()
-  await pollUntil('web is gone', () => !agent.groups.belongs('web'))
+  await pollUntil('web is gone', () => !agent.groups.isMember('web'))
   t.is(agent.groups.state('web'), undefined)
   t.like(agent.groups.state('db'), { revision: 1 })
   await pollUntil(
@@ -328,7 +328,7 @@ test('a rejected token stops an agent that has no other, but a node with groups 
   central.refuse = 'KONOR_AGENT_BAD_TOKEN'
   const other = await start({ tokens: [central.token('db')] })
   await pollUntil('central welcomed it', () => other.link === 'up')
-  t.false(other.groups.belongs('db'))
+  t.false(other.groups.isMember('db'))
 })
 
 test('startup errors are thrown immediately and leave nothing running', async t => {

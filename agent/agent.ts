@@ -18,21 +18,21 @@ import type { AppsHost, LinkedRunner } from './central-link/central-link-options
 import { CentralLink, type CentralLinkStatus } from './central-link/central-link.ts'
 import { mustHaveToken, logIgnoredName, withTokens } from './central-link/joining.ts'
 import type { UpdateKind } from './groups/group-views.ts'
-import { createBundleSource, openBundles } from './groups/bundle-source.ts'
+import { createBundleSource, withDecryption } from './groups/bundle-source.ts'
 import { GroupHost } from './groups/group-host.ts'
 import type { GroupService } from './groups/group-service.ts'
 import { Measurements } from './measurements/measurements.ts'
 import { Membership } from './membership/membership.ts'
-import { MissedKeys } from './membership/missed-keys.ts'
+import { GossipKeyRecovery } from './membership/missed-keys.ts'
 import { type RankInGroup, rankInGroup, type SeenMember, seenMembers } from './membership/seen-members.ts'
 import { createMembershipNetwork } from './peers/peer-client.ts'
-import { PeerLastGood, type PeerStats } from './peers/peer-last-good.ts'
+import { PeerSync, type PeerStats } from './peers/peer-last-good.ts'
 import { PEER_REQUEST } from './peers/peer-messages.ts'
 import { type GroupSocket, startNodeSockets } from './socket/node-sockets.ts'
 import { type AgentStore, openAgentStore } from './store/agent-store.ts'
 import type { CommittedProof } from './store/group-record.ts'
 import type { NodeState } from './store/node-state.ts'
-import { createVitals, type Vitals } from './vitals/vitals.ts'
+import { createNodeStatistics, type NodeStatistics } from './vitals/vitals.ts'
 
 /** Interval between attempts to write the initial state at startup. */
 const START_RETRY_MS = 1_000
@@ -62,7 +62,7 @@ export interface AgentOptions {
   readonly gossip?: string
   /** Returns node statistics of at most 192 bytes. Called every 5 s. Defaults to the agent's own measurements. */
   readonly heartbeat?: () => Uint8Array | undefined
-  /** When to query peers while central is unreachable. Defaults to the constants of `PeerLastGood`. */
+  /** When to query peers while central is unreachable. Defaults to the constants of `PeerSync`. */
   readonly peers?: { readonly askAfterMs?: number; readonly askEveryMs?: number }
   /** Applications that this node syncs from a repository. */
   readonly apps?: AppsHost
@@ -152,12 +152,12 @@ class Agent implements RunningAgent {
   readonly #store: AgentStore
   readonly #central: CentralLink
   readonly #membership: Membership
-  readonly #missedKeys: MissedKeys
-  readonly #peers: PeerLastGood
+  readonly #keyRecovery: GossipKeyRecovery
+  readonly #peers: PeerSync
   readonly #release: ReleaseDirectory
   #end: (error: Error | undefined) => void = () => {}
   #socket: { close(): Promise<void> } | undefined
-  readonly #vitals: Vitals | undefined
+  readonly #statistics: NodeStatistics | undefined
   readonly #measurements: Measurements
   #linking: Promise<void> = Promise.resolve()
   #stopping: Promise<void> | undefined
@@ -170,16 +170,17 @@ class Agent implements RunningAgent {
     this.socketPath = options.socketPath
     this.ended = new Promise(end => (this.#end = end))
     const bundles = this.#createBundles()
-    const onReport = (group: string, news: UpdateKind): void => this.#central.changed(group, news)
+    const onReport = (group: string, updateKind: UpdateKind): void => this.#central.changed(group, updateKind)
     this.groups = new GroupHost({ store, bundles, name, onReport, clock, logger, faults })
     const backoff = options.backoff === undefined ? {} : { backoff: options.backoff }
     const { startGossip } = options.host
     const platform = { ...options.host.platform(), ...options.platform }
-    const gauge = options.heartbeat === undefined ? options.host.startGauge?.() : undefined
+    const gauge = options.heartbeat === undefined ? options.host.startSampler?.() : undefined
     const processes = (): number => this.groups.processes
-    const onStrained = (): void => this.#central.pingNow()
-    this.#vitals = gauge && createVitals({ gauge, clock, version, platform, processes, onStrained })
-    const heartbeat = options.heartbeat ?? this.#vitals?.heartbeat
+    const onOverloaded = (): void => this.#central.pingNow()
+    this.#statistics =
+      gauge && createNodeStatistics({ gauge, clock, version, platform, processes, onOverloaded })
+    const heartbeat = options.heartbeat ?? this.#statistics?.heartbeat
     this.#membership = new Membership({
       store,
       clock,
@@ -187,18 +188,18 @@ class Agent implements RunningAgent {
       logger,
       ...(options.gossip === undefined ? {} : { bind: options.gossip }),
       ...(heartbeat === undefined ? {} : { heartbeat }),
-      onProbed: (reached, roundTripMs) => this.#vitals?.probed(reached, roundTripMs),
+      onProbed: (reached, roundTripMs) => this.#statistics?.recordProbe(reached, roundTripMs),
       onSuspected: member => this.#central.onSuspected(member),
       ...(startGossip === undefined ? { ownNetwork } : { startHost: startGossip }),
     })
     const [groups, membership] = [this.groups, this.#membership]
     membership.onHost(host => host.serve(PEER_REQUEST, payload => this.#peers.answer(payload)))
-    this.#missedKeys = new MissedKeys({ membership, clock, logger })
-    this.#peers = new PeerLastGood({
+    this.#keyRecovery = new GossipKeyRecovery({ membership, clock, logger })
+    this.#peers = new PeerSync({
       network: createMembershipNetwork(membership),
-      groupKeys: () => store.state.bundleKeys.filter(({ group }) => groups.belongs(group)),
+      groupKeys: () => store.state.bundleKeys.filter(({ group }) => groups.isMember(group)),
       proofOf: group => groups.proofOf(group),
-      take: (group, proof) => this.#takeFromPeer(group, proof),
+      take: (group, proof) => this.#adoptPeerRevision(group, proof),
       readBundle: digest => store.generations.get(digest),
       clock,
       random,
@@ -217,10 +218,10 @@ class Agent implements RunningAgent {
       onUp: () => this.#linkUp(),
       onDown: () => this.#linkDown(),
     })
-    this.#measurements = new Measurements({ clock, send: message => this.#central.sendMeasured(message) })
+    this.#measurements = new Measurements({ clock, send: message => this.#central.sendMeasurements(message) })
   }
 
-  #createBundles(): ReturnType<typeof openBundles> {
+  #createBundles(): ReturnType<typeof withDecryption> {
     const { clock, logger, faults } = this.#options
     const store = this.#store
     const stored = createBundleSource({
@@ -234,16 +235,16 @@ class Agent implements RunningAgent {
           this.#central.forgetBundle(generation.digest),
         ),
     })
-    return openBundles(stored, {
+    return withDecryption(stored, {
       store,
       logger,
       requestValueKeys: (group, ids) => this.#central.requestValueKeys(group, ids),
     })
   }
 
-  async #takeFromPeer(group: string, proof: CommittedProof): Promise<boolean> {
+  async #adoptPeerRevision(group: string, proof: CommittedProof): Promise<boolean> {
     const isNew = await this.groups.peerCommitted(group, proof)
-    if (isNew) this.#central.history.borrowed({ ...proof, group })
+    if (isNew) this.#central.history.recordPeerRevision({ ...proof, group })
     return isNew
   }
 
@@ -283,7 +284,7 @@ class Agent implements RunningAgent {
     try {
       await this.groups.start()
       const onMeasured = this.#measurements.record.bind(this.#measurements)
-      const placeOf = this.#placeOf.bind(this)
+      const placeOf = this.#rankOf.bind(this)
       const whyUnserved = (group: string) => this.#central.whyUnserved(group)
       const mayWithdraw = this.#mayWithdraw.bind(this)
       const served = { service: this.groups, onMeasured, placeOf, whyUnserved, mayWithdraw }
@@ -309,15 +310,15 @@ class Agent implements RunningAgent {
 
   #linkUp(): void {
     this.#peers.linkUp()
-    this.#missedKeys.linkUp()
+    this.#keyRecovery.linkUp()
   }
 
   #linkDown(): void {
     this.#peers.linkDown()
-    this.#missedKeys.linkDown()
+    this.#keyRecovery.linkDown()
   }
 
-  #placeOf(group: string): RankInGroup {
+  #rankOf(group: string): RankInGroup {
     const key = this.#store.state.bundleKeys.find(one => one.group === group)?.key
     return rankInGroup(this.#membership.host?.member.self.id, this.members, key)
   }
@@ -345,11 +346,11 @@ class Agent implements RunningAgent {
     this.#measurements.stop()
     await this.#linking
     this.#peers.stop()
-    this.#missedKeys.stop()
+    this.#keyRecovery.stop()
     await this.#membership.leave()
     await this.#central.stop()
     await this.groups.stop()
-    this.#vitals?.stop()
+    this.#statistics?.stop()
     await this.#release()
     this.#end(undefined)
   }

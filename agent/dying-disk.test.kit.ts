@@ -5,19 +5,19 @@ import { nodeDisk } from '../runtime/lib/ports/node/node-disk.ts'
 export type CrashTiming = 'before' | 'torn' | 'after'
 
 /** A disk that fails at its nth write and rejects all later ones. A restart finds what was durable before. */
-export class DyingDisk implements Disk {
+export class CrashingDisk implements Disk {
   /** The number of writes requested so far. */
   changes = 0
-  readonly #diesAt: number
-  readonly #death: CrashTiming
+  readonly #crashesAt: number
+  readonly #crash: CrashTiming
 
   constructor(diesAt: number, death: CrashTiming) {
-    this.#diesAt = diesAt
-    this.#death = death
+    this.#crashesAt = diesAt
+    this.#crash = death
   }
 
   get isDead(): boolean {
-    return this.changes >= this.#diesAt
+    return this.changes >= this.#crashesAt
   }
 
   ensureDir(path: string, mode: number): Promise<void> {
@@ -56,8 +56,8 @@ export class DyingDisk implements Disk {
   async #change(work: () => Promise<void>, torn?: () => Promise<void>): Promise<void> {
     this.changes++
     if (!this.isDead) return work()
-    if (this.changes === this.#diesAt && this.#death === 'torn') await torn?.()
-    if (this.changes === this.#diesAt && this.#death === 'after') await work()
+    if (this.changes === this.#crashesAt && this.#crash === 'torn') await torn?.()
+    if (this.changes === this.#crashesAt && this.#crash === 'after') await work()
     throw Object.assign(new Error('the disk is dead'), { code: 'EIO' })
   }
 }

@@ -7,8 +7,8 @@ import {
   onTimeout,
   PROCESS_TIMEOUTS,
   processTimeouts,
-  reach,
-  REACH_FORMS,
+  waveSize,
+  WAVE_SIZE_FORMS,
   then,
   timeout,
 } from './kit/option-schemas.ts'
@@ -22,7 +22,7 @@ import {
   rebaking,
   rejectedAfterTimeout,
   tooManyFailed,
-  verdict,
+  verdictIs,
 } from './kit/shared-transitions.ts'
 import type { PolicyDefinition } from './vocabulary/policy-definition.ts'
 
@@ -41,11 +41,11 @@ export const canary: PolicyDefinition = {
     additionalProperties: false,
     properties: {
       cohort: {
-        ...reach,
-        description: `the canary nodes: ${REACH_FORMS}`,
+        ...waveSize,
+        description: `the canary nodes: ${WAVE_SIZE_FORMS}`,
       },
       control: {
-        ...reach,
+        ...waveSize,
         description: 'the control nodes, which stay on the committed revision for comparison',
       },
       bake: { ...duration, description: 'how long each process must stay up on the candidate' },
@@ -118,12 +118,12 @@ export const canary: PolicyDefinition = {
           tooManyFailed,
           checkFailed,
           {
-            guard: allOf(verdict('passed'), 'offered-baked'),
+            guard: allOf(verdictIs('passed'), 'offered-baked'),
             target: 'passed',
           },
-          { guard: verdict('passed'), target: 'rebaking' },
-          { guard: verdict('inconclusive'), target: 'undecided' },
-          { guard: verdict('unknown'), target: 'undecided' },
+          { guard: verdictIs('passed'), target: 'rebaking' },
+          { guard: verdictIs('inconclusive'), target: 'undecided' },
+          { guard: verdictIs('unknown'), target: 'undecided' },
         ],
         on: { FACTS: { actions: 'observe' }, CHECKED: { actions: 'observe' }, PAUSE, ABORT },
       },

@@ -11,7 +11,7 @@ import {
   type progressTimeout,
   timeoutWithoutHangs,
   tooManyFailed,
-  verdict,
+  verdictIs,
 } from './kit/shared-transitions.ts'
 import type { PolicyDefinition, PolicyNames } from './vocabulary/policy-definition.ts'
 
@@ -50,8 +50,8 @@ function withTimeout(
 
 const lastWave = { type: 'last-wave', params: { of: 'waves' } } as const
 const undecided = [
-  { guard: verdict('inconclusive'), target: 'undecided' },
-  { guard: verdict('unknown'), target: 'undecided' },
+  { guard: verdictIs('inconclusive'), target: 'undecided' },
+  { guard: verdictIs('unknown'), target: 'undecided' },
 ]
 
 /** In this version, the bake ends on a timer, regardless of process health. */
@@ -59,7 +59,7 @@ const canary3 = withStates(withTimeout(canary, 3, timeoutWithoutHangs), 3, {
   baking: { after: { bake: 'judging' } },
   rebaking: null,
   judging: {
-    always: [tooManyFailed, { guard: verdict('passed'), target: 'passed' }, checkFailed, ...undecided],
+    always: [tooManyFailed, { guard: verdictIs('passed'), target: 'passed' }, checkFailed, ...undecided],
   },
 })
 

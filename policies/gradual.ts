@@ -1,5 +1,5 @@
 import type { CborValue } from '../actors/vocabulary/canonical/cbor-value.ts'
-import type { Reach } from '../actors/vocabulary/cohort.ts'
+import type { WaveSize } from '../actors/vocabulary/cohort.ts'
 import { MAX_RESTARTS_DEFAULT, maxRestarts } from './kit/bake-options.ts'
 import { calendarProblems, freezes, windows } from './kit/calendar-options.ts'
 import { CHECK_DEFAULTS, checkOptions } from './kit/check-options.ts'
@@ -10,8 +10,8 @@ import {
   onTimeout,
   PROCESS_TIMEOUTS,
   processTimeouts,
-  reach,
-  REACH_FORMS,
+  waveSize,
+  WAVE_SIZE_FORMS,
   timeout,
 } from './kit/option-schemas.ts'
 import {
@@ -23,12 +23,12 @@ import {
   rebaking,
   rejectedAfterTimeout,
   tooManyFailed,
-  verdict,
+  verdictIs,
 } from './kit/shared-transitions.ts'
 import type { OptionProblem, PolicyDefinition } from './vocabulary/policy-definition.ts'
 
 const lastWave = { type: 'last-wave', params: { of: 'waves' } } as const
-const given = (name: string) => ({ type: 'option-given', params: { name } }) as const
+const optionGiven = (name: string) => ({ type: 'option-given', params: { name } }) as const
 const optionIs = (name: string, is: string) => ({ type: 'option-is', params: { name, is } }) as const
 /** The `silenceTimeout` value that disables it, so that `progressTimeout` applies. */
 const NO_SILENCE = '0s'
@@ -68,8 +68,8 @@ export const gradual: PolicyDefinition = {
         type: 'array',
         minItems: 1,
         maxItems: 50,
-        items: reach,
-        description: `the cumulative size of each wave: ${REACH_FORMS}`,
+        items: waveSize,
+        description: `the cumulative size of each wave: ${WAVE_SIZE_FORMS}`,
       },
       bake: { ...duration, description: 'how long each process must stay up before the next wave starts' },
       maxRestarts,
@@ -97,7 +97,7 @@ export const gradual: PolicyDefinition = {
     },
   },
   check: options => [
-    ...shrinkingWaves((options['waves'] ?? []) as unknown as readonly Reach[]),
+    ...shrinkingWaves((options['waves'] ?? []) as unknown as readonly WaveSize[]),
     ...controlComparisonProblems(options['checks'] ?? []),
     ...calendarProblems(options),
   ],
@@ -148,7 +148,7 @@ export const gradual: PolicyDefinition = {
       },
       applied: {
         entry: 'forget',
-        always: [{ guard: given('checks'), target: 'watching' }, { target: 'baking' }],
+        always: [{ guard: optionGiven('checks'), target: 'watching' }, { target: 'baking' }],
       },
       baking: {
         description: 'this wave is baking',
@@ -168,16 +168,16 @@ export const gradual: PolicyDefinition = {
         },
       },
       rebaking: rebaking('baked', PROMOTE),
-      baked: { always: [{ guard: given('checks'), target: 'judging' }, { target: 'passed' }] },
+      baked: { always: [{ guard: optionGiven('checks'), target: 'judging' }, { target: 'passed' }] },
       judging: {
         description: 'evaluating the checks of this wave',
         entry: 'check-wave',
         always: [
           tooManyFailed,
           checkFailed,
-          { guard: verdict('passed'), target: 'passed' },
-          { guard: verdict('inconclusive'), target: 'doubtful' },
-          { guard: verdict('unknown'), target: 'doubtful' },
+          { guard: verdictIs('passed'), target: 'passed' },
+          { guard: verdictIs('inconclusive'), target: 'doubtful' },
+          { guard: verdictIs('unknown'), target: 'doubtful' },
         ],
         on: { ...commonTransitions, CHECKED: observes, PROMOTE },
       },
@@ -186,8 +186,8 @@ export const gradual: PolicyDefinition = {
       doubtful: { always: [rollBackIfInconclusive, { target: 'scheduling' }] },
       scheduling: {
         always: [
-          { guard: given('windows'), target: 'asking' },
-          { guard: given('freezes'), target: 'asking' },
+          { guard: optionGiven('windows'), target: 'asking' },
+          { guard: optionGiven('freezes'), target: 'asking' },
           { target: 'due' },
         ],
       },
@@ -206,12 +206,12 @@ export const gradual: PolicyDefinition = {
         always: tooManyFailed,
         on: { ...commonTransitions, PROMOTE },
         // Checks continue while the calendar is closed, so the verdict is fresh when it opens.
-        after: { calendar: [{ guard: given('checks'), target: 'judging' }, { target: 'asking' }] },
+        after: { calendar: [{ guard: optionGiven('checks'), target: 'judging' }, { target: 'asking' }] },
       },
       due: {
         always: [
-          { guard: verdict('inconclusive'), target: 'undecided' },
-          { guard: verdict('unknown'), target: 'undecided' },
+          { guard: verdictIs('inconclusive'), target: 'undecided' },
+          { guard: verdictIs('unknown'), target: 'undecided' },
           // A process may have restarted during the checks, or while the calendar was closed.
           { guard: 'offered-baked', target: 'promoting' },
           { target: 'rebaking' },
@@ -257,7 +257,7 @@ export const gradual: PolicyDefinition = {
  * Finds waves that are smaller than an earlier wave for any group size. A count, a percentage and a label selector
  * cannot be compared without a group, unless the earlier wave is `100%`.
  */
-function shrinkingWaves(waves: readonly Reach[]): readonly OptionProblem[] {
+function shrinkingWaves(waves: readonly WaveSize[]): readonly OptionProblem[] {
   return waves.flatMap((wave, index) => {
     const before = waves.slice(0, index).findIndex(one => isAlwaysSmaller(wave, one))
     if (before === -1) return []
@@ -270,7 +270,7 @@ function shrinkingWaves(waves: readonly Reach[]): readonly OptionProblem[] {
   })
 }
 
-function isAlwaysSmaller(wave: Reach, before: Reach): boolean {
+function isAlwaysSmaller(wave: WaveSize, before: WaveSize): boolean {
   if (before === '100%') return wave !== '100%'
   if (typeof wave === 'object' && typeof before === 'object' && 'perLabel' in wave && 'perLabel' in before)
     return wave.perLabel === before.perLabel && isAlwaysSmaller(wave.count, before.count)
@@ -279,6 +279,6 @@ function isAlwaysSmaller(wave: Reach, before: Reach): boolean {
   return areShares && Number.parseInt(wave, 10) < Number.parseInt(before, 10)
 }
 
-function describeWave(wave: Reach | undefined): string {
+function describeWave(wave: WaveSize | undefined): string {
   return typeof wave === 'object' ? 'by labels' : String(wave)
 }

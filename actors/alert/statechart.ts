@@ -1,4 +1,4 @@
-import { restOf } from '../vocabulary/address.ts'
+import { pathAfterKind } from '../vocabulary/address.ts'
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
 import { defineStatechart, type On, type Stamped } from '../vocabulary/statechart.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
@@ -61,7 +61,7 @@ export interface Delivery extends AlertContent {
   readonly reason: string | null
 }
 
-type Settled = On<AlertEvent, 'DELIVERED'> | On<AlertEvent, 'UNDELIVERED'>
+type DeliveryEnded = On<AlertEvent, 'DELIVERED'> | On<AlertEvent, 'UNDELIVERED'>
 
 declare module '../vocabulary/instruction.ts' {
   interface Events {
@@ -82,7 +82,7 @@ export const alertStatechart = defineStatechart<AlertContext & { readonly target
   retain: ALERTS_KEPT_MAX,
   initialContext(input, at, self) {
     const { kind, subject, severity, summary, evidence, targets } = input
-    const id = restOf(self)
+    const id = pathAfterKind(self)
     return {
       kind,
       subject,
@@ -148,11 +148,11 @@ export const alertStatechart = defineStatechart<AlertContext & { readonly target
         ...dated,
       }
     },
-    countDelivered: ({ pending, delivered }, event: Settled) => ({
+    countDelivered: ({ pending, delivered }, event: DeliveryEnded) => ({
       pending: without(pending, event.effectKey),
       delivered: delivered + 1,
     }),
-    countUndelivered: ({ pending, undelivered }, event: Settled) => ({
+    countUndelivered: ({ pending, undelivered }, event: DeliveryEnded) => ({
       pending: without(pending, event.effectKey),
       undelivered: undelivered + 1,
     }),

@@ -1,10 +1,10 @@
 import type { Instruction } from '../vocabulary/instruction.ts'
 import { defineStatechart } from '../vocabulary/statechart.ts'
-import { receiptsOf } from '../vocabulary/addresses.ts'
+import { receiptPrefixOf } from '../vocabulary/addresses.ts'
 
 /** Maximum number of idempotency keys retained per caller. At least the newest half is always retained. */
 export const RECEIPTS_PER_CALLER_MAX = 10_000
-const PER_GENERATION = RECEIPTS_PER_CALLER_MAX / 2
+const RECEIPTS_PER_GENERATION = RECEIPTS_PER_CALLER_MAX / 2
 /** Minimum retention of an idempotency key, in journal time, unless the caller's newer keys evict it. */
 export const RECEIPT_KEPT_MS = 24 * 60 * 60 * 1_000
 
@@ -56,7 +56,7 @@ export const callerStatechart = defineStatechart<CallerContext>()({
   },
   delays: { kept: () => RECEIPT_KEPT_MS },
   guards: {
-    isGenerationFull: ({ remembered }) => remembered + 1 >= PER_GENERATION,
+    isGenerationFull: ({ remembered }) => remembered + 1 >= RECEIPTS_PER_GENERATION,
     isGenerationEmpty: ({ remembered }) => remembered === 0,
   },
   updates: {
@@ -64,8 +64,9 @@ export const callerStatechart = defineStatechart<CallerContext>()({
     startGeneration: ({ generation }) => ({ generation: generation + 1, remembered: 0 }),
   },
   instructions: {
-    evictOldReceipts: ({ principal, generation }) => evictReceipts(receiptsOf(principal, generation - 2)),
-    evictAllReceipts: ({ principal }) => evictReceipts(receiptsOf(principal)),
+    evictOldReceipts: ({ principal, generation }) =>
+      evictReceipts(receiptPrefixOf(principal, generation - 2)),
+    evictAllReceipts: ({ principal }) => evictReceipts(receiptPrefixOf(principal)),
   },
 })
 

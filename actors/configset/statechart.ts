@@ -77,7 +77,7 @@ export const configSetStatechart = defineStatechart<ConfigSetContext>()({
   name: 'configset@1',
   initialContext(input, at) {
     const { path, ...declared } = input
-    const head = entryOf(1, declared, at.wallMs)
+    const head = versionEntryOf(1, declared, at.wallMs)
     return { path, labels: declared.labels, head, versions: [head] }
   },
   config: {
@@ -99,14 +99,14 @@ export const configSetStatechart = defineStatechart<ConfigSetContext>()({
   updates: {
     addVersion: (context, event: On<ConfigSetEvent, 'DECLARE'>) => ({
       labels: event.labels,
-      ...pushVersion(context, entryOf(context.head.version + 1, event, event.at.wallMs), event.at),
+      ...pushVersion(context, versionEntryOf(context.head.version + 1, event, event.at.wallMs), event.at),
     }),
     addTombstone(context, event: On<ConfigSetEvent, 'DELETE'>) {
       const { version, digest, versions } = context.head
       const empty = { ...event, digest, versions, keys: 0, sizeBytes: 0, labels: {} }
       return pushVersion(
         context,
-        { ...entryOf(version + 1, empty, event.at.wallMs), deleted: true },
+        { ...versionEntryOf(version + 1, empty, event.at.wallMs), deleted: true },
         event.at,
       )
     },
@@ -122,7 +122,7 @@ export const configSetStatechart = defineStatechart<ConfigSetContext>()({
   },
 })
 
-function entryOf(
+function versionEntryOf(
   version: number,
   { digest, versions, keys, sizeBytes, by, job, message, promotedFrom }: Declared,
   atMs: number,
@@ -141,10 +141,10 @@ function pushVersion(
   const kept = { head, versions: versions.slice(0, VERSIONS_KEPT_MAX) }
   return dropped === undefined || fold < SINCE.timesOfDroppedVersions
     ? kept
-    : { ...kept, times: timesWith(context.times, dropped) }
+    : { ...kept, times: addVersionTime(context.times, dropped) }
 }
 
-function timesWith(times: readonly VersionTime[] = [], { version, atMs }: VersionEntry) {
+function addVersionTime(times: readonly VersionTime[] = [], { version, atMs }: VersionEntry) {
   const day = (ms: number): number => Math.floor(ms / DAY_MS)
   const others = times[0] !== undefined && day(times[0].atMs) === day(atMs) ? times.slice(1) : times
   return [{ version, atMs }, ...others].slice(0, DAYS_KNOWN_MAX)

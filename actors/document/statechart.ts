@@ -1,7 +1,7 @@
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../vocabulary/canonical/digest.ts'
 import { defineStatechart, type On } from '../vocabulary/statechart.ts'
-import { creationAt, SINCE } from '../vocabulary/fold-version.ts'
+import { createdSeqField, SINCE } from '../vocabulary/fold-version.ts'
 import { emit, type Stamp } from '../vocabulary/instruction.ts'
 
 /** The statechart for plain documents of every kind. A document's address contains its own kind, not this name. */
@@ -67,7 +67,7 @@ export const documentStatechart = defineStatechart<DocumentContext>()({
     return {
       kind,
       name,
-      ...(namespace !== undefined && { namespace, ...creationAt(at) }),
+      ...(namespace !== undefined && { namespace, ...createdSeqField(at) }),
       labels,
       spec,
       head,
@@ -96,7 +96,7 @@ export const documentStatechart = defineStatechart<DocumentContext>()({
       { namespace, labels, spec, digest, by, job, at }: On<DocumentEvent, 'DECLARE'>,
     ) => ({
       namespace,
-      ...(context.head.deleted && namespace !== undefined && creationAt(at)),
+      ...(context.head.deleted && namespace !== undefined && createdSeqField(at)),
       labels,
       spec,
       ...pushVersion(context, {

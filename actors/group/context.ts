@@ -1,9 +1,9 @@
 import type { NodeLabels } from '../vocabulary/node-labels.ts'
 import type { CountedNode } from '../vocabulary/counts.ts'
-import type { Content, GroupPlan, GroupOutcome, RestoredContent } from '../vocabulary/group-plan.ts'
+import type { RevisionContent, GroupPlan, GroupOutcome, RestoredContent } from '../vocabulary/group-plan.ts'
 import type { Revision } from '../vocabulary/revision.ts'
 import type { Layering } from '../vocabulary/layering.ts'
-import type { After } from '../vocabulary/group-order.ts'
+import type { AfterSpec } from '../vocabulary/group-order.ts'
 
 /**
  * Default time after which an offline node counts as absent. It exceeds a reboot or a deployment, but does not stall
@@ -16,7 +16,7 @@ export const ABSENT_AFTER_DEFAULT = '1h'
  */
 export type RevisionKind = 'apply' | 'retry' | 'rollback' | 'restore' | 'adopted'
 
-export interface GroupRevision extends Content {
+export interface GroupRevision extends RevisionContent {
   readonly revision: Revision
   readonly kind: RevisionKind
   readonly job: string
@@ -91,7 +91,7 @@ export interface GroupContext {
   /** Selects nodes by token label, in addition to the nodes that joined with a token for this group. */
   readonly selector?: NodeLabels | undefined
   /** The groups that must run a change before this group receives it. */
-  readonly after?: After | undefined
+  readonly after?: AfterSpec | undefined
   /** The groups whose waits receive this group's status. */
   readonly watchers?: readonly string[] | undefined
   /**
@@ -140,7 +140,7 @@ export interface GroupContext {
   /** The job that owns the current rollout. */
   readonly holder: string | null
   /** The content to commit as a new revision, with any earlier number. Null means the committed content. */
-  readonly restoreTo: (Content & { readonly revision?: Revision }) | null
+  readonly restoreTo: (RevisionContent & { readonly revision?: Revision }) | null
   /** Jobs to notify once the restored content has settled. */
   readonly waiting: readonly {
     readonly job: string
@@ -165,7 +165,7 @@ export type GroupSpec = Pick<
 >
 
 /** Lists every field, so that a field that a new manifest omits is cleared. */
-export function specOf({
+export function groupSpecOf({
   namespace,
   sets,
   layering,

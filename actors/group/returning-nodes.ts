@@ -11,7 +11,7 @@ import { timeOfId } from '../vocabulary/sortable-id.ts'
 import type { On } from '../vocabulary/statechart.ts'
 import type { GroupContext, GroupEvent, GroupRevision } from './context.ts'
 
-type SubEvent = On<GroupEvent, 'SUB_CHANGED'>
+type SubscriptionChanged = On<GroupEvent, 'SUB_CHANGED'>
 
 /** Returns the `lastRun` field after a commit. An urgent change must not wait for the policy. */
 export function lastRunAfter(context: GroupContext, candidate: GroupRevision): Partial<GroupContext> {
@@ -24,16 +24,19 @@ export function clearedLastRun({ lastRun }: GroupContext): Partial<GroupContext>
   return lastRun === undefined ? {} : { lastRun: undefined }
 }
 
-export function trackSilence(context: GroupContext, { after, isSilent }: SubEvent): Partial<GroupContext> {
+export function trackSilence(
+  context: GroupContext,
+  { after, isSilent }: SubscriptionChanged,
+): Partial<GroupContext> {
   if (after === null) return isSilent ? { hadSilentNode: true } : {}
   const hasApplied =
     after.progress?.phase === 'applied' && after.progress.revision === context.committed?.revision
   return hasApplied ? clearedLastRun(context) : {}
 }
 
-export function returnsToUntriedChange(
+export function isNodeReturningToUntestedChange(
   { lastRun, committed }: GroupContext,
-  { after, isSilent }: SubEvent,
+  { after, isSilent }: SubscriptionChanged,
 ): boolean {
   const active = after?.active ?? Infinity
   return (

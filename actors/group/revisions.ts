@@ -3,7 +3,7 @@ import { SINCE } from '../vocabulary/fold-version.ts'
 import { clearedLastRun, lastRunAfter } from './returning-nodes.ts'
 import { ranBeforeField, withRunTime } from './run-time.ts'
 import { outcomeOf } from './messages.ts'
-import type { Content } from '../vocabulary/group-plan.ts'
+import type { RevisionContent } from '../vocabulary/group-plan.ts'
 import type { Stamp } from '../vocabulary/instruction.ts'
 import type { GroupContext, GroupEvent, GroupRevision, RevisionKind } from './context.ts'
 import { variantFields } from '../vocabulary/layering.ts'
@@ -134,7 +134,7 @@ export function restoreContent(context: GroupContext, event: { readonly at: Stam
   return withRunTime(context, changes, event.at)
 }
 
-type Source = Content & Partial<Pick<GroupRevision, 'revision' | 'decidedSeq'>>
+type Source = RevisionContent & Partial<Pick<GroupRevision, 'revision' | 'decidedSeq'>>
 
 function kindOfRestored({ waiting, revisions }: GroupContext, { adopted, digest }: Source): RevisionKind {
   const isListed = revisions.some(one => one.digest === digest && one.adopted?.revision === adopted?.revision)
@@ -155,7 +155,7 @@ function decidedSeqField(
  */
 function previousAfterRestore(
   { committed, previous, revisions }: GroupContext,
-  source: Content,
+  source: RevisionContent,
 ): GroupRevision | null {
   const isGood = (one: GroupRevision): boolean =>
     one.digest !== source.digest &&
@@ -177,9 +177,9 @@ function withRevision(revisions: readonly GroupRevision[], one: GroupRevision): 
  */
 const REVISION_JUMP_MAX = 1_000_000
 
-type SubEvent = On<GroupEvent, 'SUB_CHANGED'>
+type SubscriptionChanged = On<GroupEvent, 'SUB_CHANGED'>
 
-export function isNodeAhead({ lastRevision }: GroupContext, event: SubEvent): boolean {
+export function isNodeAhead({ lastRevision }: GroupContext, event: SubscriptionChanged): boolean {
   return isPlausiblyAhead(lastRevision, highestRevisionOnNode(event))
 }
 
@@ -190,6 +190,6 @@ export function isPlausiblyAhead(lastRevision: number, highest: number): boolean
 /**
  * Returns the highest revision that the node serves or has staged. The group never reuses a number that a node knows.
  */
-export function highestRevisionOnNode({ after }: SubEvent): number {
+export function highestRevisionOnNode({ after }: SubscriptionChanged): number {
   return Math.max(after?.active ?? 0, after?.progress?.revision ?? 0)
 }

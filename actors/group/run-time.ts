@@ -6,14 +6,16 @@ import type { Stamp } from '../vocabulary/instruction.ts'
 import type { GroupContext, GroupRevision } from './context.ts'
 
 /** Returns the group's total run time at a journal time. */
-export function ranMs({ runTime }: Pick<GroupContext, 'runTime'>, timeMs: number): number {
+export function runTimeMs({ runTime }: Pick<GroupContext, 'runTime'>, timeMs: number): number {
   if (runTime === undefined) return 0
   return runTime.totalMs + (runTime.sinceMs === null ? 0 : timeMs - runTime.sinceMs)
 }
 
 /** Returns the group's total run time at a wall time. */
-export function ranMsAtWall({ runTime }: Pick<GroupContext, 'runTime'>, wallMs: number): number {
-  return runTime === undefined ? 0 : ranMs({ runTime }, (runTime.sinceMs ?? 0) + wallMs - runTime.changedAtMs)
+export function runTimeMsAtWallTime({ runTime }: Pick<GroupContext, 'runTime'>, wallMs: number): number {
+  return runTime === undefined
+    ? 0
+    : runTimeMs({ runTime }, (runTime.sinceMs ?? 0) + wallMs - runTime.changedAtMs)
 }
 
 export function isRunning({ runTime }: GroupContext): boolean {
@@ -21,7 +23,7 @@ export function isRunning({ runTime }: GroupContext): boolean {
 }
 
 export function ranBeforeField(context: GroupContext, at: Stamp): Pick<GroupRevision, 'ranBeforeMs'> {
-  return (at.fold ?? 0) < SINCE.groupsMeasureRuns ? {} : { ranBeforeMs: ranMs(context, at.timeMs) }
+  return (at.fold ?? 0) < SINCE.groupsMeasureRuns ? {} : { ranBeforeMs: runTimeMs(context, at.timeMs) }
 }
 
 /** Returns the `running` counters after one node joined, left or changed. */
@@ -55,6 +57,11 @@ export function withRunTime(
   if ((oldest !== undefined) === isRunning(context) && candidate === context.runTime?.candidate)
     return changes
   const sinceMs = oldest === undefined ? null : at.timeMs
-  const runTime = { totalMs: ranMs(context, at.timeMs), sinceMs, changedSeq: at.seq, changedAtMs: at.wallMs }
+  const runTime = {
+    totalMs: runTimeMs(context, at.timeMs),
+    sinceMs,
+    changedSeq: at.seq,
+    changedAtMs: at.wallMs,
+  }
   return { ...changes, runTime: candidate === undefined ? runTime : { ...runTime, candidate } }
 }

@@ -13,7 +13,13 @@ import { jobAddress, policyRunAddress, rolloutAddress } from '../vocabulary/addr
 import { defineStatechart, type On } from '../vocabulary/statechart.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
 import { emit, send } from '../vocabulary/instruction.ts'
-import { type GroupContext, type GroupEvent, specOf, recountNodes, recountProcessNodes } from './context.ts'
+import {
+  type GroupContext,
+  type GroupEvent,
+  groupSpecOf,
+  recountNodes,
+  recountProcessNodes,
+} from './context.ts'
 import {
   createCandidate,
   commitCandidate,
@@ -27,7 +33,7 @@ import {
 import { storedText } from '../vocabulary/stored-text.ts'
 import {
   prepareRestoreOfLastRun,
-  returnsToUntriedChange,
+  isNodeReturningToUntestedChange,
   spawnRetryJob,
   trackSilence,
 } from './returning-nodes.ts'
@@ -39,7 +45,7 @@ const GROUPS_KEPT_MAX = 1_000
 
 type RollEvent = On<GroupEvent, 'ROLL'>
 type UndoneEvent = On<GroupEvent, 'ROLLOUT_UNDONE'>
-type SubEvent = On<GroupEvent, 'SUB_CHANGED'>
+type SubscriptionChanged = On<GroupEvent, 'SUB_CHANGED'>
 type RollbackEvent = On<GroupEvent, 'ROLLBACK'>
 
 const ROLL = [
@@ -51,8 +57,8 @@ const RESTORE = [
   { actions: 'reportStalePlan' },
 ] as const
 
-const RESUME = {
-  guard: 'returnsToUntriedChange',
+const RESUME_FOR_RETURNING_NODE = {
+  guard: 'isNodeReturningToUntestedChange',
   target: 'restoring',
   actions: ['countNodes', 'spawnRetryJob', 'prepareRestoreOfLastRun', 'restoreContent'],
 } as const
@@ -135,7 +141,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
               target: 'restoring',
               actions: ['countNodes', 'raiseLastRevision', 'restoreContent'],
             },
-            RESUME,
+            RESUME_FOR_RETURNING_NODE,
             { actions: ['countNodes', 'raiseLastRevision', 'forwardNodeChange', 'notifyOfRunningChange'] },
           ],
         },
@@ -244,7 +250,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
               reenter: true,
               actions: ['countNodes', 'raiseLastRevision', 'restoreContent'],
             },
-            { ...RESUME, reenter: true },
+            { ...RESUME_FOR_RETURNING_NODE, reenter: true },
             { actions: ['countNodes', 'forwardNodeChange', 'notifyOfRunningChange'] },
           ],
         },
@@ -268,7 +274,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
               target: 'restoring',
               actions: ['countNodes', 'raiseLastRevision', 'restoreContent'],
             },
-            RESUME,
+            RESUME_FOR_RETURNING_NODE,
             { actions: ['countNodes', 'raiseLastRevision', 'forwardNodeChange', 'notifyOfRunningChange'] },
           ],
         },
@@ -319,18 +325,18 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     wasActivated: (_, { activated }: UndoneEvent) => activated,
     // A node reports a revision above `lastRevision`, which means that central was restored from a backup.
     isNodeAhead,
-    returnsToUntriedChange,
-    mustReissueForNodeAhead: (context, event: SubEvent) =>
+    isNodeReturningToUntestedChange,
+    mustReissueForNodeAhead: (context, event: SubscriptionChanged) =>
       context.committed !== null && isNodeAhead(context, event),
   },
   updates: {
     ...watcherUpdates,
-    setSpec: (_, event: On<GroupEvent, 'RESPEC'>) => specOf(event),
+    setSpec: (_, event: On<GroupEvent, 'RESPEC'>) => groupSpecOf(event),
     recordNonOperatorChange: (_, { at }: On<GroupEvent, 'CLAIM'>) => ({ claimedSeq: at.seq }),
     countRekey: ({ rekeyed = 0 }) => ({ rekeyed: rekeyed + 1 }),
     countRetry: ({ retry }) => ({ retry: retry + 1 }),
     countNodes,
-    raiseLastRevision: (context, event: SubEvent) =>
+    raiseLastRevision: (context, event: SubscriptionChanged) =>
       isNodeAhead(context, event) ? { lastRevision: highestRevisionOnNode(event) } : {},
     recordTakeoverRevision: ({ lastRevision }, { highest, shown }: On<GroupEvent, 'SHOWN'>) => ({
       shown,
@@ -384,7 +390,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
         kind: committed?.kind ?? '',
         job: committed?.job ?? '',
       }),
-    forwardNodeChange: ({ name, candidate, tracked }, { node, before, after }: SubEvent) => {
+    forwardNodeChange: ({ name, candidate, tracked }, { node, before, after }: SubscriptionChanged) => {
       const event = {
         type: 'SUB_CHANGED',
         node,

@@ -43,7 +43,7 @@ export const watcherInstructions = {
 function notify(
   context: GroupContext,
   watchers: readonly string[] = [],
-  state = stateOf(context),
+  state = watchedStateOf(context),
 ): readonly Instruction[] {
   const { name, committed } = context
   const status: GroupStatus = {
@@ -61,7 +61,7 @@ function notify(
 }
 
 /** Derives the state from the invariants of `GroupContext`. */
-function stateOf({ holder, reason, isResuming }: GroupContext): GroupStatus['state'] {
+function watchedStateOf({ holder, reason, isResuming }: GroupContext): GroupStatus['state'] {
   if (holder !== null || isResuming === true) return 'rolling'
   return reason === null ? 'settled' : 'degraded'
 }

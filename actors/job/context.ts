@@ -32,7 +32,7 @@ export interface JobOutcome {
 }
 
 /** The result of a job's operation on one deployment. `rollout` is the job that rolls out its outputs. */
-export interface StackOutcome {
+export interface DeploymentOutcome {
   readonly path: string
   readonly outcome: 'succeeded' | 'failed' | 'cancelled'
   readonly reason: string | null
@@ -132,7 +132,7 @@ export interface JobContext {
    */
   readonly stacks?: readonly string[]
   /** One entry per finished member of `stacks`. */
-  readonly stackOutcomes?: readonly StackOutcome[]
+  readonly stackOutcomes?: readonly DeploymentOutcome[]
   readonly logs?: readonly LogPart[]
   readonly edits?: readonly KeyEdit[]
   /** The ConfigSet versions that this job restores, because it is a rollback of those paths. */
@@ -238,7 +238,7 @@ export type JobEvent =
   /** A new group started without this job's change, and now waits for it. */
   | { readonly type: 'JOIN'; readonly order: GroupOrder }
   | ({ readonly type: 'REPLAN'; readonly by: string } & Replan)
-  | ({ readonly type: 'STACK_ENDED' } & StackOutcome)
+  | ({ readonly type: 'STACK_ENDED' } & DeploymentOutcome)
   | { readonly type: 'LOGGED'; readonly part: LogPart }
   | { readonly type: 'CANCEL'; readonly mode: CancelMode }
 

@@ -5,8 +5,8 @@ import { type Instruction, type Stamp, send } from '../vocabulary/instruction.ts
 import type { On } from '../vocabulary/statechart.ts'
 import { type JobContext, type JobEvent, tallyOf } from './context.ts'
 
-type Granted = On<JobEvent, 'LOCK_GRANTED'>
-type Ended = On<JobEvent, 'GROUP_ENDED'>
+type LockGranted = On<JobEvent, 'LOCK_GRANTED'>
+type GroupEnded = On<JobEvent, 'GROUP_ENDED'>
 
 export function lockOf(group: string): string {
   return `group/${group}`
@@ -51,7 +51,7 @@ export function requestFreezeCheck({ id, passesFreeze, isGoingBack, sharesGroups
 
 export const lockGuards = {
   hasAllLocks: ({ held, locks, lost }: JobContext): boolean => held >= locks.length && lost === undefined,
-  isLostLock: ({ lost = [] }: JobContext, { resource }: Granted): boolean => lost.includes(resource),
+  isLostLock: ({ lost = [] }: JobContext, { resource }: LockGranted): boolean => lost.includes(resource),
 }
 
 export const lockUpdates = {
@@ -59,7 +59,7 @@ export const lockUpdates = {
   addLostLock: ({ lost = [] }: JobContext, { resource }: On<JobEvent, 'LOCK_LOST'>): Partial<JobContext> => ({
     lost: [...lost, resource],
   }),
-  removeLostLock({ lost = [] }: JobContext, { resource }: Granted): Partial<JobContext> {
+  removeLostLock({ lost = [] }: JobContext, { resource }: LockGranted): Partial<JobContext> {
     const others = lost.filter(one => one !== resource)
     return { lost: others.length === 0 ? undefined : others }
   },
@@ -79,9 +79,9 @@ export const lockInstructions = {
     return resources.map(resource => send(lockAddress(resource), { type: 'RELEASE', job: id }))
   },
   // Release early, so that other jobs need not wait for the slowest group.
-  releaseGroupLock: (context: JobContext, { group, at }: Ended): readonly Instruction[] =>
+  releaseGroupLock: (context: JobContext, { group, at }: GroupEnded): readonly Instruction[] =>
     mayRelease(context, at) ? release(context, group) : [],
-  releaseEndedGroupLocks: (context: JobContext, { at }: Ended): readonly Instruction[] =>
+  releaseEndedGroupLocks: (context: JobContext, { at }: GroupEnded): readonly Instruction[] =>
     mayRelease(context, at)
       ? context.outcomes
           .filter(({ outcome }) => outcome !== 'pending')

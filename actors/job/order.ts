@@ -7,14 +7,14 @@ import type { GroupPlan } from '../vocabulary/group-plan.ts'
 import { type Instruction, send, spawn } from '../vocabulary/instruction.ts'
 import type { On, Stamped } from '../vocabulary/statechart.ts'
 import { storedText } from '../vocabulary/stored-text.ts'
-import { type Start, startGroup } from '../vocabulary/start-group.ts'
+import { type StartOptions, startGroup } from '../vocabulary/start-group.ts'
 import { type JobContext, type JobEvent, type JobOutcome, outcomeIn, withOutcome } from './context.ts'
 import { acquire, requestFreezeCheck, groupOfLock, lockOf, locksAtStart } from './locks.ts'
 
-type Ended = On<JobEvent, 'GROUP_ENDED'>
+type GroupEnded = On<JobEvent, 'GROUP_ENDED'>
 type Waiting = On<JobEvent, 'GROUP_WAITING'>
 type Join = On<JobEvent, 'JOIN'>
-type Granted = On<JobEvent, 'LOCK_GRANTED'>
+type LockGranted = On<JobEvent, 'LOCK_GRANTED'>
 type Waits = Pick<JobContext, 'id' | 'plan' | 'outcomes' | 'hasOwnWaits'>
 
 /** The stored reason of a group that waits for its lock and for a new plan. */
@@ -23,7 +23,7 @@ const REPLANNING = 'waiting for a new plan'
 /** Indexes each plan's order by group. The index is derived from the plan and is not state. */
 const indexes = new WeakMap<readonly GroupOrder[], ReadonlyMap<string, GroupOrder>>()
 
-export function orderIn({ plan }: JobContext, group: string): GroupOrder | undefined {
+export function orderOfGroup({ plan }: JobContext, group: string): GroupOrder | undefined {
   if (plan?.order === undefined) return undefined
   const index = indexes.get(plan.order) ?? new Map(plan.order.map(one => [one.group, one]))
   indexes.set(plan.order, index)
@@ -68,14 +68,14 @@ function upstreamEnded(
   return send(waitAddress(waitName(context, waiting)), event)
 }
 
-function startOptionsOf({ id, kind, immediate, passesFreeze, settleMs }: JobContext): Start {
+function startOptionsOf({ id, kind, immediate, passesFreeze, settleMs }: JobContext): StartOptions {
   // A `deploy` or `delete-group` job has no rollouts.
-  const start = { job: id, kind: kind as Start['kind'] }
+  const start = { job: id, kind: kind as StartOptions['kind'] }
   if (immediate === 'undo') return { ...start, restoresAs: 'committed', ...(settleMs && { settleMs }) }
   return { ...start, ...(passesFreeze && { passesFreeze }), ...(immediate && { isUrgent: true }) }
 }
 
-export function replanning(group: string): JobOutcome {
+export function replanningOutcome(group: string): JobOutcome {
   return { group, revision: null, outcome: 'pending', reason: REPLANNING }
 }
 
@@ -84,7 +84,7 @@ export function waitForLock(
   context: JobContext,
   group: string,
   plan: GroupPlan | null = null,
-  start: Partial<Start> = {},
+  start: Partial<StartOptions> = {},
 ): Instruction {
   const name = waitName(context, group)
   return spawn(waitAddress(name), {
@@ -100,9 +100,9 @@ export function waitForLock(
 
 export const orderGuards = {
   hasUpstreamGroups: (context: JobContext, { group }: Waiting): boolean =>
-    orderIn(context, group) !== undefined,
+    orderOfGroup(context, group) !== undefined,
   locksGroupsAfterWait: (_: JobContext, { at }: Stamped): boolean => (at.fold ?? 0) >= SINCE.waitsHoldNoLock,
-  isLockOfUnstartedGroup: ({ outcomes }: JobContext, { resource }: Granted): boolean =>
+  isLockOfUnstartedGroup: ({ outcomes }: JobContext, { resource }: LockGranted): boolean =>
     isUnstarted(outcomes, groupOfLock(resource)),
 }
 
@@ -116,21 +116,21 @@ export const orderUpdates = {
     }),
   }),
   markGroupReplanning: ({ outcomes }: JobContext, { group }: Waiting): Partial<JobContext> => ({
-    outcomes: withOutcome(outcomes, replanning(group)),
+    outcomes: withOutcome(outcomes, replanningOutcome(group)),
   }),
   addGroup: ({ groups }: JobContext, { order }: Join): Partial<JobContext> => ({
     groups: [...new Set([...groups, order.group])].sort(),
   }),
   addGroupToOrder: ({ plan, outcomes }: JobContext, { order }: Join): Partial<JobContext> => ({
     plan: plan && { ...plan, order: [...(plan.order ?? []).filter(one => one.group !== order.group), order] },
-    outcomes: [...outcomes.filter(one => one.group !== order.group), replanning(order.group)],
+    outcomes: [...outcomes.filter(one => one.group !== order.group), replanningOutcome(order.group)],
     sharesGroups: true,
   }),
   countReplan: ({ staleCount }: JobContext): Partial<JobContext> => ({ staleCount: staleCount + 1 }),
   markGroupDue: ({ due = [] }: JobContext, { group }: Waiting): Partial<JobContext> => ({
     due: [...due, group],
   }),
-  markLockedGroupDue: ({ due = [] }: JobContext, { resource }: Granted): Partial<JobContext> => ({
+  markLockedGroupDue: ({ due = [] }: JobContext, { resource }: LockGranted): Partial<JobContext> => ({
     due: [...new Set([...due, groupOfLock(resource)])],
   }),
   clearDueGroups: (): Partial<JobContext> => ({ due: undefined }),
@@ -141,7 +141,7 @@ export const orderInstructions = {
   startRollouts(context: JobContext): readonly Instruction[] {
     const start = startOptionsOf(context)
     return (context.plan?.groups ?? []).map(plan => {
-      const order = orderIn(context, plan.group)
+      const order = orderOfGroup(context, plan.group)
       if (order === undefined)
         return locksAtStart(context, plan.group)
           ? startGroup(start, plan)
@@ -165,14 +165,14 @@ export const orderInstructions = {
   },
   /** An upstream group that is not part of the job counts as unchanged. */
   reportEndedUpstreamToWait: (context: JobContext, { group }: Waiting): readonly Instruction[] =>
-    (orderIn(context, group)?.upstream ?? [])
+    (orderOfGroup(context, group)?.upstream ?? [])
       .map(
         one =>
           outcomeIn(context.outcomes, one.group) ?? { ...one, revision: null, outcome: 'unchanged' as const },
       )
       .filter(({ outcome }) => outcome !== 'pending')
       .map(one => upstreamEnded(context, group, one)),
-  reportEndToDownstreamWaits: (context: JobContext, ended: Ended): readonly Instruction[] =>
+  reportEndToDownstreamWaits: (context: JobContext, ended: GroupEnded): readonly Instruction[] =>
     unstarted(context)
       .filter(({ upstream }) => upstream.some(({ group }) => group === ended.group))
       .map(({ group }) => upstreamEnded(context, group, ended)),

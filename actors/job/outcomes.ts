@@ -32,7 +32,7 @@ export function withoutGroups(plan: JobPlan, shared: readonly JobOutcome[]): Job
   return { ...plan, groups: plan.groups.filter(({ group }) => !names.has(group)) }
 }
 
-export function pending(group: string): JobOutcome {
+export function pendingOutcome(group: string): JobOutcome {
   return { group, revision: null, outcome: 'pending', reason: null }
 }
 

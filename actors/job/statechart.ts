@@ -1,5 +1,5 @@
 import { configSetAddress } from '../vocabulary/address.ts'
-import { groupAddress, stackAddress } from '../vocabulary/addresses.ts'
+import { groupAddress, deploymentStateAddress } from '../vocabulary/addresses.ts'
 import { defineStatechart, type On, type Stamped } from '../vocabulary/statechart.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
 import { emit, type Instruction, type Stamp, send } from '../vocabulary/instruction.ts'
@@ -16,7 +16,7 @@ import {
   orderGuards,
   orderInstructions,
   orderUpdates,
-  replanning,
+  replanningOutcome,
   sendToWaits,
   waitForLock,
 } from './order.ts'
@@ -25,19 +25,19 @@ import {
   compactWidePlan,
   failureText,
   unfinishedDeployments,
-  pending,
+  pendingOutcome,
   rollBackPending,
   unchangedGroups,
   withoutGroups,
 } from './outcomes.ts'
 import { lockGuards, lockInstructions, lockUpdates } from './locks.ts'
-import { yieldingGuards, yieldingInstructions, yieldingUpdates } from './yielding.ts'
+import { supersedingGuards, supersedingInstructions, supersedingUpdates } from './yielding.ts'
 import { storedText } from '../vocabulary/stored-text.ts'
 
 /** Maximum number of finished jobs that stay readable. Older ones remain only in the journal. */
 export const JOBS_KEPT_MAX = 2_000
 /** Maximum number of times that a job recompiles after a concurrent change to a group. The job then fails. */
-const STALE_MAX = 16
+const REPLANS_MAX = 16
 
 type Context = JobContext & { readonly restore: JobInput['restore'] }
 
@@ -267,7 +267,7 @@ export const jobStatechart = defineStatechart<Context>()({
   guards: {
     ...lockGuards,
     ...orderGuards,
-    ...yieldingGuards,
+    ...supersedingGuards,
     isRollback: ({ kind }) => kind === 'rollback',
     hasNothingToRollOut: hasNoRollout,
     hasOnlyDeployments: context => hasNoRollout(context) && context.stacks !== undefined,
@@ -298,16 +298,16 @@ export const jobStatechart = defineStatechart<Context>()({
       outcome === 'committed' &&
       reason === null &&
       tallyOf(outcomes).failed > 0,
-    isReplanLimitReached: ({ staleCount }) => staleCount >= STALE_MAX,
+    isReplanLimitReached: ({ staleCount }) => staleCount >= REPLANS_MAX,
     mayReplanGroup: (context, event: Stamped) =>
       orderGuards.locksGroupsAfterWait(context, event) &&
-      context.staleCount < STALE_MAX + context.groups.length,
+      context.staleCount < REPLANS_MAX + context.groups.length,
     isAbort: (_, { mode }: On<JobEvent, 'CANCEL'>) => mode === 'abort-and-observe',
   },
   updates: {
     ...lockUpdates,
     ...orderUpdates,
-    ...yieldingUpdates,
+    ...supersedingUpdates,
     setFrozenReason: () => ({ reason: 'the cluster is frozen' }),
     clearReason: () => ({ reason: null }),
     setPlan: (_, { plan, shared, at }: On<JobEvent, 'COMPILED'>) => ({
@@ -329,12 +329,12 @@ export const jobStatechart = defineStatechart<Context>()({
       ...((at.fold ?? 0) >= SINCE.waitsHoldNoLock && plan?.order && { sharesGroups: true as const }),
       outcomes: [
         ...outcomes,
-        ...(plan?.groups ?? []).map(({ group }) => pending(group)),
+        ...(plan?.groups ?? []).map(({ group }) => pendingOutcome(group)),
         // A group whose declaration changed without new content has nothing to roll out.
         ...unchangedGroups(groups, plan, outcomes),
       ],
     }),
-    initRollbackOutcomes: ({ groups }) => ({ outcomes: groups.map(pending) }),
+    initRollbackOutcomes: ({ groups }) => ({ outcomes: groups.map(pendingOutcome) }),
     recordGroupRevision: ({ outcomes }, { group, revision }: On<JobEvent, 'GROUP_STARTED'>) => ({
       outcomes: withOutcome(outcomes, { group, revision, outcome: 'pending', reason: null }),
     }),
@@ -348,7 +348,7 @@ export const jobStatechart = defineStatechart<Context>()({
       ...((at.fold ?? 0) < SINCE.siblingsRollBackOnce ? {} : { isGoingBack: true as const }),
       outcomes: outcomes.map(one => {
         if (one.group === group || one.outcome !== 'committed') return one
-        return sharesGroups === true ? replanning(one.group) : { ...one, outcome: 'pending' as const }
+        return sharesGroups === true ? replanningOutcome(one.group) : { ...one, outcome: 'pending' as const }
       }),
     }),
     resetForReplan: ({ staleCount }) => ({
@@ -388,7 +388,7 @@ export const jobStatechart = defineStatechart<Context>()({
   instructions: {
     ...lockInstructions,
     ...orderInstructions,
-    ...yieldingInstructions,
+    ...supersedingInstructions,
     announceAccepted: ({ id, kind, by }) => emit('job.accepted', { job: id, kind, by }),
     replyToCaller: () => ({ do: 'reply', body: null }),
     requestPlan: ({ id, kind, plan, planSeq }, { at }: On<JobEvent, 'LOCK_GRANTED'>) =>
@@ -431,7 +431,7 @@ export const jobStatechart = defineStatechart<Context>()({
       send(groupAddress(group), { type: 'ROLLBACK', job: id, to: null, outcome: 'rolled-back' }),
     abortDeployments: (context, { mode }: Partial<On<JobEvent, 'CANCEL'>>) =>
       unfinishedDeployments(context).map(path =>
-        send(stackAddress(path), {
+        send(deploymentStateAddress(path), {
           type: 'ABORT',
           by: `the cancellation of job ${context.id}`,
           job: context.id,

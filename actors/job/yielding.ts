@@ -9,7 +9,7 @@ import { sendToWaits, waitName } from './order.ts'
 
 type Replaced = On<JobEvent, 'REPLACED' | 'FOLLOW'>
 type Replan = On<JobEvent, 'REPLAN'>
-type Lost = On<JobEvent, 'LOCK_LOST'>
+type LockLost = On<JobEvent, 'LOCK_LOST'>
 type SuccessorEnded = On<JobEvent, 'SUCCESSOR_ENDED'>
 
 export function supersededReason(by: string): string {
@@ -20,12 +20,12 @@ function withdraw({ id }: JobContext, group: string, reason: string): Instructio
   return send(groupAddress(group), { type: 'WITHDRAW', job: id, reason })
 }
 
-export const yieldingGuards = {
+export const supersedingGuards = {
   successorSucceeded: (_: JobContext, { state }: SuccessorEnded): boolean => state === 'succeeded',
   successorFailed: (_: JobContext, { state }: SuccessorEnded): boolean => state === 'failed',
 }
 
-export const yieldingUpdates = {
+export const supersedingUpdates = {
   markSuperseded: (_: JobContext, { by }: Replaced): Partial<JobContext> => ({
     supersededBy: by,
     reason: supersededReason(by),
@@ -55,13 +55,13 @@ export const yieldingUpdates = {
   },
   narrowScope: (_: JobContext, { scope, by }: Replan): Partial<JobContext> =>
     scope === undefined ? {} : { scope, narrowedBy: by },
-  markInterrupted: ({ due }: JobContext, { resource }: Lost): Partial<JobContext> => ({
+  markInterrupted: ({ due }: JobContext, { resource }: LockLost): Partial<JobContext> => ({
     sharesGroups: true,
     ...(due && { due: due.filter(group => group !== groupOfLock(resource)) }),
   }),
 }
 
-export const yieldingInstructions = {
+export const supersedingInstructions = {
   withdrawRollouts: (context: JobContext, { by }: Replaced): readonly Instruction[] => [
     ...sendToWaits(context, { type: 'DISMISS' }),
     ...context.outcomes
@@ -72,7 +72,7 @@ export const yieldingInstructions = {
     ...sendToWaits(context, { type: 'DISCARD_PLAN' }),
     ...groups.map(group => withdraw(context, group, supersededReason(by))),
   ],
-  yieldGroupToImmediateJob(context: JobContext, { resource, to }: Lost): readonly Instruction[] {
+  yieldGroupToImmediateJob(context: JobContext, { resource, to }: LockLost): readonly Instruction[] {
     const group = groupOfLock(resource)
     return [
       withdraw(context, group, `interrupted by job ${to}`),

@@ -26,7 +26,7 @@ type KeyringEvent =
     }
   | { readonly type: 'OWE' }
 
-type Held = On<KeyringEvent, 'HELD'>
+type PhaseConfirmed = On<KeyringEvent, 'HELD'>
 
 declare module '../vocabulary/instruction.ts' {
   interface Events {
@@ -57,7 +57,7 @@ export const keyringStatechart = defineStatechart<KeyringContext>()({
     },
   },
   guards: {
-    confirmsCurrentPhase: ({ generation }, event: Held, { to }: { readonly to: string }) =>
+    confirmsCurrentPhase: ({ generation }, event: PhaseConfirmed, { to }: { readonly to: string }) =>
       event.generation === generation && NEXT_PHASE[event.phase] === to,
   },
   updates: {
@@ -67,12 +67,12 @@ export const keyringStatechart = defineStatechart<KeyringContext>()({
       by,
       owed: false,
     }),
-    setPhaseStart: (_, { at }: Held) => ({ sinceMs: at.wallMs }),
+    setPhaseStart: (_, { at }: PhaseConfirmed) => ({ sinceMs: at.wallMs }),
     markRotationNeeded: () => ({ owed: true }),
   },
   instructions: {
     announceRotation: ({ generation }) => emit('keyring.moved', { generation, phase: 'installing' }),
-    announceNextPhase: ({ generation }, { phase }: Held) =>
+    announceNextPhase: ({ generation }, { phase }: PhaseConfirmed) =>
       emit('keyring.moved', { generation, phase: NEXT_PHASE[phase] }),
   },
 })

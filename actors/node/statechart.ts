@@ -3,7 +3,7 @@ import { identityAddress, subscriptionAddress } from '../vocabulary/addresses.ts
 import { defineStatechart, type On } from '../vocabulary/statechart.ts'
 import { emit, type EventOf, type Instruction, spawn, send } from '../vocabulary/instruction.ts'
 import type { NodeReport } from '../vocabulary/report.ts'
-import { creationAt } from '../vocabulary/fold-version.ts'
+import { createdSeqField } from '../vocabulary/fold-version.ts'
 
 export type LivenessState = 'alive' | 'suspect' | 'offline' | 'left'
 
@@ -103,7 +103,7 @@ export const nodeStatechart = defineStatechart<NodeContext>()({
     groups: {},
     reportSeq: 0,
     sinceMs: at.wallMs,
-    ...creationAt(at),
+    ...createdSeqField(at),
   }),
   config: {
     type: 'parallel',

@@ -1,5 +1,5 @@
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
-import { restOf } from '../vocabulary/address.ts'
+import { pathAfterKind } from '../vocabulary/address.ts'
 import { defineStatechart } from '../vocabulary/statechart.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
 import { emit } from '../vocabulary/instruction.ts'
@@ -7,7 +7,7 @@ import { emit } from '../vocabulary/instruction.ts'
 /**
  * A change request notification in the outbox, for one webhook of a Namespace. Every attempt sends the same content.
  */
-export interface Notice {
+export interface RequestNotification {
   /** The path of the Namespace that declares the webhook. */
   readonly namespace: string
   /** Opaque ID of the webhook. Its URL may contain a secret, so it is not copied here. */
@@ -26,23 +26,27 @@ export interface Notice {
   readonly atMs: number
 }
 
-type NoticeEvent = { readonly type: 'DELIVERED' } | { readonly type: 'UNDELIVERED'; readonly reason: string }
+type RequestNotificationEvent =
+  | { readonly type: 'DELIVERED' }
+  | { readonly type: 'UNDELIVERED'; readonly reason: string }
 
 declare module '../vocabulary/instruction.ts' {
   interface Events {
-    readonly notice: NoticeEvent
+    readonly notice: RequestNotificationEvent
   }
   interface Inputs {
-    readonly notice: Notice
+    readonly notice: RequestNotification
   }
 }
 
 /** Tracks one webhook notification until it is delivered or abandoned. */
-export const noticeStatechart = defineStatechart<Notice & { readonly id: string }>()({
+export const requestNotificationStatechart = defineStatechart<
+  RequestNotification & { readonly id: string }
+>()({
   kind: 'notice',
   name: 'notice@1',
-  sinceFold: SINCE.notices,
-  initialContext: (input, _, self) => ({ ...input, id: restOf(self) }),
+  sinceFold: SINCE.requestNotifications,
+  initialContext: (input, _, self) => ({ ...input, id: pathAfterKind(self) }),
   config: {
     initial: 'owed',
     states: {
@@ -68,7 +72,7 @@ export const noticeStatechart = defineStatechart<Notice & { readonly id: string 
     }),
     announceUndelivered: (
       { request, target, event },
-      { reason }: Extract<NoticeEvent, { type: 'UNDELIVERED' }>,
+      { reason }: Extract<RequestNotificationEvent, { type: 'UNDELIVERED' }>,
     ) => emit('request.undelivered', { request, of: `proposal/${request}`, event, target, reason }),
   },
 })

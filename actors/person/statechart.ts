@@ -5,7 +5,7 @@ import { emit } from '../vocabulary/instruction.ts'
 /** How long a user is retained without a sign-in that changes their permissions: 90 days of journal time. */
 const USER_RETENTION_MS = 90 * 24 * 60 * 60 * 1_000
 
-export interface PersonContext {
+export interface UserContext {
   /** The name in the audit log. The identity provider supplied it at the first sign-in. */
   readonly name: string
   /**
@@ -30,22 +30,22 @@ export interface PersonContext {
 }
 
 /** `MET` reports that a user presented a token signed by the identity provider. */
-interface Met extends Pick<PersonContext, 'subject' | 'fits' | 'issuedAtMs' | 'restsOnMs' | 'toldAtMs'> {
+interface SignedIn extends Pick<UserContext, 'subject' | 'fits' | 'issuedAtMs' | 'restsOnMs' | 'toldAtMs'> {
   readonly type: 'MET'
 }
 
-type PersonEvent =
-  | Met
+type UserEvent =
+  | SignedIn
   | { readonly type: 'RENAMED'; readonly now: string }
   | { readonly type: 'LOCK'; readonly by: string }
   | { readonly type: 'ALLOW' }
 
 declare module '../vocabulary/instruction.ts' {
   interface Events {
-    readonly person: PersonEvent
+    readonly person: UserEvent
   }
   interface Inputs {
-    readonly person: PersonContext
+    readonly person: UserContext
   }
 }
 
@@ -53,10 +53,10 @@ declare module '../vocabulary/instruction.ts' {
  * An SSO user. Tokens are verified before they reach this actor. It stores the facts that permissions derive from,
  * also between sessions, because an approval counts only while its author may still approve.
  */
-export const personStatechart = defineStatechart<PersonContext>()({
+export const userStatechart = defineStatechart<UserContext>()({
   kind: 'person',
   name: 'person@1',
-  sinceFold: SINCE.people,
+  sinceFold: SINCE.ssoUsers,
   initialContext: input => input,
   config: {
     initial: 'known',
@@ -82,7 +82,7 @@ export const personStatechart = defineStatechart<PersonContext>()({
   delays: { kept: () => USER_RETENTION_MS },
   guards: { hasSubject: ({ subject }) => subject !== undefined },
   updates: {
-    recordSignIn: (before, { subject, fits, issuedAtMs, ...since }: Met) => {
+    recordSignIn: (before, { subject, fits, issuedAtMs, ...since }: SignedIn) => {
       // An update can set a context field but cannot remove it.
       const restsOnMs = since.restsOnMs ?? (before.restsOnMs === undefined ? undefined : issuedAtMs)
       const toldAtMs = since.toldAtMs ?? (before.toldAtMs === undefined ? undefined : issuedAtMs)
@@ -95,8 +95,8 @@ export const personStatechart = defineStatechart<PersonContext>()({
       }
     },
     clearPermissions: () => ({ fits: [] }),
-    setNewName: (_, { now }: On<PersonEvent, 'RENAMED'>) => ({ now }),
-    recordLockout: ({ locks = 0 }, { by, at }: On<PersonEvent, 'LOCK'>) => ({
+    setNewName: (_, { now }: On<UserEvent, 'RENAMED'>) => ({ now }),
+    recordLockout: ({ locks = 0 }, { by, at }: On<UserEvent, 'LOCK'>) => ({
       locks: locks + 1,
       lockedBy: by,
       lockedAtMs: at.wallMs,

@@ -1,7 +1,7 @@
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
 import { defineStatechart, type On, type StateConfig } from '../vocabulary/statechart.ts'
 import { emit } from '../vocabulary/instruction.ts'
-import { creationAt } from '../vocabulary/fold-version.ts'
+import { createdSeqField } from '../vocabulary/fold-version.ts'
 
 export interface DeclaredPolicyContext {
   readonly name: string
@@ -46,7 +46,7 @@ export const policyStatechart = defineStatechart<DeclaredPolicyContext>()({
   initialContext: (input, at) => ({
     ...input,
     atMs: at.wallMs,
-    ...creationAt(at),
+    ...createdSeqField(at),
   }),
   config: {
     initial: 'declared',

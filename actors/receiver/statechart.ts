@@ -1,4 +1,4 @@
-import { restOf } from '../vocabulary/address.ts'
+import { pathAfterKind } from '../vocabulary/address.ts'
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
 import { defineStatechart, type On } from '../vocabulary/statechart.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
@@ -66,7 +66,7 @@ export const receiverStatechart = defineStatechart<ReceiverContext>()({
   name: 'receiver@1',
   sinceFold: SINCE.alertReceivers,
   initialContext: (_, at, self) => ({
-    name: restOf(self),
+    name: pathAfterKind(self),
     sinceMs: at.wallMs,
     toldSeq: {},
     open: [],

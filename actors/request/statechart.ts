@@ -21,7 +21,7 @@ export interface DraftProblem {
 }
 
 /** The latest content of a change request. */
-export interface Wording {
+export interface RequestDraft {
   /** The blob that stores the changes. */
   readonly content: Digest
   /** The base version of every resource that the request changes. */
@@ -35,7 +35,7 @@ export interface Wording {
   readonly problems: readonly DraftProblem[]
 }
 
-export interface RequestContext extends Wording {
+export interface RequestContext extends RequestDraft {
   readonly id: string
   readonly title: string
   /** All authors, in order of first contribution. */
@@ -59,7 +59,7 @@ type Approved = Pick<Approval, 'digest'> & { readonly instead: readonly string[]
  * `isAsWritten` means that the sender submits without editing. The content may still differ, because central seals
  * values with the newest key.
  */
-type Edited = Wording & { readonly title?: string; readonly isAsWritten?: true }
+type Edited = RequestDraft & { readonly title?: string; readonly isAsWritten?: true }
 
 const announce = (as: string) => ({ type: 'announce', params: { as } }) as const
 const SUBMIT = { target: 'pending-review', actions: ['replaceContent', 'replyToCaller'] } as const
@@ -73,7 +73,7 @@ const OPEN = {
 } as const
 
 /** An event that can notify webhooks. Each webhook lists the events that it subscribes to. */
-interface Notifying extends Attributed {
+interface NotifyingEvent extends Attributed {
   readonly notify?: readonly {
     readonly namespace: string
     readonly target: string
@@ -83,9 +83,9 @@ interface Notifying extends Attributed {
   readonly isCrowded?: boolean
 }
 
-function noticesOf(
+function spawnNotifications(
   context: RequestContext,
-  { notify = [], isCrowded = false, by, at }: Notifying & Stamped,
+  { notify = [], isCrowded = false, by, at }: NotifyingEvent & Stamped,
   as: string,
 ): Instruction[] {
   const { id, title, authors, reason, base, approvals, needed } = context
@@ -121,7 +121,7 @@ function noticesOf(
     })
 }
 
-type RequestEvent = Notifying &
+type RequestEvent = NotifyingEvent &
   (
     | ({ readonly type: 'EDIT' | 'SUBMIT' } & Edited)
     | ({ readonly type: 'APPROVE' | 'ADD_APPROVAL' } & Approved)
@@ -134,7 +134,7 @@ declare module '../vocabulary/instruction.ts' {
     readonly proposal: RequestEvent
   }
   interface Inputs {
-    readonly proposal: Wording & Pick<RequestContext, 'id' | 'title'> & Pick<Attributed, 'by'>
+    readonly proposal: RequestDraft & Pick<RequestContext, 'id' | 'title'> & Pick<Attributed, 'by'>
   }
 }
 
@@ -247,10 +247,10 @@ export const requestStatechart = defineStatechart<RequestContext>()({
   },
   instructions: {
     replyToCaller: ({ id }) => ({ do: 'reply', body: { request: id } }),
-    announce: (context, event: Notifying & Stamped, { as }: { readonly as: string }) => {
+    announce: (context, event: NotifyingEvent & Stamped, { as }: { readonly as: string }) => {
       const { id, title, authors, job } = context
       const announced = emit(`request.${as}`, { request: id, title, author: authors[0] ?? '', job })
-      return [announced, ...noticesOf(context, event, as)]
+      return [announced, ...spawnNotifications(context, event, as)]
     },
   },
 })

@@ -1,4 +1,4 @@
-import type { CohortSelection, Cohort, Offer } from '../vocabulary/cohort.ts'
+import type { CohortSelection, Cohort, WaveRequest } from '../vocabulary/cohort.ts'
 import type { Digest } from '../vocabulary/canonical/digest.ts'
 import type { Counts, CountedNode } from '../vocabulary/counts.ts'
 import type { ResolvedPolicy } from '../vocabulary/group-plan.ts'
@@ -51,7 +51,7 @@ export type RolloutEvent =
       readonly after: CountedNode | null
     }
   /** The policy starts a wave. */
-  | ({ readonly type: 'OFFER' } & Offer)
+  | ({ readonly type: 'OFFER' } & WaveRequest)
   /** Central selected the nodes of the wave. */
   | ({ readonly type: 'CHOSEN' } & CohortSelection)
   | { readonly type: 'LABELLED' }

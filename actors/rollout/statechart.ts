@@ -1,6 +1,6 @@
 import { groupAddress, policyRunAddress, rolloutAddress } from '../vocabulary/addresses.ts'
 import { defineStatechart, type On } from '../vocabulary/statechart.ts'
-import { type Cohort, isOffered, isShort } from '../vocabulary/cohort.ts'
+import { type Cohort, isOffered, needsMoreMembers } from '../vocabulary/cohort.ts'
 import { type Counts, NO_COUNTS, phaseFor, recount, recountProcesses } from '../vocabulary/counts.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
 import { reasonExcerpt } from '../vocabulary/reason-excerpt.ts'
@@ -21,7 +21,7 @@ const OLD_REJECTION_LENGTH_MAX = 200
 /** Policy reasons to which the nodes' rejection reasons are appended. */
 const REASONS_WITH_REJECTIONS = new Set(['rejected', 'apply-failure', 'progress-timeout', 'stage-timeout'])
 
-type SubEvent = On<RolloutEvent, 'SUB_CHANGED'>
+type SubscriptionChanged = On<RolloutEvent, 'SUB_CHANGED'>
 
 /**
  * Delivers one revision to the nodes of a group. The rollout counts node progress and executes its policy's intents,
@@ -87,7 +87,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
         },
       },
       restoring: {
-        always: { guard: 'everyLiveNodeAnswered', target: 'tracked' },
+        always: { guard: 'allLiveNodesResponded', target: 'tracked' },
         on: { SUB_CHANGED: { actions: 'countNodes' }, SUPERSEDED: 'superseded' },
         after: { settle: 'tracked' },
       },
@@ -110,19 +110,19 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
   delays: { settle: ({ settleMs = 0 }) => Math.max(settleMs, RESTORE_SETTLE_MS) },
   guards: {
     isRestore: ({ policy }) => policy === null,
-    everyLiveNodeAnswered: ({ counts }) => unansweredOf(counts) <= 0,
+    allLiveNodesResponded: ({ counts }) => countAwaitedNodes(counts) <= 0,
     // A new node's name is known before its labels.
     selectsCohortByLabel: ({ cohort }) =>
       cohort !== undefined &&
       cohort.askedSeq === null &&
       cohort.members !== null &&
       typeof cohort.to === 'object',
-    changesRejectionCount: (wanted, { before, after }: SubEvent) =>
+    changesRejectionCount: (wanted, { before, after }: SubscriptionChanged) =>
       (before !== null && phaseFor(before, wanted) === 'rejected') !==
       (after !== null && phaseFor(after, wanted) === 'rejected'),
   },
   updates: {
-    countNodes: (context, event: SubEvent) => ({
+    countNodes: (context, event: SubscriptionChanged) => ({
       counts: recount(context.counts, context, event.before, event.after),
       ...(context.programs === undefined
         ? {}
@@ -246,7 +246,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
         type: 'ROLLOUT_SETTLED',
         revision,
         rejected: counts.rejected,
-        unanswered: unansweredOf(counts),
+        unanswered: countAwaitedNodes(counts),
       }),
     reportRejectionCount: ({ group, revision, counts }) =>
       send(groupAddress(group), { type: 'ROLLOUT_TRACKED', revision, rejected: counts.rejected }),
@@ -267,7 +267,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
 })
 
 /** Counts the live nodes that have neither applied nor rejected the revision. A node without its process cannot. */
-function unansweredOf(counts: Counts): number {
+function countAwaitedNodes(counts: Counts): number {
   const { nodes, offline, applied, appliedOffline, rejected, rejectedOffline, missing = 0 } = counts
   return nodes - offline - (applied - appliedOffline) - (rejected - rejectedOffline) - missing
 }
@@ -295,7 +295,7 @@ function requestCohortIfPending(
   return { do: 'effect', key, kind: 'cohort', data: { group, revision } }
 }
 
-function countMember(context: RolloutContext, event: SubEvent): Partial<RolloutContext> {
+function countMember(context: RolloutContext, event: SubscriptionChanged): Partial<RolloutContext> {
   const { cohort } = context
   if (cohort === undefined || cohort.members === null || cohort.counts === null) return {}
   const { before, after } = event
@@ -313,13 +313,16 @@ function countMember(context: RolloutContext, event: SubEvent): Partial<RolloutC
  * Returns whether the cohort must be selected again. A new node may replace one that left, and a reconnected node may
  * fill a gap. A selection in progress already includes them.
  */
-function mustReselectCohort(cohort: Cohort, { before, after }: SubEvent): boolean {
+function mustReselectCohort(cohort: Cohort, { before, after }: SubscriptionChanged): boolean {
   if (cohort.askedSeq !== null) return false
   const isOther = after === null || before?.offline !== after.offline
-  return before === null || (isOther && isShort(cohort))
+  return before === null || (isOther && needsMoreMembers(cohort))
 }
 
-function recordRejection(context: RolloutContext, { node, after, at }: SubEvent): Partial<RolloutContext> {
+function recordRejection(
+  context: RolloutContext,
+  { node, after, at }: SubscriptionChanged,
+): Partial<RolloutContext> {
   const { refusals } = context
   if (after === null || phaseFor(after, context) !== 'rejected' || refusals.length >= REJECTIONS_KEPT_MAX)
     return {}

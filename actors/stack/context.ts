@@ -6,7 +6,7 @@ import type {
   Diagnostic,
   EngineName,
   EngineOptions,
-  OrderFlags,
+  OperationFlags,
   PlanNote,
   ResourceChange,
 } from '../vocabulary/engine-plan.ts'
@@ -33,7 +33,7 @@ export interface OutputReference {
 }
 
 /** The resolved values of an operation, once the outputs that it references exist. */
-export interface Resolution extends Pick<Order, 'values' | 'inputs'> {
+export interface Resolution extends Pick<DeploymentOperation, 'values' | 'inputs'> {
   readonly given: Digest
   readonly sealed: readonly SealedOutput[]
 }
@@ -50,14 +50,14 @@ export interface SealedCopy {
 }
 
 /** The stored request for a deployment operation, with everything that was resolved at acceptance. */
-export interface Order {
+export interface DeploymentOperation {
   /** The jobs that wait for the operation. An identical request joins the existing one. */
   readonly jobs: readonly string[]
   readonly by: string
   /** `repair` corrects drift, which `change` only reports. `push` only replaces the engine state. */
   readonly to: 'change' | 'repair' | 'destroy' | 'push'
   /** Since fold version 13, as are `state` and `push`. */
-  readonly flags?: OrderFlags
+  readonly flags?: OperationFlags
   /** The engine state to push, or the initial state for a first operation. */
   readonly state?: SealedCopy
   /** For `destroy`: skips the engine, so the resources may continue to exist. Since fold version 11. */
@@ -98,7 +98,7 @@ export interface Assignment {
   readonly offer?: { readonly digest: Digest; readonly seq: number }
 }
 
-export interface StackTask {
+export interface DeploymentTask {
   readonly id: string
   readonly do: 'plan' | 'apply'
   /** The runner may have received the task. Until then, the task has no side effects. */
@@ -109,7 +109,7 @@ export interface StackTask {
   readonly isLost: boolean
 }
 
-export interface StackPlan {
+export interface StoredEnginePlan {
   readonly task: string
   /** The blob with all changes and the engine's raw output. */
   readonly digest: Digest
@@ -144,29 +144,29 @@ export interface DeploymentProblem {
  * - `doubts` is non-empty if and only if the state is `unknown`. Only a user clears it.
  * - While `touched` is null, no real resources exist and any runner qualifies.
  */
-export interface StackContext {
+export interface DeploymentContext {
   readonly path: string
   /** The job that created the deployment. */
   readonly born: string
   /** The latest job for the deployment. */
   readonly job: string
   /** The operation that the document declares. Never a `destroy`. */
-  readonly declared: Order
+  readonly declared: DeploymentOperation
   readonly isDeleting: boolean
   /** The current operation. */
-  readonly order: Order | null
-  readonly next: Order | null
+  readonly order: DeploymentOperation | null
+  readonly next: DeploymentOperation | null
   /** The last operation whose apply was assigned to a runner. Its module and values match the engine state. */
-  readonly touched: Order | null
+  readonly touched: DeploymentOperation | null
   /** The last successful operation, and the last different one before it. */
-  readonly applied: Order | null
-  readonly previous: Order | null
+  readonly applied: DeploymentOperation | null
+  readonly previous: DeploymentOperation | null
   /** Includes the runner's groups. Only a node that shares one of them may receive the engine state next. */
   readonly runner: Assignment | null
   readonly lease: number
   readonly tasks: number
-  readonly task: StackTask | null
-  readonly plan: StackPlan | null
+  readonly task: DeploymentTask | null
+  readonly plan: StoredEnginePlan | null
   /** Number of interrupted applies of the current operation. */
   readonly cuts: number
   /** Central's copy of the engine's state. */
@@ -213,9 +213,9 @@ export interface PublishedOutputs {
   readonly job: string | null
 }
 
-export type StackEvent =
+export type DeploymentEvent =
   /** Requests an operation. */
-  | { readonly type: 'ORDER'; readonly order: Order }
+  | { readonly type: 'ORDER'; readonly order: DeploymentOperation }
   | ({ readonly type: 'ASSIGN' } & Assignment)
   | ({ readonly type: 'RESOLVED' } & Resolution)
   | { readonly type: 'MIRRORED'; readonly state: SealedCopy }
@@ -224,7 +224,7 @@ export type StackEvent =
   | { readonly type: 'PUSHED' }
   | { readonly type: 'OUTPUTS_MISSING'; readonly keys: readonly string[] }
   | { readonly type: 'DELIVERED'; readonly delivery: Delivery }
-  | { readonly type: 'PLANNED'; readonly plan: StackPlan }
+  | { readonly type: 'PLANNED'; readonly plan: StoredEnginePlan }
   /** `refused` explains why the outputs could not become a ConfigSet version. */
   | { readonly type: 'DONE'; readonly outputs: PublishedOutputs; readonly refused: string | null }
   | { readonly type: 'FAILED'; readonly diagnostics: readonly Diagnostic[] }
@@ -232,7 +232,7 @@ export type StackEvent =
   | { readonly type: 'CUT_OFF'; readonly unknown: readonly ResourceChange[] }
   | { readonly type: 'LOST' }
   /** The result of a drift check. `plan` is null if there is no drift. `for` is absent before fold version 11. */
-  | { readonly type: 'LOOKED'; readonly plan: StackPlan | null; readonly for?: 'diff' | 'watch' }
+  | { readonly type: 'LOOKED'; readonly plan: StoredEnginePlan | null; readonly for?: 'diff' | 'watch' }
   /** A drift check failed. */
   | { readonly type: 'UNLOOKED'; readonly why: string }
   | { readonly type: 'APPROVE' | 'PROMOTE'; readonly by: string }
@@ -241,13 +241,13 @@ export type StackEvent =
 
 declare module '../vocabulary/instruction.ts' {
   interface Events {
-    readonly stack: StackEvent
+    readonly stack: DeploymentEvent
   }
   interface Inputs {
-    readonly stack: { readonly path: string; readonly order: Order }
+    readonly stack: { readonly path: string; readonly order: DeploymentOperation }
   }
 }
 
-export function totalOf({ add, change, replace, destroy }: ChangeCounts): number {
+export function totalChanges({ add, change, replace, destroy }: ChangeCounts): number {
   return add + change + replace + destroy
 }

@@ -2,22 +2,22 @@ import { changesText } from '../vocabulary/engine-plan.ts'
 import type { On } from '../vocabulary/statechart.ts'
 import { SINCE } from '../vocabulary/fold-version.ts'
 import { emit } from '../vocabulary/instruction.ts'
-import { type StackContext, type StackEvent, totalOf } from './context.ts'
+import { type DeploymentContext, type DeploymentEvent, totalChanges } from './context.ts'
 import { storedText } from '../vocabulary/stored-text.ts'
 
 // The part of the `stack` statechart that records drift check results. A drift check is a plan that is never applied.
 
-type DriftCheckEvent = On<StackEvent, 'LOOKED'>
+type DriftCheckEvent = On<DeploymentEvent, 'LOOKED'>
 
 /** Returns whether the last apply completed, so that the resources once matched `applied`. */
-export function isFullyApplied({ applied, touched, trouble }: StackContext): boolean {
+export function isFullyApplied({ applied, touched, trouble }: DeploymentContext): boolean {
   return (
     applied !== null && touched?.inputs === applied.inputs && (trouble === null || trouble.is === 'drifted')
   )
 }
 
 /** Returns whether no apply has started since the last successful one, regardless of plan results. */
-function isUntouched({ applied, touched }: StackContext): boolean {
+function isUntouched({ applied, touched }: DeploymentContext): boolean {
   return applied !== null && touched?.jobs[0] === applied.jobs[0]
 }
 
@@ -25,8 +25,8 @@ function isUntouched({ applied, touched }: StackContext): boolean {
 export function clearDriftCheckFailure({
   unlooked,
 }: {
-  readonly unlooked?: StackContext['unlooked']
-}): Partial<StackContext> {
+  readonly unlooked?: DeploymentContext['unlooked']
+}): Partial<DeploymentContext> {
   return unlooked ? { unlooked: null } : {}
 }
 
@@ -41,13 +41,13 @@ export const whileIdle = {
 export const driftCheckGuards = {
   isFullyApplied,
   // The inputs are unchanged but the plan has changes, so the resources were modified externally.
-  isDrift: (context: StackContext, { plan, at }: On<StackEvent, 'PLANNED'>) =>
+  isDrift: (context: DeploymentContext, { plan, at }: On<DeploymentEvent, 'PLANNED'>) =>
     (isFullyApplied(context) || ((at.fold ?? 0) >= SINCE.driftOutlastsFailedPlan && isUntouched(context))) &&
     context.order?.to === 'change' &&
     context.order.flags === undefined &&
     context.order.inputs === context.applied?.inputs &&
-    totalOf(plan.counts) > 0,
-  isDriftUnchanged: (context: StackContext, { plan, for: purpose }: DriftCheckEvent) =>
+    totalChanges(plan.counts) > 0,
+  isDriftUnchanged: (context: DeploymentContext, { plan, for: purpose }: DriftCheckEvent) =>
     purpose === 'watch' &&
     isFullyApplied(context) &&
     !context.unlooked &&
@@ -56,9 +56,9 @@ export const driftCheckGuards = {
 
 export const driftCheckUpdates = {
   recordDriftCheck(
-    context: StackContext,
+    context: DeploymentContext,
     { plan, for: purpose, at }: DriftCheckEvent,
-  ): Partial<StackContext> {
+  ): Partial<DeploymentContext> {
     // The repair plan is obsolete once the drift is gone.
     const isObsolete = purpose !== undefined && context.trouble !== null
     if (plan === null)
@@ -68,7 +68,7 @@ export const driftCheckUpdates = {
         trouble: null,
         seenAtMs: at.wallMs,
       }
-    const reason = storedText(at).drifted(changesText(plan.changes, totalOf(plan.counts)))
+    const reason = storedText(at).drifted(changesText(plan.changes, totalChanges(plan.counts)))
     return {
       ...clearDriftCheckFailure(context),
       ...(purpose && { driftSeenAtMs: at.wallMs }),
@@ -76,12 +76,17 @@ export const driftCheckUpdates = {
       trouble: { is: 'drifted', reason, diagnostics: [] },
     }
   },
-  recordDriftCheckFailure: ({ unlooked }: StackContext, { why, at }: On<StackEvent, 'UNLOOKED'>) => ({
+  recordDriftCheckFailure: (
+    { unlooked }: DeploymentContext,
+    { why, at }: On<DeploymentEvent, 'UNLOOKED'>,
+  ) => ({
     unlooked: { sinceMs: unlooked?.sinceMs ?? at.wallMs, why },
   }),
 }
 
 export const driftCheckInstructions = {
-  announceDriftCheckFailure: ({ path, job, unlooked }: StackContext, { why }: On<StackEvent, 'UNLOOKED'>) =>
-    unlooked ? [] : [emit('deployment.unlooked', { path, job, reason: why })],
+  announceDriftCheckFailure: (
+    { path, job, unlooked }: DeploymentContext,
+    { why }: On<DeploymentEvent, 'UNLOOKED'>,
+  ) => (unlooked ? [] : [emit('deployment.unlooked', { path, job, reason: why })]),
 }

@@ -1,17 +1,17 @@
 // What a deployment reports to its jobs, its upgrade and the event stream.
 
 import { documentAddress } from '../vocabulary/address.ts'
-import { jobAddress, turnAddress } from '../vocabulary/addresses.ts'
+import { jobAddress, upgradeStepAddress } from '../vocabulary/addresses.ts'
 import type { On } from '../vocabulary/statechart.ts'
 import { isOnlyCommitted } from '../vocabulary/delivery.ts'
 import { diagnosticText } from '../vocabulary/engine-plan.ts'
 import { emit, type Instruction, send } from '../vocabulary/instruction.ts'
-import type { Order, StackContext, StackEvent } from './context.ts'
+import type { DeploymentOperation, DeploymentContext, DeploymentEvent } from './context.ts'
 
-type Context = StackContext
-type Event<Type extends StackEvent['type']> = On<StackEvent, Type>
+type Context = DeploymentContext
+type Event<Type extends DeploymentEvent['type']> = On<DeploymentEvent, Type>
 
-export const stackInstructions = {
+export const deploymentInstructions = {
   reportCurrentSuperseded: ({ path, order, next }: Context) =>
     next === null ? [] : reportSuperseded(path, order, next),
   reportNextSuperseded: ({ path, next }: Context, { order }: Event<'ORDER'>) =>
@@ -39,7 +39,7 @@ export const stackInstructions = {
     reportOutcome(path, order, 'succeeded', null, { rollout: outputs?.job ?? null }),
   deleteDocument: ({ path, order, job }: Context): readonly Instruction[] => [
     send(documentAddress('deployment', path), { type: 'DELETE', by: order?.by ?? 'system', job }),
-    { do: 'stop', address: turnAddress(path) },
+    { do: 'stop', address: upgradeStepAddress(path) },
   ],
   announceIdle: (context: Context) => announce(context, context.trouble?.is ?? healthyStatus(context)),
   announcePlanning: (context: Context) => announce(context, 'planning'),
@@ -57,17 +57,21 @@ export function isAborted({ task }: Context): boolean {
   return task !== null && task.abortedBy !== null
 }
 
-export function belongsToJob(order: Order | null, job: string | undefined): boolean {
+export function belongsToJob(order: DeploymentOperation | null, job: string | undefined): boolean {
   return order !== null && (job === undefined || order.jobs.includes(job))
 }
 
-function reportSuperseded(path: string, order: Order | null, { jobs: [job] }: Order): readonly Instruction[] {
+function reportSuperseded(
+  path: string,
+  order: DeploymentOperation | null,
+  { jobs: [job] }: DeploymentOperation,
+): readonly Instruction[] {
   return reportOutcome(path, order, 'cancelled', `superseded by job ${job}`)
 }
 
 function reportOutcome(
   path: string,
-  order: Order | null,
+  order: DeploymentOperation | null,
   outcome: 'succeeded' | 'failed' | 'cancelled',
   reason: string | null,
   { rollout = null, isConflict = false }: { rollout?: string | null; isConflict?: boolean } = {},
@@ -75,7 +79,9 @@ function reportOutcome(
   const { jobs = [], isUpgrade = false } = order ?? {}
   return [
     ...jobs.map(job => send(jobAddress(job), { type: 'STACK_ENDED', path, outcome, reason, rollout })),
-    ...(isUpgrade ? [send(turnAddress(path), { type: 'ENDED', jobs, outcome, reason, isConflict })] : []),
+    ...(isUpgrade
+      ? [send(upgradeStepAddress(path), { type: 'ENDED', jobs, outcome, reason, isConflict })]
+      : []),
   ]
 }
 

@@ -31,7 +31,7 @@ export function engineOf(one: EngineChoice): { readonly engine: EngineName; read
 }
 
 /** Returns undefined if the choice has no options. */
-export function optionsOf(one: EngineChoice): EngineOptions | undefined {
+export function engineOptionsOf(one: EngineChoice): EngineOptions | undefined {
   const given = Object.entries(one).filter(([name]) =>
     ['namespace', 'outputs', 'ready', 'timeout', 'deliver', 'values', 'binary'].includes(name),
   )

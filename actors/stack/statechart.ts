@@ -1,12 +1,12 @@
 import { defineStatechart, type On, type Stamped } from '../vocabulary/statechart.ts'
 import { changesText, diagnosticText } from '../vocabulary/engine-plan.ts'
 import {
-  type Order,
-  type StackContext,
-  type StackEvent,
-  type StackPlan,
-  type StackTask,
-  totalOf,
+  type DeploymentOperation,
+  type DeploymentContext,
+  type DeploymentEvent,
+  type StoredEnginePlan,
+  type DeploymentTask,
+  totalChanges,
   type DeploymentProblem,
 } from './context.ts'
 import { inEveryState, replacedState, stateUpdates } from './engine-state.ts'
@@ -19,7 +19,7 @@ import {
 } from './drift-checks.ts'
 import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../vocabulary/canonical/digest.ts'
-import { isAborted, belongsToJob, stackInstructions } from './instructions.ts'
+import { isAborted, belongsToJob, deploymentInstructions } from './instructions.ts'
 import { type StoredText, storedText } from '../vocabulary/stored-text.ts'
 
 /** An apply that is killed this many times, for example for lack of memory, is not retried. */
@@ -27,8 +27,8 @@ const APPLY_INTERRUPTIONS_MAX = 3
 /** Twice the maximum number of references per operation. */
 const SEALED_KEPT_MAX = 128
 
-type Context = StackContext
-type Event<Type extends StackEvent['type']> = On<StackEvent, Type>
+type Context = DeploymentContext
+type Event<Type extends DeploymentEvent['type']> = On<DeploymentEvent, Type>
 
 const NO_OUTPUTS = { keys: [], layered: [], job: null }
 
@@ -55,7 +55,7 @@ const ON_FAILURE = [
  * Runs the operations of one deployment: plan on a runner, approval gate, then apply of exactly that plan. An
  * interrupted apply is never repeated. Known results lead to a new plan, and unknown results wait for a user.
  */
-export const stackStatechart = defineStatechart<Context>()({
+export const deploymentStatechart = defineStatechart<Context>()({
   kind: 'stack',
   name: 'stack@1',
   initialContext({ path, order }) {
@@ -337,25 +337,28 @@ export const stackStatechart = defineStatechart<Context>()({
     }),
     markChangesReviewed: () => ({ doubts: [] }),
   },
-  instructions: { ...driftCheckInstructions, ...stackInstructions },
+  instructions: { ...driftCheckInstructions, ...deploymentInstructions },
 })
 
-export function planText({ changes, counts }: Pick<StackPlan, 'changes' | 'counts'>): string {
-  return changesText(changes, totalOf(counts))
+export function planText({ changes, counts }: Pick<StoredEnginePlan, 'changes' | 'counts'>): string {
+  return changesText(changes, totalChanges(counts))
 }
 
-function isSame(one: Order | null, other: Order): boolean {
-  const optionsOf = ({ flags, state }: Order): string =>
+function isSame(one: DeploymentOperation | null, other: DeploymentOperation): boolean {
+  const optionsOf = ({ flags, state }: DeploymentOperation): string =>
     digestOf([flags ?? null, state?.digest ?? null] as CborValue)
   return one?.digest === other.digest && one.to === other.to && optionsOf(one) === optionsOf(other)
 }
 
-function mergeJobs(order: Order | null, { jobs }: Order): Order | null {
+function mergeJobs(
+  order: DeploymentOperation | null,
+  { jobs }: DeploymentOperation,
+): DeploymentOperation | null {
   return order && { ...order, jobs: [...order.jobs, ...jobs] }
 }
 
 /** The ID includes the job, because a restored journal reuses task numbers. */
-function newTask({ path, order, tasks }: Context, what: StackTask['do']): Partial<Context> {
+function newTask({ path, order, tasks }: Context, what: DeploymentTask['do']): Partial<Context> {
   const id = `${order?.jobs[0]}.${tasks + 1}${path}`
   return { tasks: tasks + 1, task: { id, do: what, isAssigned: false, abortedBy: null, isLost: false } }
 }
@@ -364,7 +367,11 @@ function failure(reason: string): DeploymentProblem {
   return { is: 'failed', reason, diagnostics: [] }
 }
 
-function stopped(task: StackTask | null, plan: StackPlan | null, text: StoredText): DeploymentProblem {
+function stopped(
+  task: DeploymentTask | null,
+  plan: StoredEnginePlan | null,
+  text: StoredText,
+): DeploymentProblem {
   const left = plan === null ? '' : text.possiblyApplied(planText(plan))
   const abortedBy = task?.abortedBy ?? null
   if (abortedBy === null) return failure(text.applyKilled(APPLY_INTERRUPTIONS_MAX) + left)

@@ -5,7 +5,7 @@ import type { OfferPin } from '../vocabulary/offer-pin.ts'
 /** Reasons are truncated. The job's log has the full text. */
 const REASON_LENGTH_MAX = 500
 
-export interface TurnContext {
+export interface UpgradeStepContext {
   readonly path: string
   readonly offer: string
   /** The upgrade number and the wave. */
@@ -22,7 +22,7 @@ export interface TurnContext {
 }
 
 /** Reports that a deployment operation has finished. */
-interface Ended {
+interface OperationEnded {
   readonly jobs: readonly string[]
   readonly outcome: 'succeeded' | 'failed' | 'cancelled'
   readonly reason: string | null
@@ -30,20 +30,20 @@ interface Ended {
   readonly isConflict: boolean
 }
 
-const endedAs = (outcome: Ended['outcome']) => ({ type: 'endedAs', params: { outcome } }) as const
+const endedAs = (outcome: OperationEnded['outcome']) => ({ type: 'endedAs', params: { outcome } }) as const
 const announce = (what: string) => ({ type: 'announce', params: { what } }) as const
 
-type TurnEvent =
-  | ({ readonly type: 'ENDED' } & Ended)
+type UpgradeStepEvent =
+  | ({ readonly type: 'ENDED' } & OperationEnded)
   | { readonly type: 'GO_BACK'; readonly job: string }
   | { readonly type: 'STRAND'; readonly reason: string }
 
 declare module '../vocabulary/instruction.ts' {
   interface Events {
-    readonly turn: TurnEvent
+    readonly turn: UpgradeStepEvent
   }
   interface Inputs {
-    readonly turn: Omit<TurnContext, 'failure'>
+    readonly turn: Omit<UpgradeStepContext, 'failure'>
   }
 }
 
@@ -51,7 +51,7 @@ declare module '../vocabulary/instruction.ts' {
  * One deployment's part in an offer upgrade. The actor is created in the record that starts the operation, and
  * receives the outcome in the record that finishes it. A crash therefore cannot repeat an operation or lose a failure.
  */
-export const turnStatechart = defineStatechart<TurnContext>()({
+export const upgradeStepStatechart = defineStatechart<UpgradeStepContext>()({
   kind: 'turn',
   name: 'turn@1',
   initialContext(initial) {
@@ -100,14 +100,16 @@ export const turnStatechart = defineStatechart<TurnContext>()({
   guards: {
     hasNoJob: ({ job }) => job === null,
     isOwnJob,
-    isConflict: (context, event: Ended) => isOwnJob(context, event) && event.isConflict,
-    endedAs: (context, event: Ended, { outcome }: Pick<Ended, 'outcome'>) =>
+    isConflict: (context, event: OperationEnded) => isOwnJob(context, event) && event.isConflict,
+    endedAs: (context, event: OperationEnded, { outcome }: Pick<OperationEnded, 'outcome'>) =>
       isOwnJob(context, event) && event.outcome === outcome,
   },
   updates: {
-    setUndoJob: (_, { job }: On<TurnEvent, 'GO_BACK'>) => ({ job, reason: null }),
-    setReason: (_, { reason }: On<TurnEvent, 'ENDED' | 'STRAND'>) => ({ reason: truncateReason(reason) }),
-    recordFailure: ({ job }, { reason }: Ended) => ({
+    setUndoJob: (_, { job }: On<UpgradeStepEvent, 'GO_BACK'>) => ({ job, reason: null }),
+    setReason: (_, { reason }: On<UpgradeStepEvent, 'ENDED' | 'STRAND'>) => ({
+      reason: truncateReason(reason),
+    }),
+    recordFailure: ({ job }, { reason }: OperationEnded) => ({
       failure: { reason: truncateReason(reason) ?? '', job: job ?? '' },
     }),
   },
@@ -123,7 +125,7 @@ export const turnStatechart = defineStatechart<TurnContext>()({
   },
 })
 
-function isOwnJob({ job }: TurnContext, { jobs }: Ended): boolean {
+function isOwnJob({ job }: UpgradeStepContext, { jobs }: OperationEnded): boolean {
   return job !== null && jobs.includes(job)
 }
 

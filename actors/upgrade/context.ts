@@ -1,4 +1,4 @@
-import type { Offer, Reach } from '../vocabulary/cohort.ts'
+import type { WaveRequest, WaveSize } from '../vocabulary/cohort.ts'
 import type { ResolvedPolicy } from '../vocabulary/group-plan.ts'
 import type { OfferPin } from '../vocabulary/offer-pin.ts'
 
@@ -10,13 +10,13 @@ export interface UpgradePlan {
   readonly fallback: number
   readonly policy: Pick<ResolvedPolicy, 'name' | 'chart' | 'options'>
   /** The waves that add deployments, and how many each was expected to add at the start. */
-  readonly waves: readonly { readonly to: Reach; readonly adds: number }[]
+  readonly waves: readonly { readonly to: WaveSize; readonly adds: number }[]
   /** The caller that started the upgrade or, for an automatic upgrade, declared the version. */
   readonly by: string
 }
 
 /** Upgrade progress as counts, so that its size does not depend on the number of deployments. */
-export interface Tally {
+export interface UpgradeCounts {
   /** Deployments that the waves have reached, excluding those that were passed over. */
   readonly reached: number
   readonly upgraded: number
@@ -39,9 +39,9 @@ export interface UpgradeContext extends UpgradePlan {
   readonly number: number
   readonly startedAtMs: number
   /** The wave that the policy last requested. */
-  readonly wave: Offer | null
+  readonly wave: WaveRequest | null
   /** Null until the current wave or the rollback has been counted. */
-  readonly tally: Tally | null
+  readonly tally: UpgradeCounts | null
   /** Why the upgrade is paused. */
   readonly hold: string | null
   /** When the owner last advanced the upgrade without waiting for open operations. */
@@ -57,11 +57,11 @@ export interface UpgradeContext extends UpgradePlan {
 
 export type UpgradeEvent =
   | { readonly type: 'BEGIN'; readonly plan: UpgradePlan }
-  | { readonly type: 'COUNTED'; readonly tally: Tally }
+  | { readonly type: 'COUNTED'; readonly tally: UpgradeCounts }
   | { readonly type: 'PASS_OVER' }
   | { readonly type: 'UNDO'; readonly reason: string; readonly by: string; readonly isWhole: boolean }
   // The policy's intents.
-  | ({ readonly type: 'OFFER' } & Offer)
+  | ({ readonly type: 'OFFER' } & WaveRequest)
   | { readonly type: 'HOLD'; readonly reason: string }
   | { readonly type: 'ROLL_BACK'; readonly reason: string }
   | { readonly type: 'CONTINUE' | 'COMMIT' }

@@ -3,7 +3,7 @@ import { policyRunAddress, upgradeAddress } from '../vocabulary/addresses.ts'
 import { defineStatechart, type On } from '../vocabulary/statechart.ts'
 import { NO_COUNTS } from '../vocabulary/counts.ts'
 import { emit, type Instruction, spawn, type Stamp, send } from '../vocabulary/instruction.ts'
-import type { Tally, UpgradeContext, UpgradeEvent, UpgradePlan } from './context.ts'
+import type { UpgradeCounts, UpgradeContext, UpgradeEvent, UpgradePlan } from './context.ts'
 import { storedText } from '../vocabulary/stored-text.ts'
 
 type Context = UpgradeContext
@@ -152,7 +152,7 @@ export function isPaused({ hold }: Context): boolean {
 }
 
 /** Returns whether no deployment in the current wave runs the version, and none remains that could. */
-export function isUnproven({ reached, failed, isSpent }: Tally): boolean {
+export function isUnproven({ reached, failed, isSpent }: UpgradeCounts): boolean {
   return reached === failed && !isSpent
 }
 

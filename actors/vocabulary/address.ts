@@ -27,7 +27,7 @@ export function hasKind<Kind extends string>(address: Address, kind: Kind): addr
 }
 
 /** Returns the part of an address after the kind. */
-export function restOf(address: Address): string {
+export function pathAfterKind(address: Address): string {
   const slash = address.indexOf('/')
   return slash < 0 ? '' : address.slice(slash + 1)
 }

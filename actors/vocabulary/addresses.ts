@@ -21,12 +21,12 @@ export const nodeAddress = (name: string): Address<'node'> => addressOf('node', 
 export const identityAddress = (keyHex: string): Address<'identity'> => addressOf('identity', keyHex)
 export const tokenAddress = (id: string): Address<'token'> => addressOf('token', id)
 export const keyAddress = (name: string): Address<'key'> => addressOf('key', name)
-export const personAddress = (name: string): Address<'person'> => addressOf('person', name)
+export const userAddress = (name: string): Address<'person'> => addressOf('person', name)
 /** A change request is stored as a `proposal`. */
 export const requestAddress = (id: string): Address<'proposal'> => addressOf('proposal', id)
-export const stackAddress = (path: string): Address<'stack'> => addressNamed('stack', path)
+export const deploymentStateAddress = (path: string): Address<'stack'> => addressNamed('stack', path)
 export const upgradeAddress = (offer: string): Address<'upgrade'> => addressOf('upgrade', offer)
-export const turnAddress = (path: string): Address<'turn'> => addressNamed('turn', path)
+export const upgradeStepAddress = (path: string): Address<'turn'> => addressNamed('turn', path)
 export const lockAddress = (resource: string): Address<'lock'> => addressOf('lock', resource)
 export const callerAddress = (principal: string): Address<'caller'> => addressOf('caller', principal)
 /** The receipt of an idempotency key is stored as a `request`. */
@@ -35,7 +35,7 @@ export const receiptAddress = (principal: string, generation: number, digest: st
 /** The address of a receipt from before fold version 3. */
 export const timedReceiptAddress = (digest: string): Address<'request'> => addressOf('request', digest)
 /** Returns the address prefix of a caller's receipts, optionally for one generation. */
-export const receiptsOf = (principal: string, generation?: number): string =>
+export const receiptPrefixOf = (principal: string, generation?: number): string =>
   `${generation === undefined ? addressOf('request', principal) : addressOf('request', principal, generation)}/`
 /** `subject` is itself an address: `alert/flapping/node/n7`. */
 export const alertAddress = (kind: string, subject: string): Address<'alert'> =>

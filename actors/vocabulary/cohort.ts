@@ -5,18 +5,18 @@ import { lowerBound } from './lower-bound.ts'
 export type Amount = number | string
 
 /** The nodes that a wave covers: an amount, all nodes with given labels, or an amount per value of a label. */
-export type Reach =
+export type WaveSize =
   | Amount
   | { readonly where: Readonly<Record<string, string>> }
   | { readonly perLabel: string; readonly count: Amount }
 
 /** A policy's request to extend the candidate to more nodes. */
-export interface Offer {
+export interface WaveRequest {
   /** Increases with each offer in a rollout, so that counts for an older offer can be detected. */
   readonly offer: number
-  readonly to: Reach
+  readonly to: WaveSize
   /** The control nodes, which are guaranteed to keep their current revision for comparison. */
-  readonly control?: Reach
+  readonly control?: WaveSize
   /** Combined with node names, it determines the selection order. */
   readonly salt: string
   /** The wave number and the total number of waves, for display. */
@@ -25,7 +25,7 @@ export interface Offer {
 }
 
 /** The nodes that may receive the candidate while the others keep their revision. A cohort never shrinks. */
-export interface Cohort extends Offer {
+export interface Cohort extends WaveRequest {
   /** Sorted by name. Null means every node, including nodes that join later. */
   readonly members: readonly string[] | null
   readonly controls: readonly string[]
@@ -49,6 +49,6 @@ export function isOffered(cohort: Cohort | undefined, node: string): boolean {
 }
 
 /** Returns whether the cohort has a gap that a new or reconnected node could fill. */
-export function isShort({ members, counts, wanted }: Cohort): boolean {
+export function needsMoreMembers({ members, counts, wanted }: Cohort): boolean {
   return members !== null && counts !== null && denominatorOf(counts) < wanted
 }

@@ -191,7 +191,7 @@ function add(
 }
 
 /** Counts nodes that have the revision or rejected it. */
-export function held(counts: Counts): number {
+export function countHavingRevision(counts: Counts): number {
   return counts.staged + counts.activated + counts.applied + counts.rejected
 }
 

@@ -2,7 +2,7 @@
  * An offer's `deliver` option: the runner commits the manifests instead of applying them. See
  * docs/guides/platform/gitops.md.
  */
-export type Deliver = {
+export type DeliveryOptions = {
   /** The name of a Source. */
   readonly git: string
   /** The folder under that source's `path`. It contains `{name}`. */
@@ -44,12 +44,12 @@ export interface ArgoStatus {
   readonly seenAtMs: number
 }
 
-export function argoOf(deliver: Deliver | undefined): ArgoOptions | undefined {
+export function argoOf(deliver: DeliveryOptions | undefined): ArgoOptions | undefined {
   const { argocd = false } = deliver ?? {}
   return argocd === true ? {} : argocd || undefined
 }
 
 /** Returns whether delivery ends at the commit, without Argo CD to confirm it. */
-export function isOnlyCommitted(deliver: Deliver | undefined): boolean {
+export function isOnlyCommitted(deliver: DeliveryOptions | undefined): boolean {
   return deliver !== undefined && argoOf(deliver) === undefined
 }

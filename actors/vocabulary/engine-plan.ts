@@ -1,5 +1,5 @@
 import type { CborValue } from './canonical/cbor-value.ts'
-import type { Deliver } from './delivery.ts'
+import type { DeliveryOptions } from './delivery.ts'
 
 /** The provisioning tools, by the names that offers and `konor agent --engine` use. */
 export const ENGINES = [
@@ -22,7 +22,7 @@ export type EngineOptions = {
   readonly outputs?: Readonly<Record<string, string>>
   readonly ready?: readonly string[]
   readonly timeout?: string
-  readonly deliver?: Deliver
+  readonly deliver?: DeliveryOptions
   /** Fixed values. Central merges them over the values of the form. */
   readonly values?: Readonly<Record<string, CborValue>>
   readonly binary?: (typeof TERRAFORM_BINARIES)[number]
@@ -60,7 +60,7 @@ export interface PlanNote {
 }
 
 /** Flags of `konor deploy` that apply to one operation. The Deployment document does not store them. */
-export interface OrderFlags {
+export interface OperationFlags {
   /** Addresses of resources to destroy and create again. */
   readonly replace?: readonly string[]
   /** Take over fields that another Kubernetes field manager owns. */

@@ -29,9 +29,9 @@ export const SINCE = {
   /** The audit log names the subject of a rejected input. */
   auditNamesRefused: 4,
   /** Users can sign in through an identity provider. */
-  people: 4,
+  ssoUsers: 4,
   /** Change requests notify webhooks. */
-  notices: 4,
+  requestNotifications: 4,
 
   // Version 5.
   /** A freeze stops the deadlines of the rollouts that it blocks. */
@@ -91,7 +91,7 @@ export const SINCE = {
 
   // Version 9: references between deployments, quotas, rules and sources.
   /** Deleting the only Namespace above a deployment requires force, even before the deployment has outputs. */
-  onlyNamespaceOfStackStays: 9,
+  onlyNamespaceOfDeploymentStays: 9,
 
   // Version 10: group selectors, ephemeral nodes and alert receivers.
   /** Receivers track their notifications, and an alert records when it was raised again. */
@@ -113,7 +113,7 @@ export const SINCE = {
   /** Tokens and offer versions are bound to one group, not to its name. A token needs its creator's rights. */
   groupIdentity: 12,
   /** Open requests and valid tokens are limited per user. */
-  limitsPerPerson: 12,
+  limitsPerUser: 12,
   /** The cluster records its access mode. `hasOwnership` lists the rules that start with it. */
   accessMode: 12,
 
@@ -161,7 +161,7 @@ export const SINCE = {
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */
-export function creationAt({ seq, fold = 0 }: { readonly seq: number; readonly fold?: number }): {
+export function createdSeqField({ seq, fold = 0 }: { readonly seq: number; readonly fold?: number }): {
   readonly createdSeq?: number
 } {
   return fold >= SINCE.creationIsRecorded ? { createdSeq: seq } : {}

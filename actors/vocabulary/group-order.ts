@@ -2,7 +2,7 @@ import type { Digest } from './canonical/digest.ts'
 import type { Pins, Revision } from './revision.ts'
 
 /** A Group's `spec.after`. */
-export type After = {
+export type AfterSpec = {
   readonly groups: readonly string[]
   /** A duration. Defaults to zero. */
   readonly soak?: string

@@ -4,7 +4,7 @@ import type { Pins, Revision } from './revision.ts'
 import type { Bundled } from './layering.ts'
 
 /** The content of a revision, without its number. */
-export interface Content extends Bundled {
+export interface RevisionContent extends Bundled {
   /** The layered paths. Later paths override earlier ones, so a rollback also restores the order. */
   readonly sets: readonly string[]
   readonly pins: Pins
@@ -12,14 +12,14 @@ export interface Content extends Bundled {
    * Set if central adopted the bundle from nodes in a takeover. The pins then do not resolve to this bundle. They are
    * the committed pins of the restored data, and the next plan starts from them.
    */
-  readonly adopted?: Adopted
+  readonly adopted?: AdoptedRevision
 }
 
 /** The content that a rollback restores, with the number that it had. */
-export type RestoredContent = Content & { readonly revision: Revision }
+export type RestoredContent = RevisionContent & { readonly revision: Revision }
 
 /** Where an adopted bundle was committed, in a history that is missing from this journal. */
-export interface Adopted {
+export interface AdoptedRevision {
   readonly timeline: number
   readonly revision: Revision
   /** The bundle that the pins resolve to. */
@@ -38,7 +38,7 @@ export interface ResolvedPolicy {
 }
 
 /** The part of a compiled plan for one group. A rollout starts from it. */
-export interface GroupPlan extends Content {
+export interface GroupPlan extends RevisionContent {
   readonly group: string
   /** The committed revision at compile time. If it changes, the plan is stale. */
   readonly base: Revision | null

@@ -14,7 +14,7 @@ export function isName(text: string): boolean {
  * Validates a user name from an identity provider, such as `ana@example.com`. Names appear in addresses, the audit log
  * and terminals, so spaces, slashes and control characters are not allowed.
  */
-export function isPersonName(text: string): boolean {
+export function isUserName(text: string): boolean {
   return /^[^\s/\p{C}]{1,256}$/u.test(text)
 }
 

@@ -23,7 +23,7 @@ export function isSameSelector(one: NodeLabels | undefined, other: NodeLabels | 
 }
 
 /** Merges a new token's labels into a node's labels in the same Namespace. The newer token wins. */
-export function boundAfter(before: NodeLabels | undefined, token: NodeLabels): NodeLabels {
+export function mergeTokenLabels(before: NodeLabels | undefined, token: NodeLabels): NodeLabels {
   return { ...token, labels: { ...before?.labels, ...token.labels } }
 }
 

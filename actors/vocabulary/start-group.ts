@@ -3,7 +3,7 @@ import type { GroupOutcome, GroupPlan } from './group-plan.ts'
 import { type Instruction, send } from './instruction.ts'
 
 /** How a job's plan starts in a group. */
-export interface Start {
+export interface StartOptions {
   readonly job: string
   readonly kind: 'apply' | 'retry'
   readonly passesFreeze?: true
@@ -16,7 +16,7 @@ export interface Start {
 }
 
 export function startGroup(
-  { job, kind, passesFreeze, isPaused, isUrgent, restoresAs, settleMs }: Start,
+  { job, kind, passesFreeze, isPaused, isUrgent, restoresAs, settleMs }: StartOptions,
   plan: GroupPlan,
 ): Instruction {
   return send(

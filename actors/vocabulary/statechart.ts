@@ -66,7 +66,7 @@ export interface Stamped {
 // Each function declares its own event type. `never` lets those types differ within one table.
 type Guard<Context> = (context: Context, event: never, params: never) => boolean
 type Update<Context> = (context: Context, event: never, params: never) => Partial<Context>
-type Instruct<Context> = (
+type InstructionAction<Context> = (
   context: Context,
   event: never,
   params: never,
@@ -88,7 +88,7 @@ export interface Statechart<Context> {
   initialContext(input: CborValue, at: Stamp, self: Address): Context
   readonly guards: Readonly<Record<string, Guard<Context>>>
   readonly updates: Readonly<Record<string, Update<Context>>>
-  readonly instructions: Readonly<Record<string, Instruct<Context>>>
+  readonly instructions: Readonly<Record<string, InstructionAction<Context>>>
   /** Named delays of `after`, in milliseconds of journal time. */
   readonly delays?: Readonly<Record<string, (context: Context) => number>>
   /** Number of stopped actors of this kind that stay readable. Older ones remain only in the journal. Defaults to 0. */
@@ -125,7 +125,7 @@ export function defineStatechart<Context>() {
       >
       readonly guards: Readonly<Record<GuardName, Guard<Context>>>
       readonly updates: Readonly<Record<UpdateName, Update<Context>>>
-      readonly instructions: Readonly<Record<InstructionName, Instruct<Context>>>
+      readonly instructions: Readonly<Record<InstructionName, InstructionAction<Context>>>
       readonly delays?: Readonly<Record<DelayName, (context: Context) => number>>
     },
   ): AnyStatechart => chart as unknown as AnyStatechart

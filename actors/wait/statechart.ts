@@ -3,10 +3,10 @@ import type { GroupOutcome, GroupPlan } from '../vocabulary/group-plan.ts'
 import type { GroupOrder, GroupStatus, Upstream } from '../vocabulary/group-order.ts'
 import { emit, type Instruction, send } from '../vocabulary/instruction.ts'
 import { includesVersion, type Revision } from '../vocabulary/revision.ts'
-import { type Start, startGroup } from '../vocabulary/start-group.ts'
+import { type StartOptions, startGroup } from '../vocabulary/start-group.ts'
 import { defineStatechart, type On, type Stamped } from '../vocabulary/statechart.ts'
 
-export interface WaitInput extends GroupOrder, Start {
+export interface WaitInput extends GroupOrder, StartOptions {
   /** The name in the wait's address. Absent before fold version 16, when the job kept the group's lock. */
   readonly name?: string
   /** Null if the group needs a new plan. */
@@ -353,7 +353,7 @@ function problemOf(
   if (status.state === 'rolling') return undefined
   const { needs = [], layers = status.layers } = upstream.find(one => one.group === status.group) ?? {}
   if (layers !== status.layers) return `${subject} does not run its change of sets, merge or overrides`
-  const missing = needs.find(need => !isMet(need, status))
+  const missing = needs.find(need => !isRequirementMet(need, status))
   return missing && `${subject} does not run version ${missing.version} of ${missing.path}`
 }
 
@@ -362,7 +362,10 @@ function isSameBase({ base }: GroupPlan, { revision, restores }: GroupStatus): b
   return revision === base || (base !== null && restores === base)
 }
 
-function isMet({ path, version, digest }: Upstream['needs'][number], { pins }: GroupStatus): boolean {
+function isRequirementMet(
+  { path, version, digest }: Upstream['needs'][number],
+  { pins }: GroupStatus,
+): boolean {
   return includesVersion(pins[path], version) || pins[path]?.digest === digest
 }
 

@@ -3,7 +3,7 @@ import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Generation } from '../../actors/vocabulary/revision.ts'
 import { BlobFetcher } from '../../runtime/network/links/blob-transfer.ts'
 import { ReceivedDeltas } from '../../runtime/network/links/bundle-delta.ts'
-import { type KeptLink, keepLinked } from '../../runtime/network/links/keep-linked.ts'
+import { type ReconnectingLink, createReconnectingLink } from '../../runtime/network/links/keep-linked.ts'
 import type { Link, LinkHandler } from '../../runtime/network/links/link.ts'
 import { LINK_VALUE_KEYS_MAX } from '../../runtime/network/links/message-bounds.ts'
 import type { MeasuredMessage } from '../../runtime/network/links/protocol.ts'
@@ -14,7 +14,7 @@ import type { CentralLinkOptions } from './central-link-options.ts'
 import { centralAddresses, explainLinkError, whyUnserved } from './joining.ts'
 import { memberIdOf } from '../../runtime/network/gossip/wire/member-identity.ts'
 import { CentralSession } from './central-session.ts'
-import { FollowedHistory } from './followed-history.ts'
+import { JournalPositionTracker } from './followed-history.ts'
 import { OutageLog } from './outage-log.ts'
 import type { UpdateKind } from '../groups/group-views.ts'
 import { Reporter } from './reporter.ts'
@@ -37,9 +37,9 @@ export class CentralLink {
   readonly #outages: OutageLog
   readonly #keyRequests: ValueKeyRequests
   readonly deltas = new ReceivedDeltas()
-  readonly history: FollowedHistory
+  readonly history: JournalPositionTracker
   readonly admission: Admission
-  #kept: KeptLink | undefined
+  #reconnectingLink: ReconnectingLink | undefined
   #session: CentralSession | undefined
   readonly #run: string
   #sent = 0
@@ -52,7 +52,7 @@ export class CentralLink {
     // The monotonic time has microsecond precision, so it differs between two clones of a machine that start together.
     this.#run = `${clock.wallMs()}-${clock.monotonicMs()}`
     this.#outages = new OutageLog(logger, clock)
-    this.history = new FollowedHistory(options)
+    this.history = new JournalPositionTracker(options)
     this.admission = new Admission(options.rejoinWith ?? [], clock)
     this.#keyRequests = new ValueKeyRequests(clock)
     options.apps?.onChanged(() => this.#session?.sendApps())
@@ -76,7 +76,7 @@ export class CentralLink {
   /** Returns why the node has not joined the group yet, or `undefined` if it is not waiting to join. */
   whyUnserved(group: string): string | undefined {
     const { store, groups } = this.#options
-    return whyUnserved(store.state, { group, isMember: groups.belongs(group) }, this.#linkError)
+    return whyUnserved(store.state, { group, isMember: groups.isMember(group) }, this.#linkError)
   }
 
   /** Starts to connect to central. The cluster and this start's boot count must already be durable. */
@@ -85,7 +85,7 @@ export class CentralLink {
     const { cluster } = store.state
     if (cluster === null)
       throw new KonorError('KONOR_AGENT_NOT_JOINED', 'this agent has no join token: start it with --token')
-    this.#kept = keepLinked({
+    this.#reconnectingLink = createReconnectingLink({
       transport,
       clock,
       random,
@@ -107,8 +107,8 @@ export class CentralLink {
     })
   }
 
-  changed(group: string, news: UpdateKind): void {
-    this.#reporter.changed(group, news)
+  changed(group: string, updateKind: UpdateKind): void {
+    this.#reporter.changed(group, updateKind)
   }
 
   /** Fetches a bundle from central. Waits for a link, and resumes after a reconnect. */
@@ -131,8 +131,8 @@ export class CentralLink {
   }
 
   /** Sends process metrics. Returns false while central is unreachable. */
-  sendMeasured(message: MeasuredMessage): boolean {
-    return this.#session?.sendMeasured(message) ?? false
+  sendMeasurements(message: MeasuredMessage): boolean {
+    return this.#session?.sendMeasurements(message) ?? false
   }
 
   /** Called when gossip suspects a member. If it is central, the link is checked without waiting for the next ping. */
@@ -150,7 +150,7 @@ export class CentralLink {
   async stop(): Promise<void> {
     this.#session?.leave()
     this.#reporter.linkDown()
-    await this.#kept?.stop()
+    await this.#reconnectingLink?.stop()
     await this.history.persist()
   }
 
@@ -182,7 +182,7 @@ export class CentralLink {
     this.#session = session
     this.#status = 'joining'
     this.#options.membership.linked(link.localAddress)
-    void link.closed.then(() => this.#closed(session))
+    void link.closed.then(() => this.#onClosed(session))
     session.begin()
     return session
   }
@@ -206,7 +206,7 @@ export class CentralLink {
     await store.update(state => ({ ...state, boot: Math.max(state.boot, boot) }))
   }
 
-  #closed(session: CentralSession): void {
+  #onClosed(session: CentralSession): void {
     session.end()
     if (this.#session !== session) return
     this.#session = undefined

@@ -29,8 +29,8 @@ import {
 } from '../../runtime/network/links/protocol.ts'
 import type { Admission } from './admission.ts'
 import type { CentralLinkOptions } from './central-link-options.ts'
-import type { FollowedHistory } from './followed-history.ts'
-import { logIgnoredName, withCentrals, withTokensAgain, withTokenSettled } from './joining.ts'
+import type { JournalPositionTracker } from './followed-history.ts'
+import { logIgnoredName, withCentrals, withTokensPending, withTokenSettled } from './joining.ts'
 import type { Reporter } from './reporter.ts'
 import type { ValueKeyRequests } from './value-key-requests.ts'
 
@@ -47,7 +47,7 @@ export interface CentralSessionOptions extends Omit<CentralLinkOptions, 'transpo
   readonly deltas: ReceivedDeltas
   readonly reporter: Reporter
   readonly keyRequests: ValueKeyRequests
-  readonly history: FollowedHistory
+  readonly history: JournalPositionTracker
   readonly admission: Admission
   /** See `hello`. */
   readonly run: string
@@ -63,8 +63,8 @@ export interface CentralSessionOptions extends Omit<CentralLinkOptions, 'transpo
  */
 export class CentralSession implements LinkHandler {
   readonly #options: CentralSessionOptions
-  readonly #unsettled = new Set<string>()
-  readonly #long = new LongMessages(piece => this.#send(piece))
+  readonly #pendingTokens = new Set<string>()
+  readonly #longMessages = new LongMessages(piece => this.#send(piece))
   #heartbeat: Heartbeat
   /** Serves bundles to a central that has surveyed this node. */
   #bundles: BlobServer | undefined
@@ -80,10 +80,10 @@ export class CentralSession implements LinkHandler {
     const { tokens, name } = this.#options.store.state
     for (const { id, secret, state } of tokens) {
       if (state !== 'pending' || secret === null || name === null) continue
-      this.#unsettled.add(id)
+      this.#pendingTokens.add(id)
       this.#send({ t: 'redeem', token: id, secret, name })
     }
-    this.#helloWhenSettled()
+    this.#sendHelloWhenTokensSettle()
   }
 
   onMessage(bytes: Uint8Array): void | Promise<void> {
@@ -100,7 +100,7 @@ export class CentralSession implements LinkHandler {
   }
 
   /** Returns false if the message was not sent. The measurements then wait for the next attempt. */
-  sendMeasured(message: MeasuredMessage): boolean {
+  sendMeasurements(message: MeasuredMessage): boolean {
     return this.#isWelcomed && !this.#ended && this.#options.link.send(encodeAgentMessage(message))
   }
 
@@ -135,15 +135,15 @@ export class CentralSession implements LinkHandler {
     const { fetcher, reporter } = this.#options
     switch (message.t) {
       case 'redeemed':
-        return this.#redeemed(message)
+        return this.#onRedeemed(message)
       case 'welcome':
-        return this.#welcomed(message)
+        return this.#onWelcome(message)
       case 'groups':
-        return this.#regrouped(message)
+        return this.#onGroups(message)
       case 'gossip':
         return this.#options.membership.invited(message.gossip)
       case 'centrals':
-        return this.#centrals(message)
+        return this.#onCentrals(message)
       case 'desire':
         return this.#onDesiredState(message)
       case 'recorded':
@@ -154,7 +154,7 @@ export class CentralSession implements LinkHandler {
         return this.#options.keyRequests.answered(message)
       case 'piece':
       case 'piece-taken': {
-        const whole = this.#long.take(message)
+        const whole = this.#longMessages.take(message)
         return whole && this.#options.runner?.receive(whole)
       }
       case 'steer':
@@ -162,18 +162,18 @@ export class CentralSession implements LinkHandler {
       case 'ping':
         return this.#send({ t: 'pong', n: message.n })
       case 'survey':
-        return this.#surveyed()
+        return this.#onSurvey()
       case 'fetch':
         return this.#bundles?.serve(this.#options.link, message)
       case 'pong':
         if (this.#isWelcomed) this.#options.history.advance(message.history)
         return this.#heartbeat.pong(message.n, message.restMs)
       case 'refused':
-        return this.#refused(message)
+        return this.#onRefused(message)
     }
   }
 
-  async #redeemed({ token, group, name }: Redeemed): Promise<void> {
+  async #onRedeemed({ token, group, name }: Redeemed): Promise<void> {
     const { store, groups, logger } = this.#options
     // With a new token, the chosen name was stored as a request, because the node might have been removed.
     logIgnoredName(logger, store.state.name ?? undefined, name)
@@ -181,10 +181,10 @@ export class CentralSession implements LinkHandler {
     await store.update(state => ({ ...withTokenSettled(state, token, 'redeemed'), name }))
     logger.info({ tokenId: token, group, node: name }, group === undefined ? 'joined' : 'joined a group')
     if (group !== undefined) groups.joined(group)
-    this.#settled(token)
+    this.#onTokenSettled(token)
   }
 
-  async #welcomed(welcome: Welcome): Promise<void> {
+  async #onWelcome(welcome: Welcome): Promise<void> {
     const { groups, membership, link, onWelcomed } = this.#options
     const { protocol, timeline, epoch, heartbeatMs } = welcome
     if (protocol < LINK_PROTOCOL.min || protocol > LINK_PROTOCOL.max) {
@@ -197,7 +197,7 @@ export class CentralSession implements LinkHandler {
     this.#heartbeat.stop()
     this.#heartbeat = this.#watch(heartbeatMs)
     const orphaned = await this.#options.history.welcomed(welcome)
-    await this.#fenced(() => groups.welcomed({ timeline, epoch, groups: welcome.groups, orphaned }))
+    await this.#runFenced(() => groups.welcomed({ timeline, epoch, groups: welcome.groups, orphaned }))
     if (orphaned.length > 0)
       this.#options.logger.warn(
         { groups: orphaned },
@@ -208,17 +208,17 @@ export class CentralSession implements LinkHandler {
     this.#isWelcomed = true
     membership.welcomed(welcome)
     onWelcomed()
-    this.#options.runner?.linked(this.#long)
+    this.#options.runner?.linked(this.#longMessages)
   }
 
-  async #regrouped(message: GroupsMessage): Promise<void> {
+  async #onGroups(message: GroupsMessage): Promise<void> {
     const { store, groups, membership } = this.#options
     const orphaned = store.state.orphaned.filter(group => !message.groups.includes(group))
-    await this.#fenced(() => groups.welcomed({ ...message, orphaned }))
+    await this.#runFenced(() => groups.welcomed({ ...message, orphaned }))
     if (!this.#ended) membership.welcomed(message)
   }
 
-  #surveyed(): void {
+  #onSurvey(): void {
     const { store, history, logger } = this.#options
     // Central requests a bundle in chunks, so cache it to read and decrypt it only once.
     let last: { readonly digest: Digest; readonly bytes: Promise<Uint8Array | undefined> } | undefined
@@ -231,7 +231,7 @@ export class CentralSession implements LinkHandler {
   }
 
   /** Central sends this after every welcome, and it is usually unchanged. */
-  async #centrals({ addresses }: CentralsMessage): Promise<void> {
+  async #onCentrals({ addresses }: CentralsMessage): Promise<void> {
     const { store, address } = this.#options
     const known = withCentrals(store.state, addresses, address).cluster?.centrals
     if (store.state.cluster?.centrals?.join() === known?.join()) return
@@ -248,12 +248,12 @@ export class CentralSession implements LinkHandler {
     const revisions = { committed: committed?.revision, candidate: candidate?.revision }
     const fields = { group, timeline, epoch, retry, ...revisions }
     this.#options.logger.debug({ ...fields, activate: candidate?.activate, traceparent }, 'desired state')
-    await this.#fenced(() => this.#options.groups.desired(desire, traceparent, proof))
+    await this.#runFenced(() => this.#options.groups.desired(desire, traceparent, proof))
     if (removed && !this.#ended) this.#options.membership.removedFrom(group)
   }
 
   /** Closes the link if central's epoch is fenced. */
-  async #fenced(take: () => Promise<void>): Promise<void> {
+  async #runFenced(take: () => Promise<void>): Promise<void> {
     try {
       await take()
     } catch (error) {
@@ -279,30 +279,30 @@ export class CentralSession implements LinkHandler {
     }
   }
 
-  async #refused(message: Refused): Promise<void> {
+  async #onRefused(message: Refused): Promise<void> {
     const { fetcher, store, membership, logger, admission } = this.#options
     if (fetcher.onRefused(message)) return
     const { code, about, final } = message
     this.#options.history.refused(message, this.#options.address)
     const fields = { code, about, final, reason: message.message }
-    if (code === 'KONOR_ENGINE_UNKNOWN_IDENTITY') await this.#rejectedAsUnknown()
+    if (code === 'KONOR_ENGINE_UNKNOWN_IDENTITY') await this.#onRejectedAsUnknown()
     if (code === 'KONOR_LINK_DUPLICATE') membership.displaced()
-    if (about === undefined || !this.#unsettled.has(about)) {
+    if (about === undefined || !this.#pendingTokens.has(about)) {
       if (!final) return logger.error(fields, 'central rejected this agent')
       // The outage log reports the reason with deduplication, because retries may continue for days.
       logger.debug(fields, 'central rejected this agent')
-      return this.#options.link.close(refusalOf(message))
+      return this.#options.link.close(errorFromRefusal(message))
     }
     logger.error(fields, 'central rejected this agent')
     if (mayBeGrantedLater(code) || admission.waitsForName(message))
-      return this.#options.link.close(refusalOf(message))
+      return this.#options.link.close(errorFromRefusal(message))
     await store.update(state => withTokenSettled(state, about, 'refused', message.message))
     this.#giveUpWithoutGroups(message)
-    this.#settled(about)
+    this.#onTokenSettled(about)
   }
 
   /** An ephemeral node rejoins. If it cannot, the agent exits, so that its next start reads a new token. */
-  async #rejectedAsUnknown(): Promise<void> {
+  async #onRejectedAsUnknown(): Promise<void> {
     const { store, membership, logger, admission, onFatal } = this.#options
     membership.expelled()
     admission.rejectedAsUnknown()
@@ -314,7 +314,7 @@ export class CentralSession implements LinkHandler {
       return onFatal(new KonorError('KONOR_AGENT_BAD_TOKEN', message, { details: { token: id } }))
     }
     logger.info({}, 'central removed this ephemeral node; rejoining')
-    await store.update(state => withTokensAgain(state, admission.tokens))
+    await store.update(state => withTokensPending(state, admission.tokens))
   }
 
   #giveUpWithoutGroups({ code, about, message }: Refused): void {
@@ -329,14 +329,14 @@ export class CentralSession implements LinkHandler {
     this.#options.onFatal(error)
   }
 
-  #settled(token: string): void {
-    if (this.#unsettled.delete(token)) this.#helloWhenSettled()
+  #onTokenSettled(token: string): void {
+    if (this.#pendingTokens.delete(token)) this.#sendHelloWhenTokensSettle()
   }
 
-  #helloWhenSettled(): void {
+  #sendHelloWhenTokensSettle(): void {
     const { store, platform, version, chosenName } = this.#options
     const { cluster, name, timeline, epoch, tokens, labels } = store.state
-    if (this.#unsettled.size > 0 || cluster === null || name === null) return
+    if (this.#pendingTokens.size > 0 || cluster === null || name === null) return
     if (!tokens.some(token => token.state === 'redeemed')) return
     const protocol = [LINK_PROTOCOL.min, LINK_PROTOCOL.max] as const
     this.#send({
@@ -355,7 +355,7 @@ export class CentralSession implements LinkHandler {
       deltas: true,
       ...(chosenName !== undefined && { chosenName }),
       run: this.#options.run,
-      ...this.#options.history.inHello,
+      ...this.#options.history.helloFields,
     })
   }
 
@@ -391,7 +391,7 @@ function mayBeGrantedLater(code: string): boolean {
 }
 
 /** Maps a rejection to a local error code, so that the reconnect logic knows whether a fast retry helps. */
-function refusalOf({ code, message }: Refused): KonorError {
+function errorFromRefusal({ code, message }: Refused): KonorError {
   const known = Object.hasOwn(errors, code) ? (code as keyof typeof errors) : 'KONOR_LINK_REFUSED'
   return new KonorError(known, message, { details: { code } })
 }

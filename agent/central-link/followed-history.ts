@@ -4,9 +4,9 @@ import type { HistoryMark } from '../../actors/vocabulary/history.ts'
 import { LINK_RUNS_MAX } from '../../runtime/network/links/message-bounds.ts'
 import type {
   AgentHello,
-  Borrowed,
+  PeerRevision,
   GroupRun,
-  MetCentral,
+  RejectingCentral,
   Refused,
   RunsMessage,
   Welcome,
@@ -25,27 +25,31 @@ const MARK_STORE_INTERVAL_MS = 60_000
  * whose journal lacks it rejects the agent. The mark is stored with every change that central causes, so it is never
  * older than the served state. It is also stored when the link closes, and once a minute.
  */
-export class FollowedHistory {
+export class JournalPositionTracker {
   readonly #store: AgentStore
   readonly #clock: Clock
   readonly #logger: Logger
   #mark: HistoryMark | null
-  #borrowed: readonly Borrowed[]
-  #met: MetCentral | undefined
+  #peerRevisions: readonly PeerRevision[]
+  #rejectingCentral: RejectingCentral | undefined
   #storedAtMs: number
 
   constructor({ store, clock, logger }: Pick<CentralLinkOptions, 'store' | 'clock' | 'logger'>) {
     this.#clock = clock
     this.#logger = logger
     this.#storedAtMs = clock.monotonicMs()
-    this.#borrowed = store.state.borrowed
+    this.#peerRevisions = store.state.borrowed
     this.#store = store
     this.#mark = store.state.history
   }
 
-  get inHello(): Pick<AgentHello, 'history' | 'borrowed' | 'met'> {
-    const borrowed = this.#borrowed.length === 0 ? {} : { borrowed: this.#borrowed }
-    return { history: this.#mark, ...borrowed, ...(this.#met === undefined ? {} : { met: this.#met }) }
+  get helloFields(): Pick<AgentHello, 'history' | 'borrowed' | 'met'> {
+    const borrowed = this.#peerRevisions.length === 0 ? {} : { borrowed: this.#peerRevisions }
+    return {
+      history: this.#mark,
+      ...borrowed,
+      ...(this.#rejectingCentral === undefined ? {} : { met: this.#rejectingCentral }),
+    }
   }
 
   /**
@@ -61,24 +65,24 @@ export class FollowedHistory {
     if (orphaned.join() !== state.orphaned.join()) await this.#store.update(now => ({ ...now, orphaned }))
     if (!isDeepStrictEqual(boundLabels, state.boundLabels ?? {}))
       await this.#store.update(now => ({ ...now, boundLabels }))
-    this.#met = undefined
-    this.#borrow([])
-    this.#move(history)
+    this.#rejectingCentral = undefined
+    this.#setPeerRevisions([])
+    this.#setMark(history)
     return orphaned
   }
 
   /** A desired state message may be older than the last pong, so the mark only advances. */
   advance(mark: HistoryMark | undefined): void {
-    if (mark !== undefined && this.#mark !== null && mark.seq > this.#mark.seq) this.#move(mark)
+    if (mark !== undefined && this.#mark !== null && mark.seq > this.#mark.seq) this.#setMark(mark)
     if (this.#clock.monotonicMs() - this.#storedAtMs >= MARK_STORE_INTERVAL_MS) void this.persist()
   }
 
   /**
    * Records a revision received from a peer. The mark does not cover it, because it only tracks messages from central.
    */
-  borrowed({ group, revision, digest }: Borrowed): void {
-    const others = this.#borrowed.filter(one => one.group !== group)
-    this.#borrow([...others, { group, revision, digest }].slice(-LINK_RUNS_MAX))
+  recordPeerRevision({ group, revision, digest }: PeerRevision): void {
+    const others = this.#peerRevisions.filter(one => one.group !== group)
+    this.#setPeerRevisions([...others, { group, revision, digest }].slice(-LINK_RUNS_MAX))
   }
 
   /** Stores the mark if no other write has included it. */
@@ -92,7 +96,8 @@ export class FollowedHistory {
 
   /** Records a rejecting central, to report it to the next central that welcomes the node. */
   refused({ code, claim }: Refused, address: string): void {
-    if (claim !== undefined) this.#met = { address, claim, isLooking: code === 'KONOR_LINK_LOOKING' }
+    if (claim !== undefined)
+      this.#rejectingCentral = { address, claim, isLooking: code === 'KONOR_LINK_LOOKING' }
   }
 
   /** Builds the response to a survey. */
@@ -106,12 +111,12 @@ export class FollowedHistory {
     }))
   }
 
-  #borrow(borrowed: readonly Borrowed[]): void {
-    this.#borrowed = borrowed
+  #setPeerRevisions(borrowed: readonly PeerRevision[]): void {
+    this.#peerRevisions = borrowed
     this.#store.withNextWrite({ borrowed })
   }
 
-  #move(history: HistoryMark | null): void {
+  #setMark(history: HistoryMark | null): void {
     this.#mark = history
     this.#store.withNextWrite({ history })
   }

@@ -16,17 +16,17 @@ export const TOKENS_MAX = 1_024
  */
 export function withTokens(state: NodeState, tokens: readonly Token[]): NodeState {
   const [first] = tokens
-  return tokens.reduce(withToken, first === undefined ? state : withoutFalseStart(state, first))
+  return tokens.reduce(withToken, first === undefined ? state : withoutUnconfirmedCluster(state, first))
 }
 
 /** Marks these tokens as pending again, after central has removed the node. */
-export function withTokensAgain(state: NodeState, tokens: readonly Token[]): NodeState {
+export function withTokensPending(state: NodeState, tokens: readonly Token[]): NodeState {
   const others = state.tokens.filter(held => !tokens.some(({ id }) => id === held.id))
   return tokens.reduce(withToken, { ...state, tokens: others })
 }
 
 /** A token that never admitted the node does not bind the data directory to its cluster. */
-function withoutFalseStart(state: NodeState, token: Token): NodeState {
+function withoutUnconfirmedCluster(state: NodeState, token: Token): NodeState {
   const hasJoined = state.epoch > 0 || state.tokens.some(one => one.state === 'redeemed')
   if (hasJoined || state.cluster === null || isSameCluster(state.cluster, token)) return state
   return { ...state, cluster: null, tokens: [], bundleKeys: [] }

@@ -4,7 +4,7 @@ import { countRepeats } from '../../runtime/lib/ports/counting-logger.ts'
 import { isoTime } from '../../runtime/lib/ports/iso-time.ts'
 import type { Logger } from '../../runtime/lib/ports/logger.ts'
 
-/** The failure of a link or of a connection attempt. See `keepLinked`. */
+/** The failure of a link or of a connection attempt. See `createReconnectingLink`. */
 export interface LinkDown {
   readonly reason: Error | undefined
   readonly retryInMs: number
@@ -54,11 +54,11 @@ export class OutageLog {
   welcomed(central: string): void {
     const outage = this.#outage
     this.#outage = undefined
-    const fields = outage === undefined ? { central } : { central, ...this.#extent(outage) }
+    const fields = outage === undefined ? { central } : { central, ...this.#outageFields(outage) }
     this.#logger.info(fields, 'central welcomed this node')
   }
 
-  #extent({ sinceMs, attempts }: Outage): { readonly awayMs: number; readonly attempts: number } {
+  #outageFields({ sinceMs, attempts }: Outage): { readonly awayMs: number; readonly attempts: number } {
     return { awayMs: Math.round(this.#clock.monotonicMs() - sinceMs), attempts }
   }
 }

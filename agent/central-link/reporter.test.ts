@@ -8,7 +8,7 @@ import {
   REPORT_COALESCE_MS,
   REPORT_DETAILS_MS,
   REPORT_BATCH_GROUPS,
-  REPORT_PASSING_MS,
+  REPORT_TRANSIENT_MS,
   REPORT_RESEND_MS,
   REPORTS_IN_FLIGHT_MAX,
   Reporter,
@@ -184,13 +184,13 @@ test('a transient state is reported only if it persists', t => {
   reporter.recorded(1)
   takeSent()
   reporter.changed('a', 'passing')
-  clock.advanceBy(REPORT_PASSING_MS / 2)
+  clock.advanceBy(REPORT_TRANSIENT_MS / 2)
   change('a')
   clock.advanceBy(REPORT_COALESCE_MS)
   reporter.recorded(2)
-  clock.advanceBy(REPORT_PASSING_MS)
+  clock.advanceBy(REPORT_TRANSIENT_MS)
   t.deepEqual(takeSent(), ['a1'])
   reporter.changed('a', 'passing')
-  clock.advanceBy(REPORT_PASSING_MS)
+  clock.advanceBy(REPORT_TRANSIENT_MS)
   t.deepEqual(takeSent(), ['a1'])
 })

@@ -14,13 +14,13 @@ export const REPORTS_IN_FLIGHT_MAX = 16
 /** Delay for coalescing changes of several groups into one message, while another message is in flight. */
 export const REPORT_COALESCE_MS = 4
 /** A transient state is reported only if it lasts this long, because each report costs central a record. */
-export const REPORT_PASSING_MS = 200
+export const REPORT_TRANSIENT_MS = 200
 /** Delay for changes that only affect process details, so that a thousand connecting processes cause one message. */
 export const REPORT_DETAILS_MS = 1_000
 /** A message that is not recorded within this time is resent. */
 export const REPORT_RESEND_MS = 5_000
 
-const LATER_MS = { passing: REPORT_PASSING_MS, detail: REPORT_DETAILS_MS }
+const DEFER_MS = { passing: REPORT_TRANSIENT_MS, detail: REPORT_DETAILS_MS }
 
 export interface ReporterOptions {
   /** Return the groups to report and the latest report of each. */
@@ -43,11 +43,13 @@ export class Reporter {
   readonly #options: ReporterOptions
   readonly #waiting = new Set<string>()
   /** Groups with non-urgent changes, and the timer that flushes them. */
-  readonly #later: Record<keyof typeof LATER_MS, { groups: Set<string>; cancel?: CancelTimer | undefined }> =
-    {
-      passing: { groups: new Set() },
-      detail: { groups: new Set() },
-    }
+  readonly #deferred: Record<
+    keyof typeof DEFER_MS,
+    { groups: Set<string>; cancel?: CancelTimer | undefined }
+  > = {
+    passing: { groups: new Set() },
+    detail: { groups: new Set() },
+  }
   /** Groups that are part of an in-flight message. */
   readonly #unrecorded = new Set<string>()
   readonly #inFlight = new Map<number, { readonly groups: readonly string[]; readonly sentAtMs: number }>()
@@ -61,7 +63,7 @@ export class Reporter {
 
   /** True when central has recorded all changes. */
   get isQuiet(): boolean {
-    const { passing, detail } = this.#later
+    const { passing, detail } = this.#deferred
     return this.#waiting.size + passing.groups.size + detail.groups.size === 0 && this.#inFlight.size === 0
   }
 
@@ -77,11 +79,11 @@ export class Reporter {
     })
   }
 
-  #defer(group: string, urgency: keyof typeof LATER_MS): void {
-    const later = this.#later[urgency]
+  #defer(group: string, urgency: keyof typeof DEFER_MS): void {
+    const later = this.#deferred[urgency]
     later.groups.add(group)
     if (!this.#up) return
-    later.cancel ??= this.#options.clock.startTimer(LATER_MS[urgency], () => {
+    later.cancel ??= this.#options.clock.startTimer(DEFER_MS[urgency], () => {
       later.cancel = undefined
       for (const one of later.groups) this.#waiting.add(one)
       later.groups.clear()
@@ -92,7 +94,7 @@ export class Reporter {
   /** A report contains the group's full state, so it also covers any deferred changes. */
   #markSent(group: string): void {
     this.#waiting.delete(group)
-    for (const later of Object.values(this.#later)) {
+    for (const later of Object.values(this.#deferred)) {
       if (!later.groups.delete(group) || later.groups.size > 0) continue
       later.cancel?.()
       later.cancel = undefined
@@ -110,7 +112,7 @@ export class Reporter {
     this.#up = false
     this.#cancelFlush?.()
     this.#cancelFlush = undefined
-    for (const later of Object.values(this.#later)) {
+    for (const later of Object.values(this.#deferred)) {
       later.cancel?.()
       later.cancel = undefined
     }
@@ -129,14 +131,14 @@ export class Reporter {
     while (this.#up && this.#inFlight.size < REPORTS_IN_FLIGHT_MAX) {
       const sendable = [...this.#waiting].filter(group => !this.#unrecorded.has(group))
       if (sendable.length === 0) return
-      const { groups, reports } = this.#fitting(sendable.slice(0, REPORT_BATCH_GROUPS))
+      const { groups, reports } = this.#nextBatch(sendable.slice(0, REPORT_BATCH_GROUPS))
       if (reports.length > 0 && !this.#send(groups, reports)) return
       for (const group of groups) this.#markSent(group)
     }
   }
 
   /** Returns as many groups as fit in one message (at least one), with their reports. */
-  #fitting(sendable: readonly string[]): { groups: readonly string[]; reports: readonly GroupReport[] } {
+  #nextBatch(sendable: readonly string[]): { groups: readonly string[]; reports: readonly GroupReport[] } {
     const reports: GroupReport[] = []
     let characters = 0
     for (const [index, group] of sendable.entries()) {

@@ -21,7 +21,7 @@ export type ConformanceScenario = (t: ExecutionContext, language: Language) => P
 /** The context of a scenario once the client has its initial values. */
 interface ScenarioContext {
   readonly agent: ScriptedAgent
-  readonly talk: ScriptedConnection
+  readonly session: ScriptedConnection
   readonly program: ClientProgram
   readonly hello: Fields
 }
@@ -56,7 +56,7 @@ export const CONFORMANCE_SCENARIOS: Readonly<Record<string, ConformanceScenario>
 
 async function appliesChanges(t: ExecutionContext, language: Language): Promise<void> {
   const context = await begin(t, language)
-  const { talk: connection, program, hello } = context
+  const { session: connection, program, hello } = context
   t.like(hello, { process: PROCESS, prepare: true, groups: [{ group: GROUP }] })
   t.deepEqual(hello['protocol'], [1, 1])
   t.is(typeof hello['pid'], 'number')
@@ -104,38 +104,38 @@ async function appliesChanges(t: ExecutionContext, language: Language): Promise<
 
 async function withdrawsPassive(t: ExecutionContext, language: Language, validator: string): Promise<void> {
   const context = await begin(t, language, 'passive')
-  const { talk, program } = context
-  talk.push('change', GROUP, generation(2, 2, { n: 2 }).state)
+  const { session, program } = context
+  session.push('change', GROUP, generation(2, 2, { n: 2 }).state)
   const applied = { group: GROUP, phase: 'applied', activation: 2, outcome: 'ok' }
-  t.like(await talk.expectAnyAck(), { ...applied, passive: true })
+  t.like(await session.expectAnyAck(), { ...applied, passive: true })
   const { state } = generation(3, 3, { n: 3 })
-  talk.push('prepare', GROUP, state)
-  t.like(await talk.expectAnyAck(), { phase: 'prepare', outcome: 'ok', passive: undefined })
+  session.push('prepare', GROUP, state)
+  t.like(await session.expectAnyAck(), { phase: 'prepare', outcome: 'ok', passive: undefined })
 
   await program.request(`add ${validator}`)
-  t.like(await talk.expectAnyAck(), { ...applied, passive: undefined })
+  t.like(await session.expectAnyAck(), { ...applied, passive: undefined })
   // A second validator has nothing to withdraw.
   await program.request(`add ${validator}`)
-  talk.push('change', GROUP, state)
-  t.like(await talk.expectAnyAck(), { ...applied, activation: 3, passive: undefined })
+  session.push('change', GROUP, state)
+  t.like(await session.expectAnyAck(), { ...applied, activation: 3, passive: undefined })
   await end(t, context)
 }
 
 async function forgetsPassive(t: ExecutionContext, language: Language): Promise<void> {
   const context = await begin(t, language, 'passive')
-  context.talk.destroy()
-  const talk = await context.agent.accept()
-  talk.welcome(await talk.expect('hello'), { ...FIRST.state, owesAck: false })
+  context.session.destroy()
+  const session = await context.agent.accept()
+  session.welcome(await session.expect('hello'), { ...FIRST.state, owesAck: false })
   await until(context.program, 'state', '1 1 fresh')
   await context.program.request('add listener')
-  talk.push('prepare', GROUP, generation(2, 2, { 'refuse-before': 'no' }).state)
-  t.like(await talk.expectAnyAck(), { phase: 'prepare', activation: 2, outcome: 'rejected' })
-  await end(t, { ...context, talk })
+  session.push('prepare', GROUP, generation(2, 2, { 'refuse-before': 'no' }).state)
+  t.like(await session.expectAnyAck(), { phase: 'prepare', activation: 2, outcome: 'rejected' })
+  await end(t, { ...context, session })
 }
 
 async function readsFrames(t: ExecutionContext, language: Language): Promise<void> {
   const context = await begin(t, language)
-  const { talk: connection, program } = context
+  const { session: connection, program } = context
   const frame = pushed('change', GROUP, generation(2, 2, { 'rate-limit': 2 }).state)
   // Split inside the length prefix and inside the map. The response in between shows that the first part was read.
   connection.write(frame.subarray(0, 2))
@@ -168,60 +168,64 @@ async function fetchesBundles(t: ExecutionContext, language: Language): Promise<
   t.is((await program.request('get text')).length, 150_002)
   t.is(compact(await program.request('get routes')), '{"z/*":1,"*":2,"a":{"y":1,"b":2}}')
   t.is(await program.request('get $order'), 'missing')
-  await end(t, { agent, talk: connection, program, hello })
+  await end(t, { agent, session: connection, program, hello })
 }
 
 async function appliesDeltas(t: ExecutionContext, language: Language): Promise<void> {
   const context = await begin(t, language)
   const { agent, program, hello } = context
-  let { talk } = context
+  let { session } = context
   t.is(hello['deltas'], true)
   let last = generation(2, 2, { kept: [1], n: 2, gone: null })
-  talk.push('change', GROUP, stateWith(last, { bundle: last.bundle }))
-  t.like(await talk.expectAck(), { activation: 2, outcome: 'ok' })
+  session.push('change', GROUP, stateWith(last, { bundle: last.bundle }))
+  t.like(await session.expectAck(), { activation: 2, outcome: 'ok' })
   const after = (activation: number, values: Fields): Fields => {
     const base = last
     last = generation(activation, activation, { kept: [1], ...values })
     return stateWith(last, { delta: deltaWithChecksum(base, last) })
   }
   const expectApplied = async (changes: string, routes: string): Promise<void> => {
-    t.like(await talk.expectAck(), { phase: 'applied', activation: last.state['activation'], outcome: 'ok' })
+    t.like(await session.expectAck(), {
+      phase: 'applied',
+      activation: last.state['activation'],
+      outcome: 'ok',
+    })
     t.is(await program.request('changes'), changes)
     t.is((await program.request('get routes')).replaceAll(' ', ''), routes)
     t.is(await program.request('get kept'), '[1]')
     t.is(await program.request('get $order'), 'missing')
   }
 
-  talk.push('prepare', GROUP, after(3, { n: 3, ['__proto__']: 'own', routes: { z: 1, a: 2 } }))
-  t.like(await talk.expectAck(), { phase: 'prepare', outcome: 'ok' })
+  session.push('prepare', GROUP, after(3, { n: 3, ['__proto__']: 'own', routes: { z: 1, a: 2 } }))
+  t.like(await session.expectAck(), { phase: 'prepare', outcome: 'ok' })
   t.is(await program.request('get n'), '2')
-  talk.push('change', GROUP, stateWith(last))
+  session.push('change', GROUP, stateWith(last))
   await expectApplied('added:__proto__ removed:gone changed:n added:routes', '{"z":1,"a":2}')
   t.is(await program.request('get __proto__'), '"own"')
 
-  talk.push('prepare', GROUP, after(4, { n: 4, 'refuse-before': 'no', routes: { z: 1, a: 2 } }))
-  t.like(await talk.expectAck(), { phase: 'prepare', outcome: 'rejected' })
-  talk.push('change', GROUP, after(4, { n: 3, routes: { z: 1, a: 3 } }))
+  session.push('prepare', GROUP, after(4, { n: 4, 'refuse-before': 'no', routes: { z: 1, a: 2 } }))
+  t.like(await session.expectAck(), { phase: 'prepare', outcome: 'rejected' })
+  session.push('change', GROUP, after(4, { n: 3, routes: { z: 1, a: 3 } }))
   await expectApplied('removed:__proto__ changed:routes', '{"z":1,"a":3}')
-  talk.push('change', GROUP, after(5, { n: 3, routes: { a: 3, z: 1 } }))
+  session.push('change', GROUP, after(5, { n: 3, routes: { a: 3, z: 1 } }))
   await expectApplied('changed:routes', '{"a":3,"z":1}')
 
   await agent.stop()
   await agent.start()
-  talk = await agent.accept()
-  talk.welcome(await talk.expect('hello'), after(9, { n: 3, routes: { z: 1, a: 3 } }))
+  session = await agent.accept()
+  session.welcome(await session.expect('hello'), after(9, { n: 3, routes: { z: 1, a: 3 } }))
   await expectApplied('changed:routes', '{"z":1,"a":3}')
-  await end(t, { ...context, talk })
+  await end(t, { ...context, session })
 }
 
 /** Edits enough keys to fill an overlay. Every tenth delta has no checksum, so the client hashes all its bytes. */
 async function appliesManyDeltas(t: ExecutionContext, language: Language): Promise<void> {
   const context = await begin(t, language)
-  const { talk, program } = context
+  const { session, program } = context
   const values = new Map<string, Fields[string]>()
   let last = generation(2, 2, {})
-  talk.push('change', GROUP, stateWith(last, { bundle: last.bundle }))
-  await talk.expectAck()
+  session.push('change', GROUP, stateWith(last, { bundle: last.bundle }))
+  await session.expectAck()
   for (let n = 3; n <= 50; n++) {
     const keys = Array.from({ length: 14 }, (_, at) => `k${((n * 14 + at) * 37) % 331}`).sort()
     const changes = keys.map((key, at) => {
@@ -232,8 +236,8 @@ async function appliesManyDeltas(t: ExecutionContext, language: Language): Promi
     })
     const next = generation(n, n, Object.fromEntries(values))
     const delta = (n % 10 === 0 ? deltaBetween : deltaWithChecksum)(last, next)
-    talk.push('change', GROUP, stateWith(next, { delta }))
-    t.like(await talk.expectAck(), { activation: n, outcome: 'ok' })
+    session.push('change', GROUP, stateWith(next, { delta }))
+    t.like(await session.expectAck(), { activation: n, outcome: 'ok' })
     t.is(await program.request('changes'), changes.join(' '))
     last = next
   }
@@ -246,7 +250,7 @@ async function appliesManyDeltas(t: ExecutionContext, language: Language): Promi
 
 async function survivesBadDeltas(t: ExecutionContext, language: Language): Promise<void> {
   const context = await begin(t, language)
-  const { talk, program } = context
+  const { session, program } = context
   const numbered = (n: number): Generation => generation(n, n, { n })
   const withSteps = (n: number, steps: Fields[string]): Fields => ({
     delta: { ...deltaBetween(numbered(n - 1), numbered(n)), steps },
@@ -273,15 +277,15 @@ async function survivesBadDeltas(t: ExecutionContext, language: Language): Promi
   ]
   for (const [index, fault] of faults.entries()) {
     const n = index + 2
-    talk.push('change', GROUP, stateWith(numbered(n), fault(n)))
-    await serveChunks(talk, numbered(n).bundle, stateWith(numbered(n)))
-    t.like(await talk.expectAck(), { phase: 'applied', activation: n, outcome: 'ok' })
+    session.push('change', GROUP, stateWith(numbered(n), fault(n)))
+    await serveChunks(session, numbered(n).bundle, stateWith(numbered(n)))
+    t.like(await session.expectAck(), { phase: 'applied', activation: n, outcome: 'ok' })
     t.is(await program.request('get n'), String(n))
     t.is(await program.request('state'), `${n} ${n} fresh`)
   }
   const n = faults.length + 2
-  talk.push('change', GROUP, stateWith(numbered(n), { delta: deltaBetween(numbered(n - 1), numbered(n)) }))
-  t.like(await talk.expectAck(), { activation: n, outcome: 'ok' }, 'the fetched bundle is the next base')
+  session.push('change', GROUP, stateWith(numbered(n), { delta: deltaBetween(numbered(n - 1), numbered(n)) }))
+  t.like(await session.expectAck(), { activation: n, outcome: 'ok' }, 'the fetched bundle is the next base')
   await end(t, context)
 }
 
@@ -304,21 +308,21 @@ async function survivesRestarts(t: ExecutionContext, language: Language): Promis
     'removed:api-version removed:below changed:rate-limit removed:tags',
     'what was missed comes as one change',
   )
-  await end(t, { ...context, talk: connection })
+  await end(t, { ...context, session: connection })
 }
 
 async function reportsHealth(t: ExecutionContext, language: Language): Promise<void> {
   const context = await begin(t, language)
-  const { agent, talk, program } = context
+  const { agent, session, program } = context
   const unhealthy = { group: GROUP, state: 'running', unhealthy: 'no-database' }
   for (const word of ['ok', 'no-database', 'no-database']) await program.request(`health ${word}`)
-  const first = await talk.expect('status')
+  const first = await session.expect('status')
   t.like(first, unhealthy)
-  talk.fail(first, 'KONOR_SOCKET_OP_UNKNOWN')
-  talk.push('change', GROUP, generation(2, 2, { 'rate-limit': 2 }).state)
-  t.like(await talk.expectAck(), { activation: 2, outcome: 'ok' })
+  session.fail(first, 'KONOR_SOCKET_OP_UNKNOWN')
+  session.push('change', GROUP, generation(2, 2, { 'rate-limit': 2 }).state)
+  t.like(await session.expectAck(), { activation: 2, outcome: 'ok' })
 
-  talk.destroy()
+  session.destroy()
   const connection = await agent.accept()
   connection.welcome(await connection.expect('hello'), generation(3, 3, { 'rate-limit': 3 }).state)
   const again = await connection.expect('status')
@@ -329,7 +333,7 @@ async function reportsHealth(t: ExecutionContext, language: Language): Promise<v
   const last = await connection.expect('status')
   t.like(last, { state: 'running', unhealthy: undefined })
   connection.respond(last)
-  await end(t, { ...context, talk: connection })
+  await end(t, { ...context, session: connection })
 }
 
 async function startsWithoutAgent(t: ExecutionContext, language: Language): Promise<void> {
@@ -349,7 +353,7 @@ async function startsWithoutAgent(t: ExecutionContext, language: Language): Prom
     /^added:api-version /,
     'a process that started with defaults receives the values',
   )
-  await end(t, { agent, talk: connection, program, hello })
+  await end(t, { agent, session: connection, program, hello })
 }
 
 async function survivesActivationReset(t: ExecutionContext, language: Language): Promise<void> {
@@ -367,8 +371,8 @@ async function survivesActivationReset(t: ExecutionContext, language: Language):
     t.is(await program.request('state'), `${activation} ${activation} fresh`)
     t.is(await program.request('get number'), String(activation))
   }
-  context.talk.push('change', GROUP, generation(5, 5, { number: 5 }).state)
-  await expectApplied(context.talk, 5)
+  context.session.push('change', GROUP, generation(5, 5, { number: 5 }).state)
+  await expectApplied(context.session, 5)
   const restored = await welcomed(generation(4, 4, { number: 4 }).state)
   await expectApplied(restored, 4)
   restored.push('change', GROUP, generation(5, 5, { number: 5, and: 'more' }).state)
@@ -396,7 +400,7 @@ async function survivesActivationReset(t: ExecutionContext, language: Language):
   t.regex(String(ack['reason']), /the pool is broken/)
   again.push('change', GROUP, generation(4, 4, { number: 4 }).state)
   await expectApplied(again, 4)
-  await end(t, { ...context, talk: again })
+  await end(t, { ...context, session: again })
 }
 
 async function startAgent(t: ExecutionContext): Promise<ScriptedAgent> {
@@ -419,10 +423,10 @@ async function begin(
   t.is(await program.readLine(), 'ready')
   const ack = await (name === 'passive' ? connection.expectAnyAck() : connection.expectAck())
   t.like(ack, { group: GROUP, phase: 'applied', activation: 1, outcome: 'ok' })
-  return { agent, talk: connection, program, hello }
+  return { agent, session: connection, program, hello }
 }
 
-async function end(t: ExecutionContext, { talk: connection, program }: ScenarioContext): Promise<void> {
+async function end(t: ExecutionContext, { session: connection, program }: ScenarioContext): Promise<void> {
   const closed = program.request('close')
   connection.respond(await connection.expect('bye'))
   connection.end()

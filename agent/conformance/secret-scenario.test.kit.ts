@@ -12,20 +12,20 @@ export async function resolvesSecrets(t: ExecutionContext, language: Language): 
   const agent = new ScriptedAgent(t, join(tempDir(t), 'agent.sock'))
   await agent.start()
   const program = await ClientProgram.start(t, language, agent.path, 'with-secrets')
-  const talk = await agent.accept()
+  const session = await agent.accept()
   const first = { db: { users: [secret('db')] }, password: secret('db'), n: 1 }
   let last = generation(1, 1, first)
-  talk.welcome(await talk.expect('hello'), stateWith(last, { bundle: last.bundle }))
+  session.welcome(await session.expect('hello'), stateWith(last, { bundle: last.bundle }))
   t.is(await program.readLine(), 'ready')
-  t.like(await talk.expectAnyAck(), { activation: 1, outcome: 'ok', passive: undefined })
+  t.like(await session.expectAnyAck(), { activation: 1, outcome: 'ok', passive: undefined })
   await program.request('add listener')
   t.is((await program.request('get db')).replaceAll(' ', ''), '{"users":["secret-db-1"]}')
   // The scripted agent serves no fetch, so each delta must fit the unresolved bundle.
   const push = (event: string, activation: number, values: Fields): Promise<Fields> => {
     const base = last
     last = generation(activation, activation, values)
-    talk.push(event, GROUP, stateWith(last, { delta: deltaBetween(base, last) }))
-    return talk.expectAck()
+    session.push(event, GROUP, stateWith(last, { delta: deltaBetween(base, last) }))
+    return session.expectAck()
   }
 
   t.like(await push('change', 2, { ...first, n: 2 }), { outcome: 'ok' })
@@ -69,10 +69,10 @@ export async function failsOnFirstSecret(t: ExecutionContext, language: Language
   const agent = new ScriptedAgent(t, join(tempDir(t), 'agent.sock'))
   await agent.start()
   const program = await ClientProgram.start(t, language, agent.path, 'with-secrets')
-  const talk = await agent.accept()
-  talk.welcome(await talk.expect('hello'), generation(1, 1, { password: secret('missing') }).state)
-  t.like(await talk.expectAck(), { activation: 1, outcome: 'rejected' })
-  talk.respond(await talk.expect('bye'))
-  talk.end()
+  const session = await agent.accept()
+  session.welcome(await session.expect('hello'), generation(1, 1, { password: secret('missing') }).state)
+  t.like(await session.expectAck(), { activation: 1, outcome: 'rejected' })
+  session.respond(await session.expect('bye'))
+  session.end()
   t.is(await program.ended(), 1)
 }

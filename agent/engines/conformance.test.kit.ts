@@ -12,7 +12,7 @@ import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import type { Engine } from './engine.ts'
 import { moduleOf, type ModuleOrName, PASSWORD, worldOf } from './modules.test.kit.ts'
 import { WorkDir } from './work-dir.ts'
-import { type Report, TaskWork } from './task-work.ts'
+import { type Report, TaskExecution } from './task-work.ts'
 
 type Declare = (title: string, body: (t: ExecutionContext) => Promise<void>) => void
 
@@ -147,7 +147,7 @@ export function runnerOf(
   let planned = first
   const run = async (task: Task): Promise<Report> => {
     const workDir = new WorkDir(join(folder, WorkDir.nameOf(task)), task, engine)
-    await new TaskWork({
+    await new TaskExecution({
       task,
       engine,
       workDir,

@@ -81,7 +81,7 @@ export class EngineRun {
 
   /** With `isMerged`, stderr is interleaved into `stdout` in write order. */
   async start({ file, args, cwd, env, input = '/dev/null' }: Program, isMerged = false): Promise<void> {
-    await this.forget()
+    await this.removeFiles()
     await mkdir(this.#folder, { recursive: true, mode: 0o700 })
     const out = await open(this.stdout, 'a', 0o600)
     const err = await open(isMerged ? this.stdout : this.stderr, 'a', 0o600)
@@ -101,7 +101,7 @@ export class EngineRun {
       await once(child, 'spawn')
       const latch = (child.stdio[3] as Writable).on('error', () => undefined)
       const pid = child.pid ?? 0
-      const leader: SessionLeader = { pid, startedAt: startOf(pid), boot: thisBoot() }
+      const leader: SessionLeader = { pid, startedAt: startTimeOf(pid), boot: thisBoot() }
       try {
         await nodeDisk.writeFileAtomic(
           join(this.#folder, 'leader'),
@@ -137,20 +137,20 @@ export class EngineRun {
     if (code?.trim() !== '0') endSession(leader.pid, this.#folder)
     if (code) return { is: 'exited', code: Number(code) }
     // A process group ID is not reused while the group has members.
-    if ([null, leader.startedAt].includes(startOf(leader.pid))) signal(-leader.pid, 'SIGKILL')
+    if ([null, leader.startedAt].includes(startTimeOf(leader.pid))) signal(-leader.pid, 'SIGKILL')
     return { is: (await this.#read('begun')) === undefined ? 'not-started' : 'killed' }
   }
 
-  async forget(): Promise<void> {
+  async removeFiles(): Promise<void> {
     await rm(this.#folder, { recursive: true, force: true })
   }
 
   #read(name: string): Promise<string | undefined> {
-    return readIfThere(join(this.#folder, name)).then(bytes => bytes?.toString())
+    return readIfExists(join(this.#folder, name)).then(bytes => bytes?.toString())
   }
 }
 
-export async function readIfThere(file: string): Promise<Buffer | undefined> {
+export async function readIfExists(file: string): Promise<Buffer | undefined> {
   const bytes = await nodeDisk.readFile(file, FILE_BYTES_MAX)
   return bytes && Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
 }
@@ -170,7 +170,7 @@ function isProgram(file: string): boolean {
 }
 
 function isAlive({ pid, startedAt }: SessionLeader): boolean {
-  return startedAt === null ? signal(pid, 0) : startOf(pid) === startedAt
+  return startedAt === null ? signal(pid, 0) : startTimeOf(pid) === startedAt
 }
 
 /**
@@ -179,26 +179,26 @@ function isAlive({ pid, startedAt }: SessionLeader): boolean {
  */
 function endSession(session: number, folder: string): void {
   const pids = process.platform === 'linux' ? readdirSync('/proc').map(Number).filter(Boolean) : []
-  for (const pid of pids.filter(one => statOf(one)?.[3] === String(session)))
-    if (fromProc(`${pid}/environ`)?.split('\0').includes(`${RUN_MARK}=${folder}`)) signal(pid, 'SIGKILL')
+  for (const pid of pids.filter(one => readProcStat(one)?.[3] === String(session)))
+    if (readProcFile(`${pid}/environ`)?.split('\0').includes(`${RUN_MARK}=${folder}`)) signal(pid, 'SIGKILL')
 }
 
 /** Returns the fields of `/proc/PID/stat`, starting at the state. */
-function statOf(pid: number): readonly string[] | undefined {
-  return fromProc(`${pid}/stat`)
+function readProcStat(pid: number): readonly string[] | undefined {
+  return readProcFile(`${pid}/stat`)
     ?.replace(/^.*\) /s, '')
     .split(' ')
 }
 
 /** Returns a process's start time, or null if it has exited or there is no `/proc`. */
-function startOf(pid: number): string | null {
-  const fields = statOf(pid)
+function startTimeOf(pid: number): string | null {
+  const fields = readProcStat(pid)
   // In a container, a zombie process may never be reaped.
   return fields === undefined || fields[0] === 'Z' ? null : (fields[19] ?? null)
 }
 
 function thisBoot(): SessionLeader['boot'] {
-  return fromProc('sys/kernel/random/boot_id') ?? Date.now() / 1_000 - uptime()
+  return readProcFile('sys/kernel/random/boot_id') ?? Date.now() / 1_000 - uptime()
 }
 
 function isThisBoot(boot: SessionLeader['boot']): boolean {
@@ -208,7 +208,7 @@ function isThisBoot(boot: SessionLeader['boot']): boolean {
     : now === boot
 }
 
-function fromProc(name: string): string | undefined {
+function readProcFile(name: string): string | undefined {
   try {
     return readFileSync(`/proc/${name}`, 'utf8')
   } catch {

@@ -4,7 +4,7 @@ import {
   type Diagnostic,
   diagnosticText,
   type EngineOptions,
-  type OrderFlags,
+  type OperationFlags,
   type PlanNote,
   type ResourceChange,
 } from '../../actors/vocabulary/engine-plan.ts'
@@ -19,46 +19,46 @@ export interface Engine {
   /** The state file's name, for a tool that requires a specific one. Default: `state`. */
   stateName?(path: string): string
   /** Computes a plan without changing resources or state. Writes what `applying` needs to `scratch`. */
-  plan(place: Workplace, isDestroy: boolean): Promise<EnginePlan>
+  plan(engineContext: EngineContext, isDestroy: boolean): Promise<EnginePlan>
   /** Returns the command that applies exactly the last plan. The runner starts it at most once. */
-  applying(place: Workplace, isDestroy: boolean): Program
+  applyCommand(engineContext: EngineContext, isDestroy: boolean): Program
   /** Converts an output line of that command to a log line, or returns `undefined` to skip it. */
   readLine(line: string): LogLine | undefined
   /** Returns whether this exit code and output mean that the command finished normally and wrote its state. */
   isCleanExit(code: number, lines: readonly string[]): boolean
   /** Extracts the cause of a failure from the command's output. */
-  diagnostics(place: Workplace, lines: readonly string[], code: number): readonly Diagnostic[]
+  diagnostics(engineContext: EngineContext, lines: readonly string[], code: number): readonly Diagnostic[]
   /** Returns the planned changes whose outcome neither the output nor the state shows. */
-  unknownAfter(
-    place: Workplace,
+  changesWithUnknownOutcome(
+    engineContext: EngineContext,
     lines: readonly string[],
     plan: EnginePlan,
   ): Promise<readonly ResourceChange[]>
-  outputs(place: Workplace): Promise<Readonly<Record<string, Output>>>
+  outputs(engineContext: EngineContext): Promise<Readonly<Record<string, Output>>>
   /** Returns the currently known secret values, in addition to sensitive outputs. */
-  secrets(place: Workplace): Promise<readonly unknown[]>
+  secrets(engineContext: EngineContext): Promise<readonly unknown[]>
   /** Returns false for a state file that is only partially written. */
   isCompleteState(state: Uint8Array): boolean
   /** Returns whether a file that a run wrote in the module folder is retained for the next run. By default, none is. */
-  keeps?(name: string): boolean
+  retainsFile?(name: string): boolean
   /** Matches the parts of an address that can come from a value. By default, the whole address is masked. */
   readonly valuesInAddress?: RegExp
   /** For an engine that commits to Git: the last status that its plan or apply observed. Makes no remote call. */
-  delivery?(place: Workplace): Promise<Delivery | undefined>
+  delivery?(engineContext: EngineContext): Promise<Delivery | undefined>
 }
 
 /** Creates an engine from this machine's programs at agent startup. */
-export type EngineFactory = (machine: Machine) => Engine
+export type EngineFactory = (machine: EngineHost) => Engine
 
-export interface Machine {
+export interface EngineHost {
   /** Returns a program's location on the PATH. Aborts agent startup if it is missing. */
-  readonly need: (program: string) => string
+  readonly requireProgram: (program: string) => string
   /** Aborts agent startup with this reason. */
   readonly refuse: (why: string) => never
 }
 
 /** An engine's files and inputs for one deployment. */
-export interface Workplace {
+export interface EngineContext {
   readonly path: string
   /** A copy of the module for this plan. */
   readonly module: string
@@ -80,7 +80,7 @@ export interface Workplace {
   readonly valuesFile: string
   readonly values: Readonly<Record<string, CborValue>>
   readonly options: EngineOptions
-  readonly flags: OrderFlags
+  readonly flags: OperationFlags
   /** See `Task`. */
   readonly isOfferUnused: boolean
   readonly isDestroy: boolean
@@ -133,7 +133,7 @@ export function tailDiagnostic(summary: string, output: string): Diagnostic {
 }
 
 /** Returns `undefined` for invalid JSON. */
-export function jsonIn(text: string): unknown {
+export function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text)
   } catch {

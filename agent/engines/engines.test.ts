@@ -31,7 +31,7 @@ test('after a failed apply, likely passwords are redacted and errors about them 
     'token: Expired',
   ]
   const secrets = new Secrets({})
-  secrets.guessIn(lines)
+  secrets.addLikelySecrets(lines)
   t.deepEqual(
     lines.map(line => secrets.redact(line)),
     ['DB_PASSWORD=(sensitive)', 'at pg://app:(sensitive)@db', 'password is required', 'token: Expired'],

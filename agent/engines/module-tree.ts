@@ -10,7 +10,7 @@ import { OFFER_PARENT_DEPTH_MAX, type Task } from '../../runtime/network/links/r
 import { nodeDisk } from '../../runtime/lib/ports/node/node-disk.ts'
 import { openPart, sealPart } from '../../runtime/lib/sealing/engine-state.ts'
 import { defaultMode } from '../../runtime/lib/module-files/file-modes.ts'
-import { readIfThere } from './engine-process.ts'
+import { readIfExists } from './engine-process.ts'
 import { type Engine, EngineFailure } from './engine.ts'
 
 /** Size limit of the kept files that are copied to central. When sealed, they fit `KEPT_LENGTH_MAX`. */
@@ -62,10 +62,10 @@ export class ModuleTree {
     if (isAbsolute(module) && !existsSync(module))
       throw new EngineFailure([{ summary: `folder ${module} not found on this runner` }])
     const before = await this.#layout()
-    if (before === undefined || this.#engine.keeps === undefined) await remove(this.#top)
+    if (before === undefined || this.#engine.retainsFile === undefined) await remove(this.#top)
     else await this.#removeUnkept(before)
     if (before?.lease !== lease) await this.#restoreKept()
-    const local = isAbsolute(module) ? await stampsBelow(module) : []
+    const local = isAbsolute(module) ? await fileStampsBelow(module) : []
     const names = [...local.map(([name]) => name), ...Object.keys(files)].map(name => join(this.#root, name))
     // Persist the list first, so that after a crash no offer file is mistaken for a kept file.
     const layout: Layout = { lease, files: names.map(file => relative(this.#top, file)) }
@@ -75,7 +75,7 @@ export class ModuleTree {
       await cp(module, this.module, { recursive: true, dereference: true, filter: isCopied })
     for (const [name, bytes] of Object.entries(files)) {
       const mode = Object.hasOwn(modes, name) ? Number.parseInt(modes[name] ?? '', 8) : defaultMode(bytes)
-      await this.#write(join(this.#root, name), runnable(bytes), mode)
+      await this.#write(join(this.#root, name), normalizeScript(bytes), mode)
     }
     const programs = engine === 'script' ? SCRIPT_PROGRAMS.map(name => join(this.module, name)) : []
     for (const file of programs.filter(one => existsSync(one))) await chmod(file, 0o755)
@@ -105,7 +105,7 @@ export class ModuleTree {
   }
 
   async #layout(): Promise<Layout | undefined> {
-    const bytes = await readIfThere(this.#layoutFile)
+    const bytes = await readIfExists(this.#layoutFile)
     return bytes && (JSON.parse(bytes.toString()) as Layout)
   }
 
@@ -114,7 +114,7 @@ export class ModuleTree {
     const offered = new Set(files)
     const all = await filesBelow(this.#top)
     return all.filter(
-      path => !offered.has(path) && (this.#engine.keeps?.(basename(path)) ?? false) === isKept,
+      path => !offered.has(path) && (this.#engine.retainsFile?.(basename(path)) ?? false) === isKept,
     )
   }
 
@@ -150,7 +150,7 @@ export class ModuleTree {
 }
 
 /** Removes the BOM and CRLF from a script saved on Windows, which would not start. Other files are unchanged. */
-function runnable(bytes: Uint8Array): Uint8Array {
+function normalizeScript(bytes: Uint8Array): Uint8Array {
   const all = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   if (!WINDOWS_SCRIPT.test(all.toString('utf8', 0, 512)) || !isUtf8(all) || all.includes(0)) return bytes
   return Buffer.from(
@@ -172,14 +172,14 @@ async function filesBelow(top: string, folder = ''): Promise<readonly string[]> 
 }
 
 /** Returns the name, size and modification time of each file of a runner-local module. */
-async function stampsBelow(
+async function fileStampsBelow(
   top: string,
   folder = '',
 ): Promise<readonly (readonly [string, number, number])[]> {
   const names = (await readdir(join(top, folder))).filter(isCopied).sort()
   const lists = names.map(async name => {
     const found = await stat(join(top, folder, name))
-    if (found.isDirectory()) return stampsBelow(top, join(folder, name))
+    if (found.isDirectory()) return fileStampsBelow(top, join(folder, name))
     return [[join(folder, name), found.size, Math.floor(found.mtimeMs)] as const]
   })
   return (await Promise.all(lists)).flat()

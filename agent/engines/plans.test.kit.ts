@@ -15,8 +15,8 @@ export function recordingPlans(inner: Engine): RecordedPlans {
     if (last instanceof Error) throw last
     return last
   }
-  const plan: Engine['plan'] = async (place, isDestroy) => {
-    last = await inner.plan(place, isDestroy).catch((thrown: Error) => thrown)
+  const plan: Engine['plan'] = async (engineContext, isDestroy) => {
+    last = await inner.plan(engineContext, isDestroy).catch((thrown: Error) => thrown)
     return lastPlan()
   }
   return {

@@ -12,8 +12,8 @@ import {
 import type { Logger } from '../../runtime/lib/ports/logger.ts'
 import { nodeDisk } from '../../runtime/lib/ports/node/node-disk.ts'
 import type { Engine } from './engine.ts'
-import { endPlansIn, SHARED_FOLDER, WorkDir } from './work-dir.ts'
-import { type Report, TaskWork } from './task-work.ts'
+import { stopPlanProcesses, SHARED_FOLDER, WorkDir } from './work-dir.ts'
+import { type Report, TaskExecution } from './task-work.ts'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import { findOnPath } from './engine-process.ts'
 import { Semaphore } from '../../runtime/lib/ports/semaphore.ts'
@@ -133,7 +133,7 @@ export class Runner {
     }
     const what = task.isLook ? 'drift check' : task.do
     logger.info(about, `${what} started`)
-    await new TaskWork({ task, engine, workDir, stop: active.stop.signal, report }).run()
+    await new TaskExecution({ task, engine, workDir, stop: active.stop.signal, report }).run()
     logger.info({ ...about, result: active.last?.result?.is }, `${what} finished`)
     // An apply's result is on disk, and its report holds a full state, so release it from memory.
     if (task.do !== 'plan' && this.#tasksByDir.get(name) === active) this.#tasksByDir.delete(name)
@@ -163,7 +163,7 @@ export class Runner {
       const remove = () => rm(workDir, { recursive: true, force: true })
       // Do not block tasks while a leftover plan stops.
       if (/^preview-[0-9a-z]{26}$/.test(name))
-        endPlansIn(workDir)
+        stopPlanProcesses(workDir)
           .then(remove)
           .catch((err: unknown) => logger.warn({ err, site: workDir }, 'cannot remove an old work directory'))
       else if (isGone && isOld && name !== SHARED_FOLDER) await remove()

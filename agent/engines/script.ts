@@ -3,7 +3,7 @@ import { basename, join } from 'node:path'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { CHANGE_ACTIONS, type ResourceChange, SCRIPT_PROGRAMS } from '../../actors/vocabulary/engine-plan.ts'
 import type { Program } from './engine-process.ts'
-import { type Engine, EngineFailure, tailDiagnostic, type Output, type Workplace } from './engine.ts'
+import { type Engine, EngineFailure, tailDiagnostic, type Output, type EngineContext } from './engine.ts'
 
 /**
  * An `apply` or `destroy` line with this prefix is a progress message. The author guarantees that it holds no secret.
@@ -17,17 +17,19 @@ const SIGNALLED = 128
  * killed program is unknown, so every change in its plan then counts as unknown.
  */
 export const scriptEngine: Engine = {
-  async plan(place, isDestroy) {
-    const missing = SCRIPT_PROGRAMS.filter(name => !existsSync(join(place.module, name)))
+  async plan(engineContext, isDestroy) {
+    const missing = SCRIPT_PROGRAMS.filter(name => !existsSync(join(engineContext.module, name)))
     if (missing.length > 0)
       throw new EngineFailure([
         { summary: `the offer's folder is missing the programs ${missing.join(', ')}` },
       ])
-    const text = isDestroy ? `destroy ${basename(place.path)}` : (await run(place, 'plan')).trim()
+    const text = isDestroy
+      ? `destroy ${basename(engineContext.path)}`
+      : (await run(engineContext, 'plan')).trim()
     const changes = text === '' ? [] : text.split(/\r?\n/).flatMap(changeIn)
     return { changes, isEmpty: changes.length === 0, text, secrets: [], makesSecrets: true }
   },
-  applying: (place, isDestroy) => program(place, isDestroy ? 'destroy' : 'apply'),
+  applyCommand: (engineContext, isDestroy) => program(engineContext, isDestroy ? 'destroy' : 'apply'),
   readLine(line) {
     if (line.trim() === '') return undefined
     return line.startsWith(PROGRESS)
@@ -41,14 +43,14 @@ export const scriptEngine: Engine = {
       lines.filter(line => !line.startsWith(PROGRESS)).join('\n'),
     ),
   ],
-  unknownAfter: async (_place, _lines, { changes }) => changes,
-  outputs: async place => outputsIn(await run(place, 'outputs')),
+  changesWithUnknownOutcome: async (_place, _lines, { changes }) => changes,
+  outputs: async engineContext => outputsIn(await run(engineContext, 'outputs')),
   secrets: async () => [],
-  keeps: () => true,
+  retainsFile: () => true,
   isCompleteState: () => true,
 }
 
-function program({ module, path, stateFile, valuesFile, values }: Workplace, name: string): Program {
+function program({ module, path, stateFile, valuesFile, values }: EngineContext, name: string): Program {
   const chosen = Object.entries(values).map(([key, value]) => [
     `KONOR_WITH_${key.toUpperCase().replaceAll(/\W/g, '_')}`,
     typeof value === 'string' ? value : JSON.stringify(value),
@@ -62,8 +64,8 @@ function program({ module, path, stateFile, valuesFile, values }: Workplace, nam
   return { file: join(module, name), args: [], cwd: module, env, input: valuesFile }
 }
 
-async function run(place: Workplace, name: string): Promise<string> {
-  const { code, stdout, stderr } = await place.run(program(place, name))
+async function run(engineContext: EngineContext, name: string): Promise<string> {
+  const { code, stdout, stderr } = await engineContext.run(program(engineContext, name))
   if (code === 0) return stdout
   throw new EngineFailure([{ ...tailDiagnostic(`the program exited with code ${code}`, stderr), file: name }])
 }

@@ -44,29 +44,29 @@ export class Secrets {
   }
 
   /** Adds anything that looks like a password. Used when an apply ends before it has outputs. */
-  guessIn(lines: readonly string[]): void {
+  addLikelySecrets(lines: readonly string[]): void {
     for (const line of lines)
       for (const [, named, inAddress] of line.matchAll(LIKELY_SECRET)) this.add(named ?? inAddress)
   }
 
-  isIn(text: string): boolean {
+  appearsIn(text: string): boolean {
     return [...this.#known].some(secret => text.includes(secret))
   }
 
   redact(text: string): string {
-    return redacted(text, [...this.#known])
+    return redactSecrets(text, [...this.#known])
   }
 
   /** Redacts a resource name, but keeps common values. Reviewers need to read it, and `postgres` reveals nothing. */
   redactName(text: string): string {
-    return redacted(
+    return redactSecrets(
       text,
       [...this.#known].filter(secret => !COMMON_VALUE.test(secret)),
     )
   }
 }
 
-function redacted(text: string, secrets: readonly string[]): string {
+function redactSecrets(text: string, secrets: readonly string[]): string {
   const longestFirst = secrets
     .filter(secret => text.includes(secret))
     .sort((one, other) => other.length - one.length)

@@ -33,7 +33,7 @@ import {
 } from '../../runtime/network/links/runner-protocol.ts'
 import { sealValue, type ValueKey } from '../../runtime/lib/sealing/value-key.ts'
 import type { RunEnd } from './engine-process.ts'
-import { type Engine, EngineFailure, type EnginePlan, type Workplace } from './engine.ts'
+import { type Engine, EngineFailure, type EnginePlan, type EngineContext } from './engine.ts'
 import { Secrets } from './secrets.ts'
 import type { WorkDir, StoredResult } from './work-dir.ts'
 import { sealPart } from '../../runtime/lib/sealing/engine-state.ts'
@@ -48,7 +48,7 @@ const WITHHELD_NOTICE = 'output is withheld until the end, so that secrets in it
 
 export type Report = Pick<Progress, 'log' | 'state' | 'isStateTooLarge' | 'kept' | 'delivery' | 'result'>
 
-export interface TaskSetting {
+export interface TaskOptions {
   readonly task: Task
   readonly engine: Engine
   readonly workDir: WorkDir
@@ -67,8 +67,8 @@ const OUTPUT_NAME_LENGTH_MAX = 1_024
  * An apply starts at most once, because the start is recorded on disk first (write-ahead). After a crash, the same
  * task waits for any process that is still running, and then inspects the result.
  */
-export class TaskWork {
-  readonly #setting: TaskSetting
+export class TaskExecution {
+  readonly #options: TaskOptions
   readonly #secrets = new Secrets()
   #log: readonly string[] = []
   #state: string | undefined
@@ -77,54 +77,54 @@ export class TaskWork {
   #isStateTooLarge = false
   #kept: string | undefined
 
-  constructor(setting: TaskSetting) {
-    this.#setting = setting
-    this.#secrets.add(setting.task.secrets)
+  constructor(taskOptions: TaskOptions) {
+    this.#options = taskOptions
+    this.#secrets.add(taskOptions.task.secrets)
   }
 
   async run(): Promise<void> {
-    const { task, report } = this.#setting
+    const { task, report } = this.#options
     const result = await (task.do === 'apply'
       ? this.#apply().catch((thrown: Error) => this.#unknown(thrown.message))
       : this.#plan().catch((thrown: unknown) => this.#failed(thrown)))
     await this.#readDelivery()
     const [isStateTooLarge, kept] = [this.#isStateTooLarge && task.do !== 'preview', this.#kept]
     report({
-      ...this.#soFar(),
+      ...this.#progressReport(),
       ...(isStateTooLarge && { isStateTooLarge }),
       ...(kept !== undefined && { kept }),
       result,
     })
   }
 
-  #soFar(): Report {
+  #progressReport(): Report {
     const [log, state, delivery] = [this.#log, this.#state, this.#delivery]
     return { log, ...(state !== undefined && { state }), ...(delivery && { delivery }) }
   }
 
   async #readDelivery(): Promise<void> {
-    const { engine, workDir, stop } = this.#setting
-    const seen = await engine.delivery?.(workDir.workplace(stop)).catch(() => undefined)
+    const { engine, workDir, stop } = this.#options
+    const seen = await engine.delivery?.(workDir.engineContext(stop)).catch(() => undefined)
     if (seen === undefined) return
     const [argocd] = this.#redacted(seen.argocd ? [seen.argocd] : [])
     this.#delivery = { ...seen, ...(argocd && { argocd }) }
   }
 
   async #plan(): Promise<TaskResult> {
-    const { task, engine, workDir, stop } = this.#setting
+    const { task, engine, workDir, stop } = this.#options
     // An apply that central abandoned may still be running. The plan must use its final state.
     await workDir.apply.ended(stop)
     await workDir.stopLeftoverPlans()
     await workDir.adoptState()
     // A state that is too large for central must not block a change that shrinks it.
-    if (task.do === 'plan') await this.#mirrorOrWarn()
+    if (task.do === 'plan') await this.#mirrorStateOrWarn()
     await workDir.saveRecord({ lease: task.lease })
     await workDir.refuseForgottenState()
-    await workDir.apply.forget()
+    await workDir.apply.removeFiles()
     await workDir.layOut()
-    const place = workDir.workplace(AbortSignal.any([stop, AbortSignal.timeout(PLAN_TIMEOUT_MS)]))
-    const known = await this.#learnSecrets(place)
-    const made = await engine.plan(place, task.isDestroy)
+    const engineContext = workDir.engineContext(AbortSignal.any([stop, AbortSignal.timeout(PLAN_TIMEOUT_MS)]))
+    const known = await this.#collectSecrets(engineContext)
+    const made = await engine.plan(engineContext, task.isDestroy)
     // Store the secrets with the plan. A restarted agent may watch the apply, and cannot query the engine meanwhile.
     const plan = { ...made, secrets: [...made.secrets, ...known.secrets] }
     this.#secrets.add(plan.secrets)
@@ -138,13 +138,13 @@ export class TaskWork {
   }
 
   async #apply(): Promise<TaskResult> {
-    const { task, workDir } = this.#setting
+    const { task, workDir } = this.#options
     const record = await workDir.record()
     const { lease, planned, applied } = record
     if (applied?.task === task.id && applied.result !== undefined) {
       this.#log = applied.log ?? []
       this.#delivery = applied.delivery
-      await this.#mirrorOrWarn()
+      await this.#mirrorStateOrWarn()
       this.#kept = (await workDir.tree.sealKept()).sealed
       return fromStored(applied.result)
     }
@@ -157,55 +157,57 @@ export class TaskWork {
     })
     await this.#readDelivery()
     if (!task.isDestroy)
-      await this.#copyKept().catch((thrown: Error) => this.#appendLog([`warning: ${thrown.message}`]))
+      await this.#copyKeptFiles().catch((thrown: Error) => this.#appendLog([`warning: ${thrown.message}`]))
     const ended = { log: this.#log, delivery: this.#delivery, result: toStored(result) }
     await workDir.saveRecord({ lease, applied: { task: task.id, ...ended } })
-    await (task.isDestroy && result.is === 'done' ? workDir.clear() : workDir.apply.forget())
+    await (task.isDestroy && result.is === 'done' ? workDir.clear() : workDir.apply.removeFiles())
     return result
   }
 
   async #execute(plan: EnginePlan): Promise<TaskResult> {
-    const { task, engine, workDir, stop } = this.#setting
+    const { task, engine, workDir, stop } = this.#options
     this.#secrets.add(plan.secrets)
-    const newWorkplace = (): Workplace => workDir.workplace(AbortSignal.timeout(PLAN_TIMEOUT_MS))
-    if (plan.isEmpty) return this.#mirror().then(() => this.#done(newWorkplace()))
+    const newEngineContext = (): EngineContext => workDir.engineContext(AbortSignal.timeout(PLAN_TIMEOUT_MS))
+    if (plan.isEmpty) return this.#mirrorState().then(() => this.#done(newEngineContext()))
     let end = await this.#watch(plan)
     if (end.is === 'not-started' && !stop.aborted) {
-      await workDir.apply.start(engine.applying(newWorkplace(), task.isDestroy), true)
+      await workDir.apply.start(engine.applyCommand(newEngineContext(), task.isDestroy), true)
       end = await this.#watch(plan)
     }
-    const place = newWorkplace()
+    const engineContext = newEngineContext()
     await workDir.repairState()
-    const { hasOutputs } = await this.#learnSecrets(place)
+    const { hasOutputs } = await this.#collectSecrets(engineContext)
     const { lines, isWhole } = await lastLinesOf(workDir.apply.stdout)
     const succeeded = end.is === 'exited' && end.code === 0
-    if (!succeeded || !hasOutputs) this.#secrets.guessIn(lines)
+    if (!succeeded || !hasOutputs) this.#secrets.addLikelySecrets(lines)
     this.#showApply(lines, plan, true)
     // A failure to mirror the state must not hide the apply's outcome.
-    await (succeeded ? this.#mirror() : this.#mirrorOrWarn())
+    await (succeeded ? this.#mirrorState() : this.#mirrorStateOrWarn())
     if (end.is === 'not-started') return { is: 'cut-off', unknown: [] }
     if (end.is === 'lost') return { is: 'cut-off', unknown: this.#redacted(plan.changes) }
-    if (succeeded) return this.#done(place)
+    if (succeeded) return this.#done(engineContext)
     if (end.is === 'exited' && engine.isCleanExit(end.code, lines))
-      throw new EngineFailure(engine.diagnostics(place, lines, end.code))
+      throw new EngineFailure(engine.diagnostics(engineContext, lines, end.code))
     this.#appendLog([`${task.engine} was stopped before it finished`])
-    const unknown = isWhole ? await engine.unknownAfter(place, lines, plan) : plan.changes
+    const unknown = isWhole
+      ? await engine.changesWithUnknownOutcome(engineContext, lines, plan)
+      : plan.changes
     return { is: 'cut-off', unknown: this.#redacted(unknown) }
   }
 
   /** Waits for the apply, and meanwhile reports each new state and log line. */
   async #watch(plan: EnginePlan): Promise<RunEnd> {
-    const { workDir, stop, report } = this.#setting
+    const { workDir, stop, report } = this.#options
     const ending = workDir.apply.ended(stop)
     for (;;) {
       const end = await Promise.race([ending, setTimeout(WATCH_MS)])
       if (end !== undefined) return end
       const before = this.#progressKey()
       // A full disk must not end the wait. The apply continues, and the final mirror reports the error.
-      await this.#mirror().catch(() => undefined)
+      await this.#mirrorState().catch(() => undefined)
       this.#showApply(await linesOf(workDir.apply.stdout, { end: WATCHED_BYTES_MAX }), plan, false)
       await this.#readDelivery()
-      if (this.#progressKey().some((now, at) => now !== before[at])) report(this.#soFar())
+      if (this.#progressKey().some((now, at) => now !== before[at])) report(this.#progressReport())
     }
   }
 
@@ -219,7 +221,7 @@ export class TaskWork {
   /** The log is append-only, because users follow it live. */
   #showApply(lines: readonly string[], { makesSecrets }: EnginePlan, isOver: boolean): void {
     const read = (isOver ? lines : lines.slice(0, -1)).flatMap(
-      line => this.#setting.engine.readLine(line) ?? [],
+      line => this.#options.engine.readLine(line) ?? [],
     )
     const held = makesSecrets ? read.filter(({ isFree }) => isFree) : []
     const atOnce = read.flatMap(line =>
@@ -239,8 +241,8 @@ export class TaskWork {
     this.#log = kept.map(line => clipText(this.#secrets.redact(line), LOG_LINE_LENGTH_MAX))
   }
 
-  async #mirror(): Promise<void> {
-    const { workDir } = this.#setting
+  async #mirrorState(): Promise<void> {
+    const { workDir } = this.#options
     const state = await workDir.completeState()
     if (state === undefined || digestOfBytes(state) === this.#stateDigest) return
     const sealed = workDir.sealed(state)
@@ -253,8 +255,8 @@ export class TaskWork {
     this.#stateDigest = digestOfBytes(state)
   }
 
-  async #copyKept(): Promise<void> {
-    const { sealed, leftOut } = await this.#setting.workDir.tree.sealKept()
+  async #copyKeptFiles(): Promise<void> {
+    const { sealed, leftOut } = await this.#options.workDir.tree.sealKept()
     this.#kept = sealed
     if (leftOut.length > 0)
       this.#appendLog([
@@ -262,32 +264,34 @@ export class TaskWork {
       ])
   }
 
-  async #mirrorOrWarn(): Promise<void> {
-    await this.#mirror().catch((thrown: Error) => this.#appendLog([`warning: ${thrown.message}`]))
+  async #mirrorStateOrWarn(): Promise<void> {
+    await this.#mirrorState().catch((thrown: Error) => this.#appendLog([`warning: ${thrown.message}`]))
   }
 
   /** An engine may have no outputs before the first apply or after a failed one. */
-  async #learnSecrets(place: Workplace) {
-    const { engine } = this.#setting
-    const outputs = await engine.outputs(place).catch(() => undefined)
+  async #collectSecrets(engineContext: EngineContext) {
+    const { engine } = this.#options
+    const outputs = await engine.outputs(engineContext).catch(() => undefined)
     const sensitive = Object.values(outputs ?? {}).filter(({ isSensitive }) => isSensitive)
-    const secrets = [...(await engine.secrets(place)), ...sensitive.map(({ value }) => value)]
+    const secrets = [...(await engine.secrets(engineContext)), ...sensitive.map(({ value }) => value)]
     this.#secrets.add(secrets)
     return { secrets, hasOutputs: outputs !== undefined }
   }
 
-  async #done(place: Workplace): Promise<TaskResult> {
-    const { engine, task } = this.#setting
-    const found = task.isDestroy ? {} : await engine.outputs(place)
+  async #done(engineContext: EngineContext): Promise<TaskResult> {
+    const { engine, task } = this.#options
+    const found = task.isDestroy ? {} : await engine.outputs(engineContext)
     // An engine does not know that an input was sealed, and may return it as a plain output.
     const given = new Secrets({})
     for (const secret of task.secrets ?? []) given.addDistinctive(secret)
     const entries = Object.entries(found).map(([output, { value, isSensitive }]) => {
       const name = `${task.prefix}${output}`
-      refuseUnfit(name, value)
+      refuseUnencodable(name, value)
       return [
         name,
-        isSensitive || given.isIn(JSON.stringify(value)) ? sealValue(task.outputKey, name, value) : value,
+        isSensitive || given.appearsIn(JSON.stringify(value))
+          ? sealValue(task.outputKey, name, value)
+          : value,
       ] as const
     })
     const outputs = encodeCanonical(Object.fromEntries(entries))
@@ -299,7 +303,7 @@ export class TaskWork {
 
   /** The result when the runner itself fails, as with a full disk, and cannot determine what the apply did. */
   #unknown(why: string): TaskResult {
-    const { path, isDestroy } = this.#setting.task
+    const { path, isDestroy } = this.#options.task
     return {
       is: 'cut-off',
       unknown: this.#redacted([{ address: path, action: isDestroy ? 'destroy' : 'change', why }]),
@@ -316,7 +320,7 @@ export class TaskWork {
   }
 
   #redacted<Item extends object>(items: readonly Item[]): readonly Item[] {
-    return masked(items, this.#setting.engine, this.#secrets)
+    return redactItems(items, this.#options.engine, this.#secrets)
   }
 }
 
@@ -337,7 +341,7 @@ async function lastLinesOf(file: string) {
 }
 
 /** The error does not quote the value, which may be a secret. */
-function refuseUnfit(name: string, value: CborValue): void {
+function refuseUnencodable(name: string, value: CborValue): void {
   try {
     encodeCanonical({ [name]: value })
   } catch {
@@ -374,7 +378,10 @@ function planReport(
     ].slice(0, PLAN_CHANGES_MAX),
     notes: (plan.notes ?? []).toSorted(approvalsFirst).slice(0, PLAN_NOTES_MAX),
   }
-  const shown = { changes: masked(real.changes, engine, secrets), notes: masked(real.notes, engine, secrets) }
+  const shown = {
+    changes: redactItems(real.changes, engine, secrets),
+    notes: redactItems(real.notes, engine, secrets),
+  }
   const json = JSON.stringify(real)
   const { outputNames } = plan
   const hasNames =
@@ -393,7 +400,7 @@ function planReport(
 }
 
 /** Masks and clips the texts of changes, notes or diagnostics. */
-function masked<Item extends object>(
+function redactItems<Item extends object>(
   items: readonly Item[],
   engine: Engine,
   secrets: Secrets,

@@ -5,8 +5,8 @@ import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
 import type { Delivery } from '../../actors/vocabulary/delivery.ts'
 import type { Task, TaskResult } from '../../runtime/network/links/runner-protocol.ts'
 import { nodeDisk } from '../../runtime/lib/ports/node/node-disk.ts'
-import { EngineRun, type Program, readIfThere } from './engine-process.ts'
-import { type Engine, EngineFailure, type EnginePlan, type Workplace } from './engine.ts'
+import { EngineRun, type Program, readIfExists } from './engine-process.ts'
+import { type Engine, EngineFailure, type EnginePlan, type EngineContext } from './engine.ts'
 import { openPart, sealPart } from '../../runtime/lib/sealing/engine-state.ts'
 import { ModuleTree } from './module-tree.ts'
 
@@ -78,7 +78,7 @@ export class WorkDir {
 
   async record(): Promise<WorkDirRecord> {
     return JSON.parse(
-      (await readIfThere(join(this.folder, 'site.json')))?.toString() ?? '{}',
+      (await readIfExists(join(this.folder, 'site.json')))?.toString() ?? '{}',
     ) as WorkDirRecord
   }
 
@@ -93,7 +93,7 @@ export class WorkDir {
   async adoptState(): Promise<void> {
     const { lease } = await this.record()
     if (lease === this.#task.lease && (await this.repairState()) !== undefined) return
-    const copy = this.centralsState()
+    const copy = this.stateFromCentral()
     if (existsSync(this.stateFile)) await rename(this.stateFile, `${this.stateFile}.lease-${lease ?? 0}`)
     await rm(`${this.stateFile}.whole`, { force: true })
     if (copy !== undefined) await this.#write(basename(this.stateFile), copy)
@@ -104,9 +104,9 @@ export class WorkDir {
    * Returns the current state unless it is partially written. Stores a durable copy, because engines write in place.
    */
   async completeState(): Promise<Uint8Array | undefined> {
-    const state = await readIfThere(this.stateFile)
+    const state = await readIfExists(this.stateFile)
     if (state === undefined || !this.#engine.isCompleteState(state)) return undefined
-    const kept = await readIfThere(`${this.stateFile}.whole`)
+    const kept = await readIfExists(`${this.stateFile}.whole`)
     if (kept?.equals(state) !== true) await this.#write(`${basename(this.stateFile)}.whole`, state)
     return state
   }
@@ -115,7 +115,7 @@ export class WorkDir {
   async repairState(): Promise<Uint8Array | undefined> {
     const whole = await this.completeState()
     if (whole !== undefined || !existsSync(this.stateFile)) return whole
-    const kept = await readIfThere(`${this.stateFile}.whole`)
+    const kept = await readIfExists(`${this.stateFile}.whole`)
     if (kept !== undefined) await this.#write(basename(this.stateFile), kept)
     return kept
   }
@@ -124,7 +124,7 @@ export class WorkDir {
     return sealPart(this.#task.stateKeys, 'state', state)
   }
 
-  centralsState(): Uint8Array | undefined {
+  stateFromCentral(): Uint8Array | undefined {
     const { state, stateKeys } = this.#task
     if (state === null) return undefined
     const opened = openPart(stateKeys, 'state', state)
@@ -134,7 +134,7 @@ export class WorkDir {
 
   /** Rewrites the module and values for a plan. */
   async layOut(): Promise<void> {
-    const { scratch, cache, valuesFile, values } = this.workplace(AbortSignal.abort())
+    const { scratch, cache, valuesFile, values } = this.engineContext(AbortSignal.abort())
     for (const folder of [scratch, join(this.folder, 'runs')])
       await rm(folder, { recursive: true, force: true })
     for (const folder of [scratch, cache]) await mkdir(folder, { recursive: true, mode: 0o700 })
@@ -142,7 +142,7 @@ export class WorkDir {
     await this.tree.layOut()
   }
 
-  workplace(stop: AbortSignal): Workplace {
+  engineContext(stop: AbortSignal): EngineContext {
     const { path, values, options = {}, flags = {} } = this.#task
     const scratch = join(this.folder, 'scratch')
     return {
@@ -175,18 +175,18 @@ export class WorkDir {
 
   /** Stops plans that a previous agent left running, because they hold the engine's lock. */
   async stopLeftoverPlans(): Promise<void> {
-    await endPlansIn(this.folder)
+    await stopPlanProcesses(this.folder)
   }
 
-  async #run(program: Program, stop: AbortSignal): ReturnType<Workplace['run']> {
+  async #run(program: Program, stop: AbortSignal): ReturnType<EngineContext['run']> {
     stop.throwIfAborted()
     const run = new EngineRun(join(this.folder, 'runs', String(++this.#runs)))
     await run.start(program)
     const end = await run.ended(stop)
     const [stdout = '', stderr = ''] = await Promise.all(
-      [run.stdout, run.stderr].map(async file => (await readIfThere(file))?.toString()),
+      [run.stdout, run.stderr].map(async file => (await readIfExists(file))?.toString()),
     )
-    await run.forget()
+    await run.removeFiles()
     stop.throwIfAborted()
     return { code: end.is === 'exited' ? end.code : 137, stdout, stderr }
   }
@@ -197,7 +197,7 @@ export class WorkDir {
   }
 }
 
-export async function endPlansIn(workDir: string): Promise<void> {
+export async function stopPlanProcesses(workDir: string): Promise<void> {
   const runs = join(workDir, 'runs')
   const names = existsSync(runs) ? await nodeDisk.list(runs) : []
   await Promise.all(names.map(name => new EngineRun(join(runs, name)).ended(AbortSignal.abort())))

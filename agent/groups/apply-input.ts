@@ -18,7 +18,7 @@ import {
   withAckWaived,
   withInstanceJoined,
   withInstanceExited,
-  type Round,
+  type AckRound,
   type RoundResult,
   withCount,
   withoutAbsence,
@@ -30,7 +30,7 @@ import {
   committedOf,
   type Draft,
   type GroupState,
-  inheritedFor,
+  inheritedAcksFor,
   type InputOf,
   toStage,
   instanceKey,
@@ -49,7 +49,7 @@ import {
   withConnected,
   withDisconnected,
   withCleanExit,
-  withHeldBack,
+  withDeferredAck,
   withStatus,
 } from './process-table.ts'
 import {
@@ -61,7 +61,7 @@ import {
   withHandover,
   withStop,
 } from './bake.ts'
-import { guardFrom, withCrash, withReconnect, withSurvivor } from './boot-loop-guard.ts'
+import { newBootLoopGuard, withCrash, withReconnect, withHealthyInstance } from './boot-loop-guard.ts'
 import { candidateState, servedState } from './group-views.ts'
 import { withLostConnection, withNewConnection } from './crash-counts.ts'
 import type { Registration } from './group-service.ts'
@@ -195,8 +195,8 @@ function onRemoved(draft: Draft): void {
 }
 
 function onObtained(draft: Draft, input: InputOf<'OBTAINED'>): void {
-  const { isCarried = false } = input
-  const ready: BundleProgress = { at: 'ready', failures: 0, retryAtMs: Infinity, refusal: null, isCarried }
+  const { isInlined = false } = input
+  const ready: BundleProgress = { at: 'ready', failures: 0, retryAtMs: Infinity, refusal: null, isInlined }
   change(draft, { bundles: new Map(draft.state.bundles).set(input.digest, ready) })
 }
 
@@ -249,10 +249,10 @@ function notifyActivation(draft: Draft, before: GroupRecord): void {
   const applyTimeoutMs = timeoutMs ?? APPLY_TIMEOUT_DEFAULT_MS
   const pinned = [...state.registrations].map(([key, { process }]) => [key, process] as const)
   const deadlineMs = now.monotonicMs + applyTimeoutMs
-  const inherited = inheritedFor(before, state)
+  const inherited = inheritedAcksFor(before, state)
   const absences = unexpiredAbsences(state.absences, now.monotonicMs)
   const applying = openRound(active.activation, deadlineMs, pinned, inherited, absences)
-  change(draft, { applying, guard: guardFrom(now.monotonicMs), inherited: new Map() })
+  change(draft, { applying, guard: newBootLoopGuard(now.monotonicMs), inherited: new Map() })
   if (sameGeneration(state.prepared?.candidate ?? null, active)) change(draft, { prepared: null })
   pushChange(draft, applyTimeoutMs)
 }
@@ -271,7 +271,7 @@ function markStored(draft: Draft): void {
   const digest = record.candidate?.digest
   const bundle = digest === undefined ? undefined : bundles.get(digest)
   if (digest !== undefined && bundle !== undefined)
-    change(draft, { bundles: new Map(bundles).set(digest, { ...bundle, isCarried: false }) })
+    change(draft, { bundles: new Map(bundles).set(digest, { ...bundle, isInlined: false }) })
 }
 
 function startPrepareRound(draft: Draft): void {
@@ -283,9 +283,9 @@ function startPrepareRound(draft: Draft): void {
   if (state.preparing !== null || state.prepared !== null) return
   const timeoutMs = state.desire?.candidate?.prepareTimeoutMs ?? APPLY_TIMEOUT_DEFAULT_MS
   const asked = [...state.registrations].filter(([, registration]) => registration.prepare)
-  const owing = asked.map(([key, { process }]) => [key, process] as const)
+  const pendingAcks = asked.map(([key, { process }]) => [key, process] as const)
   const { activation, group } = state.record
-  const round = openRound(activation, now.monotonicMs + timeoutMs, owing)
+  const round = openRound(activation, now.monotonicMs + timeoutMs, pendingAcks)
   change(draft, { preparing: { candidate, round } })
   const served = candidateState(draft.state, candidate, activation)
   const event = { event: 'prepare', group, state: served, deadlineMs: timeoutMs } as const
@@ -356,7 +356,7 @@ function onRegistered(draft: Draft, input: InputOf<'REGISTERED'>): void {
     : withAckWaived(round, process)
   change(draft, { preparing: { candidate, round: next } })
   // Send the `prepare` event that the others received when the round opened.
-  if (next.result === null && next.owing.has(key)) {
+  if (next.result === null && next.pending.has(key)) {
     const deadlineMs = Math.max(0, next.deadlineMs - draft.now.monotonicMs)
     const served = candidateState(draft.state, candidate, next.activation)
     const event = { event: 'prepare', group: state.record.group, state: served, deadlineMs } as const
@@ -366,14 +366,14 @@ function onRegistered(draft: Draft, input: InputOf<'REGISTERED'>): void {
 
 function onStatus(draft: Draft, { registration, status }: InputOf<'STATUS'>): void {
   change(draft, { programs: withStatus(draft.state.programs, registration, status) })
-  const activation = draft.state.programs.here.get(instanceKey(registration))?.heldBack
+  const activation = draft.state.programs.connected.get(instanceKey(registration))?.heldBack
   if (activation === undefined || status.unhealthy !== undefined) return
   const acknowledgement = { activation, phase: 'applied', outcome: 'ok' } as const
   onAcknowledged(draft, { type: 'ACKNOWLEDGED', registration, acknowledgement })
 }
 
 function isUnhealthy({ state }: Draft, registration: Registration): boolean {
-  return state.programs.here.get(instanceKey(registration))?.status?.unhealthy !== undefined
+  return state.programs.connected.get(instanceKey(registration))?.status?.unhealthy !== undefined
 }
 
 function recordPassivity(draft: Draft, { registration, acknowledgement }: InputOf<'ACKNOWLEDGED'>): void {
@@ -391,9 +391,9 @@ function onAcknowledged(draft: Draft, input: InputOf<'ACKNOWLEDGED'>): void {
   const key = instanceKey(input.registration)
   const result: RoundResult = outcome === 'ok' ? { ok: true } : { ok: false, reason: reason ?? 'rejected' }
   const { applying, preparing, programs } = draft.state
-  const here = programs.here.get(key)
-  if (phase === 'applied' && result.ok && here?.status?.unhealthy !== undefined)
-    return change(draft, { programs: withHeldBack(programs, here, activation) })
+  const connected = programs.connected.get(key)
+  if (phase === 'applied' && result.ok && connected?.status?.unhealthy !== undefined)
+    return change(draft, { programs: withDeferredAck(programs, connected, activation) })
   if (phase === 'applied') recordResponse(draft, input.registration, activation, result)
   if (phase === 'applied' && applying?.activation === activation)
     change(draft, { applying: withInstanceResponse(applying, key, result) })
@@ -407,24 +407,25 @@ function onAcknowledged(draft: Draft, input: InputOf<'ACKNOWLEDGED'>): void {
  */
 function recordResponse(draft: Draft, one: Registration, activation: number, result: RoundResult): void {
   const { record, guard, programs } = draft.state
-  const here = programs.here.get(instanceKey(one))
-  if (record.active?.activation !== activation || here === undefined) return
+  const connected = programs.connected.get(instanceKey(one))
+  if (record.active?.activation !== activation || connected === undefined) return
   const refusal = result.ok ? undefined : result.reason
   change(draft, { programs: withResponse(programs, one, record.active, refusal, draft.now) })
-  if (guard !== null && result.ok) change(draft, { guard: withSurvivor(guard, one.process, here.cameMs) })
+  if (guard !== null && result.ok)
+    change(draft, { guard: withHealthyInstance(guard, one.process, connected.connectedAtMs) })
   changeBake(draft, bake => withAcknowledgement(bake, one.process, draft.now))
 }
 
 /** A clean exit also cancels an acknowledgement that was pinned before an agent restart. */
 function onBye(draft: Draft, registration: Registration): void {
   const { guard, programs } = draft.state
-  const here = programs.here.get(instanceKey(registration))
-  if (guard !== null && here !== undefined && here.state !== 'refused')
-    change(draft, { guard: withSurvivor(guard, registration.process, here.cameMs) })
+  const connected = programs.connected.get(instanceKey(registration))
+  if (guard !== null && connected !== undefined && connected.state !== 'refused')
+    change(draft, { guard: withHealthyInstance(guard, registration.process, connected.connectedAtMs) })
   withdraw(draft, registration, withInstanceExited)
   change(draft, { programs: withCleanExit(programs, registration, draft.now) })
   change(draft, { inherited: withCount(draft.state.inherited, registration.process, -1) })
-  if (here !== undefined) leaveBake(draft, registration, withStop)
+  if (connected !== undefined) leaveBake(draft, registration, withStop)
 }
 
 /**
@@ -440,7 +441,7 @@ function onUnhealthyBye(draft: Draft, registration: Registration): void {
 
 function countLoss(draft: Draft, registration: Registration): void {
   const { programs, crashes } = draft.state
-  if (!hasInstance(programs.here, registration.process))
+  if (!hasInstance(programs.connected, registration.process))
     change(draft, { crashes: withLostConnection(crashes, registration, draft.now) })
 }
 
@@ -456,8 +457,10 @@ function onDisconnected(draft: Draft, registration: Registration): void {
   })
   countLoss(draft, registration)
   // If another instance accepted the revision, the configuration did not cause this crash.
-  const isSpared = record.active !== null && isRunByAnother(programs, registration, record.active.activation)
-  if (guard !== null && !isSpared) change(draft, { guard: withCrash(guard, process, instance, nowMs) })
+  const hasOtherInstance =
+    record.active !== null && isRunByAnother(programs, registration, record.active.activation)
+  if (guard !== null && !hasOtherInstance)
+    change(draft, { guard: withCrash(guard, process, instance, nowMs) })
   leaveBake(draft, registration, withDisconnect)
 }
 
@@ -465,7 +468,7 @@ function onDisconnected(draft: Draft, registration: Registration): void {
 function leaveBake(draft: Draft, gone: Registration, withLastGone: typeof withStop): void {
   const { programs } = draft.state
   changeBake(draft, bake => {
-    if (!hasInstance(programs.here, gone.process)) return withLastGone(bake, gone, draft.now)
+    if (!hasInstance(programs.connected, gone.process)) return withLastGone(bake, gone, draft.now)
     return isRunByAnother(programs, gone, bake.activation)
       ? bake
       : withHandover(bake, gone.process, draft.now)
@@ -485,7 +488,7 @@ function withdraw(draft: Draft, registration: Registration, end: typeof withInst
   eachRound(draft, round => end(round, key, draft.now.monotonicMs))
 }
 
-function eachRound(draft: Draft, turn: (round: Round) => Round): void {
+function eachRound(draft: Draft, turn: (round: AckRound) => AckRound): void {
   const { applying, preparing } = draft.state
   if (applying !== null) change(draft, { applying: turn(applying) })
   if (preparing !== null) change(draft, { preparing: { ...preparing, round: turn(preparing.round) } })

@@ -45,10 +45,10 @@ test('a node reports its bake as complete when the process has been up for all o
   t.is(wakeAtMs(driver.state), driver.nowMs + BAKE_MS)
   driver.pass(BAKE_MS - 1)
   t.false(isBaked(driver))
-  const { turns } = driver
+  const { immediateReports } = driver
   driver.pass(1)
   t.true(isBaked(driver))
-  t.is(driver.turns, turns + 1, 'the report is sent at once')
+  t.is(driver.immediateReports, immediateReports + 1, 'the report is sent at once')
 })
 
 test('a clean restart resets the bake when the process reconnects, and never fails the node', t => {

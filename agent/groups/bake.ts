@@ -65,7 +65,8 @@ export function startBake(
   now: Now,
 ): Bake {
   let bake: Bake = { activation, rules, processes: new Map() }
-  for (const { process } of connected) bake = withProcess(bake, process, service(starting(bake, now)))
+  for (const { process } of connected)
+    bake = withProcess(bake, process, serviceProcess(startingRun(bake, now)))
   for (const { process, hasAcknowledged } of connected)
     if (hasAcknowledged) bake = withAcknowledgement(bake, process, now)
   return bake
@@ -96,18 +97,22 @@ export function withConnect(
 ): Bake {
   const known = bake.processes.get(process)
   if (known === undefined)
-    return withProcess(bake, process, isAwaited ? service(starting(bake, now)) : NEWCOMER)
+    return withProcess(bake, process, isAwaited ? serviceProcess(startingRun(bake, now)) : NEW_PROCESS)
   const { run } = known
   if (run.is !== 'disconnected' && run.is !== 'down') return bake
   if (run.is === 'disconnected' && (isReconnect || run.instance === instance)) {
     const { upSinceMs } = run
     return withProcess(bake, process, {
       ...known,
-      run: upSinceMs === null ? starting(bake, now) : { is: 'baking', upSinceMs },
+      run: upSinceMs === null ? startingRun(bake, now) : { is: 'baking', upSinceMs },
     })
   }
-  const { restarts, crashes } = run.is === 'disconnected' ? ended(known, run, now) : known
-  return withProcess(bake, process, { ...service(starting(bake, now)), restarts: restarts + 1, crashes })
+  const { restarts, crashes } = run.is === 'disconnected' ? withRunEnded(known, run, now) : known
+  return withProcess(bake, process, {
+    ...serviceProcess(startingRun(bake, now)),
+    restarts: restarts + 1,
+    crashes,
+  })
 }
 
 /**
@@ -126,9 +131,9 @@ export function withAcknowledgement(bake: Bake, process: string, now: Now): Bake
 export function withHandover(bake: Bake, process: string, now: Now): Bake {
   const known = bake.processes.get(process)
   if (known === undefined) return bake
-  const last = resumed(known.run, now)
+  const last = resumeRun(known.run, now)
   if (last.is !== 'baking' && last.is !== 'baked') return bake
-  const run = { ...starting(bake, now), poolUpSinceMs: last.upSinceMs }
+  const run = { ...startingRun(bake, now), poolUpSinceMs: last.upSinceMs }
   return withProcess(bake, process, { ...known, run })
 }
 
@@ -142,7 +147,7 @@ export function withHealth(bake: Bake, unhealthy: ReadonlyMap<string, string>, n
   let next = bake
   for (const [process, known] of bake.processes) {
     let { run } = known
-    if (!unhealthy.has(process)) run = resumed(run, now)
+    if (!unhealthy.has(process)) run = resumeRun(run, now)
     else if (run.is === 'baking' || run.is === 'baked')
       run = { is: 'unhealthy', upMs: now.monotonicMs - run.upSinceMs, dueMs }
     if (run !== known.run) next = withProcess(next, process, { ...known, run })
@@ -150,7 +155,7 @@ export function withHealth(bake: Bake, unhealthy: ReadonlyMap<string, string>, n
   return next
 }
 
-function resumed(run: Run, now: Now): Run {
+function resumeRun(run: Run, now: Now): Run {
   return run.is === 'unhealthy' ? { is: 'baking', upSinceMs: now.monotonicMs - run.upMs } : run
 }
 
@@ -184,7 +189,7 @@ export function withBakeTime(bake: Bake, now: Now): Bake {
     if (run.is === 'down') next = withProcess(next, process, undefined)
     if (run.is === 'disconnected') {
       const isOneOff = !run.isCrash && !known.isService
-      next = withProcess(next, process, isOneOff ? undefined : ended(known, run, now))
+      next = withProcess(next, process, isOneOff ? undefined : withRunEnded(known, run, now))
     }
   }
   return next
@@ -266,14 +271,14 @@ export function restoredBake({ activation, rules, processes }: StoredBake, now: 
 
 /** Whether two bakes store the same services, uptimes and counters. */
 export function isSameStoredBake(one: Bake, other: Bake): boolean {
-  const facts = ({ rules, processes }: Bake): string =>
+  const storedFields = ({ rules, processes }: Bake): string =>
     JSON.stringify([
       rules,
       [...processes].flatMap(([process, { isService, restarts, crashes, run }]) =>
         isService ? [[process, restarts, crashes, upSince(run)]] : [],
       ),
     ])
-  return one === other || facts(one) === facts(other)
+  return one === other || storedFields(one) === storedFields(other)
 }
 
 const UNKNOWN = { isService: false, restarts: 0, crashes: 0 } as const
@@ -281,25 +286,25 @@ const UNKNOWN = { isService: false, restarts: 0, crashes: 0 } as const
  * A new process blocks the bake from the moment it starts. It has no deadline, because it may be a busy one-off
  * command.
  */
-const NEWCOMER: TrackedProcess = { ...UNKNOWN, run: { is: 'starting', dueMs: Infinity } }
+const NEW_PROCESS: TrackedProcess = { ...UNKNOWN, run: { is: 'starting', dueMs: Infinity } }
 const UNKNOWN_INSTANCE = 'unknown'
 
-function service(run: Run): TrackedProcess {
+function serviceProcess(run: Run): TrackedProcess {
   return { ...UNKNOWN, isService: true, run }
 }
 
-function starting({ rules }: Bake, now: Now): Extract<Run, { readonly is: 'starting' }> {
+function startingRun({ rules }: Bake, now: Now): Extract<Run, { readonly is: 'starting' }> {
   return { is: 'starting', dueMs: now.monotonicMs + rules.applyTimeoutMs }
 }
 
 /** The disconnected instance did not reconnect, so its run is over. */
-function ended(
+function withRunEnded(
   { restarts, crashes }: TrackedProcess,
   { instance, isCrash }: Extract<Run, { readonly is: 'disconnected' }>,
   now: Now,
 ): TrackedProcess {
   const run = { is: 'down', instance, wallMs: now.wallMs, dueMs: Infinity } as const
-  return { ...service(run), restarts, crashes: crashes + Number(isCrash) }
+  return { ...serviceProcess(run), restarts, crashes: crashes + Number(isCrash) }
 }
 
 function upSince(run: Run): number | null {

@@ -13,7 +13,7 @@ export interface BootLoopGuard {
   readonly dead: ReadonlyMap<string, ReadonlyMap<string, number>>
 }
 
-export function guardFrom(activatedAtMs: number): BootLoopGuard {
+export function newBootLoopGuard(activatedAtMs: number): BootLoopGuard {
   return { activatedAtMs, dead: new Map() }
 }
 
@@ -40,7 +40,11 @@ export function withReconnect(guard: BootLoopGuard, process: string, instance: s
  * An instance that connected at `connectedAtMs` accepted the revision or exited cleanly. The configuration therefore
  * did not cause the crashes of its siblings since then. A worker pool terminates its own workers in this way.
  */
-export function withSurvivor(guard: BootLoopGuard, process: string, connectedAtMs: number): BootLoopGuard {
+export function withHealthyInstance(
+  guard: BootLoopGuard,
+  process: string,
+  connectedAtMs: number,
+): BootLoopGuard {
   return withoutCrashes(guard, process, (_, diedMs) => diedMs >= connectedAtMs)
 }
 
@@ -62,10 +66,10 @@ export function loopingProcess(
 function withoutCrashes(
   guard: BootLoopGuard,
   process: string,
-  isExcused: (instance: string, diedMs: number) => boolean,
+  isExempt: (instance: string, diedMs: number) => boolean,
 ): BootLoopGuard {
   const instances = [...(guard.dead.get(process) ?? [])]
-  const rest = instances.filter(([instance, diedMs]) => !isExcused(instance, diedMs))
+  const rest = instances.filter(([instance, diedMs]) => !isExempt(instance, diedMs))
   return rest.length === instances.length
     ? guard
     : { ...guard, dead: new Map(guard.dead).set(process, new Map(rest)) }

@@ -12,7 +12,7 @@ import { sealValue, type ValueKey, valueKeyOf } from '../../runtime/lib/sealing/
 import type { AgentStore } from '../store/agent-store.ts'
 import { emptyRecord } from '../store/group-record.ts'
 import { emptyNodeState, type NodeState, withRecord } from '../store/node-state.ts'
-import { createBundleSource, openBundles, openedForm } from './bundle-source.ts'
+import { createBundleSource, withDecryption, decryptedForm } from './bundle-source.ts'
 
 const KEY = valueKeyOf(new Uint8Array(32), '/shop')
 const BUNDLE = encodeCanonical({ limit: 1, password: sealValue(KEY, 'password', 'of the shop') as CborValue })
@@ -35,7 +35,7 @@ function setup(bundle = BUNDLE) {
   return {
     given,
     store,
-    bundles: openBundles(source, { store, requestValueKeys: askValueKeys, logger: silentLogger }),
+    bundles: withDecryption(source, { store, requestValueKeys: askValueKeys, logger: silentLogger }),
   }
 }
 
@@ -44,7 +44,7 @@ test('a bundle is decrypted with persisted keys and reports its new digest and s
   const bytes = await bundles.obtain('shop', GENERATION, false)
   if (!(bytes instanceof Uint8Array)) return t.fail(bytes.reason)
   t.deepEqual(decodeCbor(bytes), { limit: 1, password: 'of the shop' })
-  t.like(openedForm(bytes), { digest: digestOfBytes(bytes), sizeBytes: bytes.length })
+  t.like(decryptedForm(bytes), { digest: digestOfBytes(bytes), sizeBytes: bytes.length })
   given.keys = []
   t.true((await bundles.obtain('shop', GENERATION, true)) instanceof Uint8Array, 'without central, too')
   t.is(given.asked, 1)

@@ -1,4 +1,4 @@
-// Loads bundles from the local store, a delta, central or a peer. `openBundles` then decrypts their sealed values.
+// Loads bundles from the local store, a delta, central or a peer. `withDecryption` then decrypts their sealed values.
 
 import {
   entriesContaining,
@@ -22,13 +22,13 @@ import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import {
   isSealed,
   maySeal,
-  partsOf,
+  parseSealed,
   SEALED_KEY,
   type SealedValue,
 } from '../../runtime/lib/sealing/sealed-value.ts'
 import { openValue, type ValueKey } from '../../runtime/lib/sealing/value-key.ts'
 import type { ObtainFailure } from './group-input.ts'
-import { textsOf } from '../../runtime/lib/masking/without-secrets.ts'
+import { printableFormsOf } from '../../runtime/lib/masking/without-secrets.ts'
 
 /** Bundles that are inlined in the agent state are written to files once no new one has arrived for this long. */
 const FLUSH_INLINED_AFTER_MS = 1_000
@@ -77,10 +77,10 @@ export function createBundleSource(options: BundleSourceOptions): BundleSource {
   let isStopped = false
   function scheduleFlush(): void {
     cancelFlush()
-    if (!isStopped) cancelFlush = clock.startTimer(FLUSH_INLINED_AFTER_MS, () => void fileCarried())
+    if (!isStopped) cancelFlush = clock.startTimer(FLUSH_INLINED_AFTER_MS, () => void flushInlined())
   }
 
-  const fileCarried = (): Promise<void> => writeFiles(() => store.generations.fileCarried())
+  const flushInlined = (): Promise<void> => writeFiles(() => store.generations.flushInlined())
   async function writeFiles(write: () => Promise<void>): Promise<void> {
     try {
       await withLock(write)
@@ -112,7 +112,7 @@ export function createBundleSource(options: BundleSourceOptions): BundleSource {
     faults.hit('agent.before-store')
     const { digest } = generation
     const delta = originOf(bytes)
-    if (store.generations.carry(digest, bytes)) scheduleFlush()
+    if (store.generations.inline(digest, bytes)) scheduleFlush()
     else if (delta !== undefined) await withLock(() => store.generations.putDelta(delta, bytes))
     else await withLock(() => store.generations.put(digest, bytes))
     faults.hit('agent.after-store')
@@ -123,7 +123,7 @@ export function createBundleSource(options: BundleSourceOptions): BundleSource {
     async obtain(group, generation, localOnly) {
       try {
         const stored = await readStored(options, generation.digest)
-        if (store.generations.isCarried(generation.digest)) scheduleFlush()
+        if (store.generations.isInlined(generation.digest)) scheduleFlush()
         if (stored === undefined && localOnly)
           return { kind: 'offline', reason: 'cannot read it from the local store' }
         const bytes = stored ?? (await fetchAndStore(group, generation))
@@ -141,8 +141,8 @@ export function createBundleSource(options: BundleSourceOptions): BundleSource {
     async stop(isNeeded) {
       isStopped = true
       cancelFlush()
-      await fileCarried()
-      await writeFiles(() => store.generations.fileDeltas(isNeeded))
+      await flushInlined()
+      await writeFiles(() => store.generations.flushDeltas(isNeeded))
     },
   }
 }
@@ -211,28 +211,28 @@ function failureOf(error: unknown): ObtainFailure {
 }
 
 /** The digest and size of a decrypted bundle. Processes verify the bytes that they receive against these. */
-export type OpenedForm = Pick<Generation, 'digest' | 'sizeBytes'> & { readonly sealed: readonly string[] }
+export type DecryptedForm = Pick<Generation, 'digest' | 'sizeBytes'> & { readonly sealed: readonly string[] }
 
-const opened = new WeakMap<Uint8Array, OpenedForm>()
+const decrypted = new WeakMap<Uint8Array, DecryptedForm>()
 const secrets = new WeakMap<Uint8Array, readonly string[]>()
 
 /** Undefined for a bundle without sealed values, where the revision's own digest applies. */
-export function openedForm(bytes: Uint8Array | undefined): OpenedForm | undefined {
-  return bytes && opened.get(bytes)
+export function decryptedForm(bytes: Uint8Array | undefined): DecryptedForm | undefined {
+  return bytes && decrypted.get(bytes)
 }
 
 /** Returns the strings in a bundle that only its processes may read. */
 export function secretsIn(bytes: Uint8Array): readonly string[] {
   const known = secrets.get(bytes)
   if (known !== undefined) return known
-  const sealed = opened.get(bytes)?.sealed ?? []
+  const sealed = decrypted.get(bytes)?.sealed ?? []
   const entries = sealed.length === 0 ? {} : (decodeCbor(bytes) as Entries)
-  const found = sealed.flatMap(entry => textsOf(entries[entry] ?? null))
+  const found = sealed.flatMap(entry => printableFormsOf(entries[entry] ?? null))
   secrets.set(bytes, found)
   return found
 }
 
-export interface OpenBundlesOptions {
+export interface DecryptionOptions {
   readonly store: AgentStore
   /**
    * Requests value keys from central, which may return only some or none. Undefined if the request did not reach
@@ -249,7 +249,7 @@ export interface OpenBundlesOptions {
  * Wraps `source` to decrypt sealed values for processes. Stored bundles and those sent to peers stay sealed. A bundle
  * that cannot be decrypted counts as unavailable, so a process never receives ciphertext as a value.
  */
-export function openBundles(source: BundleSource, options: OpenBundlesOptions): BundleSource {
+export function withDecryption(source: BundleSource, options: DecryptionOptions): BundleSource {
   const { store, logger } = options
 
   /** Keys are stored per group, so leaving another group with the same ConfigSet does not remove them. */
@@ -267,7 +267,7 @@ export function openBundles(source: BundleSource, options: OpenBundlesOptions): 
     const keys = new Map(keysOf(group).map(key => [key.id, key]))
     const plain = Object.create(null) as Record<string, CborValue>
     for (const [entry, value] of entries) {
-      const key = keys.get(partsOf(value).keyId)
+      const key = keys.get(parseSealed(value).keyId)
       const found = key && openValue(key, entry, value)
       if (found === undefined) {
         const { revision } = generation
@@ -281,7 +281,7 @@ export function openBundles(source: BundleSource, options: OpenBundlesOptions): 
     }
     const form = withEntries(bytes, plain)
     const sealed = Object.keys(plain)
-    opened.set(form, { digest: digestOfBytes(form), sizeBytes: form.length, sealed })
+    decrypted.set(form, { digest: digestOfBytes(form), sizeBytes: form.length, sealed })
     return form
   }
 
@@ -335,6 +335,6 @@ function withEntries(bundle: Uint8Array, entries: Entries): Uint8Array {
 
 function missingIn(entries: SealedEntries, keys: readonly ValueKey[]): readonly string[] {
   const known = new Set(keys.map(({ id }) => id))
-  const named = entries.map(([, value]) => partsOf(value).keyId)
+  const named = entries.map(([, value]) => parseSealed(value).keyId)
   return [...new Set(named)].filter(id => !known.has(id))
 }

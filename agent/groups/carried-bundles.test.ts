@@ -10,7 +10,7 @@ function running(prepare: boolean) {
   const billing = process('billing', '1', prepare)
   driver.desire({ committed: one })
   driver.register(billing)
-  driver.carries = true
+  driver.inlinesBundles = true
   driver.holding = true
   return { driver, billing }
 }

@@ -1,13 +1,13 @@
 import test from 'ava'
 import { Secrets } from '../engines/secrets.ts'
-import { textsOf, withoutSecrets } from '../../runtime/lib/masking/without-secrets.ts'
+import { printableFormsOf, withoutSecrets } from '../../runtime/lib/masking/without-secrets.ts'
 
 const SECRET = 'tr0ub4dor >>>???&3 (horse)'
 
 function maskers(secret: string): readonly ((text: string) => string)[] {
   const secrets = new Secrets({})
   secrets.add(secret)
-  return [text => secrets.redact(text), text => withoutSecrets(text, textsOf(secret))]
+  return [text => secrets.redact(text), text => withoutSecrets(text, printableFormsOf(secret))]
 }
 
 test('a secret is masked in base64 at each alignment and in both alphabets', t => {

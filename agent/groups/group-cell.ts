@@ -7,12 +7,12 @@ import { LEFT_GROUPS_MAX } from '../store/node-state.ts'
 import { stepGroup, wakeAtMs } from './group-core.ts'
 import type { GroupAction, GroupInput, Now } from './group-input.ts'
 import type { GroupEvent, PendingAck, Registration, ServedState } from './group-service.ts'
-import { openedForm, secretsIn } from './bundle-source.ts'
+import { decryptedForm, secretsIn } from './bundle-source.ts'
 import { type GroupState, instanceKey, newGroupState } from './group-state.ts'
 import { withoutSecrets } from '../../runtime/lib/masking/without-secrets.ts'
 
 /** Runs one group's core, and owns its timer, its in-memory bundles and its processes' listeners. */
-export class GroupCell {
+export class GroupRuntime {
   readonly group: string
   /** The bundles that the core considers `ready`, by digest. The bytes are never modified. */
   readonly bundles = new Map<Digest, Uint8Array>()
@@ -20,7 +20,7 @@ export class GroupCell {
   traceparent: string | undefined
   #state: GroupState
   readonly #clock: Clock
-  readonly #perform: (cell: GroupCell, action: GroupAction) => void
+  readonly #perform: (runtime: GroupRuntime, action: GroupAction) => void
   readonly #listeners = new Map<string, (event: GroupEvent) => void>()
   readonly #inputs: GroupInput[] = []
   #stepping = false
@@ -28,7 +28,11 @@ export class GroupCell {
   #cancelTimer: CancelTimer = () => {}
   #decoded: { readonly digest: Digest; readonly values: ReadonlyMap<string, unknown> } | undefined
 
-  constructor(record: GroupRecord, clock: Clock, perform: (cell: GroupCell, action: GroupAction) => void) {
+  constructor(
+    record: GroupRecord,
+    clock: Clock,
+    perform: (runtime: GroupRuntime, action: GroupAction) => void,
+  ) {
     this.group = record.group
     this.#clock = clock
     this.#perform = perform
@@ -70,24 +74,24 @@ export class GroupCell {
   }
 
   /** Returns whether an instance still has to acknowledge the active generation, and its deadline. */
-  owedBy(registration: Registration): PendingAck {
+  pendingAckOf(registration: Registration): PendingAck {
     const { record, programs, applying } = this.#state
     const key = instanceKey(registration)
-    const isSettled = programs.here.get(key)?.answered === record.active?.activation
+    const isSettled = programs.connected.get(key)?.answered === record.active?.activation
     if (record.active === null || isSettled) return { owesAck: false }
-    const isAwaited = applying !== null && applying.result === null && applying.owing.has(key)
+    const isAwaited = applying !== null && applying.result === null && applying.pending.has(key)
     if (!isAwaited || applying.isLate) return { owesAck: true }
     return { owesAck: true, deadlineMs: Math.max(0, applying.deadlineMs - this.#clock.monotonicMs()) }
   }
 
   notify(event: GroupEvent, to: readonly string[]): void {
-    const opened = 'state' in event ? { ...event, state: this.asOpened(event.state) } : event
+    const opened = 'state' in event ? { ...event, state: this.withDecryptedDigest(event.state) } : event
     for (const key of to) this.#listeners.get(key)?.(opened)
   }
 
   /** Returns `state` with the digest and size of the decrypted bundle, which differ if it has sealed values. */
-  asOpened(state: ServedState): ServedState {
-    const form = openedForm(this.bundles.get(state.digest))
+  withDecryptedDigest(state: ServedState): ServedState {
+    const form = decryptedForm(this.bundles.get(state.digest))
     return form === undefined ? state : { ...state, ...form }
   }
 
@@ -139,28 +143,28 @@ export class GroupCell {
 export const GROUPS_MAX = 1_024
 
 /** The groups that a node serves, and some that it has left, by name. */
-export class GroupCells {
-  readonly #cells = new Map<string, GroupCell>()
-  readonly #make: (record: GroupRecord) => GroupCell
+export class GroupRuntimes {
+  readonly #runtimes = new Map<string, GroupRuntime>()
+  readonly #create: (record: GroupRecord) => GroupRuntime
 
-  constructor(make: (record: GroupRecord) => GroupCell) {
-    this.#make = make
+  constructor(make: (record: GroupRecord) => GroupRuntime) {
+    this.#create = make
   }
 
-  get(group: string): GroupCell | undefined {
-    return this.#cells.get(group)
+  get(group: string): GroupRuntime | undefined {
+    return this.#runtimes.get(group)
   }
 
-  values(): readonly GroupCell[] {
-    return [...this.#cells.values()]
+  values(): readonly GroupRuntime[] {
+    return [...this.#runtimes.values()]
   }
 
-  members(): readonly GroupCell[] {
-    return this.values().filter(cell => cell.state.record.member)
+  members(): readonly GroupRuntime[] {
+    return this.values().filter(runtime => runtime.state.record.member)
   }
 
   /** Whether any group holds, references or wants the bundle, which protects it from garbage collection. */
-  needs(digest: Digest): boolean {
+  needsBundle(digest: Digest): boolean {
     return this.values().some(({ state, bundles }) => bundles.has(digest) || digestsOf(state).has(digest))
   }
 
@@ -168,30 +172,30 @@ export class GroupCells {
   withoutSecrets(text: string): string {
     return withoutSecrets(
       text,
-      this.values().flatMap(cell => cell.secrets()),
+      this.values().flatMap(runtime => runtime.secrets()),
     )
   }
 
   open(record: GroupRecord): void {
-    this.#cells.set(record.group, this.#make(record))
+    this.#runtimes.set(record.group, this.#create(record))
   }
 
   /** Ensures that the group has a cell, and returns false at the limit. `stored` returns its earlier record, if any. */
   join(group: string, stored: () => GroupRecord | undefined): boolean {
-    const cell = this.#cells.get(group)
-    if (cell?.state.record.member === true) return true
+    const runtime = this.#runtimes.get(group)
+    if (runtime?.state.record.member === true) return true
     if (this.members().length >= GROUPS_MAX) return false
-    if (cell !== undefined) return true
+    if (runtime !== undefined) return true
     this.#makeRoom()
     this.open(stored() ?? emptyRecord(group))
     return true
   }
 
   #makeRoom(): void {
-    if (this.#cells.size < GROUPS_MAX + LEFT_GROUPS_MAX) return
-    const left = this.values().find(cell => !cell.state.record.member && cell.isSettled)
+    if (this.#runtimes.size < GROUPS_MAX + LEFT_GROUPS_MAX) return
+    const left = this.values().find(runtime => !runtime.state.record.member && runtime.isSettled)
     left?.stop()
-    if (left !== undefined) this.#cells.delete(left.group)
+    if (left !== undefined) this.#runtimes.delete(left.group)
   }
 }
 

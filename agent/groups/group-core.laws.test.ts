@@ -240,7 +240,7 @@ test('the activation invariants hold under any interleaving', t => {
     fc.assert(
       fc.property(fc.array(command, { maxLength: 80 }), fc.boolean(), (commands, carries) => {
         const observer = new Observer()
-        observer.driver.carries = carries
+        observer.driver.inlinesBundles = carries
         for (const step of commands) {
           observer.take(step)
           const reason = findViolation(observer, undefined)

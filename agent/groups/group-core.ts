@@ -101,11 +101,11 @@ function markOverdueFetches(draft: Draft): void {
   const isOverdue = ({ at, retryAtMs }: BundleProgress): boolean =>
     at === 'waiting' && retryAtMs !== OVERDUE_MS && retryAtMs <= draft.now.monotonicMs
   if (![...bundles.values()].some(isOverdue)) return
-  const noted = [...bundles].map(
+  const marked = [...bundles].map(
     ([digest, bundle]) =>
       [digest, isOverdue(bundle) ? { ...bundle, retryAtMs: OVERDUE_MS } : bundle] as const,
   )
-  change(draft, { bundles: new Map(noted) })
+  change(draft, { bundles: new Map(marked) })
 }
 
 /** Retains in memory only the active, the superseded and the upcoming bundles. The rest stay on disk. */
@@ -215,7 +215,7 @@ function wantedBake({ state, now }: Draft): Bake | null {
   if (candidate?.bake === undefined || !sameGeneration(candidate, active)) return null
   const rules = { ...candidate.bake, applyTimeoutMs: candidate.applyTimeoutMs }
   if (running !== null) return withRules(running, rules)
-  const connected = [...programs.here.values()].map(({ process, answered }) => ({
+  const connected = [...programs.connected.values()].map(({ process, answered }) => ({
     process,
     hasAcknowledged: answered === active.activation,
   }))

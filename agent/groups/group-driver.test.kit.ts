@@ -53,8 +53,8 @@ export class GroupDriver {
   /**
    * If set, a fetched bundle is inlined in the state. It is `stored` by the first write that starts after its arrival.
    */
-  carries = false
-  readonly #carried = new Set<Digest>()
+  inlinesBundles = false
+  readonly #inlined = new Set<Digest>()
   #inWrite: readonly Digest[] = []
   /** Bundles that central cannot supply. */
   readonly missing = new Set<Digest>()
@@ -65,7 +65,7 @@ export class GroupDriver {
   readonly warnings: string[] = []
   readonly reports: GroupReport[] = []
   /** The number of reports that had to be sent immediately. */
-  turns = 0
+  immediateReports = 0
   nowMs = 1000
   /** If set, disk and link actions wait in `held` until `release`. */
   holding = false
@@ -122,7 +122,7 @@ export class GroupDriver {
   /** Simulates a machine crash, which loses all non-durable state, and a restart without a link. */
   crash(recovered = false): void {
     this.held.length = 0
-    this.#carried.clear()
+    this.#inlined.clear()
     this.nowMs += 1
     this.state = newGroupState(this.disk, this.#wallMs)
     this.send({ type: 'BOOTED', recovered, restarted: true })
@@ -149,9 +149,9 @@ export class GroupDriver {
     if (action.do === 'push') this.pushed.push(action)
     if (action.do === 'warn') this.warnings.push(action.code)
     if (action.do === 'report') this.reports.push(this.report)
-    if (action.do === 'report' && !action.isDetail) this.turns++
+    if (action.do === 'report' && !action.isDetail) this.immediateReports++
     if (action.do !== 'persist' && action.do !== 'obtain') return []
-    if (action.do === 'persist') this.#inWrite = [...this.#carried]
+    if (action.do === 'persist') this.#inWrite = [...this.#inlined]
     if (!this.holding) return this.#perform(action)
     this.held.push(action)
     return []
@@ -169,9 +169,9 @@ export class GroupDriver {
       return [{ type: 'OBTAIN_FAILED', digest, failure: { kind: 'offline', reason: 'no link' } }]
     if (this.missing.has(digest))
       return [{ type: 'OBTAIN_FAILED', digest, failure: { kind: 'passing', reason: 'no such blob' } }]
-    if (this.carries) this.#carried.add(digest)
+    if (this.inlinesBundles) this.#inlined.add(digest)
     else this.stored.add(digest)
     this.damaged.delete(digest)
-    return [{ type: 'OBTAINED', digest, isCarried: this.carries }]
+    return [{ type: 'OBTAINED', digest, isInlined: this.inlinesBundles }]
   }
 }

@@ -38,7 +38,7 @@ test('a node that has left the maximum number of groups can join new ones up to 
   t.teardown(() => host.stop())
   for (let n = 0; n < GROUPS_MAX; n++) host.joined(`new-${n}`)
   t.is(host.groups().length, GROUPS_MAX)
-  t.true(host.belongs('new-0'))
+  t.true(host.isMember('new-0'))
   t.false(host.joined('one-more'))
   t.false(host.joined('left-0'))
 })

@@ -9,7 +9,7 @@ import type { Logger } from '../../runtime/lib/ports/logger.ts'
 import { type AgentStore, RetryingWriter } from '../store/agent-store.ts'
 import type { BundleSource } from './bundle-source.ts'
 import { CommandFence } from './command-fence.ts'
-import { GroupCell, GroupCells, GROUPS_MAX } from './group-cell.ts'
+import { GroupRuntime, GroupRuntimes, GROUPS_MAX } from './group-cell.ts'
 import type { GroupAction, WriteCause } from './group-input.ts'
 import { type CommittedProof, type GroupRecord } from '../store/group-record.ts'
 import type {
@@ -58,8 +58,9 @@ export interface WelcomeMessage extends CommandOrder {
  */
 export class GroupHost implements GroupService {
   readonly #options: GroupHostOptions
-  readonly #cells = new GroupCells(
-    record => new GroupCell(record, this.#options.clock, (cell, action) => this.#perform(cell, action)),
+  readonly #runtimes = new GroupRuntimes(
+    record =>
+      new GroupRuntime(record, this.#options.clock, (runtime, action) => this.#perform(runtime, action)),
   )
   readonly #servedListeners = new Set<(group: string) => void>()
   readonly #fence: CommandFence
@@ -79,7 +80,7 @@ export class GroupHost implements GroupService {
   async start(): Promise<void> {
     const { store, logger } = this.#options
     for (const record of store.state.groups) {
-      this.#cells.open(record)
+      this.#runtimes.open(record)
       const { group, active, fallback } = record
       const { revision, activation } = active ?? {}
       // Logged at every start, so that the log of this run explains why the group is behind.
@@ -89,12 +90,12 @@ export class GroupHost implements GroupService {
     for (const { state, group } of store.state.tokens)
       if (state === 'redeemed' && group !== undefined) this.joined(group)
     const booted = { type: 'BOOTED', recovered: store.recovered, restarted: true } as const
-    for (const cell of this.#cells.values()) cell.dispatch(booted)
+    for (const runtime of this.#runtimes.values()) runtime.dispatch(booted)
     // Do not wait for a group whose fallback cannot be written. Wait for all others until they are served.
     await this.#until(() =>
-      this.#cells
+      this.#runtimes
         .values()
-        .every(cell => cell.isSettled || (this.#writes.isBlocked && cell.state.writing !== null)),
+        .every(runtime => runtime.isSettled || (this.#writes.isBlocked && runtime.state.writing !== null)),
     )
   }
 
@@ -111,7 +112,7 @@ export class GroupHost implements GroupService {
   joined(group: string): boolean {
     const stored = (): GroupRecord | undefined =>
       this.#options.store.state.groups.find(one => one.group === group)
-    if (this.#cells.join(group, stored)) return true
+    if (this.#runtimes.join(group, stored)) return true
     // Rejecting only this group, and not the link, keeps the other groups served.
     const error = new KonorError(
       'KONOR_AGENT_TOO_MANY_GROUPS',
@@ -125,10 +126,10 @@ export class GroupHost implements GroupService {
   welcomed(welcome: WelcomeMessage): Promise<void> {
     return this.#fence.run(welcome, () => {
       for (const group of welcome.groups) this.joined(group)
-      for (const cell of this.#cells.values()) {
-        if (welcome.orphaned?.includes(cell.group) === true) continue
-        if (!welcome.groups.includes(cell.group)) cell.dispatch({ type: 'REMOVED' })
-        cell.dispatch({ type: 'LINK_UP' })
+      for (const runtime of this.#runtimes.values()) {
+        if (welcome.orphaned?.includes(runtime.group) === true) continue
+        if (!welcome.groups.includes(runtime.group)) runtime.dispatch({ type: 'REMOVED' })
+        runtime.dispatch({ type: 'LINK_UP' })
       }
     })
   }
@@ -137,10 +138,10 @@ export class GroupHost implements GroupService {
   desired(desire: DesiredState, traceparent?: string, signature?: Uint8Array): Promise<void> {
     return this.#fence.run(desire, () => {
       const isServed = this.joined(desire.group)
-      const cell = this.#cells.get(desire.group)
-      if (!isServed || cell === undefined) return
-      cell.traceparent = traceparent
-      cell.dispatch({ type: 'DESIRED', desire, proof: this.#proofOf(cell, desire, signature) })
+      const runtime = this.#runtimes.get(desire.group)
+      if (!isServed || runtime === undefined) return
+      runtime.traceparent = traceparent
+      runtime.dispatch({ type: 'DESIRED', desire, proof: this.#proofOf(runtime, desire, signature) })
     })
   }
 
@@ -151,72 +152,72 @@ export class GroupHost implements GroupService {
    */
   async peerCommitted(group: string, proof: CommittedProof): Promise<boolean> {
     verifyProof(this.#options.store.state.cluster, group, proof)
-    const cell = this.#member(group)
+    const runtime = this.#member(group)
     let isNew = false
     await this.#fence.run(proof, () => {
-      const before = cell.state.desire
-      cell.dispatch({ type: 'PEER_COMMITTED', proof })
-      isNew = cell.state.desire !== before
+      const before = runtime.state.desire
+      runtime.dispatch({ type: 'PEER_COMMITTED', proof })
+      isNew = runtime.state.desire !== before
     })
     return isNew
   }
 
   /** Returns the group's newest signed revision on disk, if any. */
   proofOf(group: string): CommittedProof | undefined {
-    const { member, proof } = this.#cells.get(group)?.state.record ?? {}
+    const { member, proof } = this.#runtimes.get(group)?.state.record ?? {}
     return member === true ? (proof ?? undefined) : undefined
   }
 
   linkDown(): void {
     this.#fence.enqueue(() => {
-      for (const cell of this.#cells.values()) cell.dispatch({ type: 'LINK_DOWN' })
+      for (const runtime of this.#runtimes.values()) runtime.dispatch({ type: 'LINK_DOWN' })
     })
   }
 
   /** Returns the groups that the node reports on. */
   groups(): readonly string[] {
-    return this.#cells.members().map(cell => cell.group)
+    return this.#runtimes.members().map(runtime => runtime.group)
   }
 
   report(group: string): GroupReport | undefined {
-    const cell = this.#cells.get(group)
-    return cell?.state.record.member === true ? reportOfGroup(cell.state) : undefined
+    const runtime = this.#runtimes.get(group)
+    return runtime?.state.record.member === true ? reportOfGroup(runtime.state) : undefined
   }
 
   /** Returns all processes of a group. A report holds only a limited number. */
   programs(group: string): readonly ProcessReport[] {
-    const cell = this.#cells.get(group)
-    return cell === undefined ? [] : listProcesses(cell.state.programs)
+    const runtime = this.#runtimes.get(group)
+    return runtime === undefined ? [] : listProcesses(runtime.state.programs)
   }
 
   traceparent(group: string): string | undefined {
-    return this.#cells.get(group)?.traceparent
+    return this.#runtimes.get(group)?.traceparent
   }
 
   state(group: string): ServedState | undefined {
-    const cell = this.#cells.get(group)
-    const state = cell && servedState(cell.state)
-    return state && cell.asOpened(state)
+    const runtime = this.#runtimes.get(group)
+    const state = runtime && servedState(runtime.state)
+    return state && runtime.withDecryptedDigest(state)
   }
 
   bundle(group: string, activation?: number): Uint8Array | undefined {
-    const cell = this.#cells.get(group)
-    if (cell === undefined) return undefined
-    const digest = digestOfActivation(cell.state, activation)
-    return digest === undefined ? undefined : cell.bundles.get(digest as Digest)
+    const runtime = this.#runtimes.get(group)
+    if (runtime === undefined) return undefined
+    const digest = digestOfActivation(runtime.state, activation)
+    return digest === undefined ? undefined : runtime.bundles.get(digest as Digest)
   }
 
   values(group: string): ReadonlyMap<string, unknown> | undefined {
-    return this.state(group) === undefined ? undefined : this.#cells.get(group)?.values()
+    return this.state(group) === undefined ? undefined : this.#runtimes.get(group)?.values()
   }
 
   /** The number of registrations of local processes, across all groups. */
   get processes(): number {
-    return this.#cells.values().reduce((sum, { state }) => sum + state.registrations.size, 0)
+    return this.#runtimes.values().reduce((sum, { state }) => sum + state.registrations.size, 0)
   }
 
-  belongs(group: string): boolean {
-    return this.#cells.get(group)?.state.record.member === true
+  isMember(group: string): boolean {
+    return this.#runtimes.get(group)?.state.record.member === true
   }
 
   register(
@@ -224,23 +225,23 @@ export class GroupHost implements GroupService {
     heldActivation: number | undefined,
     notify: (event: GroupEvent) => void,
   ): PendingAck {
-    const cell = this.#member(registration.group)
+    const runtime = this.#member(registration.group)
     const key = instanceKey(registration)
-    const { registrations } = cell.state
+    const { registrations } = runtime.state
     if (registrations.size >= REGISTRATIONS_MAX && !registrations.has(key))
       throw new KonorError(
         'KONOR_AGENT_TOO_MANY_PROCESSES',
         `${registration.group} already has the maximum of ${REGISTRATIONS_MAX} registered processes`,
       )
-    cell.listen(registration, notify)
-    cell.dispatch({ type: 'REGISTERED', registration, heldActivation })
-    return cell.owedBy(registration)
+    runtime.listen(registration, notify)
+    runtime.dispatch({ type: 'REGISTERED', registration, heldActivation })
+    return runtime.pendingAckOf(registration)
   }
 
   acknowledge(registration: Registration, acknowledgement: Acknowledgement): void {
-    const cell = this.#member(registration.group)
+    const runtime = this.#member(registration.group)
     const { activation, phase } = acknowledgement
-    const { record, preparing, prepared, registrations } = cell.state
+    const { record, preparing, prepared, registrations } = runtime.state
     const prepares = [preparing?.round.activation, prepared?.activation, record.active?.activation]
     const isAwaited =
       phase === 'applied' ? record.active?.activation === activation : prepares.includes(activation)
@@ -250,32 +251,36 @@ export class GroupHost implements GroupService {
         `the agent does not expect this process to acknowledge activation ${activation}`,
       )
     const { reason } = acknowledgement
-    const cleaned = reason === undefined ? {} : { reason: this.#cells.withoutSecrets(reason) }
-    cell.dispatch({ type: 'ACKNOWLEDGED', registration, acknowledgement: { ...acknowledgement, ...cleaned } })
+    const cleaned = reason === undefined ? {} : { reason: this.#runtimes.withoutSecrets(reason) }
+    runtime.dispatch({
+      type: 'ACKNOWLEDGED',
+      registration,
+      acknowledgement: { ...acknowledgement, ...cleaned },
+    })
   }
 
   status(registration: Registration, { state, said, unhealthy, drifted }: ProgramStatus): void {
     const status = {
       state,
-      said: said && this.#cells.withoutSecrets(said),
+      said: said && this.#runtimes.withoutSecrets(said),
       ...(unhealthy !== undefined && {
-        unhealthy: this.#cells.withoutSecrets(unhealthy) || 'no reason given',
+        unhealthy: this.#runtimes.withoutSecrets(unhealthy) || 'no reason given',
       }),
       ...(drifted && { drifted }),
     }
-    this.#cells.get(registration.group)?.dispatch({ type: 'STATUS', registration, status })
+    this.#runtimes.get(registration.group)?.dispatch({ type: 'STATUS', registration, status })
   }
 
   bye(registration: Registration): void {
-    const cell = this.#cells.get(registration.group)
-    cell?.unlisten(registration)
-    cell?.dispatch({ type: 'BYE', registration })
+    const runtime = this.#runtimes.get(registration.group)
+    runtime?.unlisten(registration)
+    runtime?.dispatch({ type: 'BYE', registration })
   }
 
   disconnected(registration: Registration): void {
-    const cell = this.#cells.get(registration.group)
-    cell?.unlisten(registration)
-    cell?.dispatch({ type: 'DISCONNECTED', registration })
+    const runtime = this.#runtimes.get(registration.group)
+    runtime?.unlisten(registration)
+    runtime?.dispatch({ type: 'DISCONNECTED', registration })
   }
 
   onServed(listener: (group: string) => void): () => void {
@@ -288,15 +293,15 @@ export class GroupHost implements GroupService {
     this.#stopped = true
     this.#fence.stop()
     this.#writes.stop()
-    for (const cell of this.#cells.values()) cell.stop()
+    for (const runtime of this.#runtimes.values()) runtime.stop()
     this.#onProgress()
     await this.#options.store.settled()
-    await this.#options.bundles.stop(digest => this.#cells.needs(digest))
+    await this.#options.bundles.stop(digest => this.#runtimes.needsBundle(digest))
   }
 
-  #member(group: string): GroupCell {
-    const cell = this.#cells.get(group)
-    if (cell?.state.record.member === true) return cell
+  #member(group: string): GroupRuntime {
+    const runtime = this.#runtimes.get(group)
+    if (runtime?.state.record.member === true) return runtime
     throw new KonorError('KONOR_AGENT_UNKNOWN_GROUP', `this node is not subscribed to group ${group}`)
   }
 
@@ -305,12 +310,12 @@ export class GroupHost implements GroupService {
    * either way, because it arrived over the link to central.
    */
   #proofOf(
-    cell: GroupCell,
+    runtime: GroupRuntime,
     desire: DesiredState,
     signature: Uint8Array | undefined,
   ): CommittedProof | undefined {
     try {
-      return readProof(this.#options.store.state.cluster, desire, signature, cell.state.record.proof)
+      return readProof(this.#options.store.state.cluster, desire, signature, runtime.state.record.proof)
     } catch (error) {
       this.#options.logger.error(
         { err: error, group: desire.group },
@@ -320,44 +325,44 @@ export class GroupHost implements GroupService {
     }
   }
 
-  #perform(cell: GroupCell, action: GroupAction): void {
+  #perform(runtime: GroupRuntime, action: GroupAction): void {
     const { logger } = this.#options
     switch (action.do) {
       case 'obtain':
-        return void this.#obtain(cell, action)
+        return void this.#obtain(runtime, action)
       case 'persist':
-        return void this.#persist(cell, action.record, action.cause)
+        return void this.#persist(runtime, action.record, action.cause)
       case 'push':
-        return cell.notify(action.event, action.to)
+        return runtime.notify(action.event, action.to)
       case 'report':
-        return this.#options.onReport(cell.group, action.isDetail ? 'detail' : updateKindOf(cell.state))
+        return this.#options.onReport(runtime.group, action.isDetail ? 'detail' : updateKindOf(runtime.state))
       case 'announce':
-        for (const listener of this.#servedListeners) listener(cell.group)
+        for (const listener of this.#servedListeners) listener(runtime.group)
         return
       case 'collect':
-        return void this.#options.bundles.collect(digest => this.#cells.needs(digest))
+        return void this.#options.bundles.collect(digest => this.#runtimes.needsBundle(digest))
       case 'warn':
         return logger.warn({ ...action.fields, code: action.code }, action.message)
     }
   }
 
-  async #obtain(cell: GroupCell, action: Extract<GroupAction, { do: 'obtain' }>): Promise<void> {
+  async #obtain(runtime: GroupRuntime, action: Extract<GroupAction, { do: 'obtain' }>): Promise<void> {
     const { generation, localOnly } = action
     const { digest } = generation
-    const bytes = await this.#options.bundles.obtain(cell.group, generation, localOnly)
+    const bytes = await this.#options.bundles.obtain(runtime.group, generation, localOnly)
     if (this.#stopped) return
     if (bytes instanceof Uint8Array) {
-      cell.bundles.set(digest, bytes)
-      cell.dispatch({
+      runtime.bundles.set(digest, bytes)
+      runtime.dispatch({
         type: 'OBTAINED',
         digest,
-        isCarried: this.#options.store.generations.isCarried(digest),
+        isInlined: this.#options.store.generations.isInlined(digest),
       })
-    } else cell.dispatch({ type: 'OBTAIN_FAILED', digest, failure: bytes })
+    } else runtime.dispatch({ type: 'OBTAIN_FAILED', digest, failure: bytes })
     this.#onProgress()
   }
 
-  async #persist(cell: GroupCell, record: GroupRecord, cause: WriteCause): Promise<void> {
+  async #persist(runtime: GroupRuntime, record: GroupRecord, cause: WriteCause): Promise<void> {
     const { faults, logger } = this.#options
     const written = await this.#writes.untilWritten(async () => {
       if (cause === 'activate') faults.hit('agent.before-activate')
@@ -365,7 +370,7 @@ export class GroupHost implements GroupService {
     })
     if (!written) return
     const { active, fallback, group } = record
-    const { traceparent } = cell
+    const { traceparent } = runtime
     const { revision, activation } = active ?? {}
     const fields = { group, cause, revision, activation, fallback, traceparent }
     // Bookkeeping writes change nothing that a process sees.
@@ -376,7 +381,7 @@ export class GroupHost implements GroupService {
     } catch (error) {
       logger.error({ err: error, group }, 'fault after a durable activation')
     }
-    cell.dispatch({ type: 'PERSISTED' })
+    runtime.dispatch({ type: 'PERSISTED' })
     this.#onProgress()
   }
 

@@ -29,7 +29,7 @@ export type GroupInput =
    * The generation's verified bytes are in memory and durable. With `isCarried`, they become durable with the next
    * record.
    */
-  | { readonly type: 'OBTAINED'; readonly digest: Digest; readonly isCarried?: boolean }
+  | { readonly type: 'OBTAINED'; readonly digest: Digest; readonly isInlined?: boolean }
   | { readonly type: 'OBTAIN_FAILED'; readonly digest: Digest; readonly failure: ObtainFailure }
   /** The record of the last `persist` is durable. */
   | { readonly type: 'PERSISTED' }

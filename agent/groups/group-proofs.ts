@@ -67,9 +67,9 @@ export function desiredStateFromPeer(state: GroupState, proof: CommittedProof): 
   const { record, desire, linked } = state
   if (linked || !record.member || desire?.removed === true) return undefined
   const { timeline, epoch, revision, digest, sizeBytes } = proof
-  const held = heldBy(state)
+  const held = knownGenerations(state)
   if (held.some(one => compareGenerations(one, proof) > 0)) return undefined
-  if (refusedAfter(state, proof)) return undefined
+  if (hasNewerRefusal(state, proof)) return undefined
   if (desire !== null && sameGeneration(desire.committed, proof) && desire.timeline === timeline)
     return undefined
   const { applyTimeoutMs, processes } = desire ?? {}
@@ -88,7 +88,7 @@ export function desiredStateFromPeer(state: GroupState, proof: CommittedProof): 
 }
 
 /** Returns every generation that this node has received and still remembers. */
-function heldBy({ record, writing, desire }: GroupState): readonly HeldGeneration[] {
+function knownGenerations({ record, writing, desire }: GroupState): readonly HeldGeneration[] {
   const written = writing === null ? [] : generationsOf(writing.record)
   const wanted = desire === null ? [] : [desire.committed, desire.candidate]
   const { timeline = 0 } = desire ?? {}
@@ -96,6 +96,6 @@ function heldBy({ record, writing, desire }: GroupState): readonly HeldGeneratio
   return [...generationsOf(record), ...written, ...received]
 }
 
-function refusedAfter({ record }: GroupState, proof: CommittedProof): boolean {
+function hasNewerRefusal({ record }: GroupState, proof: CommittedProof): boolean {
   return record.refused.some(refusal => compareGenerations(refusal, proof) > 0)
 }

@@ -97,7 +97,7 @@ export interface GroupService {
   /** Returns the active generation's entries, decoded once per activation. */
   values(group: string): ReadonlyMap<string, unknown> | undefined
   /** Whether the node belongs to the group, even if it holds no generation yet. */
-  belongs(group: string): boolean
+  isMember(group: string): boolean
   /**
    * Registers an instance, or replaces its registration after a reconnect. `heldActivation` is the activation that it
    * already has. Returns whether it must acknowledge the active generation. `notify` receives the group's events until

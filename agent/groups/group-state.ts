@@ -13,7 +13,7 @@ import {
   refusalOf,
   sameGeneration,
 } from '../store/group-record.ts'
-import type { Absence, Round } from './round.ts'
+import type { Absence, AckRound } from './round.ts'
 import { type Bake, storedBake } from './bake.ts'
 import type { BootLoopGuard } from './boot-loop-guard.ts'
 import type { CrashCounts } from './crash-counts.ts'
@@ -70,7 +70,7 @@ export interface GroupState {
   /** Processes that disconnected without `bye` and may reconnect shortly. */
   readonly absences: readonly Absence[]
   /** The prepare round in progress and its candidate. */
-  readonly preparing: { readonly candidate: HeldGeneration; readonly round: Round } | null
+  readonly preparing: { readonly candidate: HeldGeneration; readonly round: AckRound } | null
   /** The candidate that every preparing process accepted, and its reserved activation number, if any. */
   readonly prepared: { readonly candidate: HeldGeneration; readonly activation: number | null } | null
   /**
@@ -79,7 +79,7 @@ export interface GroupState {
    */
   readonly inherited: ReadonlyMap<string, number>
   /** The round that collects acknowledgements of the active generation, even if it was rejected. */
-  readonly applying: Round | null
+  readonly applying: AckRound | null
   readonly guard: BootLoopGuard | null
   /** Set while the active generation is a candidate whose policy has a bake. */
   readonly bake: Bake | null
@@ -104,7 +104,7 @@ export interface BundleProgress {
   /** The reason to reject the generation, set if it cannot be fetched at all. */
   readonly refusal: string | null
   /** While `ready`, the bundle may be only in memory. The next record writes it to disk. */
-  readonly isCarried?: boolean
+  readonly isInlined?: boolean
 }
 
 export interface FallbackProgress {
@@ -154,11 +154,15 @@ export function instanceKey(registration: Registration): string {
  * start.
  */
 export function committedOf(state: GroupState): HeldGeneration | null {
-  return state.desire === null ? state.record.committed : held(state.desire.committed, state.desire.timeline)
+  return state.desire === null
+    ? state.record.committed
+    : toHeldGeneration(state.desire.committed, state.desire.timeline)
 }
 
 export function candidateOf(state: GroupState): HeldGeneration | null {
-  return state.desire === null ? state.record.candidate : held(state.desire.candidate, state.desire.timeline)
+  return state.desire === null
+    ? state.record.candidate
+    : toHeldGeneration(state.desire.candidate, state.desire.timeline)
 }
 
 /** Returns the candidate to fetch and prepare. Null if there is none, or it is rejected or already active. */
@@ -195,7 +199,7 @@ function unlessRunning(state: GroupState, goal: HeldGeneration): HeldGeneration 
   return sameGeneration(active, goal) && active?.outcome !== 'rejected' ? null : goal
 }
 
-function held(generation: Generation | null, timeline: number): HeldGeneration | null {
+function toHeldGeneration(generation: Generation | null, timeline: number): HeldGeneration | null {
   if (generation === null) return null
   const { revision, digest, sizeBytes } = generation
   return { revision, digest, sizeBytes, timeline }
@@ -209,7 +213,7 @@ function held(generation: Generation | null, timeline: number): HeldGeneration |
 export function pinnedAcks(state: GroupState, goal: Generation): PinnedAcks {
   const counts = new Map<string, number>()
   for (const { process } of state.registrations.values()) counts.set(process, (counts.get(process) ?? 0) + 1)
-  for (const [process, instances] of inheritedFor(state.record, state, goal))
+  for (const [process, instances] of inheritedAcksFor(state.record, state, goal))
     counts.set(process, Math.max(instances, counts.get(process) ?? 0))
   const owed = [...counts].slice(0, PINNED_PROCESSES_MAX)
   const { revision, digest } = goal
@@ -220,7 +224,7 @@ export function pinnedAcks(state: GroupState, goal: Generation): PinnedAcks {
  * Returns the acknowledgements pinned before an agent restart, if they are for the generation that `before` fell back
  * from.
  */
-export function inheritedFor(
+export function inheritedAcksFor(
   before: GroupRecord,
   { inherited, record }: GroupState,
   goal: Generation | null = record.active,
@@ -252,13 +256,15 @@ export function write(draft: Draft, record: GroupRecord, cause: WriteCause): voi
   const wanted = { committed: committedOf(state), candidate: candidateOf(state), proof: state.proof }
   const programs = processesToPersist(state.programs)
   const bake = state.bake && storedBake(state.bake, draft.now)
-  const next = record.member ? { ...record, ...wanted, ...honouredRetry(state), programs, bake } : record
+  const next = record.member
+    ? { ...record, ...wanted, ...honouredRetryCounter(state), programs, bake }
+    : record
   change(draft, { writing: { record: next, cause }, namesDueMs: Infinity })
   draft.actions.push({ do: 'persist', record: next, cause })
 }
 
 /** Returns the counter of honored retries. A restored central restarts the count in its new timeline. */
-function honouredRetry(state: GroupState): Pick<GroupRecord, 'retry' | 'retryTimeline'> {
+function honouredRetryCounter(state: GroupState): Pick<GroupRecord, 'retry' | 'retryTimeline'> {
   const { desire, record, isFromPeer } = state
   const { retry, retryTimeline } = record
   if (desire === null || isFromPeer) return { retry, retryTimeline }

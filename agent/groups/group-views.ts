@@ -19,7 +19,7 @@ import { awaitsReturningProcess, listProcesses, rejectionReason } from './proces
 export function servedState(state: GroupState): ServedState | undefined {
   const { active, member } = state.record
   if (!member || active === null || state.bundles.get(active.digest)?.at !== 'ready') return undefined
-  return stateOf(state, active, active.activation)
+  return toServedState(state, active, active.activation)
 }
 
 /** Returns a candidate as preparing processes see it, with its future activation number. */
@@ -28,7 +28,7 @@ export function candidateState(
   candidate: HeldGeneration,
   activation: number,
 ): ServedState {
-  return stateOf(state, candidate, activation)
+  return toServedState(state, candidate, activation)
 }
 
 /**
@@ -56,7 +56,7 @@ export function isDiverged(state: GroupState): boolean {
   return refused.some(one => one.revision === committed.revision && one.timeline === timeline)
 }
 
-function stateOf(state: GroupState, generation: HeldGeneration, activation: number): ServedState {
+function toServedState(state: GroupState, generation: HeldGeneration, activation: number): ServedState {
   const { revision, digest, sizeBytes } = generation
   const served = { revision, digest, activation, sizeBytes }
   if (state.staleSinceMs === null) return { ...served, stale: false }
@@ -136,7 +136,7 @@ const MESSAGES_LENGTH_MAX = 16_384
 function processesToReport(state: GroupState): readonly ProcessReport[] {
   const listed = withExits(withBakeStatus(listProcesses(state.programs), reportedBake(state)), state.crashes)
   const reported =
-    listed.length <= LINK_PROGRAMS_MAX ? listed : eachNameFirst(listed).slice(0, LINK_PROGRAMS_MAX)
+    listed.length <= LINK_PROGRAMS_MAX ? listed : distinctNamesFirst(listed).slice(0, LINK_PROGRAMS_MAX)
   const withMessage = reported.filter(({ said }) => said !== undefined).length
   const length = Math.min(LINK_REASON_LENGTH_MAX, Math.floor(MESSAGES_LENGTH_MAX / withMessage))
   const paths = Math.ceil(DRIFTED_FILES_MAX / reported.filter(({ drifted }) => drifted !== undefined).length)
@@ -153,7 +153,7 @@ function reportedBake({ bake, failedBake, record: { active } }: GroupState): Bak
   return isUnrecorded ? failedBake : bake
 }
 
-function eachNameFirst(listed: readonly ProcessReport[]): readonly ProcessReport[] {
+function distinctNamesFirst(listed: readonly ProcessReport[]): readonly ProcessReport[] {
   const names = new Set<string>()
   const others: ProcessReport[] = []
   const first = listed.filter(one => {

@@ -188,12 +188,12 @@ test('a retry notifies the process that rejected the committed revision again', 
 test('process changes are batched as details, and only a node status change is reported at once', t => {
   const driver = steady()
   const before = driver.reports.length
-  driver.turns = 0
+  driver.immediateReports = 0
   for (let at = 0; at < 100; at++) driver.register(process('billing', `worker ${at}`))
-  t.is(driver.turns, 0)
+  t.is(driver.immediateReports, 0)
   t.true(driver.reports.length > before)
   driver.desire({ committed: two })
-  t.true(driver.turns > 0)
+  t.true(driver.immediateReports > 0)
 })
 
 test('a full report lists unhealthy processes first, then one instance of each process', t => {

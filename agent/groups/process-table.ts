@@ -25,7 +25,7 @@ export interface ConnectedInstance extends Instance {
   /** Its self-reported status. */
   readonly status?: ProgramStatus | undefined
   /** When it connected, in monotonic milliseconds. */
-  readonly cameMs: number
+  readonly connectedAtMs: number
   /** The last activation that it responded to, or 0. */
   readonly answered: number
   /** The activation that it accepted while it was unhealthy. That acknowledgement counts once it is healthy. */
@@ -48,17 +48,17 @@ export interface MissingProcess {
   /** When it becomes `gone` or is forgotten, in monotonic milliseconds. */
   readonly dueMs: number
   /** Consecutive exits of instances that had not responded to any activation. */
-  readonly unheardEnds: number
+  readonly exitsWithoutAck: number
   readonly slow?: true
 }
 
 /** The status of the processes that read a group on this node. */
 export interface ProcessTable {
-  readonly here: ReadonlyMap<string, ConnectedInstance>
+  readonly connected: ReadonlyMap<string, ConnectedInstance>
   readonly missed: ReadonlyMap<string, MissingProcess>
 }
 
-export const EMPTY_PROCESS_TABLE: ProcessTable = { here: new Map(), missed: new Map() }
+export const EMPTY_PROCESS_TABLE: ProcessTable = { connected: new Map(), missed: new Map() }
 
 interface Instance {
   readonly process: string
@@ -68,29 +68,29 @@ interface Instance {
 
 /** Records that an instance connected or reconnected. */
 export function withConnected(
-  programs: ProcessTable,
+  table: ProcessTable,
   { process, instance, slow }: Instance,
   now: Now,
 ): ProcessTable {
   const key = keyOf({ process, instance })
-  if (programs.here.has(key)) return programs
-  const before = programs.missed.get(process)
+  if (table.connected.has(key)) return table
+  const before = table.missed.get(process)
   const revision = before?.instance === instance ? before.revision : null
-  const since = { sinceMs: now.wallMs, cameMs: now.monotonicMs }
-  const here = { process, instance, revision, state: 'running', ...since, answered: 0 } as const
-  return { ...programs, here: new Map(programs.here).set(key, slow ? { ...here, slow } : here) }
+  const since = { sinceMs: now.wallMs, connectedAtMs: now.monotonicMs }
+  const connected = { process, instance, revision, state: 'running', ...since, answered: 0 } as const
+  return { ...table, connected: new Map(table.connected).set(key, slow ? { ...connected, slow } : connected) }
 }
 
 /** Records an instance's response to the served generation. `refusal` is the reason if it rejected it. */
 export function withResponse(
-  programs: ProcessTable,
+  table: ProcessTable,
   one: Instance,
   served: { readonly revision: Revision; readonly activation: number },
   refusal: string | undefined,
   now: Now,
 ): ProcessTable {
-  const before = programs.here.get(keyOf(one))
-  if (before === undefined) return programs
+  const before = table.connected.get(keyOf(one))
+  if (before === undefined) return table
   const state = refusal === undefined ? 'running' : 'refused'
   const answer: ConnectedInstance = {
     ...before,
@@ -101,30 +101,30 @@ export function withResponse(
     answered: served.activation,
     heldBack: undefined,
   }
-  const here = new Map(programs.here).set(keyOf(one), answer)
-  return { here, missed: refusal === undefined ? without(programs.missed, one.process) : programs.missed }
+  const connected = new Map(table.connected).set(keyOf(one), answer)
+  return { connected, missed: refusal === undefined ? without(table.missed, one.process) : table.missed }
 }
 
 /** Records an instance's self-reported status. */
-export function withStatus(programs: ProcessTable, one: Instance, status: ProgramStatus): ProcessTable {
-  const before = programs.here.get(keyOf(one))
-  if (before === undefined) return programs
-  return { ...programs, here: new Map(programs.here).set(keyOf(one), { ...before, status }) }
+export function withStatus(table: ProcessTable, one: Instance, status: ProgramStatus): ProcessTable {
+  const before = table.connected.get(keyOf(one))
+  if (before === undefined) return table
+  return { ...table, connected: new Map(table.connected).set(keyOf(one), { ...before, status }) }
 }
 
 /** Records an acknowledgement of an unhealthy instance. */
-export function withHeldBack(
-  programs: ProcessTable,
+export function withDeferredAck(
+  table: ProcessTable,
   one: ConnectedInstance,
   activation: number,
 ): ProcessTable {
-  return { ...programs, here: new Map(programs.here).set(keyOf(one), { ...one, heldBack: activation }) }
+  return { ...table, connected: new Map(table.connected).set(keyOf(one), { ...one, heldBack: activation }) }
 }
 
 /** Returns the reason of each process that has an unhealthy instance, by name. */
-export function unhealthyProcesses({ here }: ProcessTable): ReadonlyMap<string, string> {
+export function unhealthyProcesses({ connected }: ProcessTable): ReadonlyMap<string, string> {
   const reasons = new Map<string, string>()
-  for (const { process, status } of here.values())
+  for (const { process, status } of connected.values())
     if (status?.unhealthy !== undefined) reasons.set(process, status.unhealthy)
   return reasons
 }
@@ -135,34 +135,36 @@ export function lastOutputOf({ missed }: ProcessTable, process: string): string 
 }
 
 /** Returns the self-reported message of a connected process, or else the last output of a missing one. */
-export function lastMessageOf(programs: ProcessTable, process: string): string | undefined {
-  const instances = [...programs.here.values()].filter(one => one.process === process)
-  if (instances.length === 0) return lastOutputOf(programs, process)
+export function lastMessageOf(table: ProcessTable, process: string): string | undefined {
+  const instances = [...table.connected.values()].filter(one => one.process === process)
+  if (instances.length === 0) return lastOutputOf(table, process)
   return instances.find(({ status }) => status?.said !== undefined)?.status?.said
 }
 
 /** Records that an instance sent `bye`. Its rejection remains. Otherwise the process is not considered missing. */
-export function withCleanExit(programs: ProcessTable, one: Instance, now: Now): ProcessTable {
-  const left = programs.here.get(keyOf(one))
-  if (left === undefined) return programs
-  const here = without(programs.here, keyOf(one))
-  if (left.state === 'refused') return { here, missed: withMissed(programs.missed, refusedBy(left, now)) }
-  const keepsEntry = hasInstance(here, one.process) || programs.missed.get(one.process)?.state === 'refused'
-  return { here, missed: keepsEntry ? programs.missed : without(programs.missed, one.process) }
+export function withCleanExit(table: ProcessTable, one: Instance, now: Now): ProcessTable {
+  const left = table.connected.get(keyOf(one))
+  if (left === undefined) return table
+  const connected = without(table.connected, keyOf(one))
+  if (left.state === 'refused')
+    return { connected, missed: withMissed(table.missed, toRejectedProcess(left, now)) }
+  const keepsEntry = hasInstance(connected, one.process) || table.missed.get(one.process)?.state === 'refused'
+  return { connected, missed: keepsEntry ? table.missed : without(table.missed, one.process) }
 }
 
 /**
  * Records a disconnect without `bye`. The process is not missing while other instances run, because a pool terminates
  * its workers in this way.
  */
-export function withDisconnected(programs: ProcessTable, one: Instance, now: Now): ProcessTable {
-  const left = programs.here.get(keyOf(one))
-  if (left === undefined) return programs
-  const here = without(programs.here, keyOf(one))
-  if (left.state === 'refused') return { here, missed: withMissed(programs.missed, refusedBy(left, now)) }
-  if (hasInstance(here, one.process)) return { ...programs, here }
-  const before = programs.missed.get(one.process)
-  const unheardEnds = left.answered > 0 ? 0 : (before?.unheardEnds ?? 0) + 1
+export function withDisconnected(table: ProcessTable, one: Instance, now: Now): ProcessTable {
+  const left = table.connected.get(keyOf(one))
+  if (left === undefined) return table
+  const connected = without(table.connected, keyOf(one))
+  if (left.state === 'refused')
+    return { connected, missed: withMissed(table.missed, toRejectedProcess(left, now)) }
+  if (hasInstance(connected, one.process)) return { ...table, connected }
+  const before = table.missed.get(one.process)
+  const exitsWithoutAck = left.answered > 0 ? 0 : (before?.exitsWithoutAck ?? 0) + 1
   const { process, instance, revision, status, slow } = left
   const message = (status?.state === 'failed' ? status.said : undefined) ?? status?.unhealthy ?? before?.said
   const known = {
@@ -170,37 +172,37 @@ export function withDisconnected(programs: ProcessTable, one: Instance, now: Now
     instance,
     revision,
     said: message,
-    unheardEnds,
+    exitsWithoutAck,
     sinceMs: now.wallMs,
     ...(slow && { slow }),
   }
-  if (before?.state === 'refused' || unheardEnds >= STARTUP_EXITS_MAX) {
-    const reason = message ?? `exited at startup ${unheardEnds} times in a row`
+  if (before?.state === 'refused' || exitsWithoutAck >= STARTUP_EXITS_MAX) {
+    const reason = message ?? `exited at startup ${exitsWithoutAck} times in a row`
     const dueMs = now.monotonicMs + FORGET_PROCESS_AFTER_MS
     const sinceMs = before?.state === 'refused' ? before.sinceMs : now.wallMs
     return {
-      here,
-      missed: withMissed(programs.missed, { ...known, state: 'refused', said: reason, dueMs, sinceMs }),
+      connected,
+      missed: withMissed(table.missed, { ...known, state: 'refused', said: reason, dueMs, sinceMs }),
     }
   }
   const dueMs = now.monotonicMs + GONE_AFTER_MS
-  return { here, missed: withMissed(programs.missed, { ...known, state: 'away', dueMs }) }
+  return { connected, missed: withMissed(table.missed, { ...known, state: 'away', dueMs }) }
 }
 
 /** Clears earlier responses and rejections, which do not apply to a newly served generation. */
-export function withActivation(programs: ProcessTable, now: Now): ProcessTable {
-  const here = [...programs.here].map(([key, one]) => {
+export function withActivation(table: ProcessTable, now: Now): ProcessTable {
+  const connected = [...table.connected].map(([key, one]) => {
     const asked = { ...one, answered: 0 }
     return [
       key,
       one.state === 'refused' ? { ...asked, ...NOT_REJECTED, sinceMs: now.wallMs } : asked,
     ] as const
   })
-  const missed = [...programs.missed].map(([process, one]) => {
-    const asked = { ...one, unheardEnds: 0 }
+  const missed = [...table.missed].map(([process, one]) => {
+    const asked = { ...one, exitsWithoutAck: 0 }
     return [process, one.state === 'refused' ? ({ ...asked, state: 'gone' } as const) : asked] as const
   })
-  return { here: new Map(here), missed: new Map(missed) }
+  return { connected: new Map(connected), missed: new Map(missed) }
 }
 
 const NOT_REJECTED = { state: 'running', said: undefined } as const
@@ -209,23 +211,23 @@ const NOT_REJECTED = { state: 'running', said: undefined } as const
  * Advances timers. An expected process is missing even if it never connected. Other missing processes are eventually
  * forgotten.
  */
-export function withTime(programs: ProcessTable, expected: readonly string[], now: Now): ProcessTable {
-  if (expected.length === 0 && programs.missed.size === 0) return programs
+export function withTime(table: ProcessTable, expected: readonly string[], now: Now): ProcessTable {
+  if (expected.length === 0 && table.missed.size === 0) return table
   const names = new Set(expected)
   const missed = new Map<string, MissingProcess>()
   let isSame = true
-  for (const [process, one] of programs.missed) {
+  for (const [process, one] of table.missed) {
     const next = advanceMissing(one, names.has(process), now)
     if (next !== undefined) missed.set(process, next)
     isSame &&= next === one
   }
   for (const process of names) {
-    if (missed.has(process) || hasInstance(programs.here, process)) continue
+    if (missed.has(process) || hasInstance(table.connected, process)) continue
     isSame = false
-    const never = { instance: '', revision: null, sinceMs: now.wallMs, unheardEnds: 0 }
+    const never = { instance: '', revision: null, sinceMs: now.wallMs, exitsWithoutAck: 0 }
     missed.set(process, { process, ...never, state: 'gone', dueMs: Infinity })
   }
-  return isSame ? programs : { ...programs, missed }
+  return isSame ? table : { ...table, missed }
 }
 
 function advanceMissing(one: MissingProcess, isExpected: boolean, now: Now): MissingProcess | undefined {
@@ -245,23 +247,23 @@ export function processesDueAtMs({ missed }: ProcessTable): number {
 }
 
 /** Returns the name and reason of a process that rejects the served generation, if any. */
-export function rejectionReason({ here, missed }: ProcessTable): string | undefined {
-  for (const programs of [here, missed])
-    for (const one of programs.values())
+export function rejectionReason({ connected, missed }: ProcessTable): string | undefined {
+  for (const table of [connected, missed])
+    for (const one of table.values())
       if (one.state === 'refused') return clipReason(`${one.process}: ${one.said ?? 'rejected'}`)
   return undefined
 }
 
 /** Whether a process that missed this revision is listed as running, although it has yet to acknowledge. */
-export function awaitsReturningProcess({ here, missed }: ProcessTable, revision: Revision): boolean {
+export function awaitsReturningProcess({ connected, missed }: ProcessTable, revision: Revision): boolean {
   return [...missed.values()].some(
-    one => one.revision !== revision && (one.state === 'away' || hasInstance(here, one.process)),
+    one => one.revision !== revision && (one.state === 'away' || hasInstance(connected, one.process)),
   )
 }
 
 /** Whether another instance of the process has accepted this activation. */
-export function isRunByAnother({ here }: ProcessTable, one: Instance, activation: number): boolean {
-  return [...here.values()].some(
+export function isRunByAnother({ connected }: ProcessTable, one: Instance, activation: number): boolean {
+  return [...connected.values()].some(
     other =>
       other.process === one.process &&
       other.instance !== one.instance &&
@@ -271,16 +273,16 @@ export function isRunByAnother({ here }: ProcessTable, one: Instance, activation
 }
 
 /** Whether an instance of the process is connected. */
-export function hasInstance(here: ProcessTable['here'], process: string): boolean {
-  return [...here.values()].some(one => one.process === process)
+export function hasInstance(connected: ProcessTable['connected'], process: string): boolean {
+  return [...connected.values()].some(one => one.process === process)
 }
 
 /** Lists each connected instance and each missing process, unhealthy ones first. */
-export function listProcesses({ here, missed }: ProcessTable): readonly ProcessReport[] {
+export function listProcesses({ connected, missed }: ProcessTable): readonly ProcessReport[] {
   const absent = [...missed.values()].filter(
-    ({ state, process }) => state === 'refused' || !hasInstance(here, process),
+    ({ state, process }) => state === 'refused' || !hasInstance(connected, process),
   )
-  const listed = [...absent, ...here.values()].map(reportOf)
+  const listed = [...absent, ...connected.values()].map(reportOf)
   return listed.toSorted((one, other) => rankOf(one) - rankOf(other))
 }
 
@@ -301,7 +303,7 @@ function reportOf(one: ConnectedInstance | MissingProcess): ProcessReport {
     process,
     instance,
     revision,
-    state: stateOf(one),
+    state: reportedStateOf(one),
     sinceMs: Math.trunc(sinceMs),
     ...health,
     ...drift,
@@ -310,19 +312,19 @@ function reportOf(one: ConnectedInstance | MissingProcess): ProcessReport {
   return message === undefined ? report : { ...report, said: message }
 }
 
-function stateOf(one: ConnectedInstance | MissingProcess): ProcessReport['state'] {
+function reportedStateOf(one: ConnectedInstance | MissingProcess): ProcessReport['state'] {
   if (one.state === 'away') return 'running'
   const isStale = one.state === 'running' && one.status?.state === 'stale'
   return isStale ? 'stale' : one.state
 }
 
-function refusedBy(
+function toRejectedProcess(
   { process, instance, revision, sinceMs, said: message, slow }: ConnectedInstance,
   now: Now,
 ): MissingProcess {
   const dueMs = now.monotonicMs + FORGET_PROCESS_AFTER_MS
   const known = { process, instance, revision, sinceMs, said: message, ...(slow && { slow }) }
-  return { ...known, state: 'refused', dueMs, unheardEnds: 0 }
+  return { ...known, state: 'refused', dueMs, exitsWithoutAck: 0 }
 }
 
 function withMissed(missed: ProcessTable['missed'], one: MissingProcess): ProcessTable['missed'] {
@@ -342,9 +344,9 @@ function keyOf({ process, instance }: Instance): string {
 }
 
 /** Returns one entry per process, unhealthy ones first, to persist across agent restarts. */
-export function processesToPersist(programs: ProcessTable): readonly ProcessReport[] {
+export function processesToPersist(table: ProcessTable): readonly ProcessReport[] {
   const byName = new Map<string, ProcessReport>()
-  for (const one of listProcesses(programs)) if (!byName.has(one.process)) byName.set(one.process, one)
+  for (const one of listProcesses(table)) if (!byName.has(one.process)) byName.set(one.process, one)
   return [...byName.values()].slice(0, MISSING_PROCESSES_MAX)
 }
 
@@ -359,19 +361,19 @@ export function restoreProcesses(known: readonly ProcessReport[], now: Now): Pro
       const forgottenMs = Math.max(0, sinceMs + FORGET_PROCESS_AFTER_MS - now.wallMs)
       const dueMs =
         now.monotonicMs + (isMissed ? Math.min(forgottenMs, FORGET_PROCESS_AFTER_MS) : RECONNECT_MS)
-      const program = { process, instance, revision, sinceMs, said: message, dueMs, unheardEnds: 0 }
+      const program = { process, instance, revision, sinceMs, said: message, dueMs, exitsWithoutAck: 0 }
       return { ...program, state: isMissed ? state : 'away', ...(slow && { slow }) }
     },
   )
-  return { here: new Map(), missed: new Map(missed.map(one => [one.process, one])) }
+  return { connected: new Map(), missed: new Map(missed.map(one => [one.process, one])) }
 }
 
 /** Whether the same processes are connected and missing, in the same states. Their revisions may differ. */
 export function haveSameStates(one: ProcessTable, other: ProcessTable): boolean {
   if (one === other) return true
-  if (one.missed !== other.missed || one.here.size !== other.here.size) return false
-  for (const [key, program] of one.here) {
-    const same = other.here.get(key)
+  if (one.missed !== other.missed || one.connected.size !== other.connected.size) return false
+  for (const [key, program] of one.connected) {
+    const same = other.connected.get(key)
     if (same?.state !== program.state || same.status !== program.status) return false
   }
   return true
@@ -381,12 +383,12 @@ export function haveSameStates(one: ProcessTable, other: ProcessTable): boolean 
  * Whether the record has the current process names and states. Ignores their revisions, which change with every
  * rollout.
  */
-export function isPersisted(programs: ProcessTable, known: readonly ProcessReport[]): boolean {
-  return namesAndStates(processesToPersist(programs)) === namesAndStates(known)
+export function isPersisted(table: ProcessTable, known: readonly ProcessReport[]): boolean {
+  return namesAndStates(processesToPersist(table)) === namesAndStates(known)
 }
 
-function namesAndStates(programs: readonly ProcessReport[]): string {
-  return programs
+function namesAndStates(table: readonly ProcessReport[]): string {
+  return table
     .map(({ process, state }) => `${process}\0${state}`)
     .toSorted()
     .join('\0')

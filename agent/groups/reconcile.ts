@@ -25,7 +25,7 @@ import {
   write,
 } from './group-state.ts'
 import { hasInstance, lastOutputOf, rejectionReason, unhealthyProcesses } from './process-table.ts'
-import { type Round, clipReason, reopenRound } from './round.ts'
+import { type AckRound, clipReason, reopenRound } from './round.ts'
 import type { ObtainFailure } from './group-input.ts'
 
 const STEPS = [
@@ -65,7 +65,7 @@ function settleApplying(draft: Draft): void {
   const { applying, record } = draft.state
   const { active } = record
   if (active === null || applying === null || applying.result === null) return
-  if (applying.isLate) return settleLate(draft, applying, active)
+  if (applying.isLate) return settleLateAcks(draft, applying, active)
   if (!applying.result.ok) {
     change(draft, { applying: reopenRound(applying) })
     const rejected = { ...record, active: { ...active, outcome: 'rejected' as const }, pinned: null }
@@ -79,7 +79,7 @@ function settleApplying(draft: Draft): void {
  * Handles late acknowledgements from all processes that had rejected or timed out. They clear the rejection only for
  * the committed revision, because a rollout has already judged its candidate and may be rolling back.
  */
-function settleLate(draft: Draft, round: Round, active: ActiveGeneration): void {
+function settleLateAcks(draft: Draft, round: AckRound, active: ActiveGeneration): void {
   const { record } = draft.state
   if (round.result?.ok !== true) return change(draft, { applying: reopenRound(round) })
   const refusal = refusalOf(record, active)
@@ -110,7 +110,7 @@ function settlePreparing(draft: Draft): void {
 function guardAgainstLoops(draft: Draft): void {
   const { guard, record, falling, programs } = draft.state
   if (guard === null || falling !== null || record.active === null) return
-  const isConnected = (process: string): boolean => hasInstance(programs.here, process)
+  const isConnected = (process: string): boolean => hasInstance(programs.connected, process)
   const process = loopingProcess(guard, draft.now.monotonicMs, isConnected)
   if (process === undefined) return
   const output = lastOutputOf(programs, process) ?? 'exited repeatedly after the change'
@@ -216,7 +216,7 @@ function stage(draft: Draft): void {
   if (prepared !== null || preparing !== null) return
   // Persist the activation number before processes see it, so that it is never reused, even after a crash.
   if (needsPrepare(draft)) return write(draft, { ...record, activation: record.activation + 1 }, 'reserve')
-  if (bundles.get(candidate.digest)?.isCarried !== true)
+  if (bundles.get(candidate.digest)?.isInlined !== true)
     return change(draft, { prepared: { candidate, activation: null } })
   // Staged means on disk. The activation's record would include the bundle. Without an activation, write another
   // record.
@@ -237,14 +237,15 @@ function needsPrepare({ state }: Draft): boolean {
 
 function activate(draft: Draft): void {
   const goal = toActivate(draft.state)
-  if (goal === null || draft.state.falling !== null || !isCleared(draft, goal) || !obtain(draft, goal)) return
+  if (goal === null || draft.state.falling !== null || !mayActivate(draft, goal) || !obtain(draft, goal))
+    return
   const { record, prepared } = draft.state
   const reserved = prepared !== null && prepared.activation === record.activation
   const isReserved = reserved && sameGeneration(prepared.candidate, goal)
   const activation = isReserved ? record.activation : record.activation + 1
   const active = { ...goal, activation, outcome: 'pending' as const }
   const pinned = pinnedAcks(draft.state, goal)
-  write(draft, { ...record, activation, active, pinned, fallback: backwardStep(draft, goal) }, 'activate')
+  write(draft, { ...record, activation, active, pinned, fallback: fallbackToReport(draft, goal) }, 'activate')
 }
 
 /**
@@ -263,7 +264,7 @@ function persistProcesses(draft: Draft): void {
 }
 
 /** A candidate must be prepared first if any process requires that. A committed revision needs no preparation. */
-function isCleared(draft: Draft, goal: HeldGeneration): boolean {
+function mayActivate(draft: Draft, goal: HeldGeneration): boolean {
   const { prepared, preparing } = draft.state
   if (!sameGeneration(toStage(draft.state), goal)) return true
   return prepared === null
@@ -272,7 +273,7 @@ function isCleared(draft: Draft, goal: HeldGeneration): boolean {
 }
 
 /** Returns the fallback to report if the node moves to a lower revision instead of to a rollback revision. */
-function backwardStep(draft: Draft, goal: HeldGeneration): { from: number; reason: string } | null {
+function fallbackToReport(draft: Draft, goal: HeldGeneration): { from: number; reason: string } | null {
   const { active } = draft.state.record
   if (active === null || sameGeneration(active, goal) || goal.revision > active.revision) return null
   const reason = goal.timeline === active.timeline ? 'candidate-withdrawn' : 'restored-timeline'

@@ -5,16 +5,16 @@ import { clipText } from '../../runtime/network/links/clip-text.ts'
  * passes. If an instance disconnects without `bye`, the next instance of its process inherits the pending
  * acknowledgement. If none connects, the revision is rejected only when no instance of that process accepted it.
  */
-export interface Round {
+export interface AckRound {
   readonly activation: number
   /** Monotonic milliseconds. */
   readonly deadlineMs: number
   /** The process of each instance that has yet to acknowledge, by instance key. */
-  readonly owing: ReadonlyMap<string, string>
+  readonly pending: ReadonlyMap<string, string>
   /** Instances that acknowledged. They need not do so again after a reconnect. */
   readonly settled: ReadonlySet<string>
   /** Processes with at least one instance that acknowledged. */
-  readonly taken: ReadonlySet<string>
+  readonly acceptedBy: ReadonlySet<string>
   /** The number of pending acknowledgements left by disconnected instances, by process. */
   readonly orphaned: ReadonlyMap<string, number>
   /** Disconnected processes that may reconnect shortly. The round cannot succeed while any remain. */
@@ -41,19 +41,19 @@ export function openRound(
   instances: Iterable<readonly [key: string, process: string]>,
   inherited: ReadonlyMap<string, number> = new Map(),
   absences: readonly Absence[] = [],
-): Round {
-  const owing = new Map(instances)
+): AckRound {
+  const pending = new Map(instances)
   let missing = inherited
-  for (const process of owing.values()) missing = withCount(missing, process, -1)
+  for (const process of pending.values()) missing = withCount(missing, process, -1)
   const expected = [...missing].flatMap(([process, count]) =>
     Array.from({ length: count }, () => ({ process, untilMs: deadlineMs })),
   )
   return finished({
     activation,
     deadlineMs,
-    owing,
+    pending,
     settled: new Set(),
-    taken: new Set(),
+    acceptedBy: new Set(),
     orphaned: new Map(),
     absences: [...absences, ...expected],
     result: null,
@@ -65,7 +65,7 @@ export function openRound(
  * Reopens a round after a rejection or timeout. A process may still acknowledge for as long as the generation is
  * served, for example minutes later after an update or a database outage.
  */
-export function reopenRound(round: Round): Round {
+export function reopenRound(round: AckRound): AckRound {
   return { ...round, deadlineMs: Infinity, absences: [], result: null, isLate: true }
 }
 
@@ -74,61 +74,61 @@ export function reopenRound(round: Round): Round {
  * process. An instance that already acknowledged replaces no other, and need not repeat that if it still `holds` the
  * activation.
  */
-export function withInstanceJoined(round: Round, key: string, process: string, holds: boolean): Round {
-  if (round.result !== null || round.owing.has(key)) return round
+export function withInstanceJoined(round: AckRound, key: string, process: string, holds: boolean): AckRound {
+  if (round.result !== null || round.pending.has(key)) return round
   const hasAnswered = round.settled.has(key)
   if (hasAnswered && holds) return round
-  const owing = new Map(round.owing).set(key, process)
-  if (hasAnswered) return { ...round, owing }
+  const pending = new Map(round.pending).set(key, process)
+  if (hasAnswered) return { ...round, pending }
   const absences = withoutAbsence(round.absences, process)
   if (round.orphaned.has(process))
-    return { ...round, owing, absences, orphaned: withCount(round.orphaned, process, -1) }
+    return { ...round, pending, absences, orphaned: withCount(round.orphaned, process, -1) }
   // A new instance need not acknowledge for an earlier rejection to be cleared.
-  return round.isLate ? round : { ...round, owing, absences }
+  return round.isLate ? round : { ...round, pending, absences }
 }
 
 /** Waives a crashed instance's pending acknowledgement, because its replacement does not take part in this round. */
-export function withAckWaived(round: Round, process: string): Round {
+export function withAckWaived(round: AckRound, process: string): AckRound {
   if (round.result !== null) return round
   const absences = withoutAbsence(round.absences, process)
   return finished({ ...round, absences, orphaned: withCount(round.orphaned, process, -1) })
 }
 
-export function withInstanceResponse(round: Round, key: string, result: RoundResult): Round {
-  const process = round.owing.get(key)
+export function withInstanceResponse(round: AckRound, key: string, result: RoundResult): AckRound {
+  const process = round.pending.get(key)
   if (round.result !== null || process === undefined) return round
   if (!result.ok)
     return { ...round, result: { ok: false, reason: clipReason(`${process}: ${result.reason}`) } }
   const settled = new Set(round.settled).add(key)
-  const taken = new Set(round.taken).add(process)
-  return finished({ ...round, owing: without(round.owing, key), settled, taken })
+  const acceptedBy = new Set(round.acceptedBy).add(process)
+  return finished({ ...round, pending: without(round.pending, key), settled, acceptedBy })
 }
 
 /**
  * Cancels the pending acknowledgement of an instance that sent `bye`. After a rejection, the next instance of its
  * process must acknowledge instead.
  */
-export function withInstanceExited(round: Round, key: string, nowMs: number): Round {
-  if (round.result !== null || !round.owing.has(key)) return round
+export function withInstanceExited(round: AckRound, key: string, nowMs: number): AckRound {
+  if (round.result !== null || !round.pending.has(key)) return round
   if (round.isLate) return withInstanceDisconnected(round, key, nowMs)
-  return finished({ ...round, owing: without(round.owing, key) })
+  return finished({ ...round, pending: without(round.pending, key) })
 }
 
 /** Passes a disconnected instance's pending acknowledgement to its process, for as long as a restart may take. */
-export function withInstanceDisconnected(round: Round, key: string, nowMs: number): Round {
-  const process = round.owing.get(key)
+export function withInstanceDisconnected(round: AckRound, key: string, nowMs: number): AckRound {
+  const process = round.pending.get(key)
   if (round.result !== null || process === undefined) return round
   const absences = round.isLate ? round.absences : withAbsence(round.absences, process, nowMs)
   return {
     ...round,
     absences,
-    owing: without(round.owing, key),
+    pending: without(round.pending, key),
     orphaned: withCount(round.orphaned, process, 1),
   }
 }
 
 /** Returns the next timer deadline, in monotonic milliseconds. */
-export function dueAtMs(round: Round): number {
+export function dueAtMs(round: AckRound): number {
   if (round.result !== null) return Infinity
   return round.absences.reduce((soonestMs, { untilMs }) => Math.min(soonestMs, untilMs), round.deadlineMs)
 }
@@ -138,16 +138,16 @@ export function dueAtMs(round: Round): number {
  * messages.
  */
 export function advanceRound(
-  before: Round,
+  before: AckRound,
   nowMs: number,
   lastOutput: (process: string) => string | undefined,
   unhealthy: ReadonlyMap<string, string> = new Map(),
-): Round {
+): AckRound {
   if (nowMs < dueAtMs(before)) return before
   const isOver = nowMs >= before.deadlineMs
   const round = finished({ ...before, absences: isOver ? [] : unexpiredAbsences(before.absences, nowMs) })
   if (round.result !== null || !isOver) return round
-  const silent = [...new Set(round.owing.values())].map(process =>
+  const silent = [...new Set(round.pending.values())].map(process =>
     unhealthy.has(process)
       ? `${process} did not become healthy in time: ${unhealthy.get(process)}`
       : [`${process} did not acknowledge in time`, lastOutput(process)].filter(Boolean).join(': '),
@@ -166,17 +166,17 @@ export function advanceRound(
   }
 }
 
-function finished(round: Round): Round {
-  const open = round.owing.size > 0 || unresolvedProcesses(round).length > 0 || round.absences.length > 0
+function finished(round: AckRound): AckRound {
+  const open = round.pending.size > 0 || unresolvedProcesses(round).length > 0 || round.absences.length > 0
   return open || round.result !== null ? round : { ...round, result: { ok: true } }
 }
 
 /**
  * Returns the processes that disconnected before acknowledging and have no other instance that accepted the revision.
  */
-function unresolvedProcesses({ orphaned, taken, isLate }: Round): readonly string[] {
+function unresolvedProcesses({ orphaned, acceptedBy, isLate }: AckRound): readonly string[] {
   // After a rejection the next instance decides, regardless of its siblings.
-  return [...orphaned.keys()].filter(process => isLate || !taken.has(process))
+  return [...orphaned.keys()].filter(process => isLate || !acceptedBy.has(process))
 }
 
 function without(map: ReadonlyMap<string, string>, key: string): ReadonlyMap<string, string> {

@@ -1,11 +1,11 @@
 import test from 'ava'
 import { LINK_REASON_LENGTH_MAX } from '../../runtime/network/links/message-bounds.ts'
-import { HIDDEN, textsOf, withoutSecrets } from '../../runtime/lib/masking/without-secrets.ts'
+import { HIDDEN, printableFormsOf, withoutSecrets } from '../../runtime/lib/masking/without-secrets.ts'
 
 const KEY = '-----BEGIN KEY-----\nMIIBVgIBADANBgkq\n-----END KEY-----'
 
 test('secrets are redacted from process output in every form', t => {
-  const secrets = [KEY, { user: 'ana', password: 'hunter2"x' }, 7].flatMap(textsOf)
+  const secrets = [KEY, { user: 'ana', password: 'hunter2"x' }, 7].flatMap(printableFormsOf)
   const hidden = (text: string): string => withoutSecrets(text, secrets)
   t.is(hidden(`cannot parse ${KEY}!`), `cannot parse ${HIDDEN}!`)
   t.is(hidden('line 2: MIIBVgIBADANBgkq'), `line 2: ${HIDDEN}`)

@@ -39,7 +39,7 @@ const PRUNE_EVERY_MS = 30_000
 /** A workload that is reset this often within the window has a controller that undoes each patch. */
 const RESETS = { max: 3, windowMs: 5 * 60_000 }
 
-export interface Verdict {
+export interface SyncResult {
   readonly blockers: readonly Blocker[]
   /** Whether a workload starts pods with these values. */
   readonly hasEvidence: boolean
@@ -75,7 +75,7 @@ export class BindingSync {
   }
 
   /** Makes one pass. Never throws. */
-  async pass(snapshot: Snapshot): Promise<Verdict> {
+  async pass(snapshot: Snapshot): Promise<SyncResult> {
     try {
       return await this.#pass(snapshot)
     } catch (thrown) {
@@ -85,7 +85,7 @@ export class BindingSync {
     }
   }
 
-  async #pass(snapshot: Snapshot): Promise<Verdict> {
+  async #pass(snapshot: Snapshot): Promise<SyncResult> {
     const { namespace, configMap } = this.#binding
     const all = await this.#list(['Deployment', 'StatefulSet', 'DaemonSet'])
     const stored = (await this.#list(['ConfigMap'], `?labelSelector=${MANAGED_BY}%3D${MANAGER}`)).filter(
@@ -109,7 +109,7 @@ export class BindingSync {
     })
 
     const targets = await this.#store(copies, stored, workloads, blockers.length > 0)
-    blockers.unshift(...(await this.#point(workloads, copies, targets)))
+    blockers.unshift(...(await this.#pointAtCopies(workloads, copies, targets)))
     if (blockers.length === 0) await this.#prune(stored, copies, all)
 
     notes.unshift(...workloads.flatMap(one => whyIdle(one) ?? []))
@@ -147,10 +147,10 @@ export class BindingSync {
     const moved = Object.keys({ ...original?.data, ...original?.binaryData }).filter(
       key => !Object.hasOwn(plain, key),
     )
-    const lacking = moved.filter(key => !Object.hasOwn(sealed, key))
-    const lack = `the group lacks ${listText(lacking)} of the ConfigMap ${namespace}/${configMap}`
-    if (baseline === undefined && lacking.length > 0) throw refusal(`${lack}: import every key first`)
-    const notes = lacking.length > 0 ? [lack] : []
+    const missingKeys = moved.filter(key => !Object.hasOwn(sealed, key))
+    const problem = `the group lacks ${listText(missingKeys)} of the ConfigMap ${namespace}/${configMap}`
+    if (baseline === undefined && missingKeys.length > 0) throw refusal(`${problem}: import every key first`)
+    const notes = missingKeys.length > 0 ? [problem] : []
     const reserved = env === true ? reservedKeys(snapshot.values) : []
     if (reserved.length > 0)
       notes.push(`the system reserves the variable of ${listText(reserved)}: rename the key`)
@@ -171,7 +171,7 @@ export class BindingSync {
     const others = workloads.filter(one => uses(one, map) && !users.includes(one)).map(labelOf)
     const unused = `${need}, which ${listText(others)} does not use`
     // Sealing a key of the original ConfigMap would take it away from these workloads.
-    if (others.length > 0 && moved.length > lacking.length) throw refusal(unused)
+    if (others.length > 0 && moved.length > missingKeys.length) throw refusal(unused)
     if (others.length > 0) notes.push(unused)
     return { copies: [map, await this.#withBaseline(copy, stored)], notes }
   }
@@ -229,7 +229,7 @@ export class BindingSync {
   }
 
   /** Points the pod templates at the copies. Returns a blocker for each workload that another tool keeps resetting. */
-  async #point(
+  async #pointAtCopies(
     workloads: readonly KubeObject[],
     copies: readonly Copy[],
     stored: readonly Copy[],

@@ -9,7 +9,7 @@ import type { TeardownContext } from '../../simulations/kit/teardown-context.tes
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
 
 export const CONTROLLERS = ['deployment', 'replicaset', 'serviceaccount']
-export const PATIENT = { timeoutMs: 120_000, intervalMs: 1_000 }
+export const LONG_POLL_OPTIONS = { timeoutMs: 120_000, intervalMs: 1_000 }
 
 export const configMapOf = (object: unknown): string =>
   /"configMapRef":\{"name":"([^"]+)/.exec(JSON.stringify(Object(object).spec))?.[1] ?? ''
@@ -85,7 +85,7 @@ export async function bindNamespace(
     pollUntil(
       `the pods run ${modes}`,
       async () => (await Promise.all((await list('pods')).map(modeOf))).map(String).sort().join() === modes,
-      PATIENT,
+      LONG_POLL_OPTIONS,
     )
   return { cluster, call, list, modeOf, statuses, set, start, untilPods }
 }

@@ -12,7 +12,13 @@ import {
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { testWithout } from '../../simulations/kit/test-with.test.kit.ts'
-import { bindNamespace, configMapOf, CONTROLLERS, deployment, PATIENT } from './bound-cluster.test.kit.ts'
+import {
+  bindNamespace,
+  configMapOf,
+  CONTROLLERS,
+  deployment,
+  LONG_POLL_OPTIONS,
+} from './bound-cluster.test.kit.ts'
 
 const missing = missingForKubernetes()
 const withKubernetes = missing === undefined ? test : testWithout(missing)
@@ -40,7 +46,7 @@ withKubernetes('rolls back with the reason of the pod, and keeps the pods and th
     deployment('web', { revisionHistoryLimit: 1, progressDeadlineSeconds: 25 }),
   )
   const sync = start()
-  await sync.waitForOutput(/applied revision/, PATIENT)
+  await sync.waitForOutput(/applied revision/, LONG_POLL_OPTIONS)
   t.is(configMapOf(await call('GET', 'deployments/web')), 'config')
   const [pod] = await list('pods')
 
@@ -60,7 +66,11 @@ withKubernetes('rolls back with the reason of the pod, and keeps the pods and th
   for (const password of ['horse-1', 'horse-2', 'horse-3'])
     t.like(await set(`PASSWORD=${password}`, '--seal'), { code: 0 })
   const contents = async (plural: string) => (await list(plural)).map(({ data = {} }) => Object.values(data))
-  await pollUntil('unused copies are gone', async () => (await list('secrets')).length === 3, PATIENT)
+  await pollUntil(
+    'unused copies are gone',
+    async () => (await list('secrets')).length === 3,
+    LONG_POLL_OPTIONS,
+  )
   const secrets = (await contents('secrets')).map(values => values.map(atob).join())
   t.deepEqual(secrets.sort(), ['kept', 'kept,horse-2', 'kept,horse-3'])
   t.deepEqual((await contents('configmaps')).flat().sort(), ['first', 'second'])
@@ -75,10 +85,10 @@ withKubernetes('resumes after kill -9, and has more than a minute for a change a
   const { cluster, call, set, start, untilPods } = await bindNamespace(t, kube, 'slow')
   await call('POST', 'deployments', deployment('web'))
   const sync = start()
-  await sync.waitForOutput(/applied revision/, PATIENT)
+  await sync.waitForOutput(/applied revision/, LONG_POLL_OPTIONS)
   await call('PATCH', 'deployments/web', { spec: { minReadySeconds: 72 } })
   const changing = set('MODE=slow', '-o', 'json')
-  await sync.waitForOutput(/pointed/, PATIENT)
+  await sync.waitForOutput(/pointed/, LONG_POLL_OPTIONS)
   await sync.kill()
   start()
   const changed = await changing
@@ -94,12 +104,12 @@ withKubernetes('counts restarts during a bake, and an abort overtakes an update'
   const { cluster, call, statuses, set, start, untilPods } = await bindNamespace(t, kube, 'bake', policy)
   await call('POST', 'deployments', deployment('web'))
   const sync = start()
-  await sync.waitForOutput(/applied revision/, PATIENT)
+  await sync.waitForOutput(/applied revision/, LONG_POLL_OPTIONS)
   const changing = set('MODE=leak')
-  await sync.waitForOutput(/pointed[^]*applied revision/, PATIENT)
+  await sync.waitForOutput(/pointed[^]*applied revision/, LONG_POLL_OPTIONS)
   statuses.set('leak', UNREADY)
   const status = async () => (await cluster.konor('describe', 'group', 'shop')).stdout
-  await pollUntil('the process is unhealthy', async () => /unhealthy/.test(await status()), PATIENT)
+  await pollUntil('the process is unhealthy', async () => /unhealthy/.test(await status()), LONG_POLL_OPTIONS)
   statuses.set('leak', { ...CRASHED, restartCount: 1 })
   t.regex((await changing).stderr, /crashed once during the bake: container app of pod \S+ exited 3/)
   await untilPods('first')
@@ -124,26 +134,30 @@ withKubernetes('takes no evidence from idle workloads, and restores what Helm an
   await call('POST', 'deployments', deployment('paused', { paused: true }))
   await call('PATCH', 'configmaps/config', { data: { EXTRA: '1' } })
   const sync = start()
-  await sync.waitForOutput(/the group lacks EXTRA .*import every key first/, PATIENT)
+  await sync.waitForOutput(/the group lacks EXTRA .*import every key first/, LONG_POLL_OPTIONS)
   t.is(configMapOf(await call('GET', 'deployments/none')), 'config')
 
   const changing = set('MODE=second', 'EXTRA=1')
   const named = /waiting for .*none has no replicas.*paused is paused/
   const status = async () => (await cluster.konor('describe', 'group', 'shop', '-o', 'json')).stdout
-  await pollUntil('the status names both', async () => named.test(await status()), PATIENT)
+  await pollUntil('the status names both', async () => named.test(await status()), LONG_POLL_OPTIONS)
   t.notRegex(sync.stderr, /applied revision/)
   await run('helm', 'install', 'web', chart)
   t.like(await changing, { code: 0 })
 
   const isRestored = async () => (await modeOf(await call('GET', 'deployments/web'))) === 'second'
   await run('helm', 'upgrade', 'web', chart)
-  await sync.waitForOutput(/again, because another tool reset it/, PATIENT)
+  await sync.waitForOutput(/again, because another tool reset it/, LONG_POLL_OPTIONS)
   for (let count = 0; count < 2; count++) {
     await run('kubectl', 'apply', '-f', join(chart, 'templates/web.yaml'))
-    await pollUntil('the reference is restored', isRestored, PATIENT)
+    await pollUntil('the reference is restored', isRestored, LONG_POLL_OPTIONS)
   }
   await untilPods('second')
-  await pollUntil('the conflict is named', async () => /keeps resetting/.test(await status()), PATIENT)
+  await pollUntil(
+    'the conflict is named',
+    async () => /keeps resetting/.test(await status()),
+    LONG_POLL_OPTIONS,
+  )
 })
 
 withKubernetes(
@@ -152,20 +166,20 @@ withKubernetes(
     const { cluster, call, statuses, set, start, untilPods } = await bindNamespace(t, kube, 'edited')
     await call('POST', 'deployments', deployment('web'))
     const first = start()
-    await first.waitForOutput(/applied revision/, PATIENT)
+    await first.waitForOutput(/applied revision/, LONG_POLL_OPTIONS)
     await first.stop()
     await call('PATCH', 'configmaps/config', { data: { MODE: 'second' } })
     const changing = set('MODE=second')
     const served = async () =>
       (await cluster.konor('read', 'shop', '--socket', cluster.socketOf('n1'))).stdout
-    await pollUntil('the agent has the change', async () => /second/.test(await served()), PATIENT)
+    await pollUntil('the agent has the change', async () => /second/.test(await served()), LONG_POLL_OPTIONS)
     const second = start()
     t.like(await changing, { code: 0 })
     t.not(configMapOf(await call('GET', 'deployments/web')), 'config')
 
     await second.stop()
     statuses.set('second', UNREADY)
-    await start().waitForOutput(/readiness probe/, PATIENT)
+    await start().waitForOutput(/readiness probe/, LONG_POLL_OPTIONS)
     t.like(await set('MODE=third'), { code: 0 })
     await untilPods('third')
   },

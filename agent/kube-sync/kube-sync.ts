@@ -3,7 +3,7 @@ import { NO_ACK } from '../sdk/client-core.ts'
 import { connectClient, type SocketClient } from '../sdk/connect.ts'
 import type { Verdict as Response } from '../sdk/konor-client.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
-import { BindingSync, type SyncPorts, type Verdict } from './binding-sync.ts'
+import { BindingSync, type SyncPorts, type SyncResult } from './binding-sync.ts'
 import type { Binding } from './copies.ts'
 import type { KubeApi } from './kube-api.ts'
 import { type Blocker, type Container, exitText } from './workloads.ts'
@@ -103,7 +103,7 @@ class GroupSync {
       goal.isApplied = true
       this.#options.print(`applied revision ${goal.snapshot.revision}`)
       this.#respond(undefined)
-      client.appliedAfterAll()
+      client.withdrawRejection()
     }
   }
 
@@ -121,7 +121,7 @@ class GroupSync {
     const onStart = (next: Snapshot): unknown => {
       const { isApplied, snapshot } = this.#goal ?? {}
       const isKnown = snapshot?.activation === next.activation && snapshot.digest === next.digest
-      return isKnown && isApplied === true ? undefined : this.#pursue(next)
+      return isKnown && isApplied === true ? undefined : this.#setGoal(next)
     }
     try {
       // A prepare listener would queue behind an update that is stuck, and so block the change that fixes it.
@@ -135,7 +135,7 @@ class GroupSync {
         },
         { clock, warn: print, isSlow: true, onStart },
       )
-      this.#client.onChange(({ next }) => this.#pursue(next))
+      this.#client.onChange(({ next }) => this.#setGoal(next))
     } catch (thrown) {
       if (!isKonorError(thrown) || !thrown.spec.retryable) throw thrown
       this.#setStatus(`waiting for the agent: ${thrown.message}`)
@@ -143,7 +143,7 @@ class GroupSync {
     return this.#client
   }
 
-  #pursue(snapshot: Snapshot): unknown {
+  #setGoal(snapshot: Snapshot): unknown {
     if (this.#isDisconnecting) return NO_ACK
     const sinceMs = this.#options.clock.monotonicMs()
     return new Promise(respond => (this.#goal = { snapshot, sinceMs, respond }))
@@ -188,7 +188,7 @@ class GroupSync {
   }
 }
 
-function blockerAmong(verdicts: readonly Verdict[], isApplied: boolean): Blocker | undefined {
+function blockerAmong(verdicts: readonly SyncResult[], isApplied: boolean): Blocker | undefined {
   const blockers = verdicts
     .flatMap(verdict => verdict.blockers)
     .filter(({ isRoutine }) => !isApplied || isRoutine !== true)

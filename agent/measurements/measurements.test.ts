@@ -4,7 +4,7 @@ import { LINK_MESSAGE_BYTES_MAX } from '../../runtime/network/links/link.ts'
 import { LINK_MEASURED_MEANS_MAX } from '../../runtime/network/links/message-bounds.ts'
 import type { MeasuredMessage } from '../../runtime/network/links/protocol.ts'
 import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
-import { MEASURED_EVERY_MS, MEASURED_FIRST_MS, Measurements } from './measurements.ts'
+import { SEND_INTERVAL_MS, FIRST_SEND_MS, Measurements } from './measurements.ts'
 
 function setup() {
   const clock = new VirtualClock()
@@ -23,16 +23,16 @@ test('the first measurement is sent early, later ones every ten seconds, and not
   const { clock, said: sent, measurements } = setup()
   measurements.record(measured(1))
   measurements.record(measured(2))
-  clock.advanceBy(MEASURED_FIRST_MS)
+  clock.advanceBy(FIRST_SEND_MS)
   t.deepEqual(sent.splice(0), [
     {
       t: 'measured',
-      overMs: MEASURED_FIRST_MS,
+      overMs: FIRST_SEND_MS,
       means: [{ group: 'g', revision: 1, metric: 'errorRate', count: 2, mean: 1.5 }],
     },
   ])
   measurements.record(measured(3))
-  clock.advanceBy(MEASURED_EVERY_MS - 1)
+  clock.advanceBy(SEND_INTERVAL_MS - 1)
   t.is(sent.length, 0)
   clock.advanceBy(1)
   t.is(sent.length, 1)
@@ -42,16 +42,16 @@ test('the first measurement is sent early, later ones every ten seconds, and not
 test('the first report of a new revision is sent early, and contains no older samples', t => {
   const { clock, said: sent, measurements } = setup()
   measurements.record(measured(1))
-  clock.advanceBy(MEASURED_FIRST_MS)
+  clock.advanceBy(FIRST_SEND_MS)
   measurements.record(measured(2))
   clock.advanceBy(8_000)
   measurements.record(measured(9, 2))
   measurements.record(measured(3))
-  clock.advanceBy(MEASURED_FIRST_MS)
+  clock.advanceBy(FIRST_SEND_MS)
   t.like(sent.slice(1), [
     { overMs: 8_000, means: [{ revision: 1, count: 1, mean: 2 }] },
     {
-      overMs: MEASURED_FIRST_MS,
+      overMs: FIRST_SEND_MS,
       means: [
         { revision: 2, count: 1, mean: 9 },
         { revision: 1, count: 1, mean: 3 },
@@ -67,7 +67,7 @@ test('measurements during an outage are merged into one sum and reported with th
   clock.advanceBy(60_000)
   measurements.record(measured(3))
   central.isThere = true
-  clock.advanceBy(MEASURED_EVERY_MS)
+  clock.advanceBy(SEND_INTERVAL_MS)
   t.like(sent, [{ means: [{ count: 2, mean: 2 }] }])
   t.true((sent[0]?.overMs ?? 0) >= 60_000)
 })

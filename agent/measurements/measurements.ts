@@ -6,9 +6,9 @@ import type { CancelTimer, Clock } from '../../runtime/lib/ports/clock.ts'
 import type { Measured } from '../socket/session-context.ts'
 
 /** Interval between reports to central while there are new measurements. */
-export const MEASURED_EVERY_MS = 10_000
+export const SEND_INTERVAL_MS = 10_000
 /** The first report after a pause or for a new revision is sent sooner, because a rollout may be waiting for it. */
-export const MEASURED_FIRST_MS = 1_000
+export const FIRST_SEND_MS = 1_000
 
 export interface MeasurementsOptions {
   readonly clock: Clock
@@ -16,7 +16,7 @@ export interface MeasurementsOptions {
   readonly send: (message: MeasuredMessage) => boolean
 }
 
-type Summed = Omit<MeasuredMean, 'mean'> & { readonly sum: number }
+type MetricSum = Omit<MeasuredMean, 'mean'> & { readonly sum: number }
 
 /**
  * Aggregates measurements from local processes by group, revision and metric until they are sent to central. During an
@@ -24,7 +24,7 @@ type Summed = Omit<MeasuredMean, 'mean'> & { readonly sum: number }
  */
 export class Measurements {
   readonly #options: MeasurementsOptions
-  readonly #sums = new Map<string, Summed>()
+  readonly #sums = new Map<string, MetricSum>()
   /** The newest measured revision, by group. */
   readonly #newest = new Map<string, number>()
   #startedAtMs = 0
@@ -77,8 +77,8 @@ export class Measurements {
   #arm(): void {
     if (this.#cancel !== undefined || this.#stopped || this.#sums.size === 0) return
     const { clock } = this.#options
-    const dueMs = this.#sentAtMs + MEASURED_EVERY_MS - clock.monotonicMs()
-    this.#cancel = clock.startTimer(Math.max(MEASURED_FIRST_MS, dueMs), () => {
+    const dueMs = this.#sentAtMs + SEND_INTERVAL_MS - clock.monotonicMs()
+    this.#cancel = clock.startTimer(Math.max(FIRST_SEND_MS, dueMs), () => {
       this.#cancel = undefined
       this.#flush()
       this.#arm()

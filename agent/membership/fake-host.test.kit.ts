@@ -3,7 +3,7 @@ import type { Member } from '../../runtime/network/gossip/core/member.ts'
 import type { MemberRecord } from '../../runtime/network/gossip/core/member-record.ts'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { UdpHostOptions } from '../../runtime/network/gossip/udp/udp-host.ts'
-import { createRecordSeal } from '../../runtime/network/gossip/wire/member-identity.ts'
+import { createRecordSigner } from '../../runtime/network/gossip/wire/member-identity.ts'
 import type { GossipHost } from './gossip-host.ts'
 
 /** A fake member without a network. The test supplies the members that it sees. */
@@ -19,7 +19,7 @@ class FakeGossipHost {
   constructor(options: UdpHostOptions<Member>) {
     const { identity, clusterId, bind, clock } = options
     this.options = options
-    const seal = createRecordSeal(identity, clusterId)
+    const seal = createRecordSigner(identity, clusterId)
     this.#member = options.createMember({ id: identity.id, address: bind, nowMs: clock.monotonicMs(), seal })
   }
 

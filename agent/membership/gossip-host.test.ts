@@ -4,10 +4,10 @@ import * as fc from 'fast-check'
 import { createKeyring } from '../../runtime/network/gossip/wire/keyring.ts'
 import { KEYS_MAX } from '../../runtime/network/gossip/wire/wire-limits.ts'
 import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
-import { syncKeyring, hostOf, whereToBind } from './gossip-host.ts'
+import { syncKeyring, hostOf, bindCandidates } from './gossip-host.ts'
 
 const bindings = (chosen: string | undefined, last: string | null, localHost: string | undefined) =>
-  whereToBind({ chosen, last, localHost }).map(({ bind, advertise }) =>
+  bindCandidates({ chosen, last, localHost }).map(({ bind, advertise }) =>
     advertise === undefined ? bind : `${bind} as ${advertise}`,
   )
 
@@ -77,7 +77,7 @@ test('a node whose address changed while central is unreachable binds its new ad
   const defaultRoute = 'eth0\t00000000\t010200C0\t0003\t0\t0\t0\t00000000'
   const first = (last: string, eth0: readonly string[], routes = '', chosen?: string) => {
     const network = { interfaces: { ...others, eth0: eth0.map(info) }, routes }
-    return whereToBind({ chosen, last, localHost: undefined, network })[0]
+    return bindCandidates({ chosen, last, localHost: undefined, network })[0]
   }
   t.deepEqual(first('10.0.0.5:4000', ['10.0.0.9/24']), { bind: '10.0.0.9:7602' })
   t.deepEqual(first('10.0.0.5:4000', ['192.0.2.5/24'], defaultRoute), { bind: '192.0.2.5:7602' })

@@ -116,16 +116,16 @@ export interface BindingHints {
  * local address of the link, because an interface that reaches central also reaches the other members. It tries the
  * previous port, then the default, then any. Throws `KONOR_GOSSIP_ADDRESS` for an invalid `--gossip`.
  */
-export function whereToBind({ chosen, last, localHost, network }: BindingHints): readonly Binding[] {
+export function bindCandidates({ chosen, last, localHost, network }: BindingHints): readonly Binding[] {
   const former = last === null ? undefined : readGossipAddress(last)
   const known = localHost ?? former?.host
   // The machine's address can change while no link to central reveals the new one.
   const host = known === undefined || network === undefined ? known : currentHost(known, network)
   if (chosen !== undefined) {
-    const place = parseGossipAddress(chosen)
-    if (!isWildcard(place)) return [{ bind: chosen }]
+    const parsedAddress = parseGossipAddress(chosen)
+    if (!isWildcard(parsedAddress)) return [{ bind: chosen }]
     if (host === undefined) return []
-    return [{ bind: chosen, advertise: formatGossipAddress({ host, port: place.port }) }]
+    return [{ bind: chosen, advertise: formatGossipAddress({ host, port: parsedAddress.port }) }]
   }
   if (host === undefined) return []
   const ports = new Set([...(former?.host === host ? [former.port] : []), GOSSIP_PORT, 0])

@@ -49,8 +49,8 @@ export class KnownMembers {
     const member = host()?.member
     if (member === undefined) return
     this.#refreshedAtMs = clock.monotonicMs()
-    const living = [...member.records()].filter(one => isLive(one) && one.id !== member.self.id)
-    const live = living.map(({ address }) => address)
+    const liveMembers = [...member.records()].filter(one => isLive(one) && one.id !== member.self.id)
+    const live = liveMembers.map(({ address }) => address)
     const addresses = membersToKeep(this.addresses, live, random)
     // Order is irrelevant, and the random sample matters only while the list has room.
     if (addresses.toSorted().join() === this.addresses.toSorted().join()) return

@@ -21,7 +21,7 @@ import {
   hostOf,
   type StartGossipHost,
   startMember,
-  whereToBind,
+  bindCandidates,
 } from './gossip-host.ts'
 import { groupTagsOf } from './seen-members.ts'
 import { HeartbeatSource } from './heartbeat-source.ts'
@@ -75,7 +75,7 @@ class MembershipLog {
     this.#logger = logger
   }
 
-  note(event: MemberEvent): void {
+  logEvent(event: MemberEvent): void {
     const logger = this.#logger
     switch (event.type) {
       case 'MEMBER_JOINED':
@@ -88,7 +88,7 @@ class MembershipLog {
       }
       case 'MEMBER_CONFLICT': {
         const { id, reason, address } = event
-        return logger.warn({ member: id, reason, address }, adviceOn(reason))
+        return logger.warn({ member: id, reason, address }, conflictAdvice(reason))
       }
       case 'SELF_WELCOMED':
         return logger.info({ by: event.by }, 'joined gossip through a member')
@@ -121,14 +121,14 @@ export class Membership {
   #localHost: string | undefined
   #host: GossipHost | undefined
   /** The invitation that the running member uses. */
-  #followed: GossipInvitation | undefined
+  #activeInvitation: GossipInvitation | undefined
   #epoch = 0
   /** Whether central recognizes this agent as the node. Undefined until central responds. */
   #isServed: boolean | undefined
   /** Other members know a later epoch of this node than the running member's. */
   #isEpochBehind = false
-  #settling: Promise<void> | undefined
-  #isUnsettled = false
+  #reconciling: Promise<void> | undefined
+  #needsReconcile = false
   #isStopped = false
   #failures = 0
   #cancelRetry: CancelTimer = () => {}
@@ -144,7 +144,7 @@ export class Membership {
       clock,
       random,
       host: () => this.#host,
-      onChange: () => this.#settle(),
+      onChange: () => this.#reconcile(),
     })
     if (heartbeat === undefined) return
     const onRead = (bytes: Uint8Array): void => this.#host?.describe({ heartbeat: bytes })
@@ -184,26 +184,26 @@ export class Membership {
     this.#wanted = { invitation: gossip?.invitation ?? null, bundleKeys }
     this.#members.addresses = gossip?.members ?? []
     this.#heartbeats?.start()
-    this.#settle()
+    this.#reconcile()
   }
 
   /** Records the local address of a new link to central, which other members can also use. */
   linked(localAddress: string): void {
     this.#localHost = hostOf(localAddress) ?? this.#localHost
-    this.#settle()
+    this.#reconcile()
   }
 
   /** An older central sends no keys or invitation. The stored ones then stay valid for the remaining groups. */
   welcomed({ groups, gossip, bundleKeys }: Pick<Welcome, 'groups' | 'gossip' | 'bundleKeys'>): void {
     this.#isServed = true
     const keys = (bundleKeys ?? this.#wanted.bundleKeys).filter(({ group }) => groups.includes(group))
-    this.#want({ bundleKeys: keys })
+    this.#updateWanted({ bundleKeys: keys })
     if (gossip !== undefined) this.invited(gossip)
   }
 
   /** Applies new keys or seeds. */
   invited(invitation: GossipInvitation): void {
-    if (invitation.keys.length > 0) return this.#want({ invitation })
+    if (invitation.keys.length > 0) return this.#updateWanted({ invitation })
     const code = 'KONOR_GOSSIP_KEY_INVALID'
     this.#options.logger.warn(
       { code },
@@ -212,12 +212,12 @@ export class Membership {
   }
 
   removedFrom(group: string): void {
-    this.#want({ bundleKeys: this.#wanted.bundleKeys.filter(one => one.group !== group) })
+    this.#updateWanted({ bundleKeys: this.#wanted.bundleKeys.filter(one => one.group !== group) })
   }
 
   /** Called when the node has been removed from the cluster. */
   expelled(): void {
-    this.#want({ invitation: null, bundleKeys: [] })
+    this.#updateWanted({ invitation: null, bundleKeys: [] })
   }
 
   /**
@@ -226,13 +226,13 @@ export class Membership {
    */
   displaced(): void {
     this.#isServed = false
-    this.#settle()
+    this.#reconcile()
   }
 
   /** Leaves gracefully, waiting at most `LEAVE_TIMEOUT_MS`, and stops the member. */
   async leave(): Promise<void> {
     this.#members.refresh()
-    await this.#settling
+    await this.#reconciling
     this.#stop()
     if (this.#host !== undefined) await this.#leaveGracefully(this.#host)
   }
@@ -240,7 +240,7 @@ export class Membership {
   /** Stops the member immediately, as a crash would. */
   async close(): Promise<void> {
     this.#stop()
-    await this.#settling
+    await this.#reconciling
     if (this.#host !== undefined) await this.#closeHost(this.#host)
   }
 
@@ -251,21 +251,21 @@ export class Membership {
     this.#members.stop()
   }
 
-  #want(change: Partial<WantedGossip>): void {
+  #updateWanted(change: Partial<WantedGossip>): void {
     this.#wanted = { ...this.#wanted, ...change }
-    this.#settle()
+    this.#reconcile()
   }
 
-  #settle(): void {
-    this.#isUnsettled = true
-    this.#settling ??= this.#settleAll()
+  #reconcile(): void {
+    this.#needsReconcile = true
+    this.#reconciling ??= this.#reconcileUntilStable()
   }
 
-  async #settleAll(): Promise<void> {
+  async #reconcileUntilStable(): Promise<void> {
     // Coalesce further changes from this turn of the event loop.
     await Promise.resolve()
-    while (this.#isUnsettled && !this.#isStopped) {
-      this.#isUnsettled = false
+    while (this.#needsReconcile && !this.#isStopped) {
+      this.#needsReconcile = false
       this.#cancelRetry()
       try {
         await this.#step()
@@ -280,12 +280,12 @@ export class Membership {
         this.#retryIn(retryInMs)
       }
     }
-    this.#settling = undefined
+    this.#reconciling = undefined
   }
 
   #retryIn(delayMs: number): void {
     this.#cancelRetry()
-    if (!this.#isStopped) this.#cancelRetry = this.#options.clock.startTimer(delayMs, () => this.#settle())
+    if (!this.#isStopped) this.#cancelRetry = this.#options.clock.startTimer(delayMs, () => this.#reconcile())
   }
 
   async #step(): Promise<void> {
@@ -298,10 +298,10 @@ export class Membership {
     const { gossip } = this.#options.store.state
     if (gossip === null) return this.#host === undefined ? undefined : this.#leaveGracefully(this.#host)
     if (this.#host !== undefined && this.#isOutdated(this.#host, gossip)) await this.#closeHost(this.#host)
-    if (this.#host !== undefined) return this.#follow(this.#host, gossip)
+    if (this.#host !== undefined) return this.#applyInvitation(this.#host, gossip)
     // The local address is unknown until there is a link to central.
     if (this.#bindingsOf(gossip).length === 0) return
-    this.#follow(await this.#startHost(gossip), gossip)
+    this.#applyInvitation(await this.#startHost(gossip), gossip)
     await this.#persist()
   }
 
@@ -316,14 +316,14 @@ export class Membership {
   #isOutdated(host: GossipHost, gossip: StoredGossip): boolean {
     // Boots were lost from the counter, so others may know this node by a later epoch than this member's.
     if (this.#isEpochBehind || this.#options.store.state.boot > this.#epoch) return true
-    if (gossip.invitation.preset !== this.#followed?.preset) return true
+    if (gossip.invitation.preset !== this.#activeInvitation?.preset) return true
     const [place] = this.#bindingsOf(gossip)
     return place !== undefined && hostOf(place.advertise ?? place.bind) !== hostOf(host.address)
   }
 
-  #bindingsOf({ address }: StoredGossip): ReturnType<typeof whereToBind> {
+  #bindingsOf({ address }: StoredGossip): ReturnType<typeof bindCandidates> {
     const { bind: chosen, ownNetwork } = this.#options
-    return whereToBind({ chosen, last: address, localHost: this.#localHost, network: ownNetwork?.() })
+    return bindCandidates({ chosen, last: address, localHost: this.#localHost, network: ownNetwork?.() })
   }
 
   /** Persists the desired configuration and the member addresses if they changed. */
@@ -373,11 +373,11 @@ export class Membership {
     return host
   }
 
-  #follow(host: GossipHost, { invitation, members }: StoredGossip): void {
+  #applyInvitation(host: GossipHost, { invitation, members }: StoredGossip): void {
     host.describe({ metaHash: groupTagsOf(this.#options.store.state.bundleKeys) })
-    if (this.#followed === invitation && !this.#isIsolated) return
+    if (this.#activeInvitation === invitation && !this.#isIsolated) return
     this.#installKeys(host, invitation)
-    this.#followed = invitation
+    this.#activeInvitation = invitation
     host.join(selectSeeds(invitation.seeds, members, this.#options.random))
   }
 
@@ -400,12 +400,12 @@ export class Membership {
 
   async #closeHost(host: GossipHost): Promise<void> {
     this.#host = undefined
-    this.#followed = undefined
+    this.#activeInvitation = undefined
     await host.close()
   }
 
   #onEvent(event: MemberEvent): void {
-    this.#log.note(event)
+    this.#log.logEvent(event)
     if (event.type === 'SELF_LEFT') this.#onLeft()
     if (event.type === 'PROBE_ENDED') this.#options.onProbed?.(event.reached !== undefined, event.roundTripMs)
     if (event.type === 'MEMBER_SUSPECT' || event.type === 'MEMBER_DEAD' || event.type === 'MEMBER_LEFT')
@@ -421,7 +421,7 @@ export class Membership {
   #onEpochBehind(): void {
     if (this.#isServed !== true) return
     this.#isEpochBehind = true
-    this.#settle()
+    this.#reconcile()
   }
 }
 
@@ -431,7 +431,7 @@ function isSame(one: unknown, other: unknown): boolean {
   return Buffer.compare(bytesOf(one), bytesOf(other)) === 0
 }
 
-function adviceOn(reason: Extract<MemberEvent, { type: 'MEMBER_CONFLICT' }>['reason']): string {
+function conflictAdvice(reason: Extract<MemberEvent, { type: 'MEMBER_CONFLICT' }>['reason']): string {
   switch (reason) {
     case 'own-id-in-use':
       return 'another process uses the key of this node; do not copy data directories'

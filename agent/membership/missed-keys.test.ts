@@ -6,7 +6,7 @@ import type { GossipInvitation, KeyIssue } from '../../runtime/network/links/pro
 import { type Logger, silentLogger } from '../../runtime/lib/ports/logger.ts'
 import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
 import type { GossipHost } from './gossip-host.ts'
-import { MissedKeys, ENVELOPE_BACKOFF } from './missed-keys.ts'
+import { GossipKeyRecovery, ENVELOPE_BACKOFF } from './missed-keys.ts'
 
 const keyOf = (n: number): Uint8Array => new Uint8Array(32).fill(n)
 const [OLD, NEW, ENVELOPE_KEY] = [keyOf(1), keyOf(2), keyOf(3)]
@@ -44,7 +44,7 @@ function rejoiningNode(met: readonly string[]) {
     ...silentLogger,
     warn: fields => void world.warned.push((fields as { reason?: string }).reason),
   }
-  const missed = new MissedKeys({ membership, clock, logger })
+  const missed = new GossipKeyRecovery({ membership, clock, logger })
   missed.linkDown()
   const respondWith = (answer: Uint8Array | undefined): void => {
     world.answer = answer

@@ -14,7 +14,7 @@ export const ENVELOPE_BACKOFF: Backoff = { minMs: 1_000, maxMs: 30_000 }
 /** Rounds without a member before the reason is logged. Members need a moment to find each other. */
 const ROUNDS_BEFORE_WARNING = 2
 
-export interface MissedKeysOptions {
+export interface GossipKeyRecoveryOptions {
   readonly membership: Pick<Membership, 'host' | 'invitation' | 'knownAddresses' | 'invited' | 'onHost'>
   readonly clock: Clock
   readonly logger: Logger
@@ -34,8 +34,8 @@ const BLOCKERS = {
  * which central left with the members, from each known member that it cannot gossip with. It also serves the envelopes
  * of other nodes.
  */
-export class MissedKeys {
-  readonly #options: MissedKeysOptions
+export class GossipKeyRecovery {
+  readonly #options: GossipKeyRecoveryOptions
   #cancel: CancelTimer | undefined
   #isStopped = false
   #rounds = 0
@@ -43,7 +43,7 @@ export class MissedKeys {
   #asked = new Map<string, string | undefined>()
   readonly #logged = new Set<keyof typeof BLOCKERS>()
 
-  constructor(options: MissedKeysOptions) {
+  constructor(options: GossipKeyRecoveryOptions) {
     this.#options = options
     const { membership } = options
     membership.onHost(host =>
@@ -87,8 +87,8 @@ export class MissedKeys {
     const { host, invitation, knownAddresses } = this.#options.membership
     if (host === undefined) return
     if (this.#rounds > ROUNDS_BEFORE_WARNING) this.#logBlocker(host)
-    const met = new Set([...host.member.records()].filter(isLive).map(({ address }) => address))
-    const unmet = knownAddresses.filter(address => address !== host.address && !met.has(address))
+    const liveAddresses = new Set([...host.member.records()].filter(isLive).map(({ address }) => address))
+    const unmet = knownAddresses.filter(address => address !== host.address && !liveAddresses.has(address))
     this.#asked = new Map(unmet.map(address => [address, undefined]))
     for (const address of unmet) host.requestEnvelope(address, labelOf(invitation))
   }
@@ -111,12 +111,12 @@ export class MissedKeys {
   #logBlocker({ keyring, member }: GossipHost): void {
     if (member.liveCount > 1 || this.#asked.size === 0) return
     const answers = [...this.#asked].filter(([, keyId]) => keyId !== undefined)
-    const strangers = answers.filter(([, keyId]) => keyId !== keyring.state.primary)
-    if (answers.length > strangers.length) return
-    const blocker = strangers.length > 0 ? 'other-key' : 'silence'
+    const withOtherKey = answers.filter(([, keyId]) => keyId !== keyring.state.primary)
+    if (answers.length > withOtherKey.length) return
+    const blocker = withOtherKey.length > 0 ? 'other-key' : 'silence'
     if (this.#logged.has(blocker)) return
     this.#logged.add(blocker)
-    const members = (strangers.length > 0 ? strangers : [...this.#asked]).map(([address]) => address)
+    const members = (withOtherKey.length > 0 ? withOtherKey : [...this.#asked]).map(([address]) => address)
     this.#options.logger.warn({ reason: blocker, members }, BLOCKERS[blocker])
   }
 }

@@ -51,7 +51,7 @@ type Labels<Of extends Name> = Record<(typeof AGENT_GAUGES)[Of]['labels'][number
 type SetGauge = <Of extends Name>(name: Of, labels: Labels<Of>, value: number | boolean | undefined) => void
 
 /** Machine and process facts at the time of a scrape. */
-export interface Machine {
+export interface MachineInfo {
   readonly version: string
   readonly wallMs: number
   readonly startedAtMs: number
@@ -62,7 +62,7 @@ export interface Machine {
 const PROGRAM_STATES: readonly ProcessState[] = ['running', 'gone', 'refused', 'stale']
 
 /** Returns the agent's current state in the Prometheus text format. No state is retained between scrapes. */
-export function agentMetrics(agent: RunningAgent, machine: Machine): Promise<string> {
+export function agentMetrics(agent: RunningAgent, machine: MachineInfo): Promise<string> {
   const registry = new Registry()
   const gauges = new Map<Name, Gauge>()
   const set: SetGauge = (name, labels, value) => {

@@ -4,13 +4,13 @@ import {
   isFields,
   isLess,
   isTruthy,
-  listOf,
+  requireList,
   mismatch,
-  numberOf,
+  coerceToNumber,
   parseNumber,
-  plain,
+  toJsonValue,
   RuleError,
-  textOf,
+  coerceToText,
   trimmed,
 } from './rule-values.ts'
 
@@ -32,11 +32,11 @@ export interface Scope {
 export function evaluateRule(rule: unknown, scope: Scope): unknown {
   if (Array.isArray(rule)) return rule.map(item => evaluateRule(item, scope))
   const [entry, another] = isFields(rule) ? Object.entries(rule) : []
-  if (entry === undefined || another !== undefined) return plain(rule)
+  if (entry === undefined || another !== undefined) return toJsonValue(rule)
   const [operator, given] = entry
   if (operator === 'var') return variable(given, scope)
-  const form = FORMS.get(operator)
-  if (form !== undefined) return form(listOf(given), scope)
+  const form = SPECIAL_FORMS.get(operator)
+  if (form !== undefined) return form(requireList(given), scope)
   const operation = OPERATIONS.get(operator) ?? scope.library.get(operator)
   if (operation === undefined) throw new RuleError('unknown operator')
   const args = evaluateRule(given, scope)
@@ -57,7 +57,7 @@ function firstIn(sources: readonly unknown[], path: unknown): unknown {
 
 function lookUp(given: unknown, data: unknown): unknown {
   if (given === null) return typeof data === 'object' ? null : data
-  const args: readonly unknown[] = Array.isArray(given) ? given : [textOf(given)]
+  const args: readonly unknown[] = Array.isArray(given) ? given : [coerceToText(given)]
   const [path = ''] = args
   let value = data
   for (const step of typeof path === 'string' ? path.split('.') : mismatch('text', path)) {
@@ -65,25 +65,25 @@ function lookUp(given: unknown, data: unknown): unknown {
     if (Array.isArray(value)) value = value[Math.trunc(parseNumber(step) ?? -1)]
     else value = isFields(value) && Object.hasOwn(value, step) ? value[step] : null
   }
-  return plain(value) ?? (args.length === 2 ? args[1] : null)
+  return toJsonValue(value) ?? (args.length === 2 ? args[1] : null)
 }
 
-type Form = (rules: readonly unknown[], scope: Scope) => unknown
+type SpecialForm = (rules: readonly unknown[], scope: Scope) => unknown
 
 /** These operators decide which of their arguments to evaluate. */
-const FORMS: ReadonlyMap<string, Form> = new Map(
-  Object.entries<Form>({
+const SPECIAL_FORMS: ReadonlyMap<string, SpecialForm> = new Map(
+  Object.entries<SpecialForm>({
     if: (rules, scope) => {
       let at = 0
       while (at + 1 < rules.length && !isTruthy(evaluateRule(rules[at], scope))) at += 2
       return evaluateRule(rules[at + 1 < rules.length ? at + 1 : at], scope)
     },
-    and: (rules, scope) => firstThatIs(false, rules, scope),
-    or: (rules, scope) => firstThatIs(true, rules, scope),
+    and: (rules, scope) => shortCircuit(false, rules, scope),
+    or: (rules, scope) => shortCircuit(true, rules, scope),
     map: ([list, rule], scope) =>
-      listOf(subject(list, scope) ?? []).map(data => evaluateRule(rule, { ...scope, data })),
+      requireList(subject(list, scope) ?? []).map(data => evaluateRule(rule, { ...scope, data })),
     filter: ([list, rule], scope) =>
-      listOf(subject(list, scope) ?? []).filter(matcher(rule, scope, evaluateRule)),
+      requireList(subject(list, scope) ?? []).filter(matcher(rule, scope, evaluateRule)),
     all: ([list, rule], scope) => {
       const items = itemsOf(list, scope)
       return items.length > 0 && items.every(matcher(rule, scope))
@@ -94,7 +94,7 @@ const FORMS: ReadonlyMap<string, Form> = new Map(
   }),
 )
 
-function firstThatIs(wanted: boolean, rules: readonly unknown[], scope: Scope): unknown {
+function shortCircuit(wanted: boolean, rules: readonly unknown[], scope: Scope): unknown {
   let value: unknown = null
   for (const rule of rules) {
     value = evaluateRule(rule, scope)
@@ -126,7 +126,7 @@ function evaluateStep(rule: unknown, scope: Scope): unknown {
 
 function itemsOf(list: unknown, scope: Scope): readonly unknown[] {
   const items = subject(list, scope)
-  return isTruthy(items) ? listOf(items) : []
+  return isTruthy(items) ? requireList(items) : []
 }
 
 function matcher(rule: unknown, scope: Scope, evaluate = evaluateStep): (item: unknown) => boolean {
@@ -138,11 +138,12 @@ function matcher(rule: unknown, scope: Scope, evaluate = evaluateStep): (item: u
 function reduce([list, rule, start]: readonly unknown[], scope: Scope): unknown {
   const initial = evaluateRule(start, scope)
   if (typeof initial === 'object') return mismatch('a boolean, a number or text', initial)
-  const convert = typeof initial === 'boolean' ? isTruthy : typeof initial === 'number' ? numberOf : textOf
+  const convert =
+    typeof initial === 'boolean' ? isTruthy : typeof initial === 'number' ? coerceToNumber : coerceToText
   const items = subject(list, scope)
   if (items === null) return 0
   let accumulator: unknown = initial
-  for (const current of listOf(items))
+  for (const current of requireList(items))
     if (current !== null)
       accumulator = convert(evaluateStep(rule, { ...scope, data: { current, accumulator } }))
   return accumulator
@@ -164,20 +165,20 @@ const OPERATIONS: ReadonlyMap<string, Operation> = new Map(
     '>': ([a, b]) => isLess(b, a),
     '>=': ([a, b]) => isAtMost(b, a),
     '+': args => fold([0, ...args], (a, b) => a + b),
-    '-': args => (args.length === 1 ? -numberOf(args[0]) : fold(args, (a, b) => a - b)),
+    '-': args => (args.length === 1 ? -coerceToNumber(args[0]) : fold(args, (a, b) => a - b)),
     '*': args => fold(args, (a, b) => a * b),
     '/': args => fold(args, (a, b) => a / b),
-    '%': ([a, b]) => numberOf(a) % numberOf(b),
+    '%': ([a, b]) => coerceToNumber(a) % coerceToNumber(b),
     min: args => fold(args, (a, b) => (b < a ? b : a)),
     max: args => fold(args, (a, b) => (b > a ? b : a)),
-    cat: args => (args.length === 1 ? textOf(args[0]) : trimmed(args.map(textOf).join(''))),
+    cat: args => (args.length === 1 ? coerceToText(args[0]) : trimmed(args.map(coerceToText).join(''))),
     substr,
     in: ([value, within]) => contains(within, value),
     merge: args => args.flat(),
     missing: (paths, data) => paths.filter(path => lookUp(path, data) === null),
     missing_some: ([needed, paths], data) => {
-      const missing = listOf(paths).filter(path => lookUp(path, data) === null)
-      return listOf(paths).length - missing.length < Math.trunc(numberOf(needed)) ? missing : []
+      const missing = requireList(paths).filter(path => lookUp(path, data) === null)
+      return requireList(paths).length - missing.length < Math.trunc(coerceToNumber(needed)) ? missing : []
     },
     starts_with: ([a, b]) => (typeof a === 'string' && typeof b === 'string' ? a.startsWith(b) : null),
     ends_with: ([a, b]) => (typeof a === 'string' && typeof b === 'string' ? a.endsWith(b) : null),
@@ -185,15 +186,15 @@ const OPERATIONS: ReadonlyMap<string, Operation> = new Map(
 )
 
 function fold([first, ...rest]: readonly unknown[], step: (a: number, b: number) => number): number {
-  return rest.map(numberOf).reduce(step, numberOf(first))
+  return rest.map(coerceToNumber).reduce(step, coerceToNumber(first))
 }
 
 function substr([text, start, count]: readonly unknown[]): string {
-  const points = Array.from(textOf(text))
-  const offset = Math.trunc(numberOf(start))
+  const points = Array.from(coerceToText(text))
+  const offset = Math.trunc(coerceToNumber(start))
   const from = offset < 0 ? points.length + offset : offset
   if (!(from >= 0 && from <= points.length)) return points.join('')
-  const length = count === undefined ? points.length : Math.trunc(numberOf(count))
+  const length = count === undefined ? points.length : Math.trunc(coerceToNumber(count))
   const to = length < 0 ? points.length + length : from + length
   if (to < from) throw new RuleError('the substring ends before its start')
   return points.slice(from, to).join('')
@@ -206,10 +207,12 @@ function contains(within: unknown, value: unknown): boolean {
   const matches = (item: unknown): boolean => {
     if (Array.isArray(item)) {
       if (item.length < 2) throw new RuleError('a range needs two numbers')
-      return numberOf(value) >= numberOf(item[0]) && numberOf(value) <= numberOf(item[1])
+      return (
+        coerceToNumber(value) >= coerceToNumber(item[0]) && coerceToNumber(value) <= coerceToNumber(item[1])
+      )
     }
     if (isFields(item) && isFields(value)) throw new RuleError('maps cannot be compared')
-    return (typeof value === 'number' ? numberOf(item) : item) === value
+    return (typeof value === 'number' ? coerceToNumber(item) : item) === value
   }
   return Array.isArray(within) && within.some(matches)
 }

@@ -3,7 +3,7 @@ import type { FeatureFlag, Flag } from '@openfeature/flagd-core'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { withCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
 import { evaluateRule, type Operation } from './evaluate-rule.ts'
-import { type Fields, isFields, RuleError, textOf } from './rule-values.ts'
+import { type Fields, isFields, RuleError, coerceToText } from './rule-values.ts'
 
 /** The exports of `@openfeature/flagd-core`. The caller loads the library, because it is optional for the provider. */
 export interface FlagdLibrary {
@@ -103,12 +103,12 @@ function variantOf(rule: unknown, context: Fields, { methods }: RuleEngine): unk
   if (typeof result === 'object' && result !== null) return JSON.stringify(result)
   if (typeof result !== 'number') return result
   if (!Number.isFinite(result)) throw new RuleError('the result is not a finite number')
-  return textOf(result)
+  return coerceToText(result)
 }
 
 /** Completes a version that flagd accepts. Any other value becomes an invalid version. */
 function version(value: unknown): string {
-  const text = typeof value === 'string' || typeof value === 'number' ? textOf(value) : ''
+  const text = typeof value === 'string' || typeof value === 'number' ? coerceToText(value) : ''
   const [, major, minor = 0, rest = 0] = VERSION.exec(text) ?? []
   return major === undefined ? '' : `${major}.${minor}.${rest}`
 }

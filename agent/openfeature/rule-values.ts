@@ -13,10 +13,10 @@ export function isFields(value: unknown): value is Fields {
 }
 
 /** Returns an attribute as flagd receives it in JSON. */
-export function plain(value: unknown): unknown {
+export function toJsonValue(value: unknown): unknown {
   if (value instanceof Date) return value.toISOString().replace(/\.?0*Z$/, 'Z')
   if (typeof value === 'bigint') return Number(value)
-  return Array.isArray(value) ? value.map(plain) : (value ?? null)
+  return Array.isArray(value) ? value.map(toJsonValue) : (value ?? null)
 }
 
 export function isTruthy(value: unknown): boolean {
@@ -35,12 +35,12 @@ export function parseNumber(text: string): number | undefined {
 }
 
 /** Converts an operand of arithmetic. Text that is not numeric is 0. */
-export function numberOf(value: unknown): number {
+export function coerceToNumber(value: unknown): number {
   if (typeof value === 'string') return parseNumber(value) ?? 0
   return typeof value === 'number' ? value : mismatch('a number', value)
 }
 
-export function textOf(value: unknown): string {
+export function coerceToText(value: unknown): string {
   if (value === null || typeof value === 'string') return value ?? ''
   if (typeof value !== 'number') return mismatch('text', value)
   if (Math.abs(value) === Infinity) return value > 0 ? '+Inf' : '-Inf'
@@ -48,7 +48,7 @@ export function textOf(value: unknown): string {
   return value.toLocaleString('en-US', { useGrouping: false, maximumSignificantDigits: 21 })
 }
 
-export function listOf(value: unknown): readonly unknown[] {
+export function requireList(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : mismatch('a list', value)
 }
 

@@ -19,7 +19,7 @@ import {
 } from './peer-messages.ts'
 import { type PeerService, createPeerService } from './serve-peers.ts'
 
-export interface PeerLastGoodOptions {
+export interface PeerSyncOptions {
   readonly network: PeerNetwork
   /** Returns this node's groups and their keys. */
   readonly groupKeys: () => readonly GroupKey[]
@@ -48,9 +48,9 @@ interface Offer {
  * central's signature and the digest, never the peer. `answer` serves other peers, whether or not central is
  * reachable.
  */
-export class PeerLastGood {
-  readonly #options: PeerLastGoodOptions
-  readonly #tally = new PeerTally()
+export class PeerSync {
+  readonly #options: PeerSyncOptions
+  readonly #counters = new PeerCounters()
   readonly #service: PeerService
   readonly #wanted: WantedBundles
   /** Members that offered a signed revision for a bundle. They are tried first. */
@@ -62,14 +62,14 @@ export class PeerLastGood {
   #isStopped = false
   #cancel: CancelTimer = () => {}
 
-  constructor(options: PeerLastGoodOptions) {
+  constructor(options: PeerSyncOptions) {
     this.#options = options
     this.#service = createPeerService(options)
     this.#wanted = new WantedBundles((wanted, shouldContinue) => this.#tryPeers(wanted, shouldContinue))
   }
 
   get stats(): PeerStats {
-    return { ...this.#tally.counts, refused: { ...this.#tally.refused }, ...this.#service.stats }
+    return { ...this.#counters.counts, refused: { ...this.#counters.refused }, ...this.#service.stats }
   }
 
   /** Responds to a peer's request. */
@@ -159,11 +159,11 @@ export class PeerLastGood {
   }
 
   async #pollPeer(groupKey: GroupKey, peer: string): Promise<Offer | undefined> {
-    this.#tally.counts.asked++
+    this.#counters.counts.asked++
     try {
       const proof = await requestProof(this.#requestOptions(groupKey, peer))
       if (proof === undefined) return undefined
-      this.#tally.counts.answered++
+      this.#counters.counts.answered++
       return { peer, proof }
     } catch (error) {
       this.#refuse(error, groupKey.group, peer)
@@ -176,7 +176,7 @@ export class PeerLastGood {
     const { logger, take } = this.#options
     try {
       if (await take(group, proof)) {
-        this.#tally.counts.taken++
+        this.#counters.counts.taken++
         const { timeline, epoch, revision, digest } = proof
         const fields = { group, timeline, epoch, revision, digest, peer }
         logger.info(fields, 'central unreachable; using a signed revision from a peer')
@@ -204,7 +204,7 @@ export class PeerLastGood {
       try {
         const bytes = await requestBundle(this.#requestOptions(groupKey, peer), generation, shouldContinue)
         if (bytes === undefined) continue
-        this.#tally.counts.fetched++
+        this.#counters.counts.fetched++
         logger.info({ group, revision, digest, peer }, 'received a bundle from a peer')
         return bytes
       } catch (error) {
@@ -222,7 +222,7 @@ export class PeerLastGood {
   /** A broken, outdated or hostile peer costs only one attempt. An error without a code is a local bug. */
   #refuse(error: unknown, group: string, peer: string): void {
     const { logger } = this.#options
-    const code = this.#tally.refuse(error)
+    const code = this.#counters.refuse(error)
     if (isKonorError(error)) logger.warn({ code, group, peer, reason: error.message }, 'cannot use a peer')
     else logger.error({ err: error, group, peer }, 'peer request failed')
   }
@@ -323,7 +323,7 @@ export interface PeerStats {
   readonly bundlesServed: number
 }
 
-class PeerTally {
+class PeerCounters {
   readonly counts = { asked: 0, answered: 0, taken: 0, fetched: 0 }
   readonly refused: Record<string, number> = {}
 

@@ -19,7 +19,7 @@ import { GroupHost } from '../groups/group-host.ts'
 import { type AgentStore, openAgentStore } from '../store/agent-store.ts'
 import { type CommittedProof, emptyRecord } from '../store/group-record.ts'
 import { keyPairOfSeed } from '../store/node-keys.ts'
-import { PeerLastGood } from './peer-last-good.ts'
+import { PeerSync } from './peer-last-good.ts'
 import { PEER_REQUEST } from './peer-messages.ts'
 
 const CENTRAL = keyPairOfSeed(new Uint8Array(32).fill(3))
@@ -117,7 +117,7 @@ export async function* nothing(): AsyncGenerator<Uint8Array> {}
 /** An agent without links or sockets. The test acts as central. */
 class PeerNode {
   readonly groups: GroupHost
-  readonly peers: PeerLastGood
+  readonly peers: PeerSync
   readonly store: AgentStore
   /** The bundles that central supplies while it is reachable. */
   readonly fromCentral = new Map<Digest, Uint8Array>()
@@ -134,10 +134,10 @@ class PeerNode {
     })
     const groups = new GroupHost({ ...common, bundles, name, onReport: () => {} })
     this.groups = groups
-    this.peers = new PeerLastGood({
+    this.peers = new PeerSync({
       ...common,
       network: { peersOf: () => world.peersOf(name), request: (...args) => world.request(...args) },
-      groupKeys: () => store.state.bundleKeys.filter(({ group }) => groups.belongs(group)),
+      groupKeys: () => store.state.bundleKeys.filter(({ group }) => groups.isMember(group)),
       proofOf: group => groups.proofOf(group),
       take: (group, proof) => groups.peerCommitted(group, proof),
       readBundle: digest => store.generations.get(digest),

@@ -46,7 +46,7 @@ export function createPeerService(options: ServePeersOptions): PeerService {
   let freeAtMs = -Infinity
 
   /** Waits until the rate limit allows these bytes. */
-  async function pace(sizeBytes: number): Promise<void> {
+  async function throttle(sizeBytes: number): Promise<void> {
     const nowMs = clock.monotonicMs()
     const waitMs = freeAtMs - nowMs
     freeAtMs = Math.max(freeAtMs, nowMs) + (sizeBytes / SERVED_BYTES_PER_SECOND) * 1_000
@@ -65,7 +65,7 @@ export function createPeerService(options: ServePeersOptions): PeerService {
       if (bytes === undefined || (!opens && maySeal(bytes))) return
       for (let at = 0; at < bytes.length; at += PEER_CHUNK_BYTES) {
         const piece = bytes.subarray(at, at + PEER_CHUNK_BYTES)
-        await pace(piece.length)
+        await throttle(piece.length)
         yield sealChunk(question, at / PEER_CHUNK_BYTES, piece, random)
       }
       stats.bundlesServed++

@@ -79,26 +79,27 @@ export class DriftMonitor {
     await this.#watch()
     if (signal.aborted) return
     if (hasFailedRestore()) await restore()
-    const drifted = await this.#driftedOr(this.#drifted)
+    const drifted = await this.#driftedIncludingPending(this.#drifted)
     if (hasFailedRestore()) {
       this.#checkAfter(RESTORE_RETRY_MS)
       return this.#publish(drifted, 'konor run could not restore it, and keeps trying')
     }
-    if (drifted.length === 0 || onDrift !== 'restore' || !this.#takeRestore()) return this.#publish(drifted)
+    if (drifted.length === 0 || onDrift !== 'restore' || !this.#consumeRestoreBudget())
+      return this.#publish(drifted)
     try {
       await restore()
       warn(`restored ${drifted.join(', ')} after a change outside konor run`)
     } finally {
-      this.#publish(await this.#driftedOr(drifted))
+      this.#publish(await this.#driftedIncludingPending(drifted))
     }
   }
 
-  async #driftedOr(restored: readonly string[]): Promise<string[]> {
+  async #driftedIncludingPending(restored: readonly string[]): Promise<string[]> {
     const pending = this.#options.isRestorePending() ? restored : []
     return [...new Set([...pending, ...(await driftedPaths(this.#expected))])]
   }
 
-  #takeRestore(): boolean {
+  #consumeRestoreBudget(): boolean {
     const { clock, warn } = this.#options
     const nowMs = clock.monotonicMs()
     this.#restoresMs = this.#restoresMs.filter(atMs => nowMs - atMs < RESTORES_WINDOW_MS)

@@ -71,9 +71,9 @@ function variablesOf(keyOf: ReadonlyMap<string, string>, entries: Entries): Map<
 }
 
 /** Returns the keys whose values do not fit in a variable. They are available only in a file, if there is one. */
-export function keysUnfitForVariables(entries: Entries): string[] {
+export function keysUnusableAsVariables(entries: Entries): string[] {
   return Object.entries(entries).flatMap(([key, value]) =>
-    whyUnfit(variableName(key), variableText(value)) === undefined ? [] : [key],
+    whyUnusableAsVariable(variableName(key), variableText(value)) === undefined ? [] : [key],
   )
 }
 
@@ -85,8 +85,8 @@ export function entriesAsEnvironment(entries: Entries): Record<string, string> {
   const keyOf = keysByName(entries)
   let variables = variablesOf(keyOf, entries)
   for (const [name, text] of variables) {
-    const misfit = whyUnfit(name, text)
-    if (misfit !== undefined) throw invalid(misfit)
+    const problem = whyUnusableAsVariable(name, text)
+    if (problem !== undefined) throw invalid(problem)
   }
   if (bytesOfVariables(variables) > ENVIRONMENT_MAX_BYTES)
     variables = variablesOf(inUpperCase(keyOf), entries)
@@ -103,7 +103,7 @@ export function bytesOfVariables(variables: Iterable<readonly [name: string, tex
   return totalBytes
 }
 
-function whyUnfit(name: string, text: string): string | undefined {
+function whyUnusableAsVariable(name: string, text: string): string | undefined {
   if (text.includes('\0')) return `${name} contains a NUL character`
   const sizeBytes = sizeOf(name, text)
   return sizeBytes > VARIABLE_MAX_BYTES
@@ -126,7 +126,7 @@ function invalid(what: string): KonorError {
 /** Variables that control how programs are found and run. An entry named `path` is unlikely to be meant for one. */
 const RESERVED_NAMES = new Set(['HOME', 'IFS', 'OLDPWD', 'PATH', 'PWD', 'SHELL'])
 /** Variables that a process needs even in a clean environment. */
-const NEEDED = /^(?:HOME|LANG|LC_[A-Z]+|LOGNAME|PATH|SHELL|TERM|TMPDIR|TZ|USER)$/
+const ESSENTIAL_VARIABLES = /^(?:HOME|LANG|LC_[A-Z]+|LOGNAME|PATH|SHELL|TERM|TMPDIR|TZ|USER)$/
 
 /**
  * Returns the keys whose variable would replace a system variable. A key spelled exactly like it, such as `PATH`,
@@ -149,5 +149,5 @@ export function withoutKeys<Value>(
 
 /** Retains only the essential variables, and removes those meant for this process, such as an API key. */
 export function cleanEnvironment(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
-  return Object.fromEntries(Object.entries(environment).filter(([name]) => NEEDED.test(name)))
+  return Object.fromEntries(Object.entries(environment).filter(([name]) => ESSENTIAL_VARIABLES.test(name)))
 }

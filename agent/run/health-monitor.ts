@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http'
 import type { LookupFunction } from 'node:net'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { OutputMask } from './output-mask.ts'
-import { masked } from '../sdk/secret-mask.ts'
+import { maskSecrets } from '../sdk/secret-mask.ts'
 import { LastLines } from './process-output.ts'
 import { healthUrlOf } from './run-command-options.ts'
 import { exitText } from './running-command.ts'
@@ -165,6 +165,6 @@ async function probeUrl(url: URL, signal: AbortSignal): ReturnType<HealthProbe> 
 }
 
 function withOutput(what: string, output: LastLines): string {
-  const lines = masked(output.text())
+  const lines = maskSecrets(output.text())
   return lines === '' ? what : `${what}: ${lines}`
 }

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import test from 'ava'
 import { parseFileSpec } from './run-command-options.ts'
-import { lastVariables } from './last-variables.ts'
+import { readLastRunVariables } from './last-variables.ts'
 import { processVariables } from './process-variables.ts'
 import { type EntriesFormat, renderEntries } from './render-entries.ts'
 
@@ -23,15 +23,15 @@ test('every format round-trips the variables that its file was written with', as
   }
   for (const format of FORMATS) {
     const path = join(folder, `values.${format}`)
-    t.is(await lastVariables([parseFileSpec(path)]), undefined)
+    t.is(await readLastRunVariables([parseFileSpec(path)]), undefined)
     await writeFile(path, renderEntries(entries, format))
     const files = [parseFileSpec(path)]
-    t.deepEqual(await lastVariables(files), processVariables(entries, files, t.fail), format)
+    t.deepEqual(await readLastRunVariables(files), processVariables(entries, files, t.fail), format)
   }
   // An .ini file has one level of nesting and .properties has none, so only flattened keys can be recovered.
   for (const format of ['ini', 'properties'] as const) {
     const path = join(folder, `tree.${format}`)
     await writeFile(path, renderEntries({ db: { host: 'h' } }, format))
-    t.deepEqual(await lastVariables([parseFileSpec(path)]), { DB_HOST: 'h' })
+    t.deepEqual(await readLastRunVariables([parseFileSpec(path)]), { DB_HOST: 'h' })
   }
 })

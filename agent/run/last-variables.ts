@@ -4,7 +4,7 @@ import {
   type Entries,
   entriesAsEnvironment,
   ENVIRONMENT_MAX_BYTES,
-  keysUnfitForVariables,
+  keysUnusableAsVariables,
   reservedKeys,
   withoutKeys,
 } from './entries-as-environment.ts'
@@ -25,11 +25,14 @@ const READERS: Readonly<Record<Exclude<EntriesFormat, 'env'>, (text: string) => 
  * file is missing, because the process has then never had its values here. `.properties` and `.ini` flatten nested
  * values, so `db: { host }` is `DB_HOST` until the agent is reachable.
  */
-export async function lastVariables(files: readonly FileSpec[]): Promise<Record<string, string> | undefined> {
+export async function readLastRunVariables(
+  files: readonly FileSpec[],
+): Promise<Record<string, string> | undefined> {
   if (files.length === 0 || !files.every(({ path }) => existsSync(path))) return undefined
-  const apart = files.flatMap(file => ('key' in file ? [file.key] : []))
+  const keysWithOwnFile = files.flatMap(file => ('key' in file ? [file.key] : []))
   for (const file of files) {
-    const variables = 'format' in file ? await variablesOf(file.path, file.format, apart) : undefined
+    const variables =
+      'format' in file ? await variablesOf(file.path, file.format, keysWithOwnFile) : undefined
     if (variables !== undefined) return variables
   }
   return {}
@@ -44,19 +47,19 @@ export function describeLastRun(variables: Readonly<Record<string, string>>): st
 async function variablesOf(
   path: string,
   format: EntriesFormat,
-  apart: readonly string[],
+  keysWithOwnFile: readonly string[],
 ): Promise<Record<string, string> | undefined> {
   const text = readFileSync(path, 'utf8')
   if (format === 'env') {
     const variables = variablesOfEnvFile(text)
-    const fitting = withoutKeys(variables, keysUnfitForVariables(variables))
+    const fitting = withoutKeys(variables, keysUnusableAsVariables(variables))
     return bytesOfVariables(Object.entries(fitting)) > ENVIRONMENT_MAX_BYTES ? {} : fitting
   }
   try {
     const entries = (await READERS[format](text)) as Entries
     // List items are not variables: Spring Boot reads them from the file.
     const items = format === 'properties' ? Object.keys(entries).filter(key => /\[\d+\]/.test(key)) : []
-    const left = [...reservedKeys(entries), ...keysUnfitForVariables(entries), ...apart, ...items]
+    const left = [...reservedKeys(entries), ...keysUnusableAsVariables(entries), ...keysWithOwnFile, ...items]
     return entriesAsEnvironment(withoutKeys(entries, left))
   } catch {
     // Another program wrote the file, or it is an empty placeholder.

@@ -1,6 +1,6 @@
 import { type CborValue, isCborMap } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { HIDDEN, textsOf } from '../../runtime/lib/masking/without-secrets.ts'
-import { masked, RecentSecrets } from '../sdk/secret-mask.ts'
+import { HIDDEN, printableFormsOf } from '../../runtime/lib/masking/without-secrets.ts'
+import { maskSecrets, RecentSecrets } from '../sdk/secret-mask.ts'
 import type { Entries } from './entries-as-environment.ts'
 
 /** Any run of this many characters of a secret is masked. */
@@ -65,7 +65,7 @@ export class OutputMask {
     if (this.#isWithholding || hasUnknown) return `${event} ${WITHHELD}`
     const secrets = [...this.#secrets.values, ...this.#keys.values]
     if (secrets.length === 0) return description
-    return `${event}: ${this.#withoutParts(masked(description.slice(at + 2), secrets), secrets)}`
+    return `${event}: ${this.#withoutParts(maskSecrets(description.slice(at + 2), secrets), secrets)}`
   }
 
   /**
@@ -144,7 +144,9 @@ function foldCase(text: string): string {
 function matches(text: string, pattern: string, secrets: readonly string[]): boolean {
   const [start = '', ...rest] = pattern.replaceAll(NUMBER_PLACEHOLDER, 'KonorSecret$1x').split(PLACEHOLDER)
   if (!text.startsWith(start)) return false
-  const forms = secrets.map(secret => textsOf(secret).toSorted((one, other) => other.length - one.length))
+  const forms = secrets.map(secret =>
+    printableFormsOf(secret).toSorted((one, other) => other.length - one.length),
+  )
   let at = start.length
   for (let next = 0; next < rest.length; next += 2) {
     const literal = rest[next + 1] ?? ''

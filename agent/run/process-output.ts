@@ -54,9 +54,11 @@ export class ProcessOutput {
   private constructor(clock: Clock, pipes: ReadonlyMap<number, Pipe>) {
     this.#clock = clock
     this.stdio = ['inherit', pipes.get(OUT)?.writeEnd ?? 'inherit', pipes.get(ERR)?.writeEnd ?? 'inherit']
-    const apart = new Map([...pipes].map(([stream, pipe]) => [pipe, stream as typeof OUT | typeof ERR]))
-    this.#writeEnds = [...apart.keys()].map(({ writeEnd }) => writeEnd)
-    this.#forwarded = Promise.all([...apart].map(([pipe, stream]) => this.#forward(pipe, stream)))
+    const streamByPipe = new Map(
+      [...pipes].map(([stream, pipe]) => [pipe, stream as typeof OUT | typeof ERR]),
+    )
+    this.#writeEnds = [...streamByPipe.keys()].map(({ writeEnd }) => writeEnd)
+    this.#forwarded = Promise.all([...streamByPipe].map(([pipe, stream]) => this.#forward(pipe, stream)))
   }
 
   /** Closes our write ends after the spawn attempt, so that the pipes close when the process exits. */

@@ -52,16 +52,16 @@ export class ProcessTree {
 
   constructor(leader: number, mark: string) {
     this.#mark = `${MARK}=${mark}`
-    const began = startTimeOf(leader)
-    this.#leader = { pid: leader, parentPid: process.pid, name: '', began, isMarked: true }
-    this.#known = new Map([[leader, began]])
+    const startTime = startTimeOf(leader)
+    this.#leader = { pid: leader, parentPid: process.pid, name: '', startTime, isMarked: true }
+    this.#known = new Map([[leader, startTime]])
   }
 
   /** Scans for live members, and remembers them so that they are still found after their parents exit. */
   scan(): readonly ProcessInfo[] {
     const listed = listProcesses(this.#mark)
     const all = listed.length === 0 ? this.#leaderOnly() : listed.filter(({ pid }) => pid !== process.pid)
-    const known = all.filter(({ pid, began, isMarked }) => isMarked || this.#known.get(pid) === began)
+    const known = all.filter(({ pid, startTime, isMarked }) => isMarked || this.#known.get(pid) === startTime)
     const numbers = new Set(known.map(({ pid }) => pid))
     // Each pass adds the children of the members found so far.
     for (let before = -1; before !== numbers.size;) {
@@ -69,7 +69,7 @@ export class ProcessTree {
       for (const { pid, parentPid } of all) if (numbers.has(parentPid)) numbers.add(pid)
     }
     this.#members = all.filter(({ pid }) => numbers.has(pid))
-    this.#known = new Map(this.#members.map(({ pid, began }) => [pid, began]))
+    this.#known = new Map(this.#members.map(({ pid, startTime }) => [pid, startTime]))
     return this.#members
   }
 
@@ -116,7 +116,7 @@ export interface ProcessInfo {
   readonly parentPid: number
   readonly name: string
   /** The start time, which detects PID reuse. Empty if unavailable. */
-  readonly began: string
+  readonly startTime: string
   /** Whether the process carries the mark. */
   readonly isMarked: boolean
 }
@@ -136,18 +136,18 @@ function listProcesses(mark: string): ProcessInfo[] {
 
 /** Returns a process's start time in the format of `ProcessInfo`. */
 export function startTimeOf(pid: number): string {
-  return process.platform === 'linux' ? (inspectProcess(pid, '')[0]?.began ?? '') : ''
+  return process.platform === 'linux' ? (inspectProcess(pid, '')[0]?.startTime ?? '') : ''
 }
 
 /** Whether a process is alive. With `began`, a later process that has the same PID does not count. */
-export function isRunning(pid: number, began = ''): boolean {
+export function isRunning(pid: number, startTime = ''): boolean {
   try {
     process.kill(pid, 0)
   } catch (thrown) {
     if ((thrown as NodeJS.ErrnoException).code !== 'EPERM') return false
   }
   // Another user's process may be hidden in /proc.
-  return began === '' || read(`/proc/${pid}/stat`) === '' || startTimeOf(pid) === began
+  return startTime === '' || read(`/proc/${pid}/stat`) === '' || startTimeOf(pid) === startTime
 }
 
 /** Whether Linux discards the signal. A process that blocks it, or is in `sigwait`, receives it without a handler. */
@@ -172,7 +172,7 @@ function inspectProcess(pid: number, mark: string): ProcessInfo[] {
   if (stat === '' || state === 'Z' || state === 'X') return []
   const name = stat.slice(stat.indexOf('(') + 1, nameEnds)
   const isMarked = `\0${read(`/proc/${pid}/environ`)}`.includes(`\0${mark}\0`) || holdsMarkFile(pid, mark)
-  return [{ pid, parentPid: Number(parent), name, began: fields[19] ?? '', isMarked }]
+  return [{ pid, parentPid: Number(parent), name, startTime: fields[19] ?? '', isMarked }]
 }
 
 function holdsMarkFile(pid: number, mark: string): boolean {
@@ -199,6 +199,6 @@ function listWithPs(): ProcessInfo[] {
     const [pid, parent, state, ...name] = line.trim().split(/\s+/)
     if (state === undefined || state.startsWith('Z')) return []
     const program = name.join(' ').replace(/^.*\//, '')
-    return [{ pid: Number(pid), parentPid: Number(parent), name: program, began: '', isMarked: false }]
+    return [{ pid: Number(pid), parentPid: Number(parent), name: program, startTime: '', isMarked: false }]
   })
 }

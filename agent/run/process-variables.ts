@@ -3,7 +3,7 @@ import {
   type Entries,
   entriesAsEnvironment,
   ENVIRONMENT_MAX_BYTES,
-  keysUnfitForVariables,
+  keysUnusableAsVariables,
   reservedKeys,
   variableName,
   withoutKeys,
@@ -28,13 +28,17 @@ export function processVariables(
   if (reserved.length > 0)
     warn(`cannot pass ${reserved.join(', ')} as ${names}, which the system reserves: rename the key`)
   // An entry that has its own file is not also a variable.
-  const apart = files.flatMap(file => ('key' in file ? [file.key] : []))
-  const given = withoutKeys(values, [...reserved, ...apart, ...keysThatHideProperties(values, files)])
+  const keysWithOwnFile = files.flatMap(file => ('key' in file ? [file.key] : []))
+  const given = withoutKeys(values, [
+    ...reserved,
+    ...keysWithOwnFile,
+    ...keysThatHideProperties(values, files),
+  ])
   const whole = files.find(file => 'format' in file)
   if (whole === undefined && !files.some(file => 'template' in file)) return entriesAsEnvironment(given)
   const onlyIn = (subject: string): string =>
     whole ? `${subject} only in ${whole.path}` : 'the program receives only what the templates print'
-  const beyond = keysUnfitForVariables(given)
+  const beyond = keysUnusableAsVariables(given)
   if (beyond.length > 0)
     warn(`the value of ${beyond.join(', ')} does not fit in an environment variable: ${onlyIn('it is')}`)
   const rest = withoutKeys(given, beyond)

@@ -54,7 +54,7 @@ export async function* observeGroup(
   options: Pick<ReadGroupOptions, 'group' | 'signal' | 'clock'> & { readonly socket?: string | undefined },
 ): AsyncGenerator<GroupReading> {
   const { group } = options
-  const readings = new Readings()
+  const readings = new LatestState()
   const connection = await openAgentConnection({
     path: options.socket ?? chosenSocketPath(thisSocketHost()),
     clock: options.clock ?? nodeClock,
@@ -63,26 +63,26 @@ export async function* observeGroup(
   })
   const stop = (): void => readings.end(undefined)
   options.signal?.addEventListener('abort', stop, { once: true })
-  let isGreeted = false
+  let hasSentHello = false
   try {
     readings.add(await hello(connection, group))
-    isGreeted = true
+    hasSentHello = true
     for (;;) {
       const state = await readings.next()
       if (state === undefined) return
-      const reading = await readingOf(connection, group, state)
+      const reading = await fetchGroupReading(connection, group, state)
       if (reading !== undefined) yield reading
     }
   } finally {
     options.signal?.removeEventListener('abort', stop)
     // The agent may already be gone, which is harmless for an observer. `bye` before a successful `hello` is an error.
-    if (isGreeted) await connection.request('bye').catch(() => undefined)
+    if (hasSentHello) await connection.request('bye').catch(() => undefined)
     connection.destroy()
   }
 }
 
 /** Holds the newest unread state. Consecutive changes coalesce into the last one. */
-class Readings {
+class LatestState {
   #newest: Fields | undefined
   #ended = false
   #reason: KonorError | undefined
@@ -122,7 +122,7 @@ async function hello(connection: AgentConnection, group: string): Promise<Fields
 }
 
 /** Returns undefined if the state was superseded during the bundle fetch. The next state then follows. */
-async function readingOf(
+async function fetchGroupReading(
   connection: AgentConnection,
   group: string,
   state: Fields,

@@ -17,7 +17,7 @@ import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { parse } from 'yaml'
 import { formatOfFile, parseFileSpec, renderFileSpec } from './run-command-options.ts'
-import { envText, isEnvReadAlike, renderEntries, variablesOfEnvFile } from './render-entries.ts'
+import { envText, isPortableEnvValue, renderEntries, variablesOfEnvFile } from './render-entries.ts'
 import { writeFiles } from './write-files.ts'
 
 const writeEntriesFile = (path: string, text: string): Promise<boolean> => writeFiles([{ path, text }])
@@ -168,8 +168,8 @@ test('a shell and Node read the original text, or the value is flagged as ambigu
       ALIKE.map((_, at) => variables[`V${at}`]),
       ALIKE,
     )
-  t.true(ALIKE.every(isEnvReadAlike))
-  t.false(NOT_ALIKE.some(isEnvReadAlike))
+  t.true(ALIKE.every(isPortableEnvValue))
+  t.false(NOT_ALIKE.some(isPortableEnvValue))
 })
 
 test('values quoted for a shell round-trip', t => {

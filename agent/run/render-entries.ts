@@ -55,7 +55,7 @@ export function keysReadDifferently(entries: Entries, format: EntriesFormat): st
   const keys = Object.keys(entries)
   switch (format) {
     case 'env':
-      return keys.filter(key => !isEnvReadAlike(variableText(entries[key] ?? null)))
+      return keys.filter(key => !isPortableEnvValue(variableText(entries[key] ?? null)))
     case 'ini':
       return keysOfIniReadDifferently(entries)
     case 'toml':
@@ -83,7 +83,7 @@ export function envText(text: string): string {
  * backslash as an escaped quote, or expand `${NAME}`. In double quotes, their escapes differ. Some drop a carriage
  * return.
  */
-export function isEnvReadAlike(text: string): boolean {
+export function isPortableEnvValue(text: string): boolean {
   if (text.includes('\r')) return false
   return text.includes("'") ? !/[\\"$`]/.test(text) : !/\\\\|\\$|\$\{/.test(text)
 }
@@ -193,7 +193,7 @@ function withoutNull(value: CborValue, at: string): CborValue {
 export const VERBATIM_VALUES_HEADER = '; Values stand whole here: quotes, # and ; belong to them.'
 
 /** Matches content that a parser would change if it strips comments, removes quotes or ends keys at a colon. */
-const MISREAD = /^[^=\n]*(?::[^=\n]*|\]) = | = ["']|\s[#;]/m
+const AMBIGUOUS_INI = /^[^=\n]*(?::[^=\n]*|\]) = | = ["']|\s[#;]/m
 
 /**
  * Renders an `.ini` file that Python's `configparser` reads verbatim. Each map is a section. Other entries go under
@@ -205,19 +205,19 @@ export function iniText(entries: Entries): string {
   const own = Object.fromEntries(all.filter(([, value]) => !isCborMap(value)))
   const sections = all.flatMap(([name, value]) => (isCborMap(value) ? [section(name, value)] : []))
   const text = [...(Object.keys(own).length === 0 ? [] : [section('DEFAULT', own)]), ...sections].join('\n')
-  return MISREAD.test(text) ? `${VERBATIM_VALUES_HEADER}\n\n${text}` : text
+  return AMBIGUOUS_INI.test(text) ? `${VERBATIM_VALUES_HEADER}\n\n${text}` : text
 }
 
 function section(name: string, entries: Entries): string {
-  if (!/^\S(.*\S)?$/.test(name)) throw unfit(name)
+  if (!/^\S(.*\S)?$/.test(name)) throw invalidIniKey(name)
   const lines = flatTexts(entries).map(([key, text]) => {
-    if (!/^[^\s=:[#;]([^=\r\n]*[^\s=])?$/.test(key)) throw unfit(key)
+    if (!/^[^\s=:[#;]([^=\r\n]*[^\s=])?$/.test(key)) throw invalidIniKey(key)
     return `${key} = ${mustBeQuoted(text) ? JSON.stringify(text) : text}\n`
   })
   return `[${name}]\n${lines.join('')}`
 }
 
-function unfit(key: string): KonorError {
+function invalidIniKey(key: string): KonorError {
   const message = `an .ini file cannot contain the key ${JSON.stringify(key)}: use a .json file, or rename the key`
   return new KonorError('KONOR_RUN_USAGE', message)
 }
@@ -262,12 +262,15 @@ function textInQuotes(value: string): string | undefined {
  */
 function keysOfIniReadDifferently(entries: Entries): string[] {
   const all = Object.entries(entries)
-  const twins = caseCollisions(all.flatMap(([key, value]) => (isCborMap(value) ? [] : [key])))
-  const isAlike = (name: string, text: string, twins: ReadonlySet<string>): boolean =>
-    !/[;#%]|^["']/.test(text) && !mustBeQuoted(text) && !name.includes(':') && !twins.has(name.toLowerCase())
+  const collisions = caseCollisions(all.flatMap(([key, value]) => (isCborMap(value) ? [] : [key])))
+  const isAlike = (name: string, text: string, collisions: ReadonlySet<string>): boolean =>
+    !/[;#%]|^["']/.test(text) &&
+    !mustBeQuoted(text) &&
+    !name.includes(':') &&
+    !collisions.has(name.toLowerCase())
   return all.flatMap(([key, value]) => {
     const texts = flatTexts(isCborMap(value) ? value : { [key]: value })
-    const others = isCborMap(value) ? caseCollisions(texts.map(([name]) => name)) : twins
+    const others = isCborMap(value) ? caseCollisions(texts.map(([name]) => name)) : collisions
     return texts.every(([name, text]) => isAlike(name, text, others)) ? [] : [key]
   })
 }

@@ -21,10 +21,10 @@ export async function renderFiles(
   const render = async (file: FileSpec): Promise<string | Buffer> => {
     if ('template' in file) return renderTemplate(file)
     const text = renderFileSpec(file, 'format' in file && file.format === 'env' ? entries : values)
-    const unsure = 'format' in file ? keysReadDifferently(entries, file.format) : []
-    if (unsure.length > 0)
+    const ambiguousKeys = 'format' in file ? keysReadDifferently(entries, file.format) : []
+    if (ambiguousKeys.length > 0)
       warn(
-        `${file.path}: parsers of this format may read ${unsure.join(', ')} differently. Use a .json file to avoid this`,
+        `${file.path}: parsers of this format may read ${ambiguousKeys.join(', ')} differently. Use a .json file to avoid this`,
       )
     return text
   }

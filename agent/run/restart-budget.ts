@@ -24,11 +24,11 @@ export class RestartBudget {
     return this.#crashes > RESTARTS_MAX
   }
 
-  noteStart(): void {
+  recordStart(): void {
     this.#startedMs = this.#clock.monotonicMs()
   }
 
-  noteCrash(): void {
+  recordCrash(): void {
     this.#crashes++
   }
 

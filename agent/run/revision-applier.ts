@@ -122,7 +122,7 @@ export class RevisionApplier {
   readonly #templates: TemplateRenderer
   readonly #warned = new Set<string>()
   /** The last revision that passed every step. */
-  #good: RenderedRevision | undefined
+  #lastGood: RenderedRevision | undefined
   #activeValues: Entries | undefined
   #isRestorePending = false
   /** A restore that could not write its files. */
@@ -159,18 +159,18 @@ export class RevisionApplier {
     if (replaced === undefined) return
     this.#failedRestore = undefined
     try {
-      const loaded = this.#written === this.#good && !this.#isRestorePending ? this.#good : undefined
+      const loaded = this.#written === this.#lastGood && !this.#isRestorePending ? this.#lastGood : undefined
       const hasSameFiles = !replaced.hasChanged && isDeepStrictEqual(next.files, loaded?.files)
       const isAdopted = loaded !== undefined && hasSameFiles && target.adopt?.(next, loaded) === true
       this.#activeValues = next.values
-      this.#noteWritten(next)
+      this.#setWritten(next)
       if (!isAdopted) await target.activate(next, replaced.hasChanged)
       this.#isRestorePending = false
       const { verify, monitor } = this.#options
       if ((target.settles && !isAdopted) || (verify ?? monitor) !== undefined)
         await this.#settle(next, target)
       await this.#checkHealth(next, target)
-      this.#good = next
+      this.#lastGood = next
     } catch (thrown) {
       if (isKonorError(thrown) && NEEDS_RESTORE.has(thrown.code)) await this.#restore(next, replaced, target)
       throw thrown
@@ -182,10 +182,10 @@ export class RevisionApplier {
     const current = await this.render(snapshot)
     this.#activeValues = current.values
     if (this.#written === undefined || isDeepStrictEqual(current.files, this.#written.files))
-      this.#noteWritten(current)
+      this.#setWritten(current)
     await this.#settle(current, target)
     await this.#checkHealth(current, target)
-    this.#good = current
+    this.#lastGood = current
   }
 
   /**
@@ -261,7 +261,7 @@ export class RevisionApplier {
     this.#isRestorePending = false
   }
 
-  #noteWritten(revision: RenderedRevision | undefined): void {
+  #setWritten(revision: RenderedRevision | undefined): void {
     this.#written = revision
     this.#options.onWritten?.(revision?.files ?? [])
   }
@@ -283,7 +283,7 @@ export class RevisionApplier {
     const runRestore = (restore: () => Promise<void>): Promise<void> =>
       this.#runRestore('the previous files', restore)
     if (script === undefined) return replaceFiles(next.files, newFileMode, runRestore)
-    const previousEnvironment = this.#good && this.#contextOf(this.#good).environment
+    const previousEnvironment = this.#lastGood && this.#contextOf(this.#lastGood).environment
     const check = { ...this.#contextOf(next), script, files: next.files, previousEnvironment }
     let replaced: ReplacedFiles | undefined
     try {
@@ -294,7 +294,7 @@ export class RevisionApplier {
       replaced = await replaceFiles(next.files, newFileMode, runRestore)
       if (result !== 'passed') await checkInPlace(check)
       const isFirst =
-        this.#good === undefined && next.files.length > 0 && (target.settles || target.mayBeRunning)
+        this.#lastGood === undefined && next.files.length > 0 && (target.settles || target.mayBeRunning)
       if (isFirst && !(await canCheckStagedFiles(check))) this.#warnOfExposure()
       return replaced
     } catch (thrown) {
@@ -347,14 +347,14 @@ export class RevisionApplier {
    */
   async #restore(rejected: RenderedRevision, replaced: ReplacedFiles, target: Target): Promise<void> {
     const { newFileMode, hasCommand, warn } = this.#options
-    const good = this.#good
+    const good = this.#lastGood
     // Before the first good revision, only a process that was already running has files to restore.
     const canRestore =
       good === undefined ? !hasCommand && replaced.hasChanged : !isSameRevision(good, rejected)
     if (!canRestore) return
     const what = good === undefined ? 'the previous files' : `revision ${good.revision}`
     this.#activeValues = good?.values
-    this.#noteWritten(good)
+    this.#setWritten(good)
     await this.#runRestore(what, async () => {
       if (good === undefined) await replaced.restore()
       else await writeFiles(good.files, newFileMode)

@@ -38,7 +38,7 @@ test('a crash at first start outside a rollout is reported with the last output'
   t.is(await run.start('echo "no such region" >&2; exit 7', { settleMs: 60_000 }), 7)
   await run.groups.until(() => run.groups.count('disconnected') === 1)
   t.deepEqual(outcomes(run), [])
-  const [status] = run.groups.happenings.flatMap(one => (one.what === 'status' ? [one.status] : []))
+  const [status] = run.groups.events.flatMap(one => (one.what === 'status' ? [one.status] : []))
   t.deepEqual(status, { state: 'failed', said: 'exited 7: no such region' })
 })
 
@@ -147,7 +147,7 @@ test('a crashed service disconnects without bye and restarts as a new instance',
   await run.groups.until(() => run.groups.count('registered') === 2)
   await until(() => run.lines().length === 2)
   t.is(run.groups.count('disconnected'), 1)
-  const instances = run.groups.happenings.flatMap(one => (one.what === 'registered' ? [one.instance] : []))
+  const instances = run.groups.events.flatMap(one => (one.what === 'registered' ? [one.instance] : []))
   t.is(new Set(instances).size, 2)
   run.signals.emit('SIGINT')
   t.is(await done, 128 + 2)

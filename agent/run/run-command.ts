@@ -9,7 +9,7 @@ import { NO_ACK } from '../sdk/client-core.ts'
 import { type SocketClient, type ConnectInternals, connectClient } from '../sdk/connect.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
 import { type Delivery, deliveryOf, printRunNote, type RunCommandOptions } from './run-command-options.ts'
-import { describeLastRun, lastVariables } from './last-variables.ts'
+import { describeLastRun, readLastRunVariables } from './last-variables.ts'
 import { cleanEnvironment } from './entries-as-environment.ts'
 import { recoverFiles } from './recover-files.ts'
 import { RESTARTS_MAX, RestartBudget, STEADY_MS } from './restart-budget.ts'
@@ -63,7 +63,7 @@ class CommandRun {
   #client: SocketClient | undefined
   #connecting: Promise<void> | undefined
   /** Aborted when the run ends, which cancels any wait for the agent. */
-  readonly #over = new AbortController()
+  readonly #shutdown = new AbortController()
   /** The snapshot that the command should run with. */
   #desired: Snapshot | undefined
   /** The snapshot that the command last received. */
@@ -78,7 +78,7 @@ class CommandRun {
   /** Set while a change waits for its staggered restart. */
   #stopWaiting: (() => void) | undefined
   /** The stagger delay elapsed for a change that was superseded, so the next change does not wait. */
-  #hasTurn = false
+  #hasStaggerElapsed = false
   #cancelTimer: () => void = () => undefined
 
   constructor(options: RunCommandOptions) {
@@ -100,12 +100,12 @@ class CommandRun {
       clock: this.#clock,
       onEnded: exit => void this.#onExit(exit, this.#isResponding),
       onStopped: killed => this.#reportKill(killed),
-      drift: { signal: this.#over.signal, report: paths => this.#client?.drifted(paths) },
+      drift: { signal: this.#shutdown.signal, report: paths => this.#client?.drifted(paths) },
       monitor: createHealthMonitor({
         health: options.health,
         outputMask: options.outputMask,
         clock: this.#clock,
-        signal: this.#over.signal,
+        signal: this.#shutdown.signal,
         report: reason => this.#client?.reportHealth(reason === undefined, reason),
         warn: this.#print,
       }),
@@ -126,7 +126,7 @@ class CommandRun {
     this.#connect().catch(this.#finish)
     const result = await finished
     this.#finished = true
-    this.#over.abort()
+    this.#shutdown.abort()
     this.#stopWaiting?.()
     this.#cancelTimer()
     this.#reports?.close()
@@ -140,7 +140,7 @@ class CommandRun {
     throw result
   }
 
-  get #isOver(): boolean {
+  get #isShuttingDown(): boolean {
     return this.#finished || this.#relay.isStopping
   }
 
@@ -154,7 +154,7 @@ class CommandRun {
   async #connect(): Promise<void> {
     const first = this.#desired === undefined
     if (first) await recoverFiles(this.#delivery.files, this.#print)
-    const last = first ? await lastVariables(this.#delivery.files) : undefined
+    const last = first ? await readLastRunVariables(this.#delivery.files) : undefined
     const timeoutMs = first && last === undefined ? FIRST_CONNECT_TIMEOUT_MS : RECONNECT_TIMEOUT_MS
     let client: SocketClient
     let isAgentUnreachable = false
@@ -173,12 +173,12 @@ class CommandRun {
     client.onChange(async ({ next }) => {
       // Measurements from the old instance do not describe the new values.
       this.#reports?.pause()
-      if (!this.#hasTurn) await this.#awaitTurn(client, next)
+      if (!this.#hasStaggerElapsed) await this.#awaitStagger(client, next)
       // The run ended in the meantime, so do not start the command.
-      if (this.#isOver) return
+      if (this.#isShuttingDown) return
       // Skip values that were superseded during the wait, for example by a rollback. The newest follow immediately.
-      this.#hasTurn = client.snapshot.digest !== next.digest
-      if (this.#hasTurn) throw new Error('superseded by a newer revision before it was applied')
+      this.#hasStaggerElapsed = client.snapshot.digest !== next.digest
+      if (this.#hasStaggerElapsed) throw new Error('superseded by a newer revision before it was applied')
       await this.#applyAndRespond(client, next, true, 'change')
     })
     if (client.snapshot.activation > 0) return
@@ -195,10 +195,10 @@ class CommandRun {
    * Staggers restarts so that some instances stay up. A single instance, or one that already has these values, does
    * not wait.
    */
-  async #awaitTurn(client: SocketClient, next: Snapshot): Promise<void> {
+  async #awaitStagger(client: SocketClient, next: Snapshot): Promise<void> {
     if (this.#delivery.onChange.does !== 'restart' || !this.#command.running) return
     if (this.#command.runsWith(next)) return
-    const waitMs = client.turnMs(this.#options.spreadMs ?? SPREAD_MS)
+    const waitMs = client.staggerDelayMs(this.#options.spreadMs ?? SPREAD_MS)
     if (waitMs === 0 || this.#relay.isStopping) return
     const turn = new Promise<void>(resolve => (this.#stopWaiting = resolve))
     const cancel = this.#clock.startTimer(waitMs, () => this.#stopWaiting?.())
@@ -217,7 +217,7 @@ class CommandRun {
         warn: this.#print,
         onStart: (next, owed) => this.#applyAndRespond(opening, next, owed, 'begin'),
         onStoreWait: () => (this.#hasWaitedForStore = true),
-        signal: this.#over.signal,
+        signal: this.#shutdown.signal,
         hasLastValues,
       },
     )
@@ -225,7 +225,7 @@ class CommandRun {
   }
 
   async #startWith(last: Readonly<Record<string, string>>): Promise<void> {
-    this.#restarts.noteStart()
+    this.#restarts.recordStart()
     try {
       await this.#command.beginWith(last)
       this.#worked = true
@@ -290,7 +290,7 @@ class CommandRun {
     this.#cancelTimer()
     this.#desired = snapshot
     if (this.#command.running) this.#restarts.resetIfSteady()
-    this.#restarts.noteStart()
+    this.#restarts.recordStart()
     this.#reports?.pause()
     try {
       await this.#command[how](snapshot)
@@ -312,7 +312,7 @@ class CommandRun {
 
   /** Handles an unrequested exit. `isReported`: the response to an activation already reports it to the agent. */
   async #onExit(exit: CommandExit, isReported: boolean): Promise<void> {
-    if (exit.code === 0 || this.#isOver) {
+    if (exit.code === 0 || this.#isShuttingDown) {
       // The command is done, so a change that is being checked must not restart it.
       this.#command.stopStarting()
       return this.#finish(exitCodeOf(exit))
@@ -344,10 +344,10 @@ class CommandRun {
 
   /** Schedules a restart or reconnect after a crash or error. If it gives up, the run ends with `result`. */
   #scheduleRestart(result: unknown): void {
-    if (this.#isOver) return
+    if (this.#isShuttingDown) return
     const isDown = !this.#command.running
     if (!isDown && this.#client !== undefined) return
-    this.#restarts.noteCrash()
+    this.#restarts.recordCrash()
     if (isDown && !this.#worked) return this.#finish(result)
     if (isDown && this.#restarts.isExhausted) {
       const last = result instanceof KonorError ? result.message : `it exited with ${String(result)}`
@@ -360,7 +360,7 @@ class CommandRun {
   }
 
   async #restart(): Promise<void> {
-    if (this.#isOver) return
+    if (this.#isShuttingDown) return
     try {
       // The command has only had values from an earlier run, so reconnect to get current ones from the agent.
       if (this.#desired === undefined) await this.#abandon()
@@ -382,12 +382,14 @@ class CommandRun {
   /** Withdraws a rejection once the command runs with the values and passes `--verify`. A change cancels this. */
   #acknowledgeLater(held: Snapshot, delayMs: number): void {
     const isCurrent = (): boolean =>
-      !this.#isOver && this.#client?.snapshot.activation === held.activation && this.#command.runsWith(held)
+      !this.#isShuttingDown &&
+      this.#client?.snapshot.activation === held.activation &&
+      this.#command.runsWith(held)
     const acknowledge = async (): Promise<void> => {
       if (isCurrent() && this.#options.verify !== undefined) await this.#command.confirm(held)
-      if (isCurrent()) this.#client?.appliedAfterAll()
+      if (isCurrent()) this.#client?.withdrawRejection()
     }
-    if (this.#isOver) return
+    if (this.#isShuttingDown) return
     this.#cancelTimer()
     this.#cancelTimer = this.#clock.startTimer(delayMs, () => {
       acknowledge().catch(() => isCurrent() && this.#acknowledgeLater(held, REVERIFY_MS))
@@ -416,7 +418,8 @@ function openRunClient(
     { group, process, ...wait, ...(socket === undefined ? {} : { socket }) },
     {
       ...internals,
-      onParted: ({ code, message }) => (why = code === 'KONOR_SOCKET_GROUP_UNKNOWN' ? `: ${message}` : ''),
+      onDisconnected: ({ code, message }) =>
+        (why = code === 'KONOR_SOCKET_GROUP_UNKNOWN' ? `: ${message}` : ''),
       secrets,
       onSealed: value => outputMask?.add(value),
       onHello: cancelNotice,

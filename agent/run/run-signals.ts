@@ -44,11 +44,11 @@ const LINE_LENGTH_MAX = 4_096
  * process group, and `pkill -f` every matching command line. If the witness was hit, so was the command. `konor run`
  * then does not forward the signal, because many programs treat a second one as a forced exit.
  */
-export class SignalWitness {
+export class BroadcastDetector {
   readonly #line: string
   #child: ChildProcess | undefined
-  #hit: Promise<void> = Promise.resolve()
-  #isHit = false
+  #signalled: Promise<void> = Promise.resolve()
+  #isSignalled = false
   #closed = false
 
   constructor(command: readonly string[]) {
@@ -57,13 +57,13 @@ export class SignalWitness {
   }
 
   /** Whether the signal that just arrived was a broadcast. */
-  async wasHit(clock: Clock): Promise<boolean> {
+  async wasBroadcast(clock: Clock): Promise<boolean> {
     if (this.#child === undefined) return false
     let cancel = (): void => undefined
     const late = new Promise<void>(resolve => (cancel = clock.startTimer(BROADCAST_WINDOW_MS, resolve)))
-    await Promise.race([this.#hit, late])
+    await Promise.race([this.#signalled, late])
     cancel()
-    if (!this.#isHit) return false
+    if (!this.#isSignalled) return false
     this.#spawn()
     return true
   }
@@ -75,16 +75,16 @@ export class SignalWitness {
 
   #spawn(): void {
     if (this.#closed) return
-    this.#isHit = false
+    this.#isSignalled = false
     // It reads from our pipe, so it exits whenever this process does.
     const child = spawn('/bin/sh', ['-c', 'read -r _', 'konor run: witness of signals for', this.#line], {
       stdio: ['pipe', 'ignore', 'ignore'],
       env: {},
     })
     this.#child = child
-    this.#hit = new Promise(resolve => {
+    this.#signalled = new Promise(resolve => {
       child.once('exit', () => {
-        this.#isHit = true
+        this.#isSignalled = true
         resolve()
       })
     })

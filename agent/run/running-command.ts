@@ -3,7 +3,7 @@ import { closeSync } from 'node:fs'
 import { constants } from 'node:os'
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
-import { masked } from '../sdk/secret-mask.ts'
+import { maskSecrets } from '../sdk/secret-mask.ts'
 import { ProcessOutput } from './process-output.ts'
 import { ignoresSignal, MARK, MARK_FD, newMark, openMarkFile, ProcessTree } from './process-tree.ts'
 
@@ -179,15 +179,15 @@ export class RunningCommand {
   async describeExit(): Promise<string> {
     const exit = await this.ended
     await this.#output.drained()
-    const lines = masked(this.#output.lastLines())
+    const lines = maskSecrets(this.#output.lastLines())
     return lines === '' ? exitText(exit) : `${exitText(exit)}: ${lines}`
   }
 
   /** Waits for the settle time. Returns the exit if the command exited before that. */
   async settle(settleMs: number, clock: Clock): Promise<CommandExit | undefined> {
     let cancel = (): void => undefined
-    const lived = new Promise<void>(resolve => (cancel = clock.startTimer(settleMs, resolve)))
-    await Promise.race([lived, this.ended])
+    const settleTimer = new Promise<void>(resolve => (cancel = clock.startTimer(settleMs, resolve)))
+    await Promise.race([settleTimer, this.ended])
     cancel()
     return this.#exit
   }

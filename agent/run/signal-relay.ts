@@ -1,5 +1,5 @@
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
-import { ENDING_SIGNALS, listenForSignals, type SignalSource, SignalWitness } from './run-signals.ts'
+import { ENDING_SIGNALS, listenForSignals, type SignalSource, BroadcastDetector } from './run-signals.ts'
 import type { CommandExit } from './running-command.ts'
 import type { SupervisedCommand } from './supervised-command.ts'
 
@@ -22,7 +22,7 @@ export interface SignalRelayOptions {
 /** Forwards the signals that `konor run` receives to its command, and stops the command on a stop request. */
 export class SignalRelay {
   readonly #options: SignalRelayOptions
-  readonly #witness: SignalWitness
+  readonly #broadcastDetector: BroadcastDetector
   readonly #stopListening: () => void
   #stopRequestedMs: number | undefined
   #stopped: Promise<void> | undefined
@@ -31,7 +31,7 @@ export class SignalRelay {
 
   constructor(options: SignalRelayOptions) {
     this.#options = options
-    this.#witness = new SignalWitness(options.commandLine)
+    this.#broadcastDetector = new BroadcastDetector(options.commandLine)
     this.#stopListening = listenForSignals(options.source, signal => void this.#onSignal(signal))
   }
 
@@ -60,14 +60,16 @@ export class SignalRelay {
   /** Waits until a requested stop has terminated every process of the command, then stops listening. */
   async close(): Promise<void> {
     await this.#stopped
-    this.#witness.close()
+    this.#broadcastDetector.close()
     this.#stopListening()
   }
 
   async #onSignal(signal: NodeJS.Signals): Promise<void> {
     const { source, command, clock } = this.#options
     const isTerminal = source.terminalSendsInterrupt
-    const delivered = this.#witness.wasHit(clock).then(isHit => isHit || (signal === 'SIGINT' && isTerminal))
+    const delivered = this.#broadcastDetector
+      .wasBroadcast(clock)
+      .then(isHit => isHit || (signal === 'SIGINT' && isTerminal))
     const isStopRequest =
       ENDING_SIGNALS.has(signal) ||
       // The terminal was closed, so a restarted process would have no reader for its output.

@@ -39,7 +39,7 @@ test('a kill after the grace period is reported to the user and to the agent', a
   // On a slow machine, a note about the wait for the agent comes first.
   const note = notes.find(line => !line.startsWith('waiting for an agent'))
   t.regex(note ?? '', /^sh did not stop within 0.05 s of SIGTERM and was killed with SIGKILL/)
-  const statuses = run.groups.happenings.flatMap(one => (one.what === 'status' ? [one.status] : []))
+  const statuses = run.groups.events.flatMap(one => (one.what === 'status' ? [one.status] : []))
   t.deepEqual(statuses, [{ state: 'running', said: note }])
   run.signals.emit('SIGTERM')
   await done

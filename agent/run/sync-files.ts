@@ -65,7 +65,7 @@ class FileSync {
   readonly #applier: RevisionApplier
   readonly #files: readonly FileSpec[]
   #end: (error?: unknown) => void = () => undefined
-  readonly #over = new AbortController()
+  readonly #shutdown = new AbortController()
   #client: SocketClient | undefined
   #hasApplied = false
   /** The revision that the process has loaded. Undefined after a failed reload or verification. */
@@ -82,7 +82,7 @@ class FileSync {
       onDrift: options.onDrift,
       clock,
       warn: print,
-      signal: this.#over.signal,
+      signal: this.#shutdown.signal,
       report: paths => this.#client?.drifted(paths),
       exclusively: act => this.#next(act),
       isRestorePending: () => this.#applier.isRestorePending,
@@ -98,7 +98,7 @@ class FileSync {
         health: options.health,
         outputMask: options.outputMask,
         clock,
-        signal: this.#over.signal,
+        signal: this.#shutdown.signal,
         report: reason => this.#client?.reportHealth(reason === undefined, reason),
         warn: print,
       }),
@@ -129,7 +129,7 @@ class FileSync {
     const client = await connecting.catch((thrown: unknown) =>
       signal.aborted ? undefined : Promise.reject(thrown),
     )
-    if (client === undefined) return this.#over.abort()
+    if (client === undefined) return this.#shutdown.abort()
     this.#client = client
     client.onStale(isStale => this.#print(stalenessText(isStale)))
     client.onChange(async ({ next }) => void (await this.#onRevision(client, next)))
@@ -139,7 +139,7 @@ class FileSync {
     const alive = setInterval(() => {}, CONNECT_TIMEOUT_MS)
     const error = await ended
     clearInterval(alive)
-    this.#over.abort()
+    this.#shutdown.abort()
     await client.idle()
     await this.#work
     this.#cancelRetry()
@@ -199,7 +199,7 @@ class FileSync {
     this.#cancelRetry = clock.startTimer(RETRY_MS, () => {
       if (!isCurrent()) return
       this.#apply(client, snapshot).then(
-        () => isCurrent() && client.appliedAfterAll(),
+        () => isCurrent() && client.withdrawRejection(),
         // The failure was reported at the first attempt.
         () => undefined,
       )

@@ -55,7 +55,7 @@ export async function writeFiles(files: readonly RenderedFile[], newMode = NEW_F
     // The mark goes first. A copy may be gone already, and the original error is the one to report.
     for (const { file, copy } of pending.toReversed())
       if (copy !== undefined)
-        await atTarget(file, target => unlink(beside(target, copy))).catch(() => undefined)
+        await atTarget(file, target => unlink(siblingPath(target, copy))).catch(() => undefined)
     throw thrown
   }
   return pending.some(write => !write.isSame)
@@ -72,7 +72,7 @@ export async function rememberFiles(files: readonly RenderedFile[]): Promise<() 
     await withTarget(file.path, { isGuarded: file.isGuarded ?? false }, async target => {
       const existing = await lstat(target)
       if (existing.isFile())
-        previous.push({ ...file, text: await readOwn(target), access: accessOf(existing) })
+        previous.push({ ...file, text: await readNoFollow(target), access: accessOf(existing) })
     }).catch((cause: unknown) => codeOf(cause) === 'ENOENT' && missing.push(file))
   return async () => {
     for (const { path, isGuarded = false } of missing)
@@ -83,12 +83,12 @@ export async function rememberFiles(files: readonly RenderedFile[]): Promise<() 
 
 /** Renames a complete copy over its target. If the target is a mount point, it receives the copy's content. */
 export async function installCopy(target: string, name: string, access: FileAccess = {}): Promise<void> {
-  const copy = beside(target, name)
+  const copy = siblingPath(target, name)
   try {
     await rename(copy, target)
   } catch (cause) {
     if (!IN_PLACE.has(codeOf(cause))) throw cause
-    const bytes = await readOwn(copy)
+    const bytes = await readNoFollow(copy)
     await unlink(copy)
     return writeInPlace(target, bytes, access)
   }
@@ -123,11 +123,16 @@ async function prepare(
   if (existing !== undefined && (!existing.isFile() || existing.nlink > 1)) return { file, isSame }
   const copy = newCopyName(target)
   try {
-    await writeCopy(beside(target, copy), text, { ...(existing && accessOf(existing)), ...access }, newMode)
+    await writeCopy(
+      siblingPath(target, copy),
+      text,
+      { ...(existing && accessOf(existing)), ...access },
+      newMode,
+    )
     return { file, isSame, copy }
   } catch (cause) {
     // The copy may not exist. The original error is the one to report.
-    await unlink(beside(target, copy)).catch(() => undefined)
+    await unlink(siblingPath(target, copy)).catch(() => undefined)
     if (existing === undefined || !IN_PLACE.has(codeOf(cause))) throw cause
     return { file, isSame }
   }
@@ -139,7 +144,7 @@ async function markReady(copied: readonly PendingWrite[]): Promise<void> {
     await atTarget(write.file, async target => {
       const { copy = '' } = write
       if (write === copied.at(-1)) {
-        await rename(beside(target, copy), beside(target, readyCopyName(copy)))
+        await rename(siblingPath(target, copy), siblingPath(target, readyCopyName(copy)))
         write.copy = readyCopyName(copy)
       }
       await syncFolder(target)
@@ -183,11 +188,11 @@ async function syncFolder(target: string): Promise<void> {
   }
 }
 
-function beside(target: string, name: string): string {
+function siblingPath(target: string, name: string): string {
   return join(dirname(target), name)
 }
 
-function readOwn(path: string): Promise<Buffer> {
+function readNoFollow(path: string): Promise<Buffer> {
   return readFile(path, { flag: constants.O_RDONLY | constants.O_NOFOLLOW })
 }
 

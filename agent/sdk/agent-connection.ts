@@ -31,7 +31,7 @@ export interface AgentConnectionOptions {
   readonly onClosed: (reason: KonorError) => void
 }
 
-interface Waiting {
+interface PendingRequest {
   readonly resolve: (fields: Fields) => void
   readonly reject: (reason: KonorError) => void
   readonly cancelTimeout: () => void
@@ -63,7 +63,7 @@ export class AgentConnection {
   readonly #socket: LocalStream
   readonly #options: AgentConnectionOptions
   readonly #reader = new FrameReader()
-  readonly #waiting = new Map<number, Waiting>()
+  readonly #waiting = new Map<number, PendingRequest>()
   #nextId = 1
   #lastReceivedMs: number
   #broken: Error | undefined

@@ -2,7 +2,7 @@ import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { REASON_LENGTH_MAX } from '../socket/socket-limits.ts'
 import {
-  agedSnapshot,
+  withStaleSince,
   type Change,
   changeBetween,
   emptySnapshot,
@@ -75,7 +75,7 @@ export class ClientCore {
   #hasFirstSnapshot = false
   #lastOutcome: ProcessOutcome | undefined
   /** Caches the stale-marked copy of a snapshot. */
-  #older: { readonly of: Snapshot; readonly aged: Snapshot } | undefined
+  #staleCopy: { readonly of: Snapshot; readonly aged: Snapshot } | undefined
   #cancelSettle: () => void = () => undefined
 
   constructor(options: ClientCoreOptions) {
@@ -92,12 +92,12 @@ export class ClientCore {
   /** Returns the snapshot marked as stale since `ranMs`, for a process that cannot have received updates since then. */
   snapshotAsOf(ranMs: number): Snapshot {
     if (this.#snapshot.stale) return this.#snapshot
-    if (this.#older?.of !== this.#snapshot) {
+    if (this.#staleCopy?.of !== this.#snapshot) {
       const { clock } = this.#options
       const sinceMs = clock.wallMs() - (clock.monotonicMs() - ranMs)
-      this.#older = { of: this.#snapshot, aged: agedSnapshot(this.#snapshot, sinceMs) }
+      this.#staleCopy = { of: this.#snapshot, aged: withStaleSince(this.#snapshot, sinceMs) }
     }
-    return this.#older.aged
+    return this.#staleCopy.aged
   }
 
   get preparing(): boolean {
@@ -187,7 +187,7 @@ export class ClientCore {
     const { activation } = next
     if (activation < previous.activation) {
       const reason = `activation ${activation} is out of order: this process already has activation ${previous.activation}`
-      return this.#conclude({ activation, phase: 'applied', outcome: 'rejected', reason })
+      return this.#reportOutcome({ activation, phase: 'applied', outcome: 'rejected', reason })
     }
     if (activation === previous.activation) return owed ? this.#ensureAcknowledged(activation) : undefined
     if (!this.#hasFirstSnapshot && this.#options.onStart !== undefined) return this.#begin(next, owed)
@@ -204,16 +204,16 @@ export class ClientCore {
 
   setStale(stale: boolean, sinceMs = this.#options.clock.wallMs()): void {
     if (stale === this.#snapshot.stale) return
-    this.#snapshot = agedSnapshot(this.#snapshot, stale ? sinceMs : undefined)
+    this.#snapshot = withStaleSince(this.#snapshot, stale ? sinceMs : undefined)
     this.#notifyStale()
   }
 
   /** Withdraws a rejection because the values have since taken effect. */
-  appliedAfterAll(): void {
+  withdrawRejection(): void {
     const { activation } = this.#snapshot
     const last = this.#lastOutcome
     if (last?.activation === activation && last.outcome === 'rejected')
-      this.#conclude({ activation, phase: 'applied', outcome: 'ok' })
+      this.#reportOutcome({ activation, phase: 'applied', outcome: 'ok' })
   }
 
   /** Rejects the current snapshot, because the process cannot run with it. */
@@ -221,7 +221,12 @@ export class ClientCore {
     const { activation } = this.#snapshot
     this.#cancelSettle()
     if (activation > 0)
-      this.#conclude({ activation, phase: 'applied', outcome: 'rejected', reason: cut(reason) })
+      this.#reportOutcome({
+        activation,
+        phase: 'applied',
+        outcome: 'rejected',
+        reason: truncateReason(reason),
+      })
   }
 
   /** Whether a listener is handling a change that the agent is waiting for. */
@@ -278,7 +283,7 @@ export class ClientCore {
     if (this.#isInProgress(activation)) return
     this.#cancelSettle()
     this.#cancelSettle = this.#options.clock.startTimer(this.#options.settleMs, () =>
-      this.#conclude({ activation, phase: 'applied', outcome: 'ok' }),
+      this.#reportOutcome({ activation, phase: 'applied', outcome: 'ok' }),
     )
   }
 
@@ -299,7 +304,7 @@ export class ClientCore {
     const { activation } = job.next
     if (job.kind === 'prepare') {
       const reason = `${CHANGES_WAITING_MAX} changes are already queued for the listeners of this process`
-      return this.#conclude({ activation, phase: 'prepare', outcome: 'rejected', reason })
+      return this.#reportOutcome({ activation, phase: 'prepare', outcome: 'rejected', reason })
     }
     const at = this.#jobs.findLastIndex(waiting => waiting.kind === 'change' && !isLate(waiting))
     const waiting = this.#jobs[at]
@@ -314,7 +319,7 @@ export class ClientCore {
       const { owed } = this.#running
       this.#running = undefined
       if (reason === NO_ACK) continue
-      if (owed) this.#concludeJob(job, reason)
+      if (owed) this.#finishJob(job, reason)
       else if (isLate(job) && reason !== undefined) this.#refuseLate(job, reason)
     }
   }
@@ -325,14 +330,14 @@ export class ClientCore {
     this.#options.warn(`${group}: a listener failed on a change from before it was registered: ${reason}`)
     if (activation !== this.#snapshot.activation) return
     this.#cancelSettle()
-    this.#conclude({ activation, phase: 'applied', outcome: 'rejected', reason })
+    this.#reportOutcome({ activation, phase: 'applied', outcome: 'rejected', reason })
   }
 
-  #concludeJob(job: Job, reason: string | undefined): void {
+  #finishJob(job: Job, reason: string | undefined): void {
     const phase = job.kind === 'prepare' ? 'prepare' : 'applied'
     const { activation } = job.next
-    if (reason === undefined) this.#conclude({ activation, phase, outcome: 'ok' })
-    else this.#conclude({ activation, phase, outcome: 'rejected', reason })
+    if (reason === undefined) this.#reportOutcome({ activation, phase, outcome: 'ok' })
+    else this.#reportOutcome({ activation, phase, outcome: 'rejected', reason })
   }
 
   /** Runs every listener, so that none misses a change. The first rejection wins. */
@@ -345,7 +350,7 @@ export class ClientCore {
     return firstRejection([...listeners].map(listener => () => listener(change)))
   }
 
-  #conclude(outcome: ProcessOutcome): void {
+  #reportOutcome(outcome: ProcessOutcome): void {
     if (this.#closed) return
     if (outcome.phase === 'applied') this.#lastOutcome = outcome
     this.#options.acknowledge(outcome)
@@ -367,17 +372,17 @@ function isLate(job: Job): boolean {
 async function firstRejection(
   calls: readonly (() => unknown)[],
 ): Promise<string | undefined | typeof NO_ACK> {
-  let objection: string | undefined
+  let rejection: string | undefined
   for (const call of calls) {
     try {
       const verdict: unknown = await call()
       if (verdict === NO_ACK) return NO_ACK
-      if (isRejection(verdict)) objection ??= cut(verdict.reject)
+      if (isRejection(verdict)) rejection ??= truncateReason(verdict.reject)
     } catch (thrown) {
-      objection ??= cut(thrown instanceof Error ? thrown.message || thrown.name : String(thrown))
+      rejection ??= truncateReason(thrown instanceof Error ? thrown.message || thrown.name : String(thrown))
     }
   }
-  return objection
+  return rejection
 }
 
 function isRejection(verdict: unknown): verdict is Rejection {
@@ -390,7 +395,7 @@ function isRejection(verdict: unknown): verdict is Rejection {
 }
 
 /** Shortens a reason to the length that the agent accepts. */
-export function cut(reason: string): string {
+export function truncateReason(reason: string): string {
   return reason.slice(0, REASON_LENGTH_MAX).toWellFormed()
 }
 

@@ -317,7 +317,7 @@ async function receivedFrom(
   await meanwhile?.(served)
   await child.exited
   await groups.until(() => groups.count('bye') + groups.count('disconnected') === 1)
-  return groups.happenings.flatMap(one => {
+  return groups.events.flatMap(one => {
     if (one.what === 'status') return [`${one.status.state}: ${one.status.said}`]
     if (one.what !== 'acknowledged') return one.what === 'registered' ? [] : [one.what]
     return [`${one.acknowledgement.outcome}: ${one.acknowledgement.reason}`]

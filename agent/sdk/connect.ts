@@ -18,7 +18,7 @@ import {
 } from './core-client.ts'
 import { type GroupFeedOptions, GroupFeed } from './group-feed.ts'
 import type { KonorClient, SecretResolver } from './konor-client.ts'
-import { MeasuredFeed } from './measured-feed.ts'
+import { MeasurementBuffer } from './measured-feed.ts'
 import type { ProgramStatus } from './process-status.ts'
 import type { ResolvedSecrets } from './resolved-secrets.ts'
 
@@ -56,7 +56,7 @@ export interface ConnectOptions {
 /** Additional options for `konor run` and tests. */
 export interface ConnectInternals {
   /** Called with the reason when a connection attempt fails or a connection closes. */
-  readonly onParted?: (reason: KonorError) => void
+  readonly onDisconnected?: (reason: KonorError) => void
   readonly clock?: Clock
   readonly random?: Random
   readonly faults?: Faults
@@ -90,7 +90,7 @@ export interface ConnectInternals {
 /** A client that can also disconnect without `bye`, as a crashed process does. */
 export interface SocketClient extends KonorClient {
   /** Returns this instance's restart delay for the last change, if all instances restart within `spreadMs`. */
-  turnMs(spreadMs: number): number
+  staggerDelayMs(spreadMs: number): number
   /** The agent's timeout for the last change, measured from its notification. Undefined before the first change. */
   readonly deadlineMs: number | undefined
   /**
@@ -99,7 +99,7 @@ export interface SocketClient extends KonorClient {
    */
   readonly mayWithdraw: boolean
   /** Withdraws a rejection because the values have since taken effect. */
-  appliedAfterAll(): void
+  withdrawRejection(): void
   /** Whether a listener is handling a change that the agent is waiting for. */
   readonly isChanging: boolean
   /** Reports the process's status, which holds until the next call. */
@@ -172,14 +172,14 @@ export async function connectClient(
     onSealed: internals.onSealed,
     warn,
     isAwaited: () => first.isAwaited,
-    onMet: () => first.settle(undefined),
+    onConnected: () => first.settle(undefined),
     onResolving: state => first.onResolving(state),
-    onParted: reason => first.onParted(reason),
+    onDisconnected: reason => first.onDisconnected(reason),
   })
-  const measured = new MeasuredFeed({
+  const measured = new MeasurementBuffer({
     clock,
     revision: () => core.snapshot.revision,
-    send: means => feed.measured(means),
+    send: means => feed.sendMeasurements(means),
     warn,
   })
   feed.start()
@@ -227,9 +227,9 @@ class FirstResponse {
     this.#end(refusal)
   }
 
-  onParted(reason: KonorError): void {
+  onDisconnected(reason: KonorError): void {
     this.#refusal = reason
-    this.#internals.onParted?.(reason)
+    this.#internals.onDisconnected?.(reason)
     if (!reason.spec.retryable) this.settle(reason)
     else if (this.isAwaited) this.#startTimeout()
   }
@@ -257,7 +257,7 @@ class FirstResponse {
       const reason = this.#refusal ?? noResponse()
       const isRefused = reason.code === 'KONOR_SOCKET_GROUP_UNKNOWN' || require === true
       // A caller with its own `warn` reports the unreachable agent itself.
-      if (!isRefused && this.isAwaited && this.#internals.warn === undefined) warnOfAbsence(reason)
+      if (!isRefused && this.isAwaited && this.#internals.warn === undefined) warnOfUsingDefaults(reason)
       this.settle(isRefused ? reason : undefined)
     })
   }
@@ -266,7 +266,7 @@ class FirstResponse {
 function clientOf(
   core: ClientCore,
   feed: GroupFeed,
-  measured: MeasuredFeed,
+  measured: MeasurementBuffer,
   onClose?: () => void,
 ): SocketClient {
   const close = async (): Promise<void> => {
@@ -289,14 +289,14 @@ function clientOf(
     refuse: reason => core.refuse(reason),
     report: (metric, value) => measured.report(metric, value),
     reportHealth: (healthy, reason) => feed.health(unhealthyReason(healthy, reason)),
-    turnMs: spreadMs => feed.turnMs(spreadMs),
+    staggerDelayMs: spreadMs => feed.staggerDelayMs(spreadMs),
     get deadlineMs() {
       return feed.deadlineMs
     },
     get mayWithdraw() {
       return feed.mayWithdraw
     },
-    appliedAfterAll: () => core.appliedAfterAll(),
+    withdrawRejection: () => core.withdrawRejection(),
     get isChanging() {
       return core.isChanging
     },
@@ -312,7 +312,7 @@ function clientOf(
   }
 }
 
-function warnOfAbsence({ message }: KonorError): void {
+function warnOfUsingDefaults({ message }: KonorError): void {
   warnOfNoAgent(`using defaults until the agent responds: ${message}`)
 }
 
@@ -329,14 +329,14 @@ function noResponse(): KonorError {
 }
 
 /** The part of a client that is used when the process exits. */
-export interface EndingClient {
+export interface ExitReporter {
   readonly isChanging: boolean
   status(status: { readonly state: 'failed'; readonly said: string }): void
   close(): Promise<void>
 }
 
 /** The clients of this process that are not closed. */
-const openClients = new Set<EndingClient>()
+const openClients = new Set<ExitReporter>()
 /** The uncaught error that is about to terminate the process. */
 let uncaught: string | undefined
 
@@ -345,23 +345,23 @@ let uncaught: string | undefined
  * Another code or an uncaught error is reported as a failure. Only synchronous writes leave an exiting process, and
  * these frames are short enough. Termination by a signal is not observed here.
  */
-function watchExit(client: EndingClient): void {
+function watchExit(client: ExitReporter): void {
   if (openClients.size === 0) {
-    process.on('uncaughtExceptionMonitor', noteUncaught)
+    process.on('uncaughtExceptionMonitor', recordUncaught)
     process.on('exit', reportExit)
   }
   openClients.add(client)
 }
 
 /** Stops reporting the exit for a closed client. */
-function unwatchExit(client: EndingClient): void {
+function unwatchExit(client: ExitReporter): void {
   openClients.delete(client)
   if (openClients.size > 0) return
-  process.off('uncaughtExceptionMonitor', noteUncaught)
+  process.off('uncaughtExceptionMonitor', recordUncaught)
   process.off('exit', reportExit)
 }
 
-function noteUncaught(error: unknown): void {
+function recordUncaught(error: unknown): void {
   uncaught = error instanceof Error ? error.message || error.name : String(error)
 }
 

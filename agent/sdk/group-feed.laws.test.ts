@@ -89,8 +89,8 @@ class Node {
   async #restart(): Promise<void> {
     this.#agent?.kill('crash')
     await this.#world.run(DOWNTIME_MS)
-    for (const { name, life } of this.#programs) {
-      const isStill = life.suspensions.some(({ toMs }) => toMs === undefined)
+    for (const { name, lifetime } of this.#programs) {
+      const isStill = lifetime.suspensions.some(({ toMs }) => toMs === undefined)
       if (!isStill && this.#clients.get(name)?.snapshot.stale === false)
         this.wrong.push(`${name} has no agent, and calls fresh what it holds`)
     }
@@ -104,7 +104,7 @@ class Node {
     const served = this.#groups.state('web')
     return PROCESSES.flatMap(name => {
       const { activation, digest, stale, values } = this.#clients.get(name)?.snapshot ?? {}
-      const isAcknowledged = this.#groups.happenings.some(
+      const isAcknowledged = this.#groups.events.some(
         one =>
           one.what === 'acknowledged' &&
           one.instance === name &&

@@ -53,11 +53,11 @@ export interface GroupFeedOptions {
   /** Whether `connect` has not returned yet, so that no code can have read the previous snapshot. */
   readonly isAwaited: () => boolean
   /** Called with the reason whenever a connection attempt or connection ends. */
-  readonly onParted: (reason: KonorError) => void
+  readonly onDisconnected: (reason: KonorError) => void
   /** Warns the developer about measurements that the agent rejects. */
   readonly warn: (message: string) => void
   /** Called whenever the state from a `hello` response has reached the core. */
-  readonly onMet: () => void
+  readonly onConnected: () => void
   readonly secrets?: ResolvedSecrets | undefined
   readonly onResolving?: SecretGateOptions['onResolving']
   readonly onSealed?: ((value: CborValue) => void) | undefined
@@ -77,7 +77,7 @@ export class GroupFeed {
   #cancelWatch: () => void = () => undefined
   /** Reset on the next connection, which may be to a newer agent. */
   #reportsUnsupported = false
-  #turnMs: (spreadMs: number) => number = () => 0
+  #staggerDelayMs: (spreadMs: number) => number = () => 0
   #deadlineMs: number | undefined
   #mayWithdraw = false
   #hasWarned = false
@@ -107,8 +107,8 @@ export class GroupFeed {
    * Returns this instance's restart delay if all instances restart within `spreadMs`, capped to meet the rollout's
    * deadline.
    */
-  turnMs(spreadMs: number): number {
-    return this.#turnMs(spreadMs)
+  staggerDelayMs(spreadMs: number): number {
+    return this.#staggerDelayMs(spreadMs)
   }
 
   /** The agent's timeout for the last change, measured from its notification. */
@@ -174,7 +174,7 @@ export class GroupFeed {
   }
 
   /** Sends measurements if connected. Older agents do not accept them. */
-  measured({ revision, metrics }: MeasuredMeans): void {
+  sendMeasurements({ revision, metrics }: MeasuredMeans): void {
     const connection = this.#connection
     const { core, group, warn } = this.#options
     // Before the `hello` response there is no revision to attribute a measurement to.
@@ -248,7 +248,7 @@ export class GroupFeed {
     this.#options.core.setStale(true)
     if (this.#ended) return
     if (clock.monotonicMs() - beganMs > STEADY_MS) this.#attempts = 0
-    this.#options.onParted(reason)
+    this.#options.onDisconnected(reason)
     this.#scheduleReconnect()
   }
 
@@ -296,9 +296,9 @@ export class GroupFeed {
   }
 
   #applyInitial(snapshot: Snapshot, owed: boolean): void {
-    const { core, isAwaited, onMet } = this.#options
+    const { core, isAwaited, onConnected } = this.#options
     core.handleHello(snapshot, owed, isAwaited())
-    onMet()
+    onConnected()
   }
 
   async #onEvent(event: string, fields: Fields): Promise<void> {
@@ -308,12 +308,12 @@ export class GroupFeed {
     if (event === 'ping') return void connection.request('ping').catch(() => connection.destroy())
     if (fields['group'] !== group) return
     if (event === 'stale' || event === 'fresh') {
-      core.setStale(event === 'stale', sinceOf(fields))
-      return this.#gate?.noteStale(core.snapshot.staleSinceMs)
+      core.setStale(event === 'stale', staleSinceOf(fields))
+      return this.#gate?.setStaleSince(core.snapshot.staleSinceMs)
     }
     if (event === 'change') {
       const { turn = 0, deadlineMs = 0 } = fields as { turn?: number; deadlineMs?: number }
-      this.#turnMs = spreadMs => turn * Math.min(spreadMs, deadlineMs / 2)
+      this.#staggerDelayMs = spreadMs => turn * Math.min(spreadMs, deadlineMs / 2)
       this.#deadlineMs = deadlineMs
       this.#mayWithdraw = false
       const snapshot = await this.#snapshotOf(connection, fields)
@@ -363,7 +363,9 @@ export class GroupFeed {
       digest: state['digest'] as string,
       activation: state['activation'] as number,
       stale: state['stale'] === true,
-      ...(state['stale'] === true ? { staleSinceMs: sinceOf(state) ?? this.#options.clock.wallMs() } : {}),
+      ...(state['stale'] === true
+        ? { staleSinceMs: staleSinceOf(state) ?? this.#options.clock.wallMs() }
+        : {}),
       ...(sealed && { sealed }),
     }
     return lazySnapshot(fields, values)
@@ -410,7 +412,7 @@ export class GroupFeed {
   }
 }
 
-function sinceOf({ since }: Fields): number | undefined {
+function staleSinceOf({ since }: Fields): number | undefined {
   return typeof since === 'number' ? since : undefined
 }
 

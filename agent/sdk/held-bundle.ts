@@ -33,7 +33,7 @@ export function heldBundleOf(bytes: Uint8Array, digest: string): HeldBundle {
     digest,
     bytes: new Uint8Array(bytes),
     values: new LayeredValues(values),
-    orders: ordersIn(entries),
+    orders: keyOrdersIn(entries),
   }
 }
 
@@ -51,11 +51,11 @@ export function bundleInState(state: Fields, held: HeldBundle | undefined): Held
     const splices = splicesOf(held.bytes, steps)
     if (delta['checksum'] === undefined) {
       const bytes = applyDelta(held.bytes, steps)
-      return digestOfBytes(bytes) === digest ? { digest, bytes, ...patched(held, splices) } : undefined
+      return digestOfBytes(bytes) === digest ? { digest, bytes, ...applySplices(held, splices) } : undefined
     }
     if (delta['checksum'] !== checksumOf(splices, digest)) return undefined
     // Decode first: it can fail, and it reads the bytes that the splices overwrite.
-    const { values, orders } = patched(held, splices)
+    const { values, orders } = applySplices(held, splices)
     return { digest, bytes: splices.reduceRight(spliceInPlace, held.bytes), values, orders }
   } catch (thrown) {
     if (thrown instanceof RangeError || isKonorError(thrown, 'KONOR_CBOR_MALFORMED')) return undefined
@@ -64,13 +64,13 @@ export function bundleInState(state: Fields, held: HeldBundle | undefined): Held
 }
 
 /** Decodes only the edited entries. All other values keep their identity. */
-function patched(held: HeldBundle, splices: readonly Splice[]): Pick<HeldBundle, 'values' | 'orders'> {
+function applySplices(held: HeldBundle, splices: readonly Splice[]): Pick<HeldBundle, 'values' | 'orders'> {
   // The first step replaces the head of the map.
   const skipped = decodeEntries(splices.slice(1).map(one => one.skipped))
   const inserted = decodeEntries(splices.slice(1).map(one => one.inserted))
   const edited = new Set([...Object.keys(skipped), ...Object.keys(inserted)])
   const hasNewOrders = edited.delete(ORDER_KEY)
-  const orders = hasNewOrders ? ordersIn(inserted) : held.orders
+  const orders = hasNewOrders ? keyOrdersIn(inserted) : held.orders
   const entries: Record<string, CborValue> = Object.assign(Object.create(null), inserted)
   // A value that only changes its key order keeps its bytes, so the delta does not contain it.
   for (const key of hasNewOrders ? Object.keys({ ...held.orders, ...orders }) : []) {
@@ -104,7 +104,7 @@ function decodeEntries(runs: readonly Uint8Array[]): Entries {
   return decodeCbor(concatBytes([Uint8Array.of(0xbf), ...runs, Uint8Array.of(0xff)])) as Entries
 }
 
-function ordersIn(entries: Entries): Entries {
+function keyOrdersIn(entries: Entries): Entries {
   const orders = entries[ORDER_KEY]
   return isCborMap(orders) ? orders : {}
 }

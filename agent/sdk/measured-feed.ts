@@ -3,7 +3,7 @@ import type { CancelTimer, Clock } from '../../runtime/lib/ports/clock.ts'
 import { METRICS_PER_REPORT_MAX } from '../socket/socket-limits.ts'
 
 /** Measurements are averaged over this window, so a process may report every request. */
-export const MEASURED_SUM_MS = 1_000
+export const MEASUREMENT_FLUSH_MS = 1_000
 
 /** Finite numbers by metric name, measured while the process ran one revision. */
 export interface MeasuredMeans {
@@ -11,7 +11,7 @@ export interface MeasuredMeans {
   readonly metrics: Readonly<Record<string, number>>
 }
 
-export interface MeasuredFeedOptions {
+export interface MeasurementBufferOptions {
   readonly clock: Clock
   /** Returns the revision that the process currently runs. */
   readonly revision: () => number
@@ -22,21 +22,21 @@ export interface MeasuredFeedOptions {
 }
 
 /** Aggregates a process's measurements for the agent. It never throws, because metrics must not crash a process. */
-export class MeasuredFeed {
-  readonly #options: MeasuredFeedOptions
+export class MeasurementBuffer {
+  readonly #options: MeasurementBufferOptions
   readonly #sums = new Map<string, { count: number; sum: number }>()
   readonly #warned = new Set<string>()
   #revision = 0
   #cancel: CancelTimer | undefined
   #closed = false
 
-  constructor(options: MeasuredFeedOptions) {
+  constructor(options: MeasurementBufferOptions) {
     this.#options = options
   }
 
   report(metric: string, value: number): void {
     if (this.#closed) return
-    const problem = measuredProblem(metric, value)
+    const problem = whyInvalidMeasurement(metric, value)
     if (problem !== undefined) return this.#warnOnce(problem)
     const revision = this.#options.revision()
     // Measurements from before a change must not be attributed to the new revision.
@@ -46,7 +46,7 @@ export class MeasuredFeed {
     if (count === 0 && this.#sums.size >= METRICS_PER_REPORT_MAX)
       return this.#warnOnce(`more than ${METRICS_PER_REPORT_MAX} different measurements: dropping the rest`)
     this.#sums.set(metric, { count: count + 1, sum: sum + value })
-    this.#cancel ??= this.#options.clock.startTimer(MEASURED_SUM_MS, () => this.flush())
+    this.#cancel ??= this.#options.clock.startTimer(MEASUREMENT_FLUSH_MS, () => this.flush())
   }
 
   /** Sends the accumulated means. */
@@ -72,7 +72,7 @@ export class MeasuredFeed {
 }
 
 /** Returns why a measurement is invalid, or undefined if it is valid. */
-export function measuredProblem(metric: unknown, value: unknown): string | undefined {
+export function whyInvalidMeasurement(metric: unknown, value: unknown): string | undefined {
   if (typeof metric !== 'string' || !isMetricName(metric))
     return `${JSON.stringify(metric)} is not a valid measurement name: use a name such as errorRate`
   if (isMeasurable(value)) return undefined

@@ -1,6 +1,6 @@
 import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
-import { noteSecret } from './secret-mask.ts'
+import { registerSecret } from './secret-mask.ts'
 
 export const SECRET_MAX_BYTES = 256 * 1024
 export const RESOLVE_TIMEOUT_MS = 10_000
@@ -24,7 +24,7 @@ export interface ReadOptions {
 }
 
 /** The progress of one revision. It outlives an attempt, so that a rate limit cannot block the revision. */
-export interface Reading {
+export interface ReadProgress {
   readonly values: Map<string, string>
   readonly cache: ReadCache
   /** The references that the revision cannot do without. */
@@ -42,7 +42,7 @@ export function isOutage(thrown: unknown): boolean {
 export async function readReferences(
   options: ReadOptions,
   references: readonly string[],
-  { values, cache, required }: Reading,
+  { values, cache, required }: ReadProgress,
   signal: AbortSignal,
 ): Promise<Map<string, unknown>> {
   const unread = references.filter(reference => !values.has(reference))
@@ -86,7 +86,7 @@ async function readOne(
     if (typeof value !== 'string') throw new Error('the resolver did not return a string')
     if (Buffer.byteLength(value) > SECRET_MAX_BYTES)
       throw new Error(`the value is larger than ${SECRET_MAX_BYTES / 1024} KiB`)
-    noteSecret(value)
+    registerSecret(value)
     return value
   } finally {
     cancel()

@@ -10,7 +10,7 @@ import type { Measured } from '../socket/session-context.ts'
 import { METRICS_PER_REPORT_MAX } from '../socket/socket-limits.ts'
 import { serveGroups, socketPath } from '../socket/serve-groups.test.kit.ts'
 import { connectClient } from './connect.ts'
-import { MEASURED_SUM_MS, MeasuredFeed, type MeasuredMeans } from './measured-feed.ts'
+import { MEASUREMENT_FLUSH_MS, MeasurementBuffer, type MeasuredMeans } from './measured-feed.ts'
 import { createTestClient } from './test-client.ts'
 
 test('a measurement reaches the agent with the revision that the process ran', async t => {
@@ -65,19 +65,19 @@ test('each second is sent as its mean, and a revision change splits the window',
   const sent: MeasuredMeans[] = []
   const warnings: string[] = []
   let revision = 1
-  const feed = new MeasuredFeed({
+  const feed = new MeasurementBuffer({
     clock,
     revision: () => revision,
     send: means => void sent.push(means),
     warn: message => void warnings.push(message),
   })
   for (let request = 0; request < 10_000; request++) feed.report('latencyMs', request % 2)
-  clock.advanceBy(MEASURED_SUM_MS)
+  clock.advanceBy(MEASUREMENT_FLUSH_MS)
   t.deepEqual(sent.splice(0), [{ revision: 1, metrics: { latencyMs: 0.5 } }])
   feed.report('latencyMs', 5)
   revision = 2
   feed.report('latencyMs', 7)
-  clock.advanceBy(MEASURED_SUM_MS)
+  clock.advanceBy(MEASUREMENT_FLUSH_MS)
   t.deepEqual(sent.splice(0), [
     { revision: 1, metrics: { latencyMs: 5 } },
     { revision: 2, metrics: { latencyMs: 7 } },

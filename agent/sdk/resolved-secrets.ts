@@ -1,10 +1,10 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { isOutage, type Reading, type ReadOptions, readReferences } from './read-references.ts'
-import { masked } from './secret-mask.ts'
+import { isOutage, type ReadProgress, type ReadOptions, readReferences } from './read-references.ts'
+import { maskSecrets } from './secret-mask.ts'
 import type { Snapshot } from './snapshot.ts'
 import { type CborValue, isCborMap } from '../../actors/vocabulary/canonical/cbor-value.ts'
 
-const REVISIONS_REMEMBERED = 8
+const CACHED_REVISIONS_MAX = 8
 const RETRY_MIN_MS = 500
 const RETRY_MAX_MS = 5_000
 /** The longest pause that a store can ask for. */
@@ -21,7 +21,7 @@ export interface ResolvedSecretsOptions extends ReadOptions {
   readonly entriesInUse?: ((values: Values) => Values) | undefined
 }
 
-interface Remembered {
+interface CachedRevision {
   readonly digest: string
   /** The latest revision with this digest. A rollback is a new revision. */
   revision: number
@@ -44,12 +44,12 @@ const REFERENCE_LENGTH_MAX = 2_048
 export class ResolvedSecrets {
   readonly #options: ResolvedSecretsOptions
   /** Oldest first. */
-  #revisions: Remembered[] = []
+  #revisions: CachedRevision[] = []
   /** The digest that the process last received, and whether the process has failed with it. */
   #served: { readonly digest: string; hasFailed: boolean } | undefined
   #isUnhealthy = false
   /** The candidate whose activation is expected next. */
-  #prepared: Pick<Remembered, 'digest' | 'revision' | 'values'> | undefined
+  #prepared: Pick<CachedRevision, 'digest' | 'revision' | 'values'> | undefined
   #notice: string | undefined
   /** Called when `notice` changes. */
   onNotice: () => void = () => undefined
@@ -89,7 +89,7 @@ export class ResolvedSecrets {
     if (references.size === 0) return snapshot
     const { digest, revision } = snapshot
     const values =
-      this.#recalled(snapshot, isCandidate) ?? (await this.#read(snapshot, references, signal, onWait))
+      this.#cachedSecrets(snapshot, isCandidate) ?? (await this.#read(snapshot, references, signal, onWait))
     this.#prepared = isCandidate ? { digest, revision, values } : undefined
     const entries = Object.entries(snapshot.values).filter(([key, value]) => {
       const isComplete = [...referencesIn({ value }).keys()].every(reference => values.has(reference))
@@ -99,18 +99,18 @@ export class ResolvedSecrets {
         )
       return isComplete
     })
-    return { ...snapshot, values: replaced(Object.fromEntries(entries), values) as Values }
+    return { ...snapshot, values: substituteSecrets(Object.fromEntries(entries), values) as Values }
   }
 
   /** Records that the process received a revision. A return to an earlier revision discredits the later ones. */
-  noteServed(digest: string): void {
+  recordServed(digest: string): void {
     if (this.#served?.digest !== digest) this.#served = { digest, hasFailed: false }
     const at = this.#revisions.findIndex(one => one.digest === digest)
-    if (at < 0) this.#remember({ digest, revision: 0, values: new Map(), isGood: true })
+    if (at < 0) this.#cache({ digest, revision: 0, values: new Map(), isGood: true })
     else this.#revisions.slice(at).forEach((one, later) => (one.isGood = later === 0))
   }
 
-  noteOutcome(digest: string, isApplied: boolean): void {
+  recordOutcome(digest: string, isApplied: boolean): void {
     const known = this.#revisions.find(one => one.digest === digest)
     if (known !== undefined) known.isGood = isApplied
     if (!isApplied) this.recordCondition(true, this.#isUnhealthy)
@@ -124,7 +124,7 @@ export class ResolvedSecrets {
 
   /** Redacts every remembered value, and the other secrets that this process has resolved. */
   mask(text: string): string {
-    return masked(
+    return maskSecrets(
       text,
       this.#revisions.flatMap(({ values }) => [...values.values()]),
     )
@@ -135,7 +135,7 @@ export class ResolvedSecrets {
   }
 
   /** Returns the values for a restart, for the activation of a candidate, or for a rollback. */
-  #recalled({ digest, revision }: Snapshot, isCandidate: boolean): Secrets | undefined {
+  #cachedSecrets({ digest, revision }: Snapshot, isCandidate: boolean): Secrets | undefined {
     const known = this.#revisions.find(one => one.digest === digest && one.isGood)
     if (known?.revision === revision) return known.values
     if (this.#options.detectsOutages !== true) return undefined
@@ -159,7 +159,7 @@ export class ResolvedSecrets {
     const { digest, revision } = snapshot
     const { entriesInUse, detectsOutages = false } = this.#options
     const required = new Set(referencesIn(entriesInUse?.(snapshot.values) ?? snapshot.values).keys())
-    const reading: Reading = { values: new Map(), cache: new Map(), required }
+    const reading: ReadProgress = { values: new Map(), cache: new Map(), required }
     const held = detectsOutages ? this.#heldSecrets([...references.keys()]) : new Map<string, Secrets>()
     // An outage ends an attempt, so the references without a substitute come first.
     const rank = (reference: string): number => (required.has(reference) ? Number(held.has(reference)) : 2)
@@ -183,7 +183,7 @@ export class ResolvedSecrets {
         const unused = this.#errorOf(failures, references, new Set(order.filter(one => !values.has(one))))
         if (unused !== undefined)
           this.print(`revision ${revision} continues despite an unused entry: ${unused.message}`)
-        this.#remember({ digest, revision, values, isGood: false })
+        this.#cache({ digest, revision, values, isGood: false })
         return values
       }
       if (error.message !== lastWhy) this.print(`revision ${revision} is ${error.message}`)
@@ -225,16 +225,16 @@ export class ResolvedSecrets {
     if (failure === undefined) return undefined
     const { key, thrown } = failure
     const why = this.mask(thrown instanceof Error ? thrown.message : String(thrown))
-    if (!isOutage(thrown)) return unresolved(key, why)
+    if (!isOutage(thrown)) return unresolvedError(key, why)
     const { details } = thrown as KonorError
     return new KonorError('KONOR_SECRET_UNAVAILABLE', `waiting for the secret ${key}: ${why}`, { details })
   }
 
-  #remember(revision: Remembered): void {
+  #cache(revision: CachedRevision): void {
     const others = this.#revisions.filter(one => one.digest !== revision.digest)
     // A run of rejected revisions must not displace the one that a rollback returns to.
     const spare = others.slice(0, -1).findIndex(one => !one.isGood)
-    if (others.length >= REVISIONS_REMEMBERED) others.splice(Math.max(0, spare), 1)
+    if (others.length >= CACHED_REVISIONS_MAX) others.splice(Math.max(0, spare), 1)
     this.#revisions = [...others, revision]
   }
 
@@ -252,7 +252,7 @@ export class ResolvedSecrets {
   }
 }
 
-function unresolved(key: string, why: string): KonorError {
+function unresolvedError(key: string, why: string): KonorError {
   return new KonorError('KONOR_SECRET_UNRESOLVED', `cannot resolve the secret ${key}: ${why}`)
 }
 
@@ -266,27 +266,29 @@ function referencesIn(values: Snapshot['values']): Map<string, string> {
       return Object.entries(value).forEach(([key, member]) => visit(member, `${path}.${key}`))
     const reference = value['$secret']
     if (typeof reference !== 'string' || Object.keys(value).length > 1)
-      throw unresolved(path, '$secret must be the only key of its map, and its value must be a string')
+      throw unresolvedError(path, '$secret must be the only key of its map, and its value must be a string')
     if (reference.length > REFERENCE_LENGTH_MAX)
-      throw unresolved(path, `the reference is longer than ${REFERENCE_LENGTH_MAX} characters`)
+      throw unresolvedError(path, `the reference is longer than ${REFERENCE_LENGTH_MAX} characters`)
     if (!found.has(reference)) found.set(reference, path)
     if (found.size > REFERENCES_MAX)
-      throw unresolved(path, `the group has more than ${REFERENCES_MAX} different references`)
+      throw unresolvedError(path, `the group has more than ${REFERENCES_MAX} different references`)
   }
   for (const [key, value] of Object.entries(values)) visit(value, key)
   return found
 }
 
 /** Values without a reference keep their identity, and maps keep their order. */
-function replaced(value: CborValue, secrets: ReadonlyMap<string, string>): CborValue {
+function substituteSecrets(value: CborValue, secrets: ReadonlyMap<string, string>): CborValue {
   if (Array.isArray(value)) {
-    const items = value.map((item: CborValue) => replaced(item, secrets))
+    const items = value.map((item: CborValue) => substituteSecrets(item, secrets))
     return items.every((item, at) => item === value[at]) ? value : items
   }
   if (!isCborMap(value)) return value
   const reference = value['$secret']
   const secret = typeof reference === 'string' ? secrets.get(reference) : undefined
   if (secret !== undefined) return secret
-  const members = Object.entries(value).map(([key, member]) => [key, replaced(member, secrets)] as const)
+  const members = Object.entries(value).map(
+    ([key, member]) => [key, substituteSecrets(member, secrets)] as const,
+  )
   return members.every(([key, member]) => member === value[key]) ? value : Object.fromEntries(members)
 }

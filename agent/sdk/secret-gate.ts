@@ -1,7 +1,7 @@
 import type { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { type ClientCore, cut, type ProcessOutcome } from './client-core.ts'
+import { type ClientCore, truncateReason, type ProcessOutcome } from './client-core.ts'
 import type { ResolvedSecrets } from './resolved-secrets.ts'
-import { agedSnapshot, type Snapshot } from './snapshot.ts'
+import { withStaleSince, type Snapshot } from './snapshot.ts'
 
 export interface SecretGateOptions {
   readonly core: ClientCore
@@ -68,11 +68,11 @@ export class SecretGate {
     this.#cancel(phase)
     if (result instanceof Error) return this.#reject(snapshot, phase, result)
     if (phase === 'prepare') return deliver(result)
-    this.#secrets.noteServed(digest)
-    deliver(agedSnapshot(result, this.#staleSinceMs))
+    this.#secrets.recordServed(digest)
+    deliver(withStaleSince(result, this.#staleSinceMs))
   }
 
-  noteStale(sinceMs: number | undefined): void {
+  setStaleSince(sinceMs: number | undefined): void {
     this.#staleSinceMs = sinceMs
   }
 
@@ -80,14 +80,16 @@ export class SecretGate {
   outgoing(sent: ProcessOutcome): ProcessOutcome {
     const { snapshot } = this.#options.core
     if (sent.phase === 'applied' && sent.activation === snapshot.activation)
-      this.#secrets.noteOutcome(snapshot.digest, sent.outcome === 'ok')
-    return sent.reason === undefined ? sent : { ...sent, reason: cut(this.#secrets.mask(sent.reason)) }
+      this.#secrets.recordOutcome(snapshot.digest, sent.outcome === 'ok')
+    return sent.reason === undefined
+      ? sent
+      : { ...sent, reason: truncateReason(this.#secrets.mask(sent.reason)) }
   }
 
   /** Returns the status without secrets. The reason for a wait replaces any message except that of a failure. */
   statusOf({ state, said: own }: Status): Status {
     const text = state === 'failed' ? own : (this.#waiting ?? own ?? this.#secrets.notice)
-    return text === undefined ? { state } : { state, said: cut(this.#secrets.mask(text)) }
+    return text === undefined ? { state } : { state, said: truncateReason(this.#secrets.mask(text)) }
   }
 
   /** Cancels every wait. The agent sends its state again on the next connection. */

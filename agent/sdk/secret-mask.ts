@@ -1,4 +1,4 @@
-import { textsOf, withoutSecrets } from '../../runtime/lib/masking/without-secrets.ts'
+import { printableFormsOf, withoutSecrets } from '../../runtime/lib/masking/without-secrets.ts'
 
 const VALUES_MAX = 2_048
 const TOTAL_LENGTH_MAX = 4 * 1024 * 1024
@@ -34,16 +34,18 @@ export class RecentSecrets {
  * The secrets that this process has resolved. A program can hold a secret for many revisions, and a service can print
  * the file of another one.
  */
-const seen = new RecentSecrets()
+const knownSecrets = new RecentSecrets()
 
 /** Adds a resolved secret to the mask of this process. */
-export function noteSecret(value: string): void {
-  seen.add(value)
+export function registerSecret(value: string): void {
+  knownSecrets.add(value)
 }
 
 /** Redacts the noted secrets and `more`. Quoted output has trimmed lines, and `…` marks where its start was cut off. */
-export function masked(text: string, more: readonly string[] = []): string {
-  const forms = [...new Set([...seen.values, ...more])].flatMap(textsOf).flatMap(form => [form, form.trim()])
+export function maskSecrets(text: string, more: readonly string[] = []): string {
+  const forms = [...new Set([...knownSecrets.values, ...more])]
+    .flatMap(printableFormsOf)
+    .flatMap(form => [form, form.trim()])
   return withoutSecrets(text, forms)
     .split(/(?=…)/)
     .map(part => (part.startsWith('…') ? withoutSecrets(part, forms) : part))

@@ -74,7 +74,7 @@ export function layersOf(snapshot: HasValues): LayeredValues {
 }
 
 /** Returns a copy that is stale since `sinceMs`, or fresh if that is undefined. */
-export function agedSnapshot(snapshot: Snapshot, sinceMs: number | undefined): Snapshot {
+export function withStaleSince(snapshot: Snapshot, sinceMs: number | undefined): Snapshot {
   const { group, revision, digest, activation, sealed } = snapshot
   const age = sinceMs === undefined ? { stale: false } : { stale: true, staleSinceMs: sinceMs }
   const fields = { group, revision, digest, activation, ...age, ...(sealed && { sealed }) }

@@ -4,7 +4,7 @@ import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import { ClientCore, type ProcessOutcome } from './client-core.ts'
 import { coreMembers, unhealthyReason, warnOfReport, warnOfType } from './core-client.ts'
 import type { KonorClient } from './konor-client.ts'
-import { measuredProblem } from './measured-feed.ts'
+import { whyInvalidMeasurement } from './measured-feed.ts'
 import type { Snapshot, ValuesOf } from './snapshot.ts'
 
 const GROUP = 'test'
@@ -87,7 +87,7 @@ export function createTestClient(initialValues: ValuesOf<unknown> = {}): TestCli
     },
     reported,
     report: (metric, value) => {
-      const problem = measuredProblem(metric, value)
+      const problem = whyInvalidMeasurement(metric, value)
       if (problem === undefined) reported.push({ metric, value })
       else warnOfReport(problem)
     },

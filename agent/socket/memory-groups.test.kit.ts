@@ -23,7 +23,7 @@ interface Member {
   readonly registration: Registration
   readonly notify: ((event: GroupEvent) => void) | undefined
   /** The activations and phases that it has not acknowledged. */
-  readonly owes: Set<string>
+  readonly pendingAcks: Set<string>
 }
 
 interface Group {
@@ -64,12 +64,12 @@ const QUIET_MS_MAX = 90_000
  */
 export class MemoryGroups implements GroupService {
   readonly node = 'n1'
-  readonly happenings: RecordedEvent[] = []
+  readonly events: RecordedEvent[] = []
   /** Whether a rollout waits for processes that register. */
   isRollingOut = false
   readonly #groups = new Map<string, Group>()
   readonly #servedListeners = new Set<(group: string) => void>()
-  readonly #happened = new Set<() => void>()
+  readonly #eventListeners = new Set<() => void>()
 
   join(...names: string[]): this {
     for (const name of names) {
@@ -122,9 +122,9 @@ export class MemoryGroups implements GroupService {
     while (!condition())
       await new Promise<void>((resolve, reject) => {
         const cancel = nodeClock.startTimer(QUIET_MS_MAX, () => {
-          reject(new Error(`no further event; the last was ${JSON.stringify(this.happenings.at(-1))}`))
+          reject(new Error(`no further event; the last was ${JSON.stringify(this.events.at(-1))}`))
         })
-        this.#happened.add(() => {
+        this.#eventListeners.add(() => {
           cancel()
           resolve()
         })
@@ -132,13 +132,13 @@ export class MemoryGroups implements GroupService {
   }
 
   acknowledgements(group: string): Acknowledgement[] {
-    return this.happenings.flatMap(one =>
+    return this.events.flatMap(one =>
       one.what === 'acknowledged' && one.group === group ? [one.acknowledgement] : [],
     )
   }
 
   count(what: RecordedEvent['what']): number {
-    return this.happenings.filter(one => one.what === what).length
+    return this.events.filter(one => one.what === what).length
   }
 
   state(name: string): ServedState | undefined {
@@ -156,7 +156,7 @@ export class MemoryGroups implements GroupService {
     return this.#groups.get(name)?.active?.values
   }
 
-  belongs(name: string): boolean {
+  isMember(name: string): boolean {
     return this.#groups.has(name)
   }
 
@@ -166,12 +166,12 @@ export class MemoryGroups implements GroupService {
     notify: (event: GroupEvent) => void,
   ): PendingAck {
     const group = this.#group(registration.group)
-    const owes = group.members.get(keyOf(registration))?.owes ?? new Set<string>()
+    const pendingAcks = group.members.get(keyOf(registration))?.pendingAcks ?? new Set<string>()
     const active = group.active?.state.activation
-    if (active !== undefined && heldActivation !== active) owes.add(owed(active, 'applied'))
-    group.members.set(keyOf(registration), { registration, notify, owes })
+    if (active !== undefined && heldActivation !== active) pendingAcks.add(ackKey(active, 'applied'))
+    group.members.set(keyOf(registration), { registration, notify, pendingAcks })
     this.#record({ what: 'registered', instance: registration.instance, group: registration.group })
-    const owesAck = active !== undefined && owes.has(owed(active, 'applied'))
+    const owesAck = active !== undefined && pendingAcks.has(ackKey(active, 'applied'))
     return owesAck && this.isRollingOut ? { owesAck, deadlineMs: DEADLINE_MS } : { owesAck }
   }
 
@@ -182,7 +182,7 @@ export class MemoryGroups implements GroupService {
     if (awaited?.state.activation !== activation) {
       throw new KonorError('KONOR_SOCKET_STALE_ACK', `activation ${activation} (${phase}) is not awaited`)
     }
-    group.members.get(keyOf(registration))?.owes.delete(owed(activation, phase))
+    group.members.get(keyOf(registration))?.pendingAcks.delete(ackKey(activation, phase))
     const { instance } = registration
     this.#record({ what: 'acknowledged', instance, group: registration.group, acknowledgement })
   }
@@ -221,7 +221,7 @@ export class MemoryGroups implements GroupService {
   ): void {
     for (const member of group.members.values()) {
       if (!to(member)) continue
-      member.owes.add(owed(state.activation, event === 'change' ? 'applied' : 'prepare'))
+      member.pendingAcks.add(ackKey(state.activation, event === 'change' ? 'applied' : 'prepare'))
       member.notify?.({ event, group: member.registration.group, state, deadlineMs: DEADLINE_MS })
     }
   }
@@ -232,10 +232,10 @@ export class MemoryGroups implements GroupService {
     return group
   }
 
-  #record(happening: RecordedEvent): void {
-    this.happenings.push(happening)
-    const waiting = [...this.#happened]
-    this.#happened.clear()
+  #record(recorded: RecordedEvent): void {
+    this.events.push(recorded)
+    const waiting = [...this.#eventListeners]
+    this.#eventListeners.clear()
     for (const resolve of waiting) resolve()
   }
 }
@@ -251,6 +251,6 @@ function keyOf({ process, instance }: Registration): string {
   return JSON.stringify([process, instance])
 }
 
-function owed(activation: number, phase: 'prepare' | 'applied'): string {
+function ackKey(activation: number, phase: 'prepare' | 'applied'): string {
   return `${activation}/${phase}`
 }

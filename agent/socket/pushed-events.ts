@@ -6,7 +6,7 @@ import type { StateContents } from './state-contents.ts'
 /** Data shared by all connections that receive one event. */
 interface Shared {
   /** Undefined if the event is not staggered. */
-  readonly turns: ReadonlyMap<string, number> | undefined
+  readonly staggerPositions: ReadonlyMap<string, number> | undefined
   readonly bodyByTurn: Map<number, Uint8Array>
 }
 
@@ -14,7 +14,7 @@ interface Shared {
 const sharedByEvent = new WeakMap<GroupEvent, Shared>()
 
 /** Returns the encoded event for one process. Each distinct STATE is encoded once. */
-export function pushedBody(
+export function encodePushedEvent(
   context: SessionContext,
   event: GroupEvent,
   registration: Registration | undefined,
@@ -25,11 +25,11 @@ export function pushedBody(
   let shared = sharedByEvent.get(event)
   if (shared === undefined) {
     states.remember(event.group, event.state)
-    const turns = event.event === 'change' ? turnsIn(context, event.group) : undefined
-    shared = { turns, bodyByTurn: new Map() }
+    const staggerPositions = event.event === 'change' ? staggerPositionsIn(context, event.group) : undefined
+    shared = { staggerPositions, bodyByTurn: new Map() }
     sharedByEvent.set(event, shared)
   }
-  const turn = (registration && shared.turns?.get(holderKey(registration))) ?? 0
+  const turn = (registration && shared.staggerPositions?.get(holderKey(registration))) ?? 0
   const body = shared.bodyByTurn.get(turn) ?? encodeEvent(event, turn)
   shared.bodyByTurn.set(turn, body)
   return contents.append(body, event.group, states.generation(event.group, event.state.activation))
@@ -39,7 +39,10 @@ export function pushedBody(
  * Returns each instance's stagger position, by holder key. Nodes are ordered first, then the instances of a process on
  * each node.
  */
-function turnsIn({ placeOf, holders }: SessionContext, group: string): ReadonlyMap<string, number> {
+function staggerPositionsIn(
+  { placeOf, holders }: SessionContext,
+  group: string,
+): ReadonlyMap<string, number> {
   const { index, of } = placeOf?.(group) ?? { index: 0, of: 1 }
   const ofGroup = `${group}\0`
   const copiesByProgram = new Map<string, string[]>()
@@ -49,10 +52,11 @@ function turnsIn({ placeOf, holders }: SessionContext, group: string): ReadonlyM
     copies.push(key)
     copiesByProgram.set(program, copies)
   }
-  const turns = new Map<string, number>()
+  const staggerPositions = new Map<string, number>()
   for (const copies of copiesByProgram.values())
-    for (const [place, key] of copies.entries()) turns.set(key, (index + place / copies.length) / of)
-  return turns
+    for (const [place, key] of copies.entries())
+      staggerPositions.set(key, (index + place / copies.length) / of)
+  return staggerPositions
 }
 
 /**

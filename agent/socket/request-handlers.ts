@@ -21,7 +21,7 @@ export function handleGet(context: SessionContext, { id, group, key }: GetReques
   const values = service.values(group)
   const revision = service.state(group)?.revision
   if (values === undefined || revision === undefined) {
-    mustBelong(context, group)
+    assertMember(context, group)
     return encodeCanonical({ id, ok: true, revision: 0, found: false, value: null })
   }
   const value = values.get(key)
@@ -67,14 +67,14 @@ export class SnapshotHandler {
   }
 
   /** Releases the pinned generation. */
-  forget(): void {
+  release(): void {
     this.#fetching = undefined
   }
 
   #generationFor({ group, activation, offset }: SnapshotRequest): ServedGeneration {
     const fetching = this.#fetching
     if (activation === undefined && offset > 0 && fetching?.group === group) return fetching.generation
-    mustBelong(this.#context, group)
+    assertMember(this.#context, group)
     const generation = this.#context.states.generation(group, activation)
     if (generation === undefined) {
       const message = `activation ${activation ?? 'now'} of ${JSON.stringify(group)} is not available`
@@ -106,7 +106,7 @@ export class ReportHandler {
   handle({ id, group, revision, metrics }: ReportRequest): Uint8Array {
     const { service, onMeasured } = this.#context
     this.#checkRateLimit()
-    mustBelong(this.#context, group)
+    assertMember(this.#context, group)
     const ran = revision ?? service.state(group)?.revision
     const checked = checkedMetrics(metrics)
     // A group without a revision has nothing to attribute the measurements to.
@@ -129,16 +129,18 @@ export class ReportHandler {
 function checkedMetrics(metrics: Readonly<Record<string, CborValue>>): Record<string, number> {
   const entries = Object.entries(metrics)
   if (entries.length > METRICS_PER_REPORT_MAX)
-    throw refused(`${entries.length} measurements in one report: the limit is ${METRICS_PER_REPORT_MAX}`)
+    throw reportRefused(
+      `${entries.length} measurements in one report: the limit is ${METRICS_PER_REPORT_MAX}`,
+    )
   for (const [name, value] of entries) {
     if (!isMetricName(name))
-      throw refused(`${JSON.stringify(name.slice(0, 80))} is not a valid measurement name`)
-    if (typeof value !== 'number') throw refused(`${name} must be a number`)
+      throw reportRefused(`${JSON.stringify(name.slice(0, 80))} is not a valid measurement name`)
+    if (typeof value !== 'number') throw reportRefused(`${name} must be a number`)
   }
   return Object.fromEntries(entries) as Record<string, number>
 }
 
-function refused(message: string): KonorError {
+function reportRefused(message: string): KonorError {
   return new KonorError('KONOR_SOCKET_REPORT_REFUSED', message)
 }
 
@@ -147,11 +149,11 @@ function refused(message: string): KonorError {
  * how to join. A node belongs to no group before its first welcome, or processes would mistake an empty state for
  * central's.
  */
-export function mustBelong(
+export function assertMember(
   { service, whyUnserved }: Pick<SessionContext, 'service' | 'whyUnserved'>,
   group: string,
 ): void {
-  const belongs = service.belongs(group)
+  const belongs = service.isMember(group)
   if (belongs && service.state(group) !== undefined) return
   const why = whyUnserved?.(group)
   if (belongs && why === undefined) return
@@ -174,7 +176,7 @@ export function errorBody(id: RequestId | null, error: KonorError): Uint8Array {
 }
 
 /** Throws `KONOR_SOCKET_GROUP_UNKNOWN` for a group that this socket may not serve, whether or not the node has it. */
-export function mustServe({ service: { node }, serves }: SessionContext, group: string): void {
+export function assertServed({ service: { node }, serves }: SessionContext, group: string): void {
   if (serves === undefined || serves(group)) return
   const message =
     `this socket of node ${node} does not serve group ${JSON.stringify(group)}: ` +

@@ -5,13 +5,13 @@ import type { GroupEvent, PendingAck, Registration } from '../groups/group-servi
 import {
   handleGet,
   errorBody,
-  mustBelong,
-  mustServe,
+  assertMember,
+  assertServed,
   ReportHandler,
   SnapshotHandler,
 } from './request-handlers.ts'
 import { FrameReader, frameOf } from './frame.ts'
-import { holderKey, pushedBody } from './pushed-events.ts'
+import { holderKey, encodePushedEvent } from './pushed-events.ts'
 import { appendToCborMap, rawCborMap, wireState } from './served-states.ts'
 import type { RegistrationHolder, SessionChannel, SessionContext } from './session-context.ts'
 import {
@@ -196,7 +196,7 @@ export class ProcessSession implements RegistrationHolder {
   #dispatch(request: SocketRequest): void {
     if (request.op === 'hello') return this.#hello(request)
     if (this.#state !== 'open') throw outOfOrder(`"${request.op}" before hello: send hello first`)
-    if ('group' in request) mustServe(this.#context, request.group)
+    if ('group' in request) assertServed(this.#context, request.group)
     switch (request.op) {
       case 'get':
         return this.#send(handleGet(this.#context, request))
@@ -243,7 +243,7 @@ export class ProcessSession implements RegistrationHolder {
   #hello(hello: Hello): void {
     if (this.#state !== 'awaiting-hello')
       throw outOfOrder('duplicate hello: send it only once, as the first request')
-    this.#mustBeAcceptable(hello)
+    this.#assertAcceptable(hello)
     this.#state = 'open'
     this.#early = []
     try {
@@ -256,7 +256,7 @@ export class ProcessSession implements RegistrationHolder {
     for (const event of early) this.#guard(() => this.#push(event))
   }
 
-  #mustBeAcceptable(hello: Hello): void {
+  #assertAcceptable(hello: Hello): void {
     const [lowest, highest] = hello.protocol
     if (lowest > SOCKET_PROTOCOL || highest < SOCKET_PROTOCOL) {
       const message = `this agent supports protocol ${SOCKET_PROTOCOL}, but the process supports ${lowest} to ${highest}`
@@ -267,8 +267,8 @@ export class ProcessSession implements RegistrationHolder {
       throw new KonorError('KONOR_SOCKET_REGISTRATIONS_FULL', message)
     }
     for (const { group } of hello.groups) {
-      mustServe(this.#context, group)
-      mustBelong(this.#context, group)
+      assertServed(this.#context, group)
+      assertMember(this.#context, group)
     }
   }
 
@@ -296,8 +296,8 @@ export class ProcessSession implements RegistrationHolder {
       if (registration === undefined) continue
       // Check first, because registering creates a record of the process.
       const mayWithdraw = this.#context.mayWithdraw?.(group, process) === true
-      const debt = service.register(registration, activation, event => this.#notify(event))
-      owed.set(group, { ...debt, mayWithdraw })
+      const pendingAck = service.register(registration, activation, event => this.#notify(event))
+      owed.set(group, { ...pendingAck, mayWithdraw })
     }
     return owed
   }
@@ -331,7 +331,7 @@ export class ProcessSession implements RegistrationHolder {
 
   #push(event: GroupEvent): void {
     this.#context.faults.hit('agent.before-push')
-    this.#send(pushedBody(this.#context, event, this.#registrations.get(event.group), this.#contents))
+    this.#send(encodePushedEvent(this.#context, event, this.#registrations.get(event.group), this.#contents))
   }
 
   #send(body: Uint8Array): void {
@@ -383,7 +383,7 @@ export class ProcessSession implements RegistrationHolder {
     this.#state = 'closed'
     this.#context.buffered.bytes -= this.#countedBytes
     this.#countedBytes = 0
-    this.#snapshots.forget()
+    this.#snapshots.release()
     for (const registration of this.#registrations.values()) {
       const key = holderKey(registration)
       if (this.#context.holders.get(key) !== this) continue

@@ -99,7 +99,7 @@ function requestOf(fields: Fields, id: RequestId): SocketRequest {
   const op = fields['op']
   switch (op) {
     case 'get':
-      return { op, id, group: nameOf(fields, 'group'), key: textOf(fields, 'key') }
+      return { op, id, group: readName(fields, 'group'), key: readText(fields, 'key') }
     case 'ping':
     case 'bye':
       return { op, id }
@@ -107,38 +107,38 @@ function requestOf(fields: Fields, id: RequestId): SocketRequest {
       return {
         op,
         id,
-        group: nameOf(fields, 'group'),
-        activation: countOf(fields, 'activation'),
-        phase: oneOf(fields, 'phase', ['prepare', 'applied']),
-        outcome: oneOf(fields, 'outcome', ['ok', 'rejected']),
-        reason: optional(fields, 'reason', reasonOf),
-        quiet: optional(fields, 'quiet', flagOf) ?? false,
-        ...(optional(fields, 'passive', flagOf) ? { passive: true } : {}),
+        group: readName(fields, 'group'),
+        activation: readCount(fields, 'activation'),
+        phase: readOneOf(fields, 'phase', ['prepare', 'applied']),
+        outcome: readOneOf(fields, 'outcome', ['ok', 'rejected']),
+        reason: optional(fields, 'reason', readReason),
+        quiet: optional(fields, 'quiet', readFlag) ?? false,
+        ...(optional(fields, 'passive', readFlag) ? { passive: true } : {}),
       }
     case 'status':
       return {
         op,
         id,
-        group: nameOf(fields, 'group'),
-        state: oneOf(fields, 'state', ['running', 'stale', 'failed']),
-        said: optional(fields, 'said', reasonOf),
-        ...optional(fields, 'unhealthy', (all, name) => ({ unhealthy: reasonOf(all, name) })),
-        ...optional(fields, 'drifted', driftedOf),
+        group: readName(fields, 'group'),
+        state: readOneOf(fields, 'state', ['running', 'stale', 'failed']),
+        said: optional(fields, 'said', readReason),
+        ...optional(fields, 'unhealthy', (all, name) => ({ unhealthy: readReason(all, name) })),
+        ...optional(fields, 'drifted', readDrifted),
       }
     case 'snapshot':
       return {
         op,
         id,
-        group: nameOf(fields, 'group'),
-        activation: optional(fields, 'activation', countOf),
-        offset: optional(fields, 'offset', countOf) ?? 0,
+        group: readName(fields, 'group'),
+        activation: optional(fields, 'activation', readCount),
+        offset: optional(fields, 'offset', readCount) ?? 0,
       }
     case 'report':
       return {
         op,
         id,
-        group: nameOf(fields, 'group'),
-        revision: optional(fields, 'revision', countOf),
+        group: readName(fields, 'group'),
+        revision: optional(fields, 'revision', readCount),
         metrics: fieldsOf(fields['metrics'] ?? null, '"metrics"'),
       }
     case 'hello':
@@ -154,14 +154,14 @@ function helloOf(fields: Fields, id: RequestId): SocketRequest {
     op: 'hello',
     id,
     protocol: protocolOf(fields['protocol']),
-    process: nameOf(fields, 'process'),
-    instance: nameOf(fields, 'instance'),
-    pid: countOf(fields, 'pid'),
+    process: readName(fields, 'process'),
+    instance: readName(fields, 'instance'),
+    pid: readCount(fields, 'pid'),
     groups: groupsOf(fields['groups']),
-    prepare: optional(fields, 'prepare', flagOf) ?? false,
-    deltas: optional(fields, 'deltas', flagOf) ?? false,
-    ...(optional(fields, 'labels', flagOf) ? { labels: true } : {}),
-    ...(optional(fields, 'slow', flagOf) ? { slow: true } : {}),
+    prepare: optional(fields, 'prepare', readFlag) ?? false,
+    deltas: optional(fields, 'deltas', readFlag) ?? false,
+    ...(optional(fields, 'labels', readFlag) ? { labels: true } : {}),
+    ...(optional(fields, 'slow', readFlag) ? { slow: true } : {}),
   }
 }
 
@@ -170,13 +170,13 @@ function groupsOf(value: CborValue | undefined): HelloGroup[] {
   const named = new Set<string>()
   return value.map((item: CborValue) => {
     const fields = fieldsOf(item, 'an item of "groups"')
-    const group = nameOf(fields, 'group')
+    const group = readName(fields, 'group')
     if (named.has(group)) throw malformed(`"groups" lists ${JSON.stringify(group)} twice`)
     named.add(group)
     return {
       group,
-      activation: optional(fields, 'activation', countOf),
-      observe: optional(fields, 'observe', flagOf) ?? false,
+      activation: optional(fields, 'activation', readCount),
+      observe: optional(fields, 'observe', readFlag) ?? false,
     }
   })
 }
@@ -218,13 +218,13 @@ function optional<T>(fields: Fields, name: string, read: (fields: Fields, name: 
   return value === undefined || value === null ? undefined : read(fields, name)
 }
 
-function textOf(fields: Fields, name: string): string {
+function readText(fields: Fields, name: string): string {
   const value = fields[name]
   if (typeof value !== 'string') throw malformed(`"${name}" must be text`)
   return value
 }
 
-function driftedOf(fields: Fields, name: string): { drifted?: string[] } {
+function readDrifted(fields: Fields, name: string): { drifted?: string[] } {
   const paths = fields[name]
   if (!Array.isArray(paths) || !paths.every(path => typeof path === 'string'))
     throw malformed(`"${name}" must be an array of texts`)
@@ -234,29 +234,29 @@ function driftedOf(fields: Fields, name: string): { drifted?: string[] } {
   return drifted.length === 0 ? {} : { drifted }
 }
 
-function reasonOf(fields: Fields, name: string): string {
-  return textOf(fields, name).slice(0, REASON_LENGTH_MAX).toWellFormed()
+function readReason(fields: Fields, name: string): string {
+  return readText(fields, name).slice(0, REASON_LENGTH_MAX).toWellFormed()
 }
 
-function nameOf(fields: Fields, name: string): string {
-  const text = textOf(fields, name)
+function readName(fields: Fields, name: string): string {
+  const text = readText(fields, name)
   if (text.length > 0 && text.length <= SOCKET_NAME_LENGTH_MAX) return text
   throw malformed(`"${name}" must have 1 to ${SOCKET_NAME_LENGTH_MAX} characters`)
 }
 
-function flagOf(fields: Fields, name: string): boolean {
+function readFlag(fields: Fields, name: string): boolean {
   const value = fields[name]
   if (typeof value !== 'boolean') throw malformed(`"${name}" must be true or false`)
   return value
 }
 
-function countOf(fields: Fields, name: string): number {
+function readCount(fields: Fields, name: string): number {
   const value = fields[name]
   if (!isCount(value)) throw malformed(`"${name}" must be an unsigned integer`)
   return value
 }
 
-function oneOf<const T extends string>(fields: Fields, name: string, allowed: readonly T[]): T {
+function readOneOf<const T extends string>(fields: Fields, name: string, allowed: readonly T[]): T {
   const value = fields[name]
   const found = allowed.find(item => item === value)
   if (found === undefined) throw malformed(`"${name}" must be one of ${allowed.join(', ')}`)

@@ -111,14 +111,14 @@ function pathInvalid(path: string, why: string, cause?: unknown): KonorError {
  * file first, and deletes it only if it is still the stale inode. Otherwise it restores the file.
  */
 function removeStaleSocket(path: string, dead: Stats): void {
-  const aside = `${path}.${process.pid}.dead`
-  renameSync(path, aside)
-  const moved = lstatSync(aside)
+  const stalePath = `${path}.${process.pid}.dead`
+  renameSync(path, stalePath)
+  const moved = lstatSync(stalePath)
   if (moved.ino !== dead.ino || moved.dev !== dead.dev) {
-    renameSync(aside, path)
+    renameSync(stalePath, path)
     throw inUse(path)
   }
-  unlinkSync(aside)
+  unlinkSync(stalePath)
 }
 
 function makeFolder(path: string): void {

@@ -6,7 +6,7 @@ import type { Disk } from '../../runtime/lib/ports/disk.ts'
 import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import { encodeSteps } from '../../runtime/network/links/bundle-delta.ts'
 import { type AgentStore, openAgentStore } from './agent-store.ts'
-import { FILE_EVERY } from './generations.ts'
+import { BUNDLES_PER_FILE } from './generations.ts'
 import type { HeldToken } from './node-state.ts'
 
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 5_000 : 40
@@ -24,7 +24,7 @@ type WriteOutcome = 'done' | 'fails' | 'torn'
 class FaultyDisk implements Disk {
   readonly #random: SeededRandom
   readonly #files: Map<string, Uint8Array>
-  isWell = true
+  isHealthy = true
   #isDead = false
   /** Writes in progress. */
   #underWay: { readonly end: () => void }[] = []
@@ -60,32 +60,32 @@ class FaultyDisk implements Disk {
   }
 
   writeFileAtomic(path: string, bytes: Uint8Array): Promise<void> {
-    return this.#write(fate => {
-      if (fate === 'done') this.#files.set(path, bytes.slice())
+    return this.#write(outcome => {
+      if (outcome === 'done') this.#files.set(path, bytes.slice())
     })
   }
 
   overwriteFile(path: string, bytes: Uint8Array): Promise<void> {
     const before = this.#files.get(path)
     if (before === undefined) return this.writeFileAtomic(path, bytes)
-    return this.#write(fate => {
-      const written = { done: bytes.length, fails: 0, torn: this.#random.integer(TORN_BYTES) }[fate]
+    return this.#write(outcome => {
+      const written = { done: bytes.length, fails: 0, torn: this.#random.integer(TORN_BYTES) }[outcome]
       this.#files.set(path, Buffer.concat([bytes.subarray(0, written), before.subarray(written)]))
     })
   }
 
-  async #write(leave: (fate: WriteOutcome) => void): Promise<void> {
-    const fate: WriteOutcome = this.isWell
+  async #write(leave: (outcome: WriteOutcome) => void): Promise<void> {
+    const outcome: WriteOutcome = this.isHealthy
       ? 'done'
       : ((['done', 'done', 'done', 'fails', 'torn'] as const)[this.#random.integer(5)] ?? 'done')
-    const write = { end: () => leave(fate) }
+    const write = { end: () => leave(outcome) }
     if (!this.#isDead) this.#underWay.push(write)
     for (let turn = this.#random.integer(3); turn >= 0; turn--)
       await new Promise(resolve => setImmediate(resolve))
     if (this.#isDead) return new Promise(() => {})
     this.#underWay = this.#underWay.filter(one => one !== write)
-    leave(fate)
-    if (fate !== 'done') throw new Error('ENOSPC')
+    leave(outcome)
+    if (outcome !== 'done') throw new Error('ENOSPC')
   }
 }
 
@@ -121,7 +121,7 @@ test('every durable change survives any crash, and no unrequested change appears
       for (let life = 0; life < LIVES; life++) {
         const disk = new FaultyDisk(random, files)
         const store = await open(disk)
-        disk.isWell = false
+        disk.isHealthy = false
         let isOver = false
         for (let count = random.integer(12); count > 0; count--) {
           const id = String(++asked)
@@ -190,9 +190,9 @@ test('bundles that are stored as deltas survive failed writes and a power loss a
       const store = await openAgentStore({ disk, dataDir: '/node', random })
       for (const digest of heldBy(store)) {
         t.is(digestOfBytes((await store.generations.get(digest)) ?? new Uint8Array()), digest)
-        if (store.generations.isCarried(digest)) replayed++
+        if (store.generations.isInlined(digest)) replayed++
       }
-      disk.isWell = false
+      disk.isHealthy = false
       for (let left = random.integer(30); left > 0; left--) await activate(store, draw()).catch(() => {})
       void activate(store, draw()).catch(() => {})
       for (let turn = random.integer(6); turn >= 0; turn--)
@@ -213,7 +213,7 @@ test('deltas save most files, and no single damaged file loses the active bundle
   const store = await open(files)
   await store.update(state => state)
   await activate(store, 'first')
-  for (let n = 0; n < 3 * FILE_EVERY; n++) {
+  for (let n = 0; n < 3 * BUNDLES_PER_FILE; n++) {
     await activate(store, `${n}`)
     for (const path of bundleFiles(files)) {
       written.add(path)
@@ -234,7 +234,7 @@ test('no single unreadable file loses both the active bundle and its fallback, a
   const store = await open(new FaultyDisk(random, files))
   await store.update(state => state)
   await activate(store, 'first')
-  for (const n of [...Array.from({ length: FILE_EVERY + 5 }).keys(), 10, 11, 10]) {
+  for (const n of [...Array.from({ length: BUNDLES_PER_FILE + 5 }).keys(), 10, 11, 10]) {
     await activate(store, `${n}`)
     for (const broken of bundleFiles(files)) {
       const disk = new FaultyDisk(random, new Map(files))

@@ -9,9 +9,9 @@ import { nodeDisk } from '../../runtime/lib/ports/node/node-disk.ts'
 import type { Random } from '../../runtime/lib/ports/random.ts'
 import { emptyRecord } from './group-record.ts'
 import { openAgentStore } from './agent-store.ts'
-import { CARRIED_BUNDLE_BYTES_MAX } from './generations.ts'
+import { INLINED_BUNDLE_BYTES_MAX } from './generations.ts'
 import type { NodeState } from './node-state.ts'
-import { CARRIED_BYTES_MAX } from './sealed-files.ts'
+import { INLINED_BYTES_MAX } from './sealed-files.ts'
 
 let drawn = 0
 const random: Random = {
@@ -259,12 +259,12 @@ test('a small bundle is durable and encrypted with the next state write, and get
   const digest = digestOfBytes(bytes)
   const found = async () =>
     Buffer.from((await (await open(dataDir)).generations.get(digest)) ?? []).toString()
-  t.true(store.generations.carry(digest, bytes))
+  t.true(store.generations.inline(digest, bytes))
   await store.update(state => state)
   t.is(await found(), 'one secret')
   t.false((await readFile(join(dataDir, 'agent', 'state.1'))).includes('secret'))
   t.deepEqual(await readdir(join(dataDir, 'agent', 'generations')), [])
-  await store.generations.fileCarried()
+  await store.generations.flushInlined()
   await store.update(state => state)
   t.deepEqual((await open(dataDir)).generations.inlined.carried, [])
   t.is(await found(), 'one secret')
@@ -274,11 +274,11 @@ test('the state inlines a limited number of bytes, and has room again after a co
   const store = await used(await scratch(t))
   const carry = (sizeBytes: number, fill: number): boolean => {
     const bytes = Buffer.alloc(sizeBytes, fill)
-    return store.generations.carry(digestOfBytes(bytes), bytes)
+    return store.generations.inline(digestOfBytes(bytes), bytes)
   }
-  t.false(carry(CARRIED_BUNDLE_BYTES_MAX + 1, 0))
-  for (let n = 0; n < CARRIED_BYTES_MAX / CARRIED_BUNDLE_BYTES_MAX; n++)
-    t.true(carry(CARRIED_BUNDLE_BYTES_MAX, n))
+  t.false(carry(INLINED_BUNDLE_BYTES_MAX + 1, 0))
+  for (let n = 0; n < INLINED_BYTES_MAX / INLINED_BUNDLE_BYTES_MAX; n++)
+    t.true(carry(INLINED_BUNDLE_BYTES_MAX, n))
   t.false(carry(1, 0))
   await store.collect(() => false)
   t.true(carry(1, 0))
@@ -294,16 +294,16 @@ test('on a full disk a bundle is inlined only into preallocated space, and the s
       if (bytes.length > sizeBytes) throw Object.assign(new Error('no space left'), { code: 'ENOSPC' })
     },
   }
-  const bytes = Buffer.alloc(CARRIED_BUNDLE_BYTES_MAX)
+  const bytes = Buffer.alloc(INLINED_BUNDLE_BYTES_MAX)
   const digest = digestOfBytes(bytes)
   for (const hadRoom of [true, false]) {
     const dataDir = await scratch(t)
     await used(dataDir, hadRoom ? nodeDisk : full)
     const store = await used(dataDir, full)
-    t.is(store.generations.carry(digest, bytes), hadRoom)
+    t.is(store.generations.inline(digest, bytes), hadRoom)
     for (const epoch of [1, 2]) await store.update(state => ({ ...state, epoch }))
     const reopened = await open(dataDir)
     t.like(reopened, { recovered: false, state: { epoch: 2 } })
-    t.is(reopened.generations.isCarried(digest), hadRoom)
+    t.is(reopened.generations.isInlined(digest), hadRoom)
   }
 })

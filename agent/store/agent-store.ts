@@ -8,11 +8,11 @@ import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { Logger } from '../../runtime/lib/ports/logger.ts'
 import { createGenerationFiles, createStateFile, type StateFile } from './sealed-files.ts'
 import { loadIdentity, loadSealKey } from './node-keys.ts'
-import type { CountedState, NodeState } from './node-state.ts'
+import type { VersionedState, NodeState } from './node-state.ts'
 import { Generations } from './generations.ts'
 
 /** Counters jump by this much after the newest write is lost, so that no number from that write is reused. */
-const RECOVERY_LEAP = 16
+const RECOVERY_COUNTER_JUMP = 16
 
 /** The agent's data under `DIR/agent`: keys, encrypted state and encrypted generations. */
 export interface AgentStore {
@@ -63,7 +63,7 @@ export async function openAgentStore(options: AgentStoreOptions): Promise<AgentS
   const stateFile = createStateFile(disk, directory, sealKey, random)
   const found = await withDiskError('read', directory, () => stateFile.read())
   const files = createGenerationFiles(disk, generationsDirectory, sealKey, random)
-  const generations = new Generations(files, found, () => stateFile.hasRoom())
+  const generations = new Generations(files, found, () => stateFile.hasSpace())
   // A replay must know which of its bases have a file.
   if (found.deltas !== undefined) await withDiskError('read', directory, () => generations.list())
   return new DiskAgentStore(identity, generations, stateFile, found)
@@ -88,7 +88,7 @@ class DiskAgentStore implements AgentStore {
     identity: KeyPair,
     generations: Generations,
     file: StateFile,
-    found: CountedState & { readonly recovered: boolean },
+    found: VersionedState & { readonly recovered: boolean },
   ) {
     this.identity = identity
     this.generations = generations
@@ -96,7 +96,7 @@ class DiskAgentStore implements AgentStore {
     this.#file = file
     // A lost copy had the next higher counter, and the next write must be newer than that.
     this.#counter = found.recovered ? found.counter + 2 : found.counter
-    this.#state = found.recovered ? withRecoveryLeap(found.state) : found.state
+    this.#state = found.recovered ? withCountersAdvanced(found.state) : found.state
   }
 
   get state(): NodeState {
@@ -169,9 +169,12 @@ function applyBatch(
   return { next, taken }
 }
 
-function withRecoveryLeap(state: NodeState): NodeState {
-  const groups = state.groups.map(group => ({ ...group, activation: group.activation + RECOVERY_LEAP }))
-  return { ...state, boot: state.boot + RECOVERY_LEAP, groups }
+function withCountersAdvanced(state: NodeState): NodeState {
+  const groups = state.groups.map(group => ({
+    ...group,
+    activation: group.activation + RECOVERY_COUNTER_JUMP,
+  }))
+  return { ...state, boot: state.boot + RECOVERY_COUNTER_JUMP, groups }
 }
 
 async function withDiskError<T>(verb: string, path: string, work: () => Promise<T>): Promise<T> {

@@ -3,13 +3,13 @@ import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-e
 import { applySteps, type BundleDelta } from '../../runtime/network/links/bundle-delta.ts'
 import { DeltaLog } from './delta-log.ts'
 import { type Inlined, inlinedBytes } from './node-state.ts'
-import { CARRIED_BYTES_MAX, digestOfBundle, type GenerationFiles } from './sealed-files.ts'
+import { INLINED_BYTES_MAX, digestOfBundle, type GenerationFiles } from './sealed-files.ts'
 
 /** Maximum size of a bundle that is inlined in the state. */
-export const CARRIED_BUNDLE_BYTES_MAX = 8 * 1024
+export const INLINED_BUNDLE_BYTES_MAX = 8 * 1024
 const DELTA_BYTES_MAX = 4 * 1024
 /** One of this many consecutive bundles gets a file, which bounds the replay at startup. */
-export const FILE_EVERY = 16
+export const BUNDLES_PER_FILE = 16
 /** With only one, a single damaged file would destroy both the active generation and its fallback. */
 const FILES_PER_CHAIN = 2
 
@@ -24,71 +24,71 @@ type IsNeeded = (digest: Digest) => boolean
  */
 export class Generations implements GenerationFiles {
   readonly #files: GenerationFiles
-  readonly #carried: Map<Digest, Uint8Array>
+  readonly #inlined: Map<Digest, Uint8Array>
   readonly #deltas: DeltaLog
-  readonly #hasRoom: () => boolean
+  readonly #hasSpace: () => boolean
   /** The files that may exist, cached after the first listing. Only this agent writes to the directory. */
-  #filed: Set<Digest> | undefined
+  #filesOnDisk: Set<Digest> | undefined
   /** Files whose last read or write failed. */
   readonly #unreliable = new Set<Digest>()
 
   /** `inlined` comes from the loaded state. `hasRoom` returns whether the state files can hold more. */
-  constructor(files: GenerationFiles, inlined: Inlined, hasRoom: () => boolean) {
-    this.#hasRoom = hasRoom
+  constructor(files: GenerationFiles, inlined: Inlined, hasSpace: () => boolean) {
+    this.#hasSpace = hasSpace
     this.#files = files
-    this.#carried = new Map(inlined.carried?.map(bytes => [digestOfBytes(bytes), bytes]))
+    this.#inlined = new Map(inlined.carried?.map(bytes => [digestOfBytes(bytes), bytes]))
     this.#deltas = new DeltaLog(inlined.deltas ?? [])
   }
 
   /** What the next state write must include. */
   get inlined(): Inlined {
     const deltas = this.#deltas.encoded
-    return { carried: [...this.#carried.values()], ...(deltas.length > 0 && { deltas }) }
+    return { carried: [...this.#inlined.values()], ...(deltas.length > 0 && { deltas }) }
   }
 
   /** Inlines a verified bundle, which becomes durable with the next state write. Returns false if there is no room. */
-  carry(digest: Digest, bytes: Uint8Array): boolean {
-    if (bytes.length > CARRIED_BUNDLE_BYTES_MAX || !this.#fits(bytes)) return false
-    this.#carried.set(digest, bytes)
+  inline(digest: Digest, bytes: Uint8Array): boolean {
+    if (bytes.length > INLINED_BUNDLE_BYTES_MAX || !this.#fits(bytes)) return false
+    this.#inlined.set(digest, bytes)
     return true
   }
 
   /** Whether the bundle may need a state write to become durable. */
-  isCarried(digest: Digest): boolean {
-    return this.#carried.has(digest) || (this.#deltas.has(digest) && !this.#hasFile(digest))
+  isInlined(digest: Digest): boolean {
+    return this.#inlined.has(digest) || (this.#deltas.has(digest) && !this.#hasFile(digest))
   }
 
   /** Writes each inlined bundle to its own file. */
-  async fileCarried(): Promise<void> {
-    for (const [digest, bytes] of this.#carried) await this.put(digest, bytes)
+  async flushInlined(): Promise<void> {
+    for (const [digest, bytes] of this.#inlined) await this.put(digest, bytes)
   }
 
   async put(digest: Digest, bytes: Uint8Array): Promise<void> {
     // Record it first, because a failed write may still leave a file.
-    this.#filed?.add(digest)
+    this.#filesOnDisk?.add(digest)
     this.#unreliable.add(digest)
     await this.#files.put(digest, bytes)
     this.#unreliable.delete(digest)
-    this.#carried.delete(digest)
+    this.#inlined.delete(digest)
   }
 
   /** Stores a bundle as a verified delta, as a file or as both. `isCarried` then shows whether it is durable. */
   async putDelta(delta: BundleDelta, bytes: Uint8Array): Promise<void> {
     const { base, target, steps } = delta
     await this.list()
-    const isFiled = [delta, ...this.#deltas.chainTo(base)].map(one => this.#hasFile(one.base))
-    const files = isFiled.filter(Boolean).length
+    const hasFile = [delta, ...this.#deltas.chainTo(base)].map(one => this.#hasFile(one.base))
+    const files = hasFile.filter(Boolean).length
     const isNew = base !== target && !this.#mayHaveFile(target) && !this.#deltas.isBase(target)
     const mayInline = () => isNew && files > 0 && steps.length <= DELTA_BYTES_MAX && this.#fits(steps)
-    if (!mayInline() || files < FILES_PER_CHAIN || isFiled.indexOf(true) + 1 >= FILE_EVERY)
+    if (!mayInline() || files < FILES_PER_CHAIN || hasFile.indexOf(true) + 1 >= BUNDLES_PER_FILE)
       await this.put(target, bytes)
     // The delta of a bundle that has a file connects later deltas to the file before it.
     if (mayInline()) this.#deltas.add(delta)
   }
 
   /** Gives each needed bundle a file instead of its deltas. */
-  async fileDeltas(isNeeded: IsNeeded): Promise<void> {
-    for (const digest of this.#deltas.targets.filter(isNeeded)) await this.#fileReplay(digest)
+  async flushDeltas(isNeeded: IsNeeded): Promise<void> {
+    for (const digest of this.#deltas.targets.filter(isNeeded)) await this.#writeReplayedBundle(digest)
     this.#trimDeltas(isNeeded, 1)
   }
 
@@ -115,18 +115,18 @@ export class Generations implements GenerationFiles {
   }
 
   async remove(digest: Digest): Promise<void> {
-    this.#carried.delete(digest)
+    this.#inlined.delete(digest)
     this.#deltas.delete(digest)
     if (!this.#mayHaveFile(digest)) return
     await this.#files.remove(digest)
-    this.#filed?.delete(digest)
+    this.#filesOnDisk?.delete(digest)
     this.#unreliable.delete(digest)
   }
 
   /** Lists the bundles that are stored whole. */
   async list(): Promise<readonly Digest[]> {
-    this.#filed ??= new Set(await this.#files.list())
-    return [...new Set([...this.#filed, ...this.#carried.keys()])]
+    this.#filesOnDisk ??= new Set(await this.#files.list())
+    return [...new Set([...this.#filesOnDisk, ...this.#inlined.keys()])]
   }
 
   /** Removes what no needed bundle is built from, and returns the digests of the removed whole bundles. */
@@ -143,15 +143,15 @@ export class Generations implements GenerationFiles {
     // An undo can return to a bundle whose older file is gone.
     for (const digest of this.#deltas.targets.filter(isNeeded))
       if (this.#deltas.chainTo(digest).filter(({ base }) => this.#hasFile(base)).length < FILES_PER_CHAIN)
-        await this.#fileReplay(digest)
+        await this.#writeReplayedBundle(digest)
     // The deltas of idle groups must leave room for other changes.
-    if (inlinedBytes({ deltas: this.#deltas.encoded }) > CARRIED_BYTES_MAX / 2)
-      await this.fileDeltas(isNeeded)
+    if (inlinedBytes({ deltas: this.#deltas.encoded }) > INLINED_BYTES_MAX / 2)
+      await this.flushDeltas(isNeeded)
     return removed
   }
 
   /** Skips a bundle that cannot be replayed, so that the others get their files. Its next reader reports it. */
-  async #fileReplay(digest: Digest): Promise<void> {
+  async #writeReplayedBundle(digest: Digest): Promise<void> {
     const bytes = this.#hasFile(digest) ? undefined : await this.get(digest).catch(() => undefined)
     if (bytes !== undefined) await this.put(digest, bytes)
   }
@@ -171,18 +171,18 @@ export class Generations implements GenerationFiles {
   }
 
   async #getWhole(digest: Digest): Promise<Uint8Array | undefined> {
-    return this.#carried.get(digest) ?? (this.#mayHaveFile(digest) ? this.#files.get(digest) : undefined)
+    return this.#inlined.get(digest) ?? (this.#mayHaveFile(digest) ? this.#files.get(digest) : undefined)
   }
 
   #fits(bytes: Uint8Array): boolean {
-    return inlinedBytes(this.inlined) + bytes.length <= CARRIED_BYTES_MAX && this.#hasRoom()
+    return inlinedBytes(this.inlined) + bytes.length <= INLINED_BYTES_MAX && this.#hasSpace()
   }
 
   #mayHaveFile(digest: Digest): boolean {
-    return this.#filed?.has(digest) ?? true
+    return this.#filesOnDisk?.has(digest) ?? true
   }
 
   #hasFile(digest: Digest): boolean {
-    return this.#filed?.has(digest) === true && !this.#unreliable.has(digest)
+    return this.#filesOnDisk?.has(digest) === true && !this.#unreliable.has(digest)
   }
 }

@@ -168,8 +168,8 @@ export function generationsOf(record: GroupRecord): readonly HeldGeneration[] {
 }
 
 /** Compares generations by commit order: timeline first, then revision. */
-export function compareGenerations(one: RevisionInTime, other: RevisionInTime): number {
+export function compareGenerations(one: TimelineRevision, other: TimelineRevision): number {
   return one.timeline - other.timeline || one.revision - other.revision
 }
 
-type RevisionInTime = Pick<HeldGeneration, 'timeline' | 'revision'>
+type TimelineRevision = Pick<HeldGeneration, 'timeline' | 'revision'>

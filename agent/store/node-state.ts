@@ -2,7 +2,7 @@ import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { decodeCanonical } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
 import type { HistoryMark } from '../../actors/vocabulary/history.ts'
-import type { Borrowed, GossipInvitation } from '../../runtime/network/links/protocol.ts'
+import type { PeerRevision, GossipInvitation } from '../../runtime/network/links/protocol.ts'
 import type { ValueKey } from '../../runtime/lib/sealing/value-key.ts'
 import { emptyRecord, type GroupRecord } from './group-record.ts'
 
@@ -66,7 +66,7 @@ export interface NodeState {
   /** The latest position in central's history that this node has seen. Null until a central reports one. */
   readonly history: HistoryMark | null
   /** The newest revisions received from peers since the last welcome. */
-  readonly borrowed: readonly Borrowed[]
+  readonly borrowed: readonly PeerRevision[]
   /** Groups whose membership central lost in a takeover from older data. They are still served, as stale. */
   readonly orphaned: readonly string[]
   /** The node's name. It is the requested name until central assigns the actual one. */
@@ -120,12 +120,12 @@ export function inlinedBytes({ carried = [], deltas = [] }: Inlined): number {
 }
 
 /** `counter` increases with every write and identifies the newer of two valid copies. */
-export interface CountedState extends Inlined {
+export interface VersionedState extends Inlined {
   readonly counter: number
   readonly state: NodeState
 }
 
-export function encodeNodeState(counted: CountedState): Uint8Array {
+export function encodeNodeState(counted: VersionedState): Uint8Array {
   // The state contains only plain records, arrays and scalars. The cast is needed because interfaces have no index
   // signature. The encoder rejects anything else.
   return encodeCanonical({ v: VERSION, ...counted } as unknown as CborValue)
@@ -135,8 +135,8 @@ export function encodeNodeState(counted: CountedState): Uint8Array {
  * Returns undefined for another layout version. The bytes are trusted because decryption authenticated them. Fields
  * that an earlier version did not write get defaults.
  */
-export function decodeNodeState(bytes: Uint8Array): CountedState | undefined {
-  const value = decodeCanonical(bytes) as unknown as CountedState & { readonly v: number }
+export function decodeNodeState(bytes: Uint8Array): VersionedState | undefined {
+  const value = decodeCanonical(bytes) as unknown as VersionedState & { readonly v: number }
   if (value.v !== VERSION) return undefined
   // Fields that an older agent did not write get their first-start values.
   const { counter, state, carried = [], deltas } = value

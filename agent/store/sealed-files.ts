@@ -8,7 +8,7 @@ import type { Random } from '../../runtime/lib/ports/random.ts'
 import { type Digest, digestOfBytes, isDigest } from '../../actors/vocabulary/canonical/digest.ts'
 import { maySeal } from '../../runtime/lib/sealing/sealed-value.ts'
 import {
-  type CountedState,
+  type VersionedState,
   decodeNodeState,
   emptyNodeState,
   encodeNodeState,
@@ -24,9 +24,9 @@ const STATE_LABEL = 'konor-agent-state'
 const BLOCK_BYTES = 4_096
 const LENGTH_BYTES = 4
 /** Maximum total size of inlined bundles and deltas. Every state write includes them. */
-export const CARRIED_BYTES_MAX = 32 * 1024
+export const INLINED_BYTES_MAX = 32 * 1024
 /** Space that a slot reserves after the state for inlined bundles and the record that references them. */
-const ROOM_BYTES = CARRIED_BYTES_MAX + BLOCK_BYTES
+const RESERVED_BYTES = INLINED_BYTES_MAX + BLOCK_BYTES
 
 /**
  * Stores the agent's state in two encrypted slots that are overwritten alternately. The newest copy is never
@@ -39,11 +39,11 @@ export interface StateFile {
    * was either lost or never completed. Throws `KONOR_AGENT_STATE_CORRUPT` if neither is valid, and
    * `KONOR_AGENT_KEY_INVALID` if they use another seal key.
    */
-  read(): Promise<CountedState & { readonly recovered: boolean }>
+  read(): Promise<VersionedState & { readonly recovered: boolean }>
   /** Durable when it resolves. `counter` must be one higher than that of the newest copy. */
-  write(counted: CountedState): Promise<void>
+  write(counted: VersionedState): Promise<void>
   /** Whether both slots can inline bundles without growing. A full disk must fail a bundle, never the state. */
-  hasRoom(): boolean
+  hasSpace(): boolean
 }
 
 export function createStateFile(
@@ -57,7 +57,7 @@ export function createStateFile(
   const sizes = new Map<string, number>()
   let neededBytes = Infinity
 
-  async function readCopy(slot: string): Promise<CountedState | 'missing' | 'damaged'> {
+  async function readCopy(slot: string): Promise<VersionedState | 'missing' | 'damaged'> {
     const path = join(directory, slot)
     const bytes = await disk.readFile(path, STATE_BYTES_MAX)
     if (bytes === undefined) return 'missing'
@@ -76,15 +76,15 @@ export function createStateFile(
     sizes.set(slot, Math.max(bytes.length, sizes.get(slot) ?? 0))
   }
 
-  const isRoomy = (slot: string): boolean => (sizes.get(slot) ?? 0) >= neededBytes
+  const hasReservedSpace = (slot: string): boolean => (sizes.get(slot) ?? 0) >= neededBytes
 
   return {
-    hasRoom: () => SLOTS.every(isRoomy),
+    hasSpace: () => SLOTS.every(hasReservedSpace),
 
     async read() {
       const found = await Promise.all(SLOTS.map(readCopy))
-      const sound = found.filter(copy => copy !== 'missing' && copy !== 'damaged')
-      const newest = sound.toSorted((one, other) => other.counter - one.counter)[0]
+      const validCopies = found.filter(copy => copy !== 'missing' && copy !== 'damaged')
+      const newest = validCopies.toSorted((one, other) => other.counter - one.counter)[0]
       if (newest === undefined) {
         if (found.every(copy => copy === 'missing'))
           return { counter: 0, state: emptyNodeState, recovered: false }
@@ -102,8 +102,8 @@ export function createStateFile(
     async write(counted) {
       const sealed = seal(sealKey, STATE_LABEL, encodeNodeState(counted), random)
       const slot = slotOf(counted.counter)
-      neededBytes = sealed.length - inlinedBytes(counted) + ROOM_BYTES
-      if (isRoomy(slot)) return writeCopy(slot, framed(sealed))
+      neededBytes = sealed.length - inlinedBytes(counted) + RESERVED_BYTES
+      if (hasReservedSpace(slot)) return writeCopy(slot, framed(sealed))
       try {
         // Reserve one extra block for slight growth of the state.
         await writeCopy(slot, framed(sealed, neededBytes + BLOCK_BYTES))
@@ -120,7 +120,7 @@ function isDiskFull(error: unknown): boolean {
 }
 
 /** Decodes one slot. Returns `key` if it is encrypted with another key. */
-export function openSlot(sealKey: Uint8Array, slot: Uint8Array): CountedState | 'key' | 'damaged' {
+export function openSlot(sealKey: Uint8Array, slot: Uint8Array): VersionedState | 'key' | 'damaged' {
   const opened = unseal(sealKey, STATE_LABEL, unframed(slot))
   if (typeof opened === 'string') return opened === 'key' ? opened : 'damaged'
   return decodeNodeState(opened) ?? 'damaged'
@@ -230,7 +230,7 @@ export const SEAL_KEY_BYTES = 32
 export const SEAL_OVERHEAD_BYTES = HEADER_BYTES + TAG_BYTES
 
 /** Why decryption failed. `foreign`: another format or version. `key`: encrypted with another key. */
-export type SealDamage = 'foreign' | 'key' | 'damaged'
+export type UnsealFailure = 'foreign' | 'key' | 'damaged'
 
 /**
  * Encrypts and authenticates bytes at rest with AES-256-GCM (NIST SP 800-38D) and a fresh 96-bit nonce. `about` is
@@ -240,19 +240,19 @@ export function seal(key: Uint8Array, about: string, bytes: Uint8Array, random: 
   const nonce = random.bytes(NONCE_BYTES)
   const header = Buffer.concat([MAGIC, keyId(key), nonce])
   const cipher = createCipheriv('aes-256-gcm', key, nonce, { authTagLength: TAG_BYTES })
-  cipher.setAAD(associated(header, about))
+  cipher.setAAD(associatedData(header, about))
   return Buffer.concat([header, cipher.update(bytes), cipher.final(), cipher.getAuthTag()])
 }
 
 /** Decrypts the output of `seal` with the same key and `about`. On failure it returns the reason and no plaintext. */
-export function unseal(key: Uint8Array, about: string, sealed: Uint8Array): Uint8Array | SealDamage {
+export function unseal(key: Uint8Array, about: string, sealed: Uint8Array): Uint8Array | UnsealFailure {
   const bytes = Buffer.from(sealed.buffer, sealed.byteOffset, sealed.byteLength)
   if (bytes.length < SEAL_OVERHEAD_BYTES || !bytes.subarray(0, MAGIC.length).equals(MAGIC)) return 'foreign'
   const header = bytes.subarray(0, HEADER_BYTES)
   if (!header.subarray(MAGIC.length, MAGIC.length + KEY_ID_BYTES).equals(keyId(key))) return 'key'
   const nonce = header.subarray(MAGIC.length + KEY_ID_BYTES)
   const decipher = createDecipheriv('aes-256-gcm', key, nonce, { authTagLength: TAG_BYTES })
-  decipher.setAAD(associated(header, about))
+  decipher.setAAD(associatedData(header, about))
   decipher.setAuthTag(bytes.subarray(bytes.length - TAG_BYTES))
   try {
     return Buffer.concat([decipher.update(bytes.subarray(HEADER_BYTES, -TAG_BYTES)), decipher.final()])
@@ -267,6 +267,6 @@ function keyId(key: Uint8Array): Buffer {
   return createHash('sha256').update('konor-seal-key-id').update(key).digest().subarray(0, KEY_ID_BYTES)
 }
 
-function associated(header: Uint8Array, about: string): Buffer {
+function associatedData(header: Uint8Array, about: string): Buffer {
   return Buffer.concat([header, Buffer.from(about)])
 }

@@ -2,8 +2,14 @@ import test from 'ava'
 import { decodeStatistics, isRefused, type Statistics } from '../../runtime/network/links/statistics-codec.ts'
 import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
-import { createNodeGauge } from '../agent-host.ts'
-import { createVitals, PeerProbes, PROBES_MAX, PROBES_WINDOW_MS, VITALS_FRESH_MS } from './vitals.ts'
+import { createResourceSampler } from '../agent-host.ts'
+import {
+  createNodeStatistics,
+  PeerProbes,
+  PROBES_MAX,
+  PROBES_WINDOW_MS,
+  STATISTICS_FRESH_MS,
+} from './vitals.ts'
 
 function decode(bytes: Uint8Array): Statistics {
   const decoded = decodeStatistics(bytes)
@@ -14,7 +20,7 @@ function decode(bytes: Uint8Array): Statistics {
 test('an agent reports measurements of itself and of its peers', t => {
   const clock = new VirtualClock()
   let cpuMs = 0
-  const vitals = createVitals({
+  const nodeStatistics = createNodeStatistics({
     gauge: {
       takeLoopLag: () => ({ p99Ms: 3, maxMs: 9 }),
       cpuMs: () => cpuMs,
@@ -27,14 +33,14 @@ test('an agent reports measurements of itself and of its peers', t => {
     platform: { kind: 'cloud' },
     processes: () => 3,
   })
-  t.is(decode(vitals.heartbeat()).peerLoss, undefined)
-  for (const roundTripMs of [5, 1, 3]) vitals.probed(true, roundTripMs)
-  vitals.probed(false)
-  const early = vitals.heartbeat()
-  clock.advanceBy(VITALS_FRESH_MS)
-  cpuMs = VITALS_FRESH_MS / 4
+  t.is(decode(nodeStatistics.heartbeat()).peerLoss, undefined)
+  for (const roundTripMs of [5, 1, 3]) nodeStatistics.recordProbe(true, roundTripMs)
+  nodeStatistics.recordProbe(false)
+  const early = nodeStatistics.heartbeat()
+  clock.advanceBy(STATISTICS_FRESH_MS)
+  cpuMs = STATISTICS_FRESH_MS / 4
   t.is(decode(early).peerLoss, undefined, 'gossip and the link share one sample')
-  t.deepEqual(decode(vitals.heartbeat()), {
+  t.deepEqual(decode(nodeStatistics.heartbeat()), {
     loopLagP99Ms: 3,
     loopLagMaxMs: 9,
     load1: 0.5,
@@ -46,7 +52,7 @@ test('an agent reports measurements of itself and of its peers', t => {
     peerLoss: 0.25,
     version: '1.2.3',
     platform: 'cloud',
-    uptimeMs: VITALS_FRESH_MS,
+    uptimeMs: STATISTICS_FRESH_MS,
     processes: 3,
   })
 })
@@ -60,7 +66,7 @@ test('probes count for a minute, and their number is bounded', t => {
 })
 
 test('a blocked event loop shows as lag', async t => {
-  const gauge = createNodeGauge(20)
+  const gauge = createResourceSampler(20)
   t.teardown(() => gauge.stop())
   // Busy-wait to block the event loop.
   const untilMs = performance.now() + 120
@@ -84,12 +90,19 @@ test('only a sample with a stall or high CPU use asks for an early report', t =>
     memory: () => ({ rssBytes: 1, freeBytes: 1, totalBytes: 1 }),
     stop() {},
   }
-  const onStrained = () => void now.strained++
-  const vitals = createVitals({ gauge, clock, version: '1', platform: {}, processes: () => 0, onStrained })
+  const onOverloaded = () => void now.strained++
+  const nodeStatistics = createNodeStatistics({
+    gauge,
+    clock,
+    version: '1',
+    platform: {},
+    processes: () => 0,
+    onOverloaded,
+  })
   const counts = [{}, { lagMs: 800 }, { lagMs: 5 }, { cpuMs: 5_000 }].map(change => {
     Object.assign(now, change)
     clock.advanceBy(5_000)
-    vitals.heartbeat()
+    nodeStatistics.heartbeat()
     clock.advanceBy(1)
     return now.strained
   })

@@ -6,13 +6,13 @@ import {
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 
 /** Statistics are cached for this long, so that gossip and the link share one sample. */
-export const VITALS_FRESH_MS = 4_000
+export const STATISTICS_FRESH_MS = 4_000
 
-const STRAINED_LAG_MS = 100
-const STRAINED_CPU_SHARE = 0.25
+const OVERLOAD_LAG_MS = 100
+const OVERLOAD_CPU_SHARE = 0.25
 
-export interface VitalsOptions {
-  readonly gauge: Gauge
+export interface NodeStatisticsOptions {
+  readonly gauge: ResourceSampler
   readonly clock: Clock
   readonly version: string
   /** The platform facts that central receives. `kind` is the type of environment. */
@@ -20,19 +20,19 @@ export interface VitalsOptions {
   /** Returns the number of registrations of local processes. */
   readonly processes: () => number
   /** Called after a sample that shows a stall or high CPU use, which central should get before the next replaces it. */
-  readonly onStrained?: () => void
+  readonly onOverloaded?: () => void
 }
 
 /** The statistics that this agent reports about itself. */
-export interface Vitals {
+export interface NodeStatistics {
   /** Returns the encoded statistics, at most 192 bytes. */
   heartbeat(): Uint8Array
   /** Records a completed probe of a peer. */
-  probed(reached: boolean, roundTripMs?: number): void
+  recordProbe(reached: boolean, roundTripMs?: number): void
   stop(): void
 }
 
-export function createVitals(options: VitalsOptions): Vitals {
+export function createNodeStatistics(options: NodeStatisticsOptions): NodeStatistics {
   const { gauge, clock, version, processes } = options
   const platform = kindOf(options.platform['kind'])
   const probes = new PeerProbes()
@@ -48,8 +48,8 @@ export function createVitals(options: VitalsOptions): Vitals {
     const cpuShare = passedMs > 0 ? (cpuMs - lastSample.cpuMs) / passedMs : 0
     lastSample = { atMs: nowMs, cpuMs }
     // Deferred, so that the caller has stored the sample by then.
-    if (options.onStrained && (lag.maxMs >= STRAINED_LAG_MS || cpuShare >= STRAINED_CPU_SHARE))
-      clock.startTimer(0, options.onStrained)
+    if (options.onOverloaded && (lag.maxMs >= OVERLOAD_LAG_MS || cpuShare >= OVERLOAD_CPU_SHARE))
+      clock.startTimer(0, options.onOverloaded)
     return encodeStatistics({
       loopLagP99Ms: lag.p99Ms,
       loopLagMaxMs: lag.maxMs,
@@ -69,10 +69,10 @@ export function createVitals(options: VitalsOptions): Vitals {
   return {
     heartbeat() {
       const nowMs = clock.monotonicMs()
-      if (encoded === undefined || nowMs - lastSample.atMs >= VITALS_FRESH_MS) encoded = sample(nowMs)
+      if (encoded === undefined || nowMs - lastSample.atMs >= STATISTICS_FRESH_MS) encoded = sample(nowMs)
       return encoded
     },
-    probed: (reached, roundTripMs) => probes.ended(clock.monotonicMs(), reached, roundTripMs),
+    recordProbe: (reached, roundTripMs) => probes.ended(clock.monotonicMs(), reached, roundTripMs),
     stop: () => gauge.stop(),
   }
 }
@@ -82,7 +82,7 @@ function kindOf(kind: string | undefined): PlatformKind {
 }
 
 /** Local measurements of this process and its machine. */
-export interface Gauge {
+export interface ResourceSampler {
   /** Returns the event loop lag since the last call, in milliseconds. */
   takeLoopLag(): { readonly p99Ms: number; readonly maxMs: number }
   /** Returns this process's user and system CPU time since its start. */

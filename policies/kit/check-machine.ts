@@ -1,7 +1,7 @@
 import { ROOT_TARGET } from '../../actors/vocabulary/statechart-parts.ts'
 import type { StateConfig } from '../../actors/vocabulary/statechart.ts'
 import { isDuration } from '../../actors/vocabulary/duration.ts'
-import { ACTION_MEANINGS, GUARD_MEANINGS, type Meaning } from '../vocabulary/meanings.ts'
+import { ACTION_DESCRIPTIONS, GUARD_DESCRIPTIONS, type Description } from '../vocabulary/meanings.ts'
 import { BAKE_TIMEOUT_PARTS, bakeRulesOf, MAX_RESTARTS_DEFAULT, MAX_RESTARTS_MAX } from './bake-options.ts'
 import { type Fields, idsIn, isFields, type Path, plainMachine, writtenPath } from './plain-machine.ts'
 
@@ -160,7 +160,7 @@ class MachineReader {
   }
 
   #guard(guard: unknown, at: Path, depth: number): void {
-    const name = this.#reference(guard, at, 'guard', GUARD_MEANINGS)
+    const name = this.#reference(guard, at, 'guard', GUARD_DESCRIPTIONS)
     if (
       name === 'offered-baked' &&
       bakeRulesOf({ maxRestarts: MAX_RESTARTS_DEFAULT, ...this.#options }) === undefined
@@ -186,7 +186,7 @@ class MachineReader {
     if (actions === undefined) return
     for (const [index, one] of [actions].flat().entries()) {
       const where = Array.isArray(actions) ? [...at, index] : at
-      const name = this.#reference(one, where, 'action', ACTION_MEANINGS)
+      const name = this.#reference(one, where, 'action', ACTION_DESCRIPTIONS)
       // The next policy replaces this one, which must have finished by then.
       if (name === 'proceed' && !isEnd)
         this.#add(where, 'expected `proceed` in the entry of a final state only')
@@ -197,7 +197,7 @@ class MachineReader {
     ref: unknown,
     at: Path,
     what: string,
-    meanings: Readonly<Record<string, Meaning>>,
+    meanings: Readonly<Record<string, Description>>,
   ): string | undefined {
     const name = isFields(ref) ? ref['type'] : ref
     if (typeof name !== 'string') {
@@ -218,7 +218,7 @@ class MachineReader {
     for (const [name, to] of Object.entries(params)) {
       const option = isFields(to) ? (to['option'] ?? to['nextOf']) : undefined
       if (typeof option === 'string') this.#name([...at, name], 'option', option, Object.keys(this.#options))
-      else if (!isReach(to))
+      else if (!isWaveSize(to))
         this.#add(
           [...at, name],
           'expected a number of nodes, a percentage such as 10%, `{ where: LABELS }` or `{ perLabel: LABEL, count: N }`',
@@ -257,18 +257,18 @@ class MachineReader {
 
 /** Returns the required parameters of an action or guard. */
 function paramsOf(name: string): readonly string[] {
-  const all: Readonly<Record<string, Meaning>> = { ...GUARD_MEANINGS, ...ACTION_MEANINGS }
+  const all: Readonly<Record<string, Description>> = { ...GUARD_DESCRIPTIONS, ...ACTION_DESCRIPTIONS }
   return Object.keys((Object.hasOwn(all, name) ? all[name]?.params : undefined) ?? {})
 }
 
 /** Validates a `Reach`, with the same forms as the built-in policy options. */
-function isReach(to: unknown): boolean {
+function isWaveSize(to: unknown): boolean {
   if (typeof to === 'number') return Number.isInteger(to) && to > 0
   if (typeof to === 'string') return /^(100|[1-9][0-9]?)%$/.test(to)
   if (isFields(to) && !('where' in to)) {
     const { perLabel, count, ...others } = to
     const isNamed = typeof perLabel === 'string' && perLabel !== ''
-    return isNamed && !isFields(count) && isReach(count) && Object.keys(others).length === 0
+    return isNamed && !isFields(count) && isWaveSize(count) && Object.keys(others).length === 0
   }
   const labels = isFields(to) && isFields(to['where']) ? Object.values(to['where']) : []
   return labels.length > 0 && labels.every(label => typeof label === 'string')

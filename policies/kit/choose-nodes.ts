@@ -1,5 +1,5 @@
 import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
-import type { Amount, Cohort, Reach } from '../../actors/vocabulary/cohort.ts'
+import type { Amount, Cohort, WaveSize } from '../../actors/vocabulary/cohort.ts'
 import type { ProcessPresence } from '../../actors/vocabulary/counts.ts'
 
 /** The fields of a node that cohort selection uses. */
@@ -36,11 +36,11 @@ export function chooseNodes(
   const there = [rankedWith('running'), rankedWith('none')]
   // Nodes with a missing process cannot evaluate the candidate, so they wait for the last wave, which includes all
   // nodes.
-  const lists = there.flat().length > 0 && !isWhere(to) ? there : [...there, rankedWith('missing')]
+  const lists = there.flat().length > 0 && !selectsByLabel(to) ? there : [...there, rankedWith('missing')]
   const amount = amountOf(to)
   const parts = poolsOf(to, lists).flatMap(some => (typeof amount === 'string' ? some : [some.flat()]))
   const known = new Set(before)
-  for (const part of parts) for (const { name } of addedOf(part, to, known)) known.add(name)
+  for (const part of parts) for (const { name } of nodesToAdd(part, to, known)) known.add(name)
   const affected = [...there.flat(), ...(lists[2] ?? [])].filter(one => one.isAffected === true && one.counts)
   const witness = affected.find(({ name }) => known.has(name)) ?? affected.find(({ offline }) => !offline)
   if (witness !== undefined) known.add(witness.name)
@@ -57,9 +57,9 @@ type RankedLists = readonly (readonly EligibleNode[])[]
 /**
  * Returns the pools that a reach draws from: all nodes, the nodes that match its labels, or one pool per label value.
  */
-function poolsOf(to: Reach, lists: RankedLists): readonly RankedLists[] {
+function poolsOf(to: WaveSize, lists: RankedLists): readonly RankedLists[] {
   if (typeof to !== 'object') return [lists]
-  if (isWhere(to)) return [[lists.flat().filter(matching(to.where))]]
+  if (selectsByLabel(to)) return [[lists.flat().filter(matching(to.where))]]
   const byValue = new Map<string, EligibleNode[][]>()
   for (const [index, list] of lists.entries())
     for (const node of list) {
@@ -73,19 +73,19 @@ function poolsOf(to: Reach, lists: RankedLists): readonly RankedLists[] {
   return [...byValue.values()]
 }
 
-function addedOf(
+function nodesToAdd(
   list: readonly EligibleNode[],
-  to: Reach,
+  to: WaveSize,
   known: ReadonlySet<string>,
 ): readonly EligibleNode[] {
   const others = list.filter(({ name }) => !known.has(name))
-  if (isWhere(to)) return others
+  if (selectsByLabel(to)) return others
   const there = list.filter(({ name, counts }) => counts && known.has(name)).length
   return others.filter(({ offline }) => !offline).slice(0, Math.max(0, countOf(list, amountOf(to)) - there))
 }
 
 /** Selects controls from the end of the order, which gets the candidate last. Prefers nodes with running processes. */
-function controlsOf(lists: RankedLists, control: Reach, known: ReadonlySet<string>): string[] {
+function controlsOf(lists: RankedLists, control: WaveSize, known: ReadonlySet<string>): string[] {
   const chosen = poolsOf(control, lists).flatMap(some => {
     const comparable = some.find(list => list.length > 0) ?? []
     const rest = comparable.filter(({ name, offline }) => !offline && !known.has(name))
@@ -94,12 +94,12 @@ function controlsOf(lists: RankedLists, control: Reach, known: ReadonlySet<strin
   return chosen.map(({ name }) => name).sort()
 }
 
-function isWhere(to: Reach): to is Extract<Reach, { readonly where: unknown }> {
+function selectsByLabel(to: WaveSize): to is Extract<WaveSize, { readonly where: unknown }> {
   return typeof to === 'object' && 'where' in to
 }
 
-function amountOf(to: Reach): Amount {
-  if (isWhere(to)) return '100%'
+function amountOf(to: WaveSize): Amount {
+  if (selectsByLabel(to)) return '100%'
   return typeof to === 'object' ? to.count : to
 }
 

@@ -1,5 +1,5 @@
 import { DURATION_PATTERN } from '../../actors/vocabulary/duration.ts'
-import { ACTION_MEANINGS, GUARD_MEANINGS, type Meaning } from '../vocabulary/meanings.ts'
+import { ACTION_DESCRIPTIONS, GUARD_DESCRIPTIONS, type Description } from '../vocabulary/meanings.ts'
 import { POLICY_EVENTS } from './check-machine.ts'
 import { IGNORED_MACHINE_FIELDS, IGNORED_STATE_FIELDS, IGNORED_TRANSITION_FIELDS } from './plain-machine.ts'
 
@@ -65,8 +65,8 @@ export function machineSchemas(): Readonly<Record<string, Json>> {
   return {
     State: state,
     Transitions: { anyOf: [...one.anyOf, { type: 'array', items: one }] },
-    Guard: { anyOf: [...referenceSchemas(GUARD_MEANINGS), operatorSchema()] },
-    Action: { anyOf: referenceSchemas(ACTION_MEANINGS) },
+    Guard: { anyOf: [...referenceSchemas(GUARD_DESCRIPTIONS), operatorSchema()] },
+    Action: { anyOf: referenceSchemas(ACTION_DESCRIPTIONS) },
   }
 }
 
@@ -86,7 +86,7 @@ function operatorSchema(): Json {
 }
 
 /** A name without parameters may be a plain string. Other names require `{ type, params }`. */
-function referenceSchemas(meanings: Readonly<Record<string, Meaning>>): readonly Json[] {
+function referenceSchemas(meanings: Readonly<Record<string, Description>>): readonly Json[] {
   return Object.entries(meanings).flatMap(([name, { means, params }]): Json[] => {
     const type = { const: name, description: means }
     const object = { type: 'object', description: means, additionalProperties: false }

@@ -27,7 +27,7 @@ const amounts = [
 ] as const
 
 /** A set of nodes: a count, a percentage, a label selector, or an amount per label value. */
-export const reach = {
+export const waveSize = {
   anyOf: [
     ...amounts,
     {
@@ -54,7 +54,7 @@ export const reach = {
 } as const
 
 /** The forms of a reach, for help text. */
-export const REACH_FORMS =
+export const WAVE_SIZE_FORMS =
   'a number of nodes, a percentage, `{ where: LABELS }` or `{ perLabel: LABEL, count: N }`'
 
 /** A failure budget: a number or percentage of nodes. */

@@ -31,10 +31,10 @@ export const tooManyFailed: Transition = {
 export const allOf = (...guards: NamedRef<PolicyNames['guard']>[]) =>
   ({ type: 'and', params: { guards } }) as const
 
-export const verdict = (is: ChecksVerdict) => ({ type: 'verdict-is', params: { is } }) as const
+export const verdictIs = (is: ChecksVerdict) => ({ type: 'verdict-is', params: { is } }) as const
 
 export const checkFailed: Transition = {
-  guard: verdict('failed'),
+  guard: verdictIs('failed'),
   target: 'undone',
   actions: { type: 'rollback', params: { reason: 'check-failed' } },
 }
@@ -45,7 +45,7 @@ export const rollBackIfInconclusive: Transition = {
   actions: { type: 'rollback', params: { reason: 'inconclusive' } },
 }
 
-const whenOption = (is: string) => ({ type: 'option-is', params: { name: 'onTimeout', is } }) as const
+const onTimeoutIs = (is: string) => ({ type: 'option-is', params: { name: 'onTimeout', is } }) as const
 const pauses = {
   target: 'paused',
   actions: { type: 'pause', params: { reason: 'progress-timeout' } },
@@ -64,8 +64,8 @@ type Delayed = Transitions<PolicyNames>
  * candidate back. An absent process or node is no evidence against the candidate, so the rollout pauses.
  */
 export const progressTimeout: Delayed = [
-  { guard: whenOption('pause'), ...pauses },
-  { guard: whenOption('rollback'), ...rollsBack },
+  { guard: onTimeoutIs('pause'), ...pauses },
+  { guard: onTimeoutIs('rollback'), ...rollsBack },
   { guard: 'any-rejected', ...rollsBack },
   { guard: 'any-unacknowledged', target: 'undone', actions: { type: 'rollback', params: { reason: HUNG } } },
   pauses,
@@ -75,7 +75,7 @@ export const progressTimeout: Delayed = [
 export const rejectedAfterTimeout: Transition = {
   guard: allOf(
     { type: 'paused-for', params: { reason: 'progress-timeout' } },
-    whenOption(ON_TIMEOUT),
+    onTimeoutIs(ON_TIMEOUT),
     'any-rejected',
   ),
   ...rollsBack,
@@ -93,11 +93,11 @@ export function rebaking(target: string, PROMOTE: Transitions<PolicyNames>): Sta
 
 /** The timeout of earlier versions that paused for a hung process. */
 export const timeoutWithoutHangs: Delayed = [
-  { guard: whenOption('pause'), ...pauses },
-  { guard: whenOption('rollback'), ...rollsBack },
+  { guard: onTimeoutIs('pause'), ...pauses },
+  { guard: onTimeoutIs('rollback'), ...rollsBack },
   { guard: 'any-rejected', ...rollsBack },
   pauses,
 ]
 
 /** The timeout of earlier versions that did not distinguish a rejection from an absence. */
-export const earlierProgressTimeout: Delayed = [{ guard: whenOption('pause'), ...pauses }, rollsBack]
+export const earlierProgressTimeout: Delayed = [{ guard: onTimeoutIs('pause'), ...pauses }, rollsBack]

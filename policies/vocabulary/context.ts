@@ -31,13 +31,13 @@ export interface PolicyContext {
   readonly verdict?: ChecksVerdict | null | undefined
   /** The human-readable result of each check. */
   readonly findings?: readonly string[] | undefined
-  readonly calendar?: CalendarAnswer | null | undefined
+  readonly calendar?: CalendarStatus | null | undefined
 }
 
 /** `unknown` means that there was no data to evaluate. It does not count as healthy. */
 export type ChecksVerdict = 'passed' | 'failed' | 'inconclusive' | 'unknown'
 
-export interface CalendarAnswer {
+export interface CalendarStatus {
   readonly open: boolean
   /** Time until the next calendar check. */
   readonly waitMs: number
@@ -60,7 +60,7 @@ export interface Facts {
 export type PolicyEvent =
   | Facts
   | { readonly type: 'CHECKED'; readonly verdict: ChecksVerdict; readonly findings: readonly string[] }
-  | ({ readonly type: 'CALENDAR' } & CalendarAnswer)
+  | ({ readonly type: 'CALENDAR' } & CalendarStatus)
   | { readonly type: 'PAUSE' }
   | { readonly type: 'RESUME' }
   | { readonly type: 'PROMOTE' }

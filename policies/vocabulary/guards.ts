@@ -1,4 +1,10 @@
-import { appliedOf, type Counts, denominatorOf, failedOf, held } from '../../actors/vocabulary/counts.ts'
+import {
+  appliedOf,
+  type Counts,
+  denominatorOf,
+  failedOf,
+  countHavingRevision,
+} from '../../actors/vocabulary/counts.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import type { NamedRef } from '../../actors/vocabulary/statechart.ts'
 import type { PolicyContext, ChecksVerdict } from './context.ts'
@@ -6,7 +12,8 @@ import type { PolicyContext, ChecksVerdict } from './context.ts'
 /** The guards available to policies. They depend only on the options and the latest facts. */
 export const policyGuards = {
   /** Every subscribed node, including offline nodes, has staged the candidate, and none rejected it. */
-  'every-node-staged': ({ counts }: PolicyContext) => held(counts) - counts.rejected === counts.nodes,
+  'every-node-staged': ({ counts }: PolicyContext) =>
+    countHavingRevision(counts) - counts.rejected === counts.nodes,
   /** At least one node rejected the candidate. */
   'any-rejected': ({ counts }: PolicyContext) => counts.rejected > 0,
   /** A connected process has the candidate and has not acknowledged it. */
@@ -137,7 +144,7 @@ export function decidingCounts({ counts, programs }: Pick<PolicyContext, 'counts
  * Returns whether every offered node has responded and at least one runs the candidate. Offline nodes that never
  * received it do not count.
  */
-export function hasAnswered(offered: Counts): boolean {
+export function haveAllResponded(offered: Counts): boolean {
   return appliedOf(offered) > 0 && appliedOf(offered) + failedOf(offered) >= denominatorOf(offered)
 }
 
@@ -148,7 +155,7 @@ export function hasAnswered(offered: Counts): boolean {
  */
 function isOfferApplied(context: PolicyContext): boolean {
   const offered = offeredOf(context)
-  if (offered === undefined || !hasAnswered(offered)) return false
+  if (offered === undefined || !haveAllResponded(offered)) return false
   const { programs, offeredPrograms = programs, options } = context
   if (programs === undefined) return true
   if ((offeredPrograms?.known ?? 0) > 0 && appliedOf(offeredPrograms ?? offered) === 0) return false
@@ -194,8 +201,8 @@ export function requirementOf(guard: string, context: PolicyContext): NodeRequir
       return {
         phase: 'staged',
         nodes: counts.nodes,
-        done: held(counts) - counts.rejected,
-        able: held(counts) - counts.rejected + live - liveNodesReached(counts),
+        done: countHavingRevision(counts) - counts.rejected,
+        able: countHavingRevision(counts) - counts.rejected + live - liveNodesReached(counts),
       }
     case 'every-live-node-applied':
       return { phase: 'applied', nodes: live, done: appliedOf(counts), able: capableNodeCount(counts) }
@@ -232,5 +239,5 @@ function capableNodeCount(counts: Counts): number {
 
 function liveNodesReached(counts: Counts): number {
   const { stagedOffline, activatedOffline, appliedOffline, rejectedOffline } = counts
-  return held(counts) - stagedOffline - activatedOffline - appliedOffline - rejectedOffline
+  return countHavingRevision(counts) - stagedOffline - activatedOffline - appliedOffline - rejectedOffline
 }

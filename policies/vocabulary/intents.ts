@@ -1,6 +1,6 @@
 import { policyRunAddress, rolloutAddress } from '../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import type { Reach } from '../../actors/vocabulary/cohort.ts'
+import type { WaveSize } from '../../actors/vocabulary/cohort.ts'
 import { durationMs, isDuration } from '../../actors/vocabulary/duration.ts'
 import {
   emit,
@@ -18,7 +18,7 @@ type ReasonParams = { readonly reason: string }
 const REASONS_WITH_FINDINGS = new Set(['check-failed', 'inconclusive'])
 
 /** The nodes for an offer: a literal reach, an option, or the next item of a list option. */
-export type OfferTo = Reach | { readonly option: string } | { readonly nextOf: string }
+export type OfferTo = WaveSize | { readonly option: string } | { readonly nextOf: string }
 
 /** The intents that a policy may emit. The rollout executes them. */
 export const policyIntents = {
@@ -28,11 +28,11 @@ export const policyIntents = {
    */
   offer: (context: PolicyContext, _: unknown, { to, control }: OfferParams) => {
     const { group, options, offers = 0, wave = 0 } = context
-    const compared = control === undefined ? null : reachOf(context, control)
+    const compared = control === undefined ? null : waveSizeOf(context, control)
     return sendToRollout(context, {
       type: 'OFFER',
       offer: offers + 1,
-      to: reachOf(context, to) ?? '100%',
+      to: waveSizeOf(context, to) ?? '100%',
       ...(compared === null ? {} : { control: compared }),
       salt: String(options['salt'] ?? group),
       wave: wave + 1,
@@ -105,10 +105,10 @@ function checkEffect(
   }
 }
 
-function reachOf({ options, wave = 0 }: PolicyContext, to: OfferTo): Reach | null {
+function waveSizeOf({ options, wave = 0 }: PolicyContext, to: OfferTo): WaveSize | null {
   if (typeof to !== 'object' || 'where' in to || 'perLabel' in to) return to
-  if ('option' in to) return (options[to.option] ?? null) as Reach | null
-  const waves = options[to.nextOf] as readonly Reach[] | undefined
+  if ('option' in to) return (options[to.option] ?? null) as WaveSize | null
+  const waves = options[to.nextOf] as readonly WaveSize[] | undefined
   return waves?.[wave] ?? null
 }
 

@@ -2,7 +2,7 @@ import type { policyGuards } from './guards.ts'
 import type { policyIntents } from './intents.ts'
 
 /** The description and required parameters of a vocabulary name. */
-export interface Meaning {
+export interface Description {
   readonly means: string
   readonly params?: Readonly<Record<string, string>>
   /** An old name. It is accepted, but neither documented nor suggested. */
@@ -10,7 +10,7 @@ export interface Meaning {
 }
 
 /** Used by the policy docs, editor schemas and `checkMachine`. */
-export const GUARD_MEANINGS: Readonly<Record<keyof typeof policyGuards, Meaning>> = {
+export const GUARD_DESCRIPTIONS: Readonly<Record<keyof typeof policyGuards, Description>> = {
   'every-node-staged': {
     means: 'every node, including offline nodes, has staged the candidate, and none rejected it',
   },
@@ -61,8 +61,8 @@ export const GUARD_MEANINGS: Readonly<Record<keyof typeof policyGuards, Meaning>
   not: { means: 'this guard does not pass', params: { guard: 'a guard' } },
 }
 
-export const ACTION_MEANINGS: Readonly<
-  Record<keyof typeof policyIntents | 'forget' | 'mark-progress' | 'listen' | 'observe', Meaning>
+export const ACTION_DESCRIPTIONS: Readonly<
+  Record<keyof typeof policyIntents | 'forget' | 'mark-progress' | 'listen' | 'observe', Description>
 > = {
   offer: {
     means: 'adds nodes to those that may receive the candidate',

@@ -13,7 +13,7 @@ export interface CliIo {
   /** Writes part of the result verbatim. */
   out(text: string): void
   /** Writes part of a long result, with backpressure. */
-  outWhenRead(text: string): Promise<void>
+  outWithBackpressure(text: string): Promise<void>
   /** Prints a line for the user. Suppressed by `-q`. */
   note(text: string): void
   /** Prints a line only with `-v`. */
@@ -60,7 +60,7 @@ export function createIo(settings: Settings): CliIo {
       clear()
       process.stdout.write(answer(text))
     },
-    async outWhenRead(text) {
+    async outWithBackpressure(text) {
       clear()
       if (!process.stdout.write(answer(text))) await once(process.stdout, 'drain')
     },
@@ -82,7 +82,7 @@ export function createIo(settings: Settings): CliIo {
       clear()
       if (lines === undefined || !watched) return
       const shown = lines
-        .flatMap(line => wrapped(line, width()))
+        .flatMap(line => wrapLine(line, width()))
         .slice(0, Math.max(5, (process.stderr.rows ?? 24) - 1))
       process.stderr.write(shown.map(line => `${fitting(line)}\n`).join(''))
       framed = shown.length
@@ -93,7 +93,7 @@ export function createIo(settings: Settings): CliIo {
 }
 
 /** Splits a line at spaces, so that the terminal neither wraps nor truncates it. */
-export function wrapped(line: string, width: number): readonly string[] {
+export function wrapLine(line: string, width: number): readonly string[] {
   if (line.length <= width) return [line]
   const parts = line.match(new RegExp(`\\S.{0,${width - 3}}(?=\\s|$)|\\S{${width - 2}}`, 'gs')) ?? []
   return parts.map((part, index) => `${index === 0 ? '' : '  '}${part.trimEnd()}`)

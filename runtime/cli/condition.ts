@@ -1,6 +1,6 @@
 import type { DeploymentView } from '../core/contract/deployment-views.ts'
 import type { GroupView, JobView, NodeView } from '../core/contract/views.ts'
-import { isSpread } from '../core/kinds/group/spread.ts'
+import { isFullyRolledOut } from '../core/kinds/group/spread.ts'
 import type { UpgradeView } from '../core/contract/upgrade-views.ts'
 import { displayName } from '../core/contract/display-name.ts'
 import { DEPLOYMENT_STATES, isInDesiredState } from '../core/contract/deployment-states.ts'
@@ -48,10 +48,12 @@ const OF_KIND: Readonly<Record<string, (text: string) => Condition | undefined>>
     const revision = /^revision=(\d{1,15})$/.exec(text)?.[1]
     if (revision !== undefined) return view => hasCommitted(view as GroupView, Number(revision))
     if (text === 'committed')
-      return view => ofNewest(view as GroupView, ({ committed }) => committed !== null)
-    if (text === 'applied') return view => ofNewest(view as GroupView, isApplied)
-    if (text === 'steady') return view => yes(isSteady(view as GroupView))
-    return GROUP_STATES.includes(text) ? view => yes((view as GroupView).state === text) : undefined
+      return view => evaluateNewestChange(view as GroupView, ({ committed }) => committed !== null)
+    if (text === 'applied') return view => evaluateNewestChange(view as GroupView, isApplied)
+    if (text === 'steady') return view => toConditionState(isSteady(view as GroupView))
+    return GROUP_STATES.includes(text)
+      ? view => toConditionState((view as GroupView).state === text)
+      : undefined
   },
   deployment: text =>
     DEPLOYMENT_STATES.some(state => state === text)
@@ -62,8 +64,10 @@ const OF_KIND: Readonly<Record<string, (text: string) => Condition | undefined>>
       ? view => upgradeVerdict(view as UpgradeView, text)
       : undefined,
   node(text) {
-    if (NODE_LIVENESS.includes(text)) return view => yes((view as NodeView).liveness === text)
-    return NODE_LIFECYCLES.includes(text) ? view => yes((view as NodeView).lifecycle === text) : undefined
+    if (NODE_LIVENESS.includes(text)) return view => toConditionState((view as NodeView).liveness === text)
+    return NODE_LIFECYCLES.includes(text)
+      ? view => toConditionState((view as NodeView).lifecycle === text)
+      : undefined
   },
 }
 
@@ -78,21 +82,21 @@ function isSteady(group: GroupView): boolean {
 }
 
 /** Evaluates the newest change. What the group ran before it does not count. */
-function ofNewest(group: GroupView, holds: (group: GroupView) => boolean): ConditionState {
+function evaluateNewestChange(group: GroupView, holds: (group: GroupView) => boolean): ConditionState {
   if (group.wentBack !== undefined) return 'never'
-  return yes(group.candidate === undefined && queuedJob(group) === undefined && holds(group))
+  return toConditionState(group.candidate === undefined && queuedJob(group) === undefined && holds(group))
 }
 
 /** A rollback has its own revision number, which must not satisfy a wait for the revision that it rolled back. */
 function hasCommitted({ committed, wentBack: rolledBack }: GroupView, wanted: number): ConditionState {
   const content = committed?.restores ?? committed?.revision ?? 0
   const isUndone = rolledBack?.revision !== undefined && wanted > content && wanted <= rolledBack.revision
-  return isUndone ? 'never' : yes((committed?.revision ?? 0) >= wanted)
+  return isUndone ? 'never' : toConditionState((committed?.revision ?? 0) >= wanted)
 }
 
 /** Whether every process runs the committed revision or, without processes, every agent has it. */
 function isApplied({ committed, counts }: GroupView): boolean {
-  return committed !== null && isSpread({ counts })
+  return committed !== null && isFullyRolledOut({ counts })
 }
 
 function jobVerdict(state: string, wanted: string): ConditionState {
@@ -103,7 +107,7 @@ function jobVerdict(state: string, wanted: string): ConditionState {
 
 /** A failed or aborted operation never becomes ready. That needs a retry, which is another job. */
 function deploymentVerdict({ state, held, actions }: DeploymentView, wanted: string): ConditionState {
-  if (wanted !== 'ready' && wanted !== 'committed') return yes(state === wanted)
+  if (wanted !== 'ready' && wanted !== 'committed') return toConditionState(state === wanted)
   // A delivery without Argo CD ends at `committed`. One with Argo CD continues past it.
   if (isInDesiredState(state) && held === undefined)
     return state === 'committed' && wanted === 'ready' ? 'never' : 'holds'
@@ -116,6 +120,6 @@ function upgradeVerdict({ state }: UpgradeView, wanted: string): ConditionState 
   return isOpen ? 'not-yet' : 'never'
 }
 
-function yes(holds: boolean): ConditionState {
+function toConditionState(holds: boolean): ConditionState {
   return holds ? 'holds' : 'not-yet'
 }

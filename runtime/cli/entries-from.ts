@@ -129,28 +129,30 @@ class EntriesReader {
   }
 
   async #valuesOf(manifest: string, source: EntriesSource): Promise<Values> {
-    const file = this.#admit(manifest, source.file ?? source.import ?? '')
+    const file = this.#resolveAllowedFile(manifest, source.file ?? source.import ?? '')
     if (source.file !== undefined) return { [source.key ?? basename(file)]: readText(file, 'the value') }
     const { as, string: asText = false } = source
     const [set, other] = await readImport(file, { as, asText, note: text => this.#note(`${file}: ${text}`) })
     if (set !== undefined && other === undefined) return set.values
-    throw refusal(`${file} has the keys of several ConfigSets: split it into one file for each`)
+    throw unreadableError(`${file} has the keys of several ConfigSets: split it into one file for each`)
   }
 
   /** Returns the path of a file that the manifest may read. */
-  #admit(manifest: string, name: string): string {
+  #resolveAllowedFile(manifest: string, name: string): string {
     const file = join(dirname(manifest), name)
     try {
       const real = isAbsolute(name) ? undefined : this.#folders.locate(file)
       if (real === undefined)
-        throw refusal(
+        throw unreadableError(
           `${name} is outside the applied directories: use a relative path that stays within those of -f`,
         )
       const stats = statSync(real)
-      if (!stats.isFile()) throw refusal(`${file} is not a regular file`)
+      if (!stats.isFile()) throw unreadableError(`${file} is not a regular file`)
       this.#sizeBytes += stats.size
       if (this.#sizeBytes > MANIFEST_BYTES_MAX)
-        throw refusal(`with ${file}, the files of entriesFrom exceed ${MANIFEST_BYTES_MAX / 2 ** 20} MiB`)
+        throw unreadableError(
+          `with ${file}, the files of entriesFrom exceed ${MANIFEST_BYTES_MAX / 2 ** 20} MiB`,
+        )
       this.#read.add(real)
       return file
     } catch (cause) {
@@ -159,6 +161,6 @@ class EntriesReader {
   }
 }
 
-function refusal(message: string): KonorError {
+function unreadableError(message: string): KonorError {
   return new KonorError('KONOR_CLI_FILE_UNREADABLE', message)
 }

@@ -5,7 +5,7 @@ import { withInterruptHint } from './cli-io.ts'
 import { type Client, retryingClient } from './client/client.ts'
 import { unlessMissing } from '../client/remote-error.ts'
 import { followOutputs } from './follow-job.ts'
-import { isAtGate, shortDigest, troubleText } from './output/deployment-text.ts'
+import { awaitsApproval, shortDigest, problemText } from './output/deployment-text.ts'
 import { renderTable } from './output/print.ts'
 import { createTimeoutCheck } from './follow-timeout.ts'
 import { ExitWith } from './run-program.ts'
@@ -38,15 +38,15 @@ export async function followDeployment(
   const names = [`deployment${first.path}`]
   if (view === undefined)
     return session.print({ data: { path, deleted: true }, names, text: () => `${names[0]} deleted\n` })
-  const isShown = isAtGate(view) || view.state === 'drifted'
+  const isShown = awaitsApproval(view) || view.state === 'drifted'
   const enginePlan = isShown ? await enginePlanOf(client, view) : undefined
   const text = (isWide: boolean): string =>
-    [renderTable([view], deploymentRowColumns, isWide), troubleText(view, enginePlan)]
+    [renderTable([view], deploymentRowColumns, isWide), problemText(view, enginePlan)]
       .filter(Boolean)
       .join('\n')
   await session.print({ data: { ...view, enginePlan }, names, text })
   if (isInProgress(view)) return
-  if (isAtGate(view)) {
+  if (awaitsApproval(view)) {
     const seen = enginePlan === undefined ? '' : ` --plan ${shortDigest(enginePlan)}`
     io.note(
       `approve this plan with: konor rollout promote ${path}${seen}\nor reject it with: konor rollout abort ${path}`,

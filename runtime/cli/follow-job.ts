@@ -9,7 +9,7 @@ import { type Client, retryingClient } from './client/client.ts'
 import { RemoteError } from '../client/remote-error.ts'
 import { jobColumns } from './output/columns.ts'
 import { hungProcessHelp } from './output/hung-process-help.ts'
-import { oneOf } from './output/print.ts'
+import { printableItem } from './output/print.ts'
 import { RolloutProgress } from './output/rollout-progress.ts'
 import { hintOf, isFrozen } from './output/waiting-text.ts'
 import { createTimeoutCheck } from './follow-timeout.ts'
@@ -19,7 +19,7 @@ import { noteText } from '../../actors/vocabulary/engine-plan.ts'
 import { jobRoute, groupRoute } from './client/routes.ts'
 
 const POLL_MS = 200
-const NOTED_DEPLOYMENTS_MAX = 20
+const DEPLOYMENTS_PRINTED_MAX = 20
 
 /**
  * Follows a job until it finishes, then prints it. Progress updates in place on a terminal, and is one line per change
@@ -30,26 +30,26 @@ export async function followJob(
   session: Session,
   client: Client,
   accepted: JobView,
-  fine: 'success' | 'any-end' = 'success',
+  acceptedOutcome: 'success' | 'any-end' = 'success',
 ): Promise<JobView> {
   const { io } = session
   const { id, kind } = accepted
   const stop = undoCommand({ kind, job: id }) ?? `konor job cancel ${id} --abort`
   const interruptHint = `the job continues; check it with: konor job show ${id}\nor stop it with: ${stop}`
   const job = await withInterruptHint(io, interruptHint, () => untilEnded(session, client, accepted))
-  await session.print(oneOf(job, jobColumns, `job/${job.id}`))
+  await session.print(printableItem(job, jobColumns, `job/${job.id}`))
   printNote(io, job)
   if (job.state === 'succeeded') {
     // Even in a successful job, a process may have rejected the revision or crashed.
     for (const outcome of job.groups) if (outcome.reason !== undefined) io.note(outcomeText(outcome))
     for (const [index, { path, rollout }] of (job.deployments ?? []).entries()) {
-      if (index < NOTED_DEPLOYMENTS_MAX) await printPlanNotes(session, client, path, job.id)
+      if (index < DEPLOYMENTS_PRINTED_MAX) await printPlanNotes(session, client, path, job.id)
       if (rollout !== undefined)
         await followOutputs(session, client, { path, rollout }, found => isCausedBy(found, job))
     }
     return job
   }
-  if (fine === 'any-end') return job
+  if (acceptedOutcome === 'any-end') return job
   throw failureOf(job)
 }
 
@@ -92,7 +92,7 @@ export async function followOutputs(
 }
 
 function failureOf(job: JobView, lead = ''): KonorError {
-  const failed = job.groups.filter(isBad)
+  const failed = job.groups.filter(isFailedOutcome)
   const orders = (job.deployments ?? []).filter(({ outcome }) => outcome !== 'succeeded')
   const errors = [
     ...failed.map(outcome => ({ message: outcomeText(outcome) })),
@@ -101,7 +101,7 @@ function failureOf(job: JobView, lead = ''): KonorError {
     })),
   ]
   // The job's reason summarizes the reasons of its groups, so show it only if they have none.
-  const reason = [...failed, ...orders].every(one => one.reason === undefined) ? because(job.reason) : ''
+  const reason = [...failed, ...orders].every(one => one.reason === undefined) ? reasonSuffix(job.reason) : ''
   const path = orders[0]?.path
   const retry =
     orders[0]?.cause?.code === 'needs-flag'
@@ -154,12 +154,12 @@ export async function untilEnded(session: Session, client: Client, accepted: Job
   const reads = retryingClient(client, io, timeoutMs, true)
   const progress = new RolloutProgress(io, reads, accepted.groups.length > 1)
   let job = accepted
-  const printOrderNotes = createOrderNotes(io)
-  if (!hasEnded(job.state)) await client.learnOthers()
+  const printDeploymentWaits = createDeploymentWaitPrinter(io)
+  if (!hasEnded(job.state)) await client.discoverCentrals()
   while (!hasEnded(job.state)) {
     const active = await successorOf(reads, job)
     if (isTimedOut(active)) throw timeoutOf(job, active)
-    printOrderNotes(job)
+    printDeploymentWaits(job)
     const open = active.groups.filter(({ outcome }) => outcome === 'pending')
     const groups = await Promise.all(open.map(({ group }) => reads.get<GroupView>(groupRoute(group))))
     // A group can still be rolling out an earlier job, or have finished since the job was read.
@@ -190,7 +190,7 @@ function timeoutOf({ id, state }: JobView, active: JobView): KonorError {
   const defaultHint =
     active.needsPerson === true || active.blockedBy !== undefined
       ? active.reason
-      : [...waitingOrders(active), 'it continues in the background'].join('; ')
+      : [...deploymentWaitLines(active), 'it continues in the background'].join('; ')
   const hint = isFrozen(active) ? active.reason : hintOf(active) || defaultHint
   const as = active.id === id ? '' : ` as job ${active.id}`
   return new KonorError('KONOR_CLI_TIMED_OUT', `job ${id} is still ${state}${as}; ${hint}`)
@@ -202,10 +202,10 @@ export async function finishWrite(
   client: Client,
   job: JobView,
   options: { readonly wait?: boolean },
-  fine: 'success' | 'any-end' = 'success',
+  acceptedOutcome: 'success' | 'any-end' = 'success',
 ): Promise<JobView> {
-  if (options.wait === true) return followJob(session, client, job, fine)
-  await session.print(oneOf(job, jobColumns, `job/${job.id}`))
+  if (options.wait === true) return followJob(session, client, job, acceptedOutcome)
+  await session.print(printableItem(job, jobColumns, `job/${job.id}`))
   if (job.state !== 'cancelled')
     session.io.note(`job accepted; follow it with: konor wait job/${job.id} --for=succeeded`)
   printJobStatus(session.io, job)
@@ -218,12 +218,12 @@ export async function submitJob(
   route: string,
   value: object | undefined,
   options: { readonly wait?: boolean },
-  fine?: 'success' | 'any-end',
+  acceptedOutcome?: 'success' | 'any-end',
 ): Promise<JobView> {
   const client = session.client()
   const job = await client.post<JobView>(route, value)
   printWarnings(session.io, job)
-  return finishWrite(session, client, job, options, fine)
+  return finishWrite(session, client, job, options, acceptedOutcome)
 }
 
 /** Throws if the job succeeded before it could be stopped. */
@@ -240,9 +240,9 @@ function printNote(io: Session['io'], { note }: JobView): void {
 export function printJobStatus(io: Session['io'], job: JobView): void {
   printNote(io, job)
   const hint = hintOf(job)
-  if (job.needsPerson === true) for (const order of waitingOrders(job)) io.note(order)
+  if (job.needsPerson === true) for (const order of deploymentWaitLines(job)) io.note(order)
   if (!isStatusPrinted(job)) return
-  io.note(`job ${job.id} is ${job.state}${because(job.reason)}${hint === '' ? '' : `; ${hint}`}`)
+  io.note(`job ${job.id} is ${job.state}${reasonSuffix(job.reason)}${hint === '' ? '' : `; ${hint}`}`)
 }
 
 /** Whether `printJobStatus` prints the job's reason. */
@@ -251,7 +251,7 @@ export function isStatusPrinted(job: JobView): boolean {
 }
 
 /** Returns `PATH waits for …` for each pending deployment of a job. */
-function waitingOrders({ deployments = [] }: JobView): readonly string[] {
+function deploymentWaitLines({ deployments = [] }: JobView): readonly string[] {
   return deployments.flatMap(({ path, outcome, reason }) =>
     outcome === 'pending' && reason !== undefined ? [visibleText(`${path} ${reason}`)] : [],
   )
@@ -261,40 +261,40 @@ function waitingOrders({ deployments = [] }: JobView): readonly string[] {
  * Prints what deployments wait for as permanent lines, because a progress bar would truncate the text. A reason must
  * last for two polls, because every new operation briefly waits for a runner.
  */
-function createOrderNotes(io: Session['io']): (job: JobView) => void {
+function createDeploymentWaitPrinter(io: Session['io']): (job: JobView) => void {
   let seen: readonly string[] = []
   let printed: readonly string[] = []
   return job => {
-    const now = waitingOrders(job)
-    const lasting = now.filter(order => job.needsPerson === true || seen.includes(order))
-    for (const order of lasting) if (!printed.includes(order)) io.note(order)
+    const now = deploymentWaitLines(job)
+    const persistent = now.filter(order => job.needsPerson === true || seen.includes(order))
+    for (const order of persistent) if (!printed.includes(order)) io.note(order)
     seen = now
-    printed = lasting
+    printed = persistent
   }
 }
 
 /** Returns the lines above a job's rollouts: its state, the finished groups and a hint for the user. */
 function statusLines(job: JobView, rolling: readonly GroupView[]): readonly string[] {
   const done = job.groups.filter(({ outcome }) => outcome !== 'pending')
-  // If only deployments remain, the job's reason duplicates `waitingOrders`.
+  // If only deployments remain, the job's reason duplicates `deploymentWaitLines`.
   const isDeploying =
-    done.length === job.groups.length && waitingOrders(job).length > 0 && job.state !== 'queued'
+    done.length === job.groups.length && deploymentWaitLines(job).length > 0 && job.state !== 'queued'
   const isShownBelow = rolling.some(({ rollout }) =>
     [rollout?.waitsFor, rollout?.reason].includes(job.reason),
   )
-  const head = `job ${job.id} ${job.state}${isDeploying || isShownBelow ? '' : because(job.reason)}`
+  const head = `job ${job.id} ${job.state}${isDeploying || isShownBelow ? '' : reasonSuffix(job.reason)}`
   return [head, done.map(outcomeText).join(', '), hintOf(job)].filter(line => line !== '')
 }
 
-function isBad({ outcome }: GroupOutcome): boolean {
+function isFailedOutcome({ outcome }: GroupOutcome): boolean {
   return outcome !== 'committed' && outcome !== 'unchanged'
 }
 
 function outcomeText({ group, revision: ended, undone, outcome, reason }: GroupOutcome): string {
   const revision = undone ?? ended
-  return `${group}${revision === null ? '' : ` revision ${revision}`} ${outcome}${because(reason)}`
+  return `${group}${revision === null ? '' : ` revision ${revision}`} ${outcome}${reasonSuffix(reason)}`
 }
 
-function because(reason: string | undefined): string {
+function reasonSuffix(reason: string | undefined): string {
   return reason === undefined ? '' : ` (${reason})`
 }

@@ -54,7 +54,7 @@ function setUpWith(revisions: readonly RevisionView[], ...answers: readonly Grou
   const notes: string[] = []
   const io: CliIo = {
     out() {},
-    outWhenRead: () => Promise.resolve(),
+    outWithBackpressure: () => Promise.resolve(),
     note: text => void notes.push(text),
     detail() {},
     progress() {},

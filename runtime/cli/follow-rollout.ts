@@ -3,11 +3,11 @@ import type { GroupNodeView, GroupView, RevisionView, WaveView } from '../core/c
 import { stopCommand } from '../core/contract/stop-command.ts'
 import { waveText } from '../core/contract/wave-text.ts'
 import { groupColumns } from '../core/kinds/group/columns.ts'
-import { troubleOf } from '../core/kinds/group/spread.ts'
+import { describeUnhealthyProcess } from '../core/kinds/group/spread.ts'
 import { type Client, retryingClient } from './client/client.ts'
 import { discardCommand, heldText, rolledBackText } from './output/held-text.ts'
 import { hungProcessHelp } from './output/hung-process-help.ts'
-import { oneOf } from './output/print.ts'
+import { printableItem } from './output/print.ts'
 import { createTimeoutCheck } from './follow-timeout.ts'
 import type { Session } from './session.ts'
 import { sleep } from './sleep.ts'
@@ -38,7 +38,7 @@ export async function followRollout(
     `the rollout continues; follow it with: konor rollout status ${name}`,
     () => untilSettled(session, client, { name, route, follow: follow || watch, watch }),
   )
-  await session.print(oneOf(group, groupColumns, `group/${name}`))
+  await session.print(printableItem(group, groupColumns, `group/${name}`))
   const { policy, unproved } = group.rollout ?? {}
   if (group.rollout !== undefined) io.note(progressText(group))
   if (unproved !== undefined)
@@ -81,7 +81,7 @@ async function undoneRevision(
   return found?.outcome === 'committed' ? undefined : (found ?? {})
 }
 
-interface Followed {
+interface FollowTarget {
   readonly name: string
   readonly route: string
   readonly follow: boolean
@@ -93,7 +93,7 @@ interface Followed {
 async function untilSettled(
   { io, timeoutMs }: Pick<Session, 'io' | 'timeoutMs'>,
   baseClient: Pick<Client, 'get' | 'list'>,
-  { name, route, follow, watch }: Followed,
+  { name, route, follow, watch }: FollowTarget,
 ): Promise<{ readonly group: GroupView; readonly rolled: number | undefined }> {
   const client = retryingClient(baseClient, io, timeoutMs)
   const progress = new RolloutProgress(io, client)
@@ -208,7 +208,7 @@ function phaseOf({ liveness, progress, processes, programs }: GroupNodeView, rev
   if (progress?.revision !== revision) return 'waiting'
   if (progress.phase !== 'applied') return progress.phase
   // A node without processes counts as delivered, not applied.
-  return troubleOf(processes) ?? (programs === 'none' ? 'delivered' : 'applied')
+  return describeUnhealthyProcess(processes) ?? (programs === 'none' ? 'delivered' : 'applied')
 }
 
 /** Sorts failing nodes first, then pending nodes, then finished nodes. */

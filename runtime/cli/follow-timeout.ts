@@ -7,7 +7,7 @@ import type { Cause } from '../core/contract/cause.ts'
 export const STALL_MS_MAX = 15 * 60_000
 
 /** A job, a group, a deployment, or a resource that changes only through a write. */
-type Followed = Partial<Pick<JobView, 'needsPerson'> & Pick<GroupView, 'frozen' | 'rollout'>> & {
+type FollowedView = Partial<Pick<JobView, 'needsPerson'> & Pick<GroupView, 'frozen' | 'rollout'>> & {
   readonly state?: string
   readonly cause?: Cause | undefined
   /** A deployment's plan has no steps. */
@@ -33,7 +33,7 @@ const ACTIVE_STATES: ReadonlySet<string | undefined> = new Set([
 export function createTimeoutCheck(
   timeoutMs: number | undefined,
   nowMs = () => nodeClock.monotonicMs(),
-): (followed: Followed | undefined) => boolean {
+): (followed: FollowedView | undefined) => boolean {
   const startedMs = nowMs()
   let lastProgressMs = startedMs
   return followed => {
@@ -43,7 +43,7 @@ export function createTimeoutCheck(
   }
 }
 
-function isProgressing({ state, needsPerson, frozen, rollout, cause, plan }: Followed = {}): boolean {
+function isProgressing({ state, needsPerson, frozen, rollout, cause, plan }: FollowedView = {}): boolean {
   if (isFrozen({ cause })) return false
   // One group may be paused while others make progress.
   if (plan?.steps?.some(step => step.state === 'running') === true && needsPerson !== true) return true

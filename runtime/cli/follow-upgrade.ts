@@ -30,7 +30,7 @@ const waveColumns: readonly Column<UpgradeView['waves'][number] & { readonly wav
   { title: 'FAILED', cell: ({ failed }) => failed },
 ]
 
-const behindColumns: readonly Column<UpgradeView['deployments'][number]>[] = [
+const outdatedDeploymentColumns: readonly Column<UpgradeView['deployments'][number]>[] = [
   { title: 'PATH', cell: ({ path }) => path },
   { title: 'STATUS', cell: ({ is }) => displayName(is) },
   { title: 'REASON', cell: ({ reason }) => reason },
@@ -146,7 +146,7 @@ function upgradeText(view: UpgradeView, isWide: boolean): string {
   return paragraphs([
     `${headline(view)}\n${countsText(view)}\n`,
     titledTable(`Waves (policy ${policy})`, waves, waveColumns, isWide),
-    titledTable('Not upgraded', deployments, behindColumns, isWide),
+    titledTable('Not upgraded', deployments, outdatedDeploymentColumns, isWide),
     more > 0
       ? `${more} more not shown; list those that you can read with: konor get deployments --uses ${view.offer} --behind\n`
       : '',

@@ -13,7 +13,7 @@ import type { CliIo } from './cli-io.ts'
 import type { ExpandedSource } from './entries-from.ts'
 import { reachesOutOfRepository, repositoryGuard } from './manifest-folders.ts'
 import type { PruneFlags } from './prune-options.ts'
-import { readText, textOf } from './text-file.ts'
+import { readText, decodeFileText } from './text-file.ts'
 import { isWithin } from '../platform/sources/disk/is-within.ts'
 import { usageError, repeated } from './arguments.ts'
 
@@ -128,7 +128,8 @@ export async function withOffers(
 
 async function sourcesIn(name: string, search: Search): Promise<readonly ManifestSource[]> {
   try {
-    if (name === '-') return [{ file: 'stdin', text: textOf(await buffer(process.stdin), 'standard input') }]
+    if (name === '-')
+      return [{ file: 'stdin', text: decodeFileText(await buffer(process.stdin), 'standard input') }]
     const files = statSync(name).isDirectory() ? filesIn(name, search, []) : [name]
     if (files.length === 0) throw usageError(`${name} contains no .yaml, .yml or .json file`)
     return files.map(file => ({ file, text: readText(file, 'the manifest') }))

@@ -16,7 +16,7 @@ export class ManifestFolders {
     )
     const checkout = repositoryRoot() ?? process.cwd()
     // The argument of `-f` can itself be a link that the pull request added.
-    this.#real = this.#written.flatMap(folder => (leaves(checkout, folder) ? [] : realpathSync(folder)))
+    this.#real = this.#written.flatMap(folder => (escapesRoot(checkout, folder) ? [] : realpathSync(folder)))
   }
 
   /** Returns the real path of a file, or undefined if it is outside the folders or in Git's own data. */
@@ -32,7 +32,7 @@ export class ManifestFolders {
 export function repositoryGuard(): (path: string) => void {
   const root = repositoryRoot()
   return path => {
-    if (root === undefined || !leaves(root, path)) return
+    if (root === undefined || !escapesRoot(root, path)) return
     throw new KonorError('KONOR_CLI_FILE_UNREADABLE', `${path} links to a place outside the Git repository`, {
       help: 'Nothing was changed. Remove the link, or name its target with another -f.',
     })
@@ -56,6 +56,6 @@ function repositoryRoot(folder = process.cwd()): string | undefined {
   return dirname(folder) === folder ? undefined : repositoryRoot(dirname(folder))
 }
 
-function leaves(root: string, path: string): boolean {
+function escapesRoot(root: string, path: string): boolean {
   return isWithin(root, path) && !isWithin(root, realpathSync(path))
 }

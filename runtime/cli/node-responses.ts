@@ -45,7 +45,7 @@ export async function watchRetry(
       nodes = await reads.list<GroupNodeView>(route)
     }
     io.progress(undefined)
-    if (nodes.some(isRejecting)) throw refused(name, nodes)
+    if (nodes.some(isRejecting)) throw rejectionError(name, nodes)
   }
 }
 
@@ -56,7 +56,7 @@ export async function watchRetry(
 export async function refuseDegraded(client: ReadClient, name: string): Promise<void> {
   const group = await client.get<GroupView>(groupRoute(name))
   if (group.state === 'degraded')
-    throw refused(name, await client.list<GroupNodeView>(`${groupRoute(name)}/nodes`), group)
+    throw rejectionError(name, await client.list<GroupNodeView>(`${groupRoute(name)}/nodes`), group)
 }
 
 function isLive({ liveness }: GroupNodeView): boolean {
@@ -67,7 +67,7 @@ function isRejecting({ progress, absent, draining }: GroupNodeView): boolean {
   return progress?.phase === 'rejected' && absent !== true && draining !== true
 }
 
-function refused(
+function rejectionError(
   name: string,
   nodes: readonly GroupNodeView[],
   { reason = 'the group is degraded', cause }: Pick<GroupView, 'reason' | 'cause'> = {},

@@ -2,9 +2,9 @@ import { existsSync, readFileSync } from 'node:fs'
 
 /** Returns the version that `npm run build` recorded: `0.2.0` for a release, otherwise `0.2.0+COMMIT`. */
 export function programVersion(): string {
-  const noted = new URL('../../version.json', import.meta.url)
+  const versionFile = new URL('../../version.json', import.meta.url)
   // A compiler-only build records no version.
-  return existsSync(noted) ? versionIn(noted) : `${releaseVersion()}+unknown`
+  return existsSync(versionFile) ? versionIn(versionFile) : `${releaseVersion()}+unknown`
 }
 
 /** Returns the version in `package.json`. All commits that lead up to a release share it. */

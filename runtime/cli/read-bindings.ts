@@ -1,7 +1,7 @@
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { isName } from '../../actors/vocabulary/names.ts'
 import { type Binding, ORIGINAL_NAME_LENGTH_MAX, originalName } from '../../agent/kube-sync/copies.ts'
-import { hintFor } from '../core/manifest/nearest-name.ts'
+import { didYouMean } from '../core/manifest/nearest-name.ts'
 import { isMap, isNode, isSeq, LineCounter, parseDocument } from 'yaml'
 import { readText, sizeOf } from './text-file.ts'
 
@@ -40,7 +40,10 @@ export function readBindings(file: string): readonly Binding[] {
       const [name, text] = [String(key), String(value ?? '')]
       const [expected, test] = FIELDS.get(name) ?? []
       if (test === undefined)
-        throw fault(key, `unknown field ${JSON.stringify(name.slice(0, 64))}${hintFor(name, FIELDS.keys())}`)
+        throw fault(
+          key,
+          `unknown field ${JSON.stringify(name.slice(0, 64))}${didYouMean(name, FIELDS.keys())}`,
+        )
       if (!test(text)) throw fault(key, `${name}: expected ${expected}`)
       fields[name] = text
     }

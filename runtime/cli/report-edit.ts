@@ -110,7 +110,7 @@ function keyLines(
     key,
     ...beforeOf(was),
     ...afterOf(set, key, is),
-    ...sealOf(was, is),
+    ...resealedField(was, is),
     ...(isHidden && { isHidden }),
   }
   const isSame = JSON.stringify(change.before) === JSON.stringify(change.after)
@@ -132,7 +132,7 @@ function afterOf(set: Edit['set'], key: string, view: KeyView | undefined): { re
 }
 
 /** A sealed value changed if its version changed. The values cannot be compared if groups run another version. */
-function sealOf(before?: KeyView, after?: KeyView): { readonly resealed?: boolean } {
+function resealedField(before?: KeyView, after?: KeyView): { readonly resealed?: boolean } {
   const areSealed = isSealed(before?.value) && isSealed(after?.value)
   return areSealed && before?.running === undefined && before?.version !== after?.version
     ? { resealed: false }

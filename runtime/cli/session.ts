@@ -119,8 +119,8 @@ export function endpoint(settings: Settings): Endpoint {
 function chosenUrl(settings: Settings, context: Context | undefined, isNamed: boolean): string {
   const own = settings.text('url') ?? ''
   const origin = settings.origin('url')
-  const isOverruled = origin === 'fallback' || (isNamed && origin !== 'flag')
-  const url = context !== undefined && isOverruled ? context.url : own
+  const isOverridden = origin === 'fallback' || (isNamed && origin !== 'flag')
+  const url = context !== undefined && isOverridden ? context.url : own
   if (/\/\/[^/,]*@/.test(url)) throw usageError('the central URL must not contain a user or password')
   if (url.split(',').every(one => URL.canParse(one.trim()) && /^\s*https?:/.test(one))) return url
   throw usageError(`invalid central URL ${JSON.stringify(url)}: expected http://HOST:PORT`)

@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer'
 import { readFileSync, statSync } from 'node:fs'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { unreadableFile } from '../../actors/vocabulary/errors/unreadable-file.ts'
-import { compressionOf, decodeText, EncodingFault } from '../core/manifest/decode-text.ts'
+import { compressionOf, decodeText, EncodingError } from '../core/manifest/decode-text.ts'
 
 /**
  * Reads a user's text file and detects its encoding. `what` describes the expected content. `older` is the legacy
@@ -19,7 +19,7 @@ export function readText(file: string, what: string, older?: 'latin1'): string {
   const isLatin = !bytes.includes(0) && !bytes.some(byte => byte >= 0x80 && byte < 0xa0)
   if (older !== undefined && !isUtf8(bytes) && isLatin && compressionOf(bytes) === undefined)
     return Buffer.from(bytes).toString(older)
-  return textOf(bytes, file)
+  return decodeFileText(bytes, file)
 }
 
 /** A device or a pipe has no size, and could supply any amount of text. `readText` reports a missing file. */
@@ -33,11 +33,11 @@ export function sizeOf(file: string): number {
 }
 
 /** Like `readText`, for bytes from another source. */
-export function textOf(bytes: Uint8Array, name: string): string {
+export function decodeFileText(bytes: Uint8Array, name: string): string {
   try {
     return decodeText(bytes)
   } catch (cause) {
-    if (!(cause instanceof EncodingFault)) throw cause
+    if (!(cause instanceof EncodingError)) throw cause
     throw new KonorError('KONOR_CLI_FILE_UNREADABLE', `${name} ${cause.message}`, {
       cause,
       help:

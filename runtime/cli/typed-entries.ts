@@ -36,7 +36,7 @@ function keyAndText(entry: string): readonly [key: string, text: string] {
 /** Like `inferValue`, but throws a usage error. */
 export function typedValue(text: string): unknown {
   const read = inferValue(text)
-  if ('wrong' in read) throw usageError(`${text.slice(0, 80)}: ${read.wrong}`)
+  if ('problem' in read) throw usageError(`${text.slice(0, 80)}: ${read.problem}`)
   return read.value
 }
 

@@ -3,7 +3,7 @@ import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Job, Problem } from './api.generated.ts'
 import { RemoteError } from './remote-error.ts'
 
-interface Facts {
+interface ErrorContext {
   readonly job?: Job | undefined
   readonly idempotencyKey?: string | undefined
   readonly mayHaveHappened?: boolean
@@ -24,7 +24,7 @@ export class ClientError extends Error {
   /** For an idempotent write, the key to retry with so that it is applied only once. */
   readonly idempotencyKey: string | undefined
 
-  constructor(error: Error, facts: Facts = {}) {
+  constructor(error: Error, facts: ErrorContext = {}) {
     super(error.message, error.cause === undefined ? undefined : { cause: error.cause })
     const problem = error instanceof RemoteError ? error.problem : undefined
     this.name = 'ClientError'
@@ -43,7 +43,7 @@ export function isClientError(thrown: unknown, code?: ErrorCode): thrown is Clie
 }
 
 /** Wraps an operational error in a `ClientError`. Returns other errors unchanged. */
-export function toClientError(thrown: unknown, facts?: Facts): unknown {
+export function toClientError(thrown: unknown, facts?: ErrorContext): unknown {
   return thrown instanceof RemoteError || thrown instanceof KonorError
     ? new ClientError(thrown, facts)
     : thrown

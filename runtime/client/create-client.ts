@@ -160,7 +160,7 @@ async function callRoute(
   try {
     const request = requestOf(requester, route, parameters, options)
     return await requester.request(
-      { ...request, idempotencyKey, onDoubt: () => void (mayHaveHappened = isWrite) },
+      { ...request, idempotencyKey, onOutcomeUnknown: () => void (mayHaveHappened = isWrite) },
       route.answers === 'text' ? response => response.text() : jsonOf,
     )
   } catch (thrown) {

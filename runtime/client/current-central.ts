@@ -7,13 +7,13 @@ export const STALE_HEADER = 'konor-stale'
 /** A request without a response for this long makes the client probe its central. Each probe may take as long. */
 export const PROBE_MS = 2_000
 
-interface Probing {
+interface ProbeContext {
   readonly centrals: KnownCentrals
   readonly options: { readonly clock: Clock; readonly trace: (line: string) => void }
 }
 
 /** Switches to another central that responds and is not stale. Returns false if there is none. */
-export async function switchToCurrent(probing: Probing, from: string): Promise<boolean> {
+export async function switchToCurrent(probing: ProbeContext, from: string): Promise<boolean> {
   const { centrals, options } = probing
   const done = new AbortController()
   const probes = centrals.urls
@@ -30,7 +30,7 @@ export async function switchToCurrent(probing: Probing, from: string): Promise<b
 }
 
 /** Probes a central while a request waits, and calls `onSwitched` after switching away from it. */
-export function watchCentral(probing: Probing, url: string, onSwitched: () => void): () => void {
+export function watchCentral(probing: ProbeContext, url: string, onSwitched: () => void): () => void {
   const { clock } = probing.options
   const done = new AbortController()
   const probe = async (): Promise<void> => {

@@ -11,7 +11,7 @@ export interface FollowEventsOptions {
   readonly signal?: AbortSignal | undefined
   /** How long all centrals may be unreachable before the iteration throws. */
   readonly awayMsMax: number
-  readonly onConnected?: ((isAgain: boolean) => void | Promise<void>) | undefined
+  readonly onConnected?: ((isReconnect: boolean) => void | Promise<void>) | undefined
   /** Called once per disconnection, with the error if there is one. */
   readonly onLost?: ((cause: unknown) => void) | undefined
 }
@@ -59,11 +59,11 @@ export async function* followEvents(
   })
   const isStopped = (): boolean => signal?.aborted === true
   try {
-    for (let isAgain = false; !isStopped(); isAgain = true) {
-      const response = await (isAgain ? reopen(requester, request, options) : requester.open(request()))
+    for (let isReconnect = false; !isStopped(); isReconnect = true) {
+      const response = await (isReconnect ? reopen(requester, request, options) : requester.open(request()))
       const index = response.headers.get('konor-index')
       if (since === undefined && index !== null) position ??= positionAt(index)
-      await onConnected?.(isAgain)
+      await onConnected?.(isReconnect)
       let cause: unknown
       try {
         for await (const event of readEventStream(

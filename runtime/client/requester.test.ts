@@ -2,9 +2,9 @@ import { inspect } from 'node:util'
 import test from 'ava'
 import { ClientError, createClient } from './index.ts'
 import {
-  dies,
-  diesAnswering,
-  hastyClient,
+  dropsConnection,
+  dropsMidResponse,
+  clientWithoutPauses,
   json,
   KEY,
   refusal,
@@ -17,9 +17,15 @@ const fails = { instanceOf: ClientError }
 const badGateway: Step = response => response.writeHead(502).end('<html>')
 
 test('every attempt of a write is identical after any failure, and the next write has a new key', async t => {
-  const steps = [dies, diesAnswering, badGateway, refusal('KONOR_ENGINE_UNDECIDED'), json({ id: 'j1' })]
+  const steps = [
+    dropsConnection,
+    dropsMidResponse,
+    badGateway,
+    refusal('KONOR_ENGINE_UNDECIDED'),
+    json({ id: 'j1' }),
+  ]
   const central = await scripted(t, ...steps)
-  const { client, timeouts } = hastyClient(central.url)
+  const { client, timeouts } = clientWithoutPauses(central.url)
   t.like(await client.putConfigPathKey(put), { id: 'j1' })
   const different = () =>
     new Set(central.received.map(one => `${one.headers['idempotency-key']}${one.url}${one.body}`))
@@ -36,7 +42,7 @@ test('only retryable errors are retried, up to the limit and not before Retry-Af
     refusal('KONOR_API_NOT_FOUND'),
     refusal('KONOR_API_RATE_LIMITED', { 'retry-after': '3' }),
   )
-  const { client, pauses } = hastyClient(central.url, { retries: 2 })
+  const { client, pauses } = clientWithoutPauses(central.url, { retries: 2 })
   t.like(await t.throwsAsync(client.putConfigPathKey(put), fails), {
     code: 'KONOR_API_NOT_FOUND',
     retryable: false,
@@ -57,21 +63,21 @@ test('only retryable errors are retried, up to the limit and not before Retry-Af
 
 test('a later refusal does not hide a write whose outcome is unknown', async t => {
   const central = await scripted(t, refusal('KONOR_ENGINE_UNDECIDED'), refusal('KONOR_JOURNAL_UNREACHABLE'))
-  const { client } = hastyClient(central.url, { retries: 2 })
+  const { client } = clientWithoutPauses(central.url, { retries: 2 })
   await t.throwsAsync(client.putConfigPathKey(put), { code: 'KONOR_ENGINE_UNDECIDED' })
   await t.throwsAsync(client.putConfigPathKey(put), { code: 'KONOR_JOURNAL_UNREACHABLE' })
 })
 
 test('a Retry-After beyond the timeout fails immediately', async t => {
   const central = await scripted(t, refusal('KONOR_API_RATE_LIMITED', { 'retry-after': '3600' }))
-  await t.throwsAsync(hastyClient(central.url).client.getGroups(), { code: 'KONOR_API_RATE_LIMITED' })
+  await t.throwsAsync(clientWithoutPauses(central.url).client.getGroups(), { code: 'KONOR_API_RATE_LIMITED' })
   t.is(central.received.length, 1)
 })
 
 test('an abandoned write reports that it may have been applied, and its idempotency key', async t => {
-  const central = await scripted(t, dies)
+  const central = await scripted(t, dropsConnection)
   const error = await t.throwsAsync(
-    hastyClient(central.url, { retries: 0 }).client.putConfigPathKey(put),
+    clientWithoutPauses(central.url, { retries: 0 }).client.putConfigPathKey(put),
     fails,
   )
   t.like(error, { code: 'KONOR_CLI_UNREACHABLE', mayHaveHappened: true })
@@ -79,18 +85,18 @@ test('an abandoned write reports that it may have been applied, and its idempote
 })
 
 test('a non-idempotent write is resent only if it certainly was not applied', async t => {
-  const central = await scripted(t, refusal('KONOR_API_RATE_LIMITED'), dies)
-  const error = await t.throwsAsync(hastyClient(central.url).client.postAlertsTest(), fails)
+  const central = await scripted(t, refusal('KONOR_API_RATE_LIMITED'), dropsConnection)
+  const error = await t.throwsAsync(clientWithoutPauses(central.url).client.postAlertsTest(), fails)
   t.like(error, { mayHaveHappened: true, idempotencyKey: undefined })
   t.is(central.received.length, 2)
 })
 
 test('centrals that crash, lack a leader or hang are skipped, and the working one is reused', async t => {
-  const dead = await scripted(t, dies)
+  const dead = await scripted(t, dropsConnection)
   const cutOff = await scripted(t, refusal('KONOR_ENGINE_NO_LEADER'))
   const silent = await scripted(t, () => timeOut())
   const good = await scripted(t, json({ items: [] }))
-  const { client, timeOut } = hastyClient([dead, cutOff, silent, good].map(({ url }) => url))
+  const { client, timeOut } = clientWithoutPauses([dead, cutOff, silent, good].map(({ url }) => url))
   await client.getGroups()
   await client.getGroups()
   t.deepEqual(
@@ -107,7 +113,7 @@ test('a call fails on timeout, or with the reason of its signal', async t => {
     () => timeOut(),
     () => stop.abort(reason),
   )
-  const { client, timeOut } = hastyClient(central.url)
+  const { client, timeOut } = clientWithoutPauses(central.url)
   await t.throwsAsync(client.getGroups(), { code: 'KONOR_CLI_TIMED_OUT' })
   await t.throwsAsync(client.getGroups({}, { signal: stop.signal }), { is: reason })
   await t.throwsAsync(client.getGroups({}, { signal: stop.signal }), { is: reason })
@@ -117,7 +123,7 @@ test('a call fails on timeout, or with the reason of its signal', async t => {
 test('reads are monotonic, and a restored central is still readable', async t => {
   const restored = refusal('KONOR_ENGINE_INVALID', { 'konor-index': '2-4' }, { index: '1-9' })
   const central = await scripted(t, json({}, '1-9'), json({}, '1-7'), restored, json({}, '2-4'))
-  const { client } = hastyClient(central.url)
+  const { client } = clientWithoutPauses(central.url)
   await client.putConfigPathKey(put)
   await client.putConfigPathKey(put)
   await client.getGroups()
@@ -127,13 +133,20 @@ test('reads are monotonic, and a restored central is still readable', async t =>
 
 test('the key is not sent to a redirect, and appears in no error, log or inspected client', async t => {
   const target = await scripted(t, json({}))
-  const central = await scripted(t, response => response.writeHead(307, { location: target.url }).end(), dies)
+  const central = await scripted(
+    t,
+    response => response.writeHead(307, { location: target.url }).end(),
+    dropsConnection,
+  )
   const log: string[] = []
-  const { client } = hastyClient(central.url, { retries: 1, log: line => void log.push(line) })
+  const { client } = clientWithoutPauses(central.url, { retries: 1, log: line => void log.push(line) })
   const errors = [
     await t.throwsAsync(client.getGroups(), { code: 'KONOR_CLI_UNEXPECTED_ANSWER', message: /redirects to/ }),
     await t.throwsAsync(client.getGroups(), fails),
-    await t.throwsAsync(hastyClient(central.url, { apiKey: `${KEY}\nmore` }).client.getGroups(), fails),
+    await t.throwsAsync(
+      clientWithoutPauses(central.url, { apiKey: `${KEY}\nmore` }).client.getGroups(),
+      fails,
+    ),
     t.throws(() => createClient({ url: `http://me:${KEY}@central` }), fails),
     t.throws(() => createClient({ url: KEY }), fails),
   ]
@@ -145,7 +158,7 @@ test('the key is not sent to a redirect, and appears in no error, log or inspect
 
 test('values that URL or JSON encoding would alter are not sent', async t => {
   const central = await scripted(t, json({}))
-  const { client } = hastyClient(central.url)
+  const { client } = clientWithoutPauses(central.url)
   const invalid = { code: 'KONOR_API_INVALID_REQUEST' }
   for (const key of ['', '.', '..'])
     await t.throwsAsync(client.deleteConfigPathKey({ path: '/a', key }), invalid)

@@ -57,7 +57,7 @@ export interface RequestSpec {
   readonly timeoutMs?: number | undefined
   readonly signal?: AbortSignal | undefined
   /** Called when an attempt failed but central may have acted on it. */
-  readonly onDoubt?: () => void
+  readonly onOutcomeUnknown?: () => void
 }
 
 /** Sends requests to a central, and fails over to another one. */
@@ -125,12 +125,12 @@ interface Shared {
 interface Failure {
   readonly error: Error
   /** There was no response, or it was incomplete. */
-  readonly isSilence: boolean
+  readonly hasNoResponse: boolean
   readonly wasReset?: boolean
   /** The requester has already switched to a better central. */
-  readonly isPassedOver?: boolean
+  readonly hasFailedOver?: boolean
   /** Central may have acted on the request. */
-  readonly isInDoubt: boolean
+  readonly isOutcomeUnknown: boolean
   readonly retryAfter?: string | null
 }
 
@@ -172,7 +172,7 @@ class Exchange<Answer> {
       const outcome = await this.#round()
       if (!('error' in outcome)) return outcome.answer
       const mayRetry = this.#request.skipsRetries !== true && failures <= retries.retriesMax
-      if (!mayRetry || !retries.helps(outcome.error) || !this.#mayRepeat(outcome))
+      if (!mayRetry || !retries.shouldRetry(outcome.error) || !this.#mayRepeat(outcome))
         throw this.#errorOf(outcome)
       const delayMs =
         retryAfterMs(outcome.retryAfter, clock.wallMs()) + backoffMs(failures, random.fraction())
@@ -193,21 +193,21 @@ class Exchange<Answer> {
       const asked = centrals.url
       const outcome = await this.#attempt(asked)
       if (!('error' in outcome)) return outcome
-      if (outcome.isInDoubt) this.#request.onDoubt?.()
+      if (outcome.isOutcomeUnknown) this.#request.onOutcomeUnknown?.()
       if ((this.#request.method ?? 'GET') !== 'GET' && isUndecided(outcome)) this.#undecided = outcome.error
-      if (outcome.isPassedOver === true && passes-- > 0) continue
+      if (outcome.hasFailedOver === true && passes-- > 0) continue
       if (this.#index !== undefined && refusesIndex(outcome.error, this.#index)) {
         if (this.#shared.index === this.#index) this.#shared.index = undefined
         this.#index = undefined
         continue
       }
-      const mayGoOn = outcome.isSilence && this.#mayRepeat(outcome) && this.#leftMs() > 0
-      if (mayGoOn && outcome.wasReset === true && !wasReset) {
+      const mayContinue = outcome.hasNoResponse && this.#mayRepeat(outcome) && this.#leftMs() > 0
+      if (mayContinue && outcome.wasReset === true && !wasReset) {
         wasReset = true
         continue
       }
-      if (outcome.isSilence || outcome.isInDoubt) centrals.failOver(asked)
-      if (!mayGoOn || others-- === 0) return outcome
+      if (outcome.hasNoResponse || outcome.isOutcomeUnknown) centrals.failOver(asked)
+      if (!mayContinue || others-- === 0) return outcome
     }
   }
 
@@ -222,13 +222,13 @@ class Exchange<Answer> {
       this.#index === undefined ? query : { ...query, index: this.#index },
     )
     const late = new AbortController()
-    const mayPassOver = centrals.count > 1 && this.#request.happensAgain !== true
-    const silentMs = mayPassOver ? this.#timeoutMs * options.retries.silentShare : Infinity
+    const mayFailOver = centrals.count > 1 && this.#request.happensAgain !== true
+    const silentMs = mayFailOver ? this.#timeoutMs * options.retries.silentShare : Infinity
     const stopTimer = options.clock.startTimer(Math.min(this.#leftMs(), silentMs), () => late.abort())
-    let isPassedOver = false
-    const stopWatching = mayPassOver
+    let hasFailedOver = false
+    const stopWatching = mayFailOver
       ? watchCentral(this.#shared, base, () => {
-          isPassedOver = true
+          hasFailedOver = true
           late.abort()
         })
       : () => {}
@@ -241,21 +241,26 @@ class Exchange<Answer> {
         signal: signal === undefined ? late.signal : AbortSignal.any([signal, late.signal]),
       })
       stopWatching()
-      if (method === 'GET' && (await this.#passesStale(response, base))) {
+      if (method === 'GET' && (await this.#failOverIfStale(response, base))) {
         await response.body?.cancel()
-        return { error: timedOut(base), isSilence: true, isInDoubt: false, isPassedOver: true }
+        return { error: timedOut(base), hasNoResponse: true, isOutcomeUnknown: false, hasFailedOver: true }
       }
-      this.#note(response)
+      this.#recordResponse(response)
       const isJson = response.headers.get('content-type')?.startsWith('application/json') === true
       if (response.ok || (isJson && alsoAnswers.includes(response.status)))
         return { answer: await this.#read(response) }
       const error = await errorOfResponse(response, base)
       const retryAfter = response.headers.get('retry-after')
-      const isInDoubt = response.status >= 500
-      return { error, retryAfter, isInDoubt, isSilence: isInDoubt && !(error instanceof RemoteError) }
+      const isOutcomeUnknown = response.status >= 500
+      return {
+        error,
+        retryAfter,
+        isOutcomeUnknown,
+        hasNoResponse: isOutcomeUnknown && !(error instanceof RemoteError),
+      }
     } catch (cause) {
       if (signal?.aborted === true) throw signal.reason
-      return { ...failureOf(cause, late.signal.aborted, base, centrals.names), isPassedOver }
+      return { ...failureOf(cause, late.signal.aborted, base, centrals.names), hasFailedOver }
     } finally {
       stopWatching()
       stopTimer()
@@ -263,7 +268,7 @@ class Exchange<Answer> {
   }
 
   /** Switches to a current central if this response is stale. If there is none, the stale response must do. */
-  async #passesStale({ headers }: HttpResponse, base: string): Promise<boolean> {
+  async #failOverIfStale({ headers }: HttpResponse, base: string): Promise<boolean> {
     const seconds = headers.get(STALE_HEADER)
     if (seconds === null) return false
     if (await switchToCurrent(this.#shared, base)) return true
@@ -271,7 +276,7 @@ class Exchange<Answer> {
     return false
   }
 
-  #note({ ok, status, headers }: HttpResponse): void {
+  #recordResponse({ ok, status, headers }: HttpResponse): void {
     const shared = this.#shared
     const traceparent = this.#headers.get('traceparent') ?? headers.get('traceparent')
     shared.options.trace(`  ${status}${traceparent === null ? '' : `, trace ${traceparent.split('-')[1]}`}`)
@@ -287,8 +292,8 @@ class Exchange<Answer> {
     return isUnavailable ? (this.#undecided ?? error) : error
   }
 
-  #mayRepeat({ isInDoubt }: Failure): boolean {
-    return !isInDoubt || this.#request.happensAgain !== true
+  #mayRepeat({ isOutcomeUnknown }: Failure): boolean {
+    return !isOutcomeUnknown || this.#request.happensAgain !== true
   }
 
   #leftMs(): number {
@@ -296,30 +301,30 @@ class Exchange<Answer> {
   }
 }
 
-function isUndecided({ error, isSilence, isInDoubt }: Failure): boolean {
+function isUndecided({ error, hasNoResponse, isOutcomeUnknown }: Failure): boolean {
   return error instanceof RemoteError
     ? error.problem.code === 'KONOR_ENGINE_UNDECIDED'
-    : isSilence && isInDoubt
+    : hasNoResponse && isOutcomeUnknown
 }
 
 function failureOf(cause: unknown, isLate: boolean, base: string, allNames: string): Failure {
-  if (cause instanceof KonorError) return { error: cause, isSilence: false, isInDoubt: true }
+  if (cause instanceof KonorError) return { error: cause, hasNoResponse: false, isOutcomeUnknown: true }
   // Omit the parser's error, because it quotes the response, which may contain a secret.
   if (cause instanceof SyntaxError)
     return {
       error: unexpected(`${base} did not return JSON`),
-      isSilence: false,
-      isInDoubt: true,
+      hasNoResponse: false,
+      isOutcomeUnknown: true,
     }
   const code = causeCode(cause)
   // `fetch` has its own five-minute timeout.
   if (isLate || code === 'UND_ERR_HEADERS_TIMEOUT')
-    return { error: timedOut(base), isSilence: true, isInDoubt: true }
+    return { error: timedOut(base), hasNoResponse: true, isOutcomeUnknown: true }
   return {
     error: unreachable(allNames, cause),
-    isSilence: true,
+    hasNoResponse: true,
     wasReset: code === 'ECONNRESET',
-    isInDoubt: !wasNeverSent(cause),
+    isOutcomeUnknown: !wasNeverSent(cause),
   }
 }
 

@@ -6,7 +6,7 @@ import { RemoteError } from './remote-error.ts'
 export interface RetryRule {
   readonly retriesMax: number
   /** Whether an error is worth another attempt. */
-  helps(error: unknown): boolean
+  shouldRetry(error: unknown): boolean
   /** With several centrals, the share of a request's timeout after which a silent central is skipped. */
   readonly silentShare: number
 }
@@ -14,14 +14,14 @@ export interface RetryRule {
 /** For interactive use. Reports an unreachable central or a frozen cluster immediately. */
 export const WHEN_BUSY: RetryRule = {
   retriesMax: 3,
-  helps: error =>
+  shouldRetry: error =>
     error instanceof RemoteError && isRetryable(error) && [429, 503].includes(error.problem.status),
   silentShare: Infinity,
 }
 
 /** For programs. Retries every `retryable` error. */
 export function whenRetryable(retriesMax: number): RetryRule {
-  return { retriesMax, helps: isRetryable, silentShare: 1 / 2 }
+  return { retriesMax, shouldRetry: isRetryable, silentShare: 1 / 2 }
 }
 
 /** Whether the same request may succeed later, because central is unreachable or marks the error as retryable. */

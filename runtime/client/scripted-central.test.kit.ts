@@ -58,15 +58,15 @@ export const refusal =
       .end(JSON.stringify(problem))
   }
 
-export const dies: Step = response => response.destroy()
+export const dropsConnection: Step = response => response.destroy()
 
-export const diesAnswering: Step = response =>
+export const dropsMidResponse: Step = response =>
   response.writeHead(200, { 'content-type': 'application/json' }).write('{"id":', () => response.destroy())
 
 const PAUSE_MS_MAX = 10_000
 
 /** Creates a client whose pauses elapse immediately. Longer timers, which are timeouts, fire only through `timeOut`. */
-export function hastyClient(url: ClientOptions['url'], options: Partial<ClientOptions> = {}) {
+export function clientWithoutPauses(url: ClientOptions['url'], options: Partial<ClientOptions> = {}) {
   const pauses: number[] = []
   const timeouts = new Map<() => void, number>()
   let nowMs = 0

@@ -1,6 +1,6 @@
 import test from 'ava'
 import { ClientError } from './index.ts'
-import { dies, hastyClient, json, refusal, scripted } from './scripted-central.test.kit.ts'
+import { dropsConnection, clientWithoutPauses, json, refusal, scripted } from './scripted-central.test.kit.ts'
 
 const job = (state: string, more: object = {}) => json({ id: 'j1', state, createdAt: '2', ...more })
 const fails = { instanceOf: ClientError }
@@ -10,14 +10,14 @@ test('waiting survives an unreachable central and reports each change once', asy
     t,
     job('queued'),
     job('running'),
-    dies,
-    dies,
-    dies,
+    dropsConnection,
+    dropsConnection,
+    dropsConnection,
     job('running'),
     job('succeeded'),
   )
   const reported: string[] = []
-  const { client, timeouts } = hastyClient(central.url, { retries: 0 })
+  const { client, timeouts } = clientWithoutPauses(central.url, { retries: 0 })
   t.like(await client.waitForJob('j1', { onProgress: ({ state }) => void reported.push(state) }), {
     state: 'succeeded',
   })
@@ -32,7 +32,7 @@ test('a failed, cancelled or unknown job throws', async t => {
     job('cancelled'),
     refusal('KONOR_API_NOT_FOUND'),
   )
-  const { client } = hastyClient(central.url)
+  const { client } = clientWithoutPauses(central.url)
   for (const [state, message] of [
     ['failed', /n1 refused/],
     ['cancelled', /cancelled/],
@@ -46,7 +46,7 @@ test('a failed, cancelled or unknown job throws', async t => {
 
 test("a timeout error includes the job's last state", async t => {
   const central = await scripted(t, job('paused', { reason: 'waits for a publisher' }))
-  const { client, timeOut } = hastyClient(central.url)
+  const { client, timeOut } = clientWithoutPauses(central.url)
   const error = await t.throwsAsync(client.waitForJob('j1', { onProgress: timeOut }), {
     ...fails,
     message: /publisher/,
@@ -71,7 +71,7 @@ test('a failed output rollout fails the job that caused it, but not a later job'
     order,
     outputs('failed', '1'),
   )
-  const { client } = hastyClient(central.url)
+  const { client } = clientWithoutPauses(central.url)
   t.like(await t.throwsAsync(client.waitForJob('j1'), { ...fails, message: /outputs of \/shop\/db/ }), {
     job: { id: 'j2' },
   })

@@ -18,7 +18,7 @@ const WAIT_MS_DEFAULT = 10 * 60_000
 const POLL_MS_FIRST = 50
 const POLL_MS_MAX = 1_000
 
-interface Waiting extends WaitOptions {
+interface WaitContext extends WaitOptions {
   readonly api: Pick<Operations, 'getJobsId'>
   readonly clock: Clock
   /** Aborts on the caller's signal or on timeout. */
@@ -30,7 +30,7 @@ interface Waiting extends WaitOptions {
  * hidden from the caller.
  */
 export async function waitForJob(
-  api: Waiting['api'],
+  api: WaitContext['api'],
   clock: Clock,
   id: string,
   options: WaitOptions = {},
@@ -44,7 +44,7 @@ export async function waitForJob(
     if (job.state !== 'succeeded') throw failureOf(job)
     for (const { path, rollout } of job.deployments ?? []) {
       const outputs =
-        rollout === undefined ? undefined : await untilEnded(waiting, rollout).catch(unlessHidden)
+        rollout === undefined ? undefined : await untilEnded(waiting, rollout).catch(ignoreHidden)
       if (outputs !== undefined && outputs.state !== 'succeeded' && isCausedBy(outputs, job))
         throw failureOf(outputs, `the outputs of ${path} did not roll out: `)
     }
@@ -55,7 +55,7 @@ export async function waitForJob(
 }
 
 /** Keeps polling while central restarts, because the job survives the restart. */
-async function untilEnded({ api, clock, stop, signal, onProgress }: Waiting, id: string): Promise<Job> {
+async function untilEnded({ api, clock, stop, signal, onProgress }: WaitContext, id: string): Promise<Job> {
   let job: Job | undefined
   let lastError: ClientError | undefined
   for (let delayMs = POLL_MS_FIRST; !stop.aborted; delayMs = Math.min(delayMs * 1.5, POLL_MS_MAX)) {
@@ -81,7 +81,7 @@ async function untilEnded({ api, clock, stop, signal, onProgress }: Waiting, id:
 }
 
 /** The outputs may go to groups of other teams. */
-function unlessHidden(error: unknown): undefined {
+function ignoreHidden(error: unknown): undefined {
   if (isClientError(error) && [403, 404].includes(error.problem?.status ?? 0)) return undefined
   throw error
 }

@@ -57,10 +57,10 @@ export interface CopyReport {
 export async function copyJournal(from: CopySource, to: CopyableJournal): Promise<CopyReport> {
   const anchorSeq = await from.journal.anchorSeq()
   const wanted = await from.journal.head()
-  const there = await to.head()
-  await checkTargetIsPrefix(from.journal, { anchorSeq, wanted, there })
-  await to.beginCopy(there.seq)
-  const copied = await copyContent(from, to, { anchorSeq, wanted, there }).catch((thrown: unknown) => {
+  const targetHead = await to.head()
+  await checkTargetIsPrefix(from.journal, { anchorSeq, wanted, targetHead })
+  await to.beginCopy(targetHead.seq)
+  const copied = await copyContent(from, to, { anchorSeq, wanted, targetHead }).catch((thrown: unknown) => {
     throw isKonorError(thrown, 'KONOR_JOURNAL_COMPACTED') ? compactedDuringCopy(thrown) : thrown
   })
   const head = await to.head()
@@ -84,22 +84,25 @@ interface CopyBounds {
   /** The source's anchor. */
   readonly anchorSeq: number
   readonly wanted: JournalHead
-  readonly there: JournalHead
+  readonly targetHead: JournalHead
 }
 
 /** Checks that the target is a prefix of the source. */
-async function checkTargetIsPrefix(from: Journal, { anchorSeq, wanted, there }: CopyBounds): Promise<void> {
-  if (there.seq === 0 || there.hash === wanted.hash) return
-  if (there.seq < anchorSeq)
+async function checkTargetIsPrefix(
+  from: Journal,
+  { anchorSeq, wanted, targetHead }: CopyBounds,
+): Promise<void> {
+  if (targetHead.seq === 0 || targetHead.hash === wanted.hash) return
+  if (targetHead.seq < anchorSeq)
     throw new KonorError(
       'KONOR_JOURNAL_TARGET_EXISTS',
-      `the target ends at record ${there.seq}, but the source has since dropped all records up to ${anchorSeq}: use an empty target`,
+      `the target ends at record ${targetHead.seq}, but the source has since dropped all records up to ${anchorSeq}: use an empty target`,
     )
-  for await (const { prevHash } of from.read(there.seq + 1, there.seq + 1))
-    if (prevHash === there.hash) return
+  for await (const { prevHash } of from.read(targetHead.seq + 1, targetHead.seq + 1))
+    if (prevHash === targetHead.hash) return
   throw new KonorError(
     'KONOR_JOURNAL_TARGET_EXISTS',
-    `the target contains ${there.seq} records from a different journal: use an empty target`,
+    `the target contains ${targetHead.seq} records from a different journal: use an empty target`,
   )
 }
 
@@ -109,16 +112,16 @@ async function copyContent(
   to: CopyableJournal,
   ends: CopyBounds,
 ): Promise<Omit<CopyReport, 'head'>> {
-  const { anchorSeq, wanted, there } = ends
+  const { anchorSeq, wanted, targetHead } = ends
   const blobs = await copyBlobs(from, to, ends)
-  const isAnchored = there.seq < anchorSeq
+  const isAnchored = targetHead.seq < anchorSeq
   if (isAnchored) await copyAnchor(from.journal, to, anchorSeq)
-  await copyRecords(from.journal, to, isAnchored ? anchorSeq + 1 : there.seq, wanted.seq)
+  await copyRecords(from.journal, to, isAnchored ? anchorSeq + 1 : targetHead.seq, wanted.seq)
   const checkpoint = await from.journal.getCheckpoint(wanted.seq)
   if (checkpoint !== undefined) await to.putCheckpoint(checkpoint)
   // A timeline that a restore has just started has no record yet.
   if ((await to.head()).timeline < wanted.timeline) await to.beginTimeline(wanted.timeline)
-  return { records: wanted.seq - Math.max(there.seq, anchorSeq), blobs }
+  return { records: wanted.seq - Math.max(targetHead.seq, anchorSeq), blobs }
 }
 
 async function copyAnchor(from: Journal, to: CopyableJournal, anchorSeq: number): Promise<void> {
@@ -154,7 +157,7 @@ async function copyRecords(from: Journal, to: Journal, afterSeq: number, toSeq: 
 async function copyBlobs(
   { journal, blobDigests, isCollected }: CopySource,
   to: CopyableJournal,
-  { wanted, there }: CopyBounds,
+  { wanted, targetHead }: CopyBounds,
 ): Promise<number> {
   const keep = async (digests: readonly Digest[]): Promise<readonly Digest[]> =>
     (await to.keepBlobs?.(digests, wanted.seq + 1)) ?? digests
@@ -163,7 +166,7 @@ async function copyBlobs(
   let sizeBytes = 0
   const write = async (): Promise<void> => {
     if (batch.length === 0) return
-    await to.append({ expectedSeq: there.seq, records: [], blobs: batch })
+    await to.append({ expectedSeq: targetHead.seq, records: [], blobs: batch })
     await keep(batch.map(({ digest }) => digest))
     count += batch.length
     batch = []

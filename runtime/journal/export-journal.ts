@@ -1,7 +1,7 @@
 import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Journal, JournalRecord } from './journal.ts'
-import { type Json, jsonOf } from './json-of.ts'
+import { type Json, toJson } from './json-of.ts'
 
 /**
  * Exports records `fromSeq` to `toSeq` as JSON lines. Each object has the fields of `JournalRecord`, a human-readable
@@ -37,9 +37,9 @@ function wallTime(wallMs: number): string | null {
 /** Invalid CBOR is exported as raw bytes, so that the export shows what is stored. */
 function decoded(bytes: Uint8Array): Json {
   try {
-    return jsonOf(decodeCbor(bytes))
+    return toJson(decodeCbor(bytes))
   } catch (error) {
-    if (isKonorError(error, 'KONOR_CBOR_MALFORMED')) return jsonOf(bytes)
+    if (isKonorError(error, 'KONOR_CBOR_MALFORMED')) return toJson(bytes)
     throw error
   }
 }

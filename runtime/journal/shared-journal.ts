@@ -18,12 +18,12 @@ export interface SharedJournal extends Journal {
    * `lastSeq` marks the final heartbeat: the leader appends nothing after that record, so others can claim
    * immediately.
    */
-  beat(epoch: number, lastSeq?: number): Promise<void>
+  sendHeartbeat(epoch: number, lastSeq?: number): Promise<void>
 }
 
 export interface JournalFollower {
   onRecord(record: JournalRecord): void
-  onBeat(epoch: number, lastSeq?: number): void
+  onHeartbeat(epoch: number, lastSeq?: number): void
   /**
    * Called when the chain is broken (`KONOR_JOURNAL_CORRUPT`), the next record was dropped (`…_COMPACTED`), or the log
    * can no longer be followed. No further calls follow.

@@ -9,7 +9,7 @@ import { type DataPaths, type JournalPaths, journalPaths } from './journal-paths
 import { chainRecords } from './record-hash.ts'
 import { anchorMissing, compacted } from './retention.ts'
 import { RecordWriter } from './sqlite/append-records.ts'
-import { markBlobs, readBlob } from './sqlite/blobs.ts'
+import { markBlobsReferenced, readBlob } from './sqlite/blobs.ts'
 import { insertCheckpoint, readCheckpoint, storedCheckpoint, writeCheckpoint } from './sqlite/checkpoints.ts'
 import { hasCopyMark, setCopyMark } from './sqlite/copy-mark.ts'
 import { hasFreeSpace } from './sqlite/has-free-space.ts'
@@ -27,7 +27,7 @@ import {
   type SqliteStore,
   type StoreOptions,
 } from './sqlite/store.ts'
-import { settleWriteAheadLog } from './sqlite/write-ahead-log.ts'
+import { resolveFailedCommit } from './sqlite/write-ahead-log.ts'
 
 export interface SqliteJournalOptions extends StoreOptions {
   readonly faults?: Faults
@@ -47,7 +47,7 @@ export class SqliteJournal implements CopyableJournal {
   readonly #writer: RecordWriter
   /** A failed commit may have reached the disk. `store.head` is unreliable until that is resolved. */
   #isCommitInDoubt = false
-  #isOfOurFormat = false
+  #hasCurrentFormat = false
 
   private constructor(store: SqliteStore, faults: Faults) {
     this.store = store
@@ -170,7 +170,7 @@ export class SqliteJournal implements CopyableJournal {
     return this.#enqueue(async () => {
       await this.#upgrade()
       const { connection } = this.store
-      return await connection.transaction(() => markBlobs(connection, digests, namedSeq))
+      return await connection.transaction(() => markBlobsReferenced(connection, digests, namedSeq))
     })
   }
 
@@ -220,7 +220,7 @@ export class SqliteJournal implements CopyableJournal {
 
   /** Upgrades the file format on the first write, so that a reader leaves the file unchanged. */
   async #upgrade(): Promise<void> {
-    if (this.#isOfOurFormat) return
+    if (this.#hasCurrentFormat) return
     try {
       await upgradeDatabase(this.store.connection)
       await this.#writer.begin()
@@ -228,7 +228,7 @@ export class SqliteJournal implements CopyableJournal {
       this.#isCommitInDoubt = isKonorError(error, 'KONOR_JOURNAL_IO')
       throw error
     }
-    this.#isOfOurFormat = true
+    this.#hasCurrentFormat = true
   }
 
   /** Advances the head to a durable record and writes it to the witness file. */
@@ -252,7 +252,7 @@ export class SqliteJournal implements CopyableJournal {
         // Resolving the commit writes to the database file, which invalidates the snapshot that a backup may be
         // reading.
         if (store.snapshot !== undefined) store.snapshot.isValid = false
-        await settleWriteAheadLog(store.connection)
+        await resolveFailedCommit(store.connection)
         store.head = await readHead(store.connection, store.meta)
         this.#isCommitInDoubt = false
       }

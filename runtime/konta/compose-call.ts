@@ -12,7 +12,7 @@ const OVERRIDE_FILES = ['compose', 'docker-compose'].flatMap(name => [
   `${name}.override.yaml`,
 ])
 /** The variables for connecting to Docker and registries. Compose always gets them. */
-const TO_REACH_DOCKER = [
+const DOCKER_CONNECTION_VARIABLES = [
   /^DOCKER_(HOST|CONTEXT|CONFIG|CERT_PATH|TLS|TLS_VERIFY|API_VERSION|BUILDKIT|AUTH_CONFIG)$/,
   /^(PATH|BUILDX_BUILDER|BUILDX_CONFIG|SSH_AUTH_SOCK|XDG_RUNTIME_DIR|DBUS_SESSION_BUS_ADDRESS)$/,
   /^(SSL_CERT_(FILE|DIR)|(HTTPS?|NO)_PROXY|(https?|no)_proxy)$/,
@@ -65,16 +65,16 @@ export async function composeCallOf(app: string, folder: string): Promise<Compos
 
 /** Returns options under which Compose reads no file, regardless of konta's working directory. */
 export function withoutFiles(): CommandOptions {
-  return { cwd: '/', inherits: reachingDockerOr(otherVariables()), env: homeVariables() }
+  return { cwd: '/', inherits: dockerVariablesOr(otherVariables()), env: homeVariables() }
 }
 
 /** Returns konta's remaining variables. Credential helpers and `docker` wrappers may need any of them. */
 export function otherVariables(): readonly string[] {
-  return Object.keys(process.env).filter(name => !reachesDocker(name) && !AFFECTS_COMPOSE.test(name))
+  return Object.keys(process.env).filter(name => !isDockerVariable(name) && !AFFECTS_COMPOSE.test(name))
 }
 
-export function reachingDockerOr(names: readonly string[]): (name: string) => boolean {
-  return name => reachesDocker(name) || names.includes(name)
+export function dockerVariablesOr(names: readonly string[]): (name: string) => boolean {
+  return name => isDockerVariable(name) || names.includes(name)
 }
 
 /**
@@ -94,8 +94,8 @@ export async function largestAcceptedSubset(
   return add([], names)
 }
 
-function reachesDocker(name: string): boolean {
-  return TO_REACH_DOCKER.some(names => names.test(name))
+function isDockerVariable(name: string): boolean {
+  return DOCKER_CONNECTION_VARIABLES.some(names => names.test(name))
 }
 
 /** Sets `~` to the account's home. Docker's configuration stays where konta's other `docker` calls find it. */

@@ -56,7 +56,7 @@ export function modelText(model: object): string {
 /** Returns the services that need containers. Users disable a service by scaling it to zero. */
 export function servicesToRun({ services = {} }: ComposeModel): Readonly<Record<string, ComposeService>> {
   return Object.fromEntries(
-    Object.entries(services).filter(([, one]) => countOf(one) !== 0 && one.provider === undefined),
+    Object.entries(services).filter(([, one]) => replicaCountOf(one) !== 0 && one.provider === undefined),
   )
 }
 
@@ -72,12 +72,12 @@ export function traitsOf(
   const traits = Object.entries(services).map(([name, service]): [string, ServiceTraits] => {
     const role = roleOf(name, service, all) ?? (running.includes(name) ? 'lasting' : undefined)
     const tag = tagOf(service, all)
-    return [name, { count: countOf(service), ...(role && { role }), ...(tag && { tag }) }]
+    return [name, { count: replicaCountOf(service), ...(role && { role }), ...(tag && { tag }) }]
   })
   return Object.fromEntries(traits)
 }
 
-function countOf({ scale, deploy }: ComposeService): number {
+function replicaCountOf({ scale, deploy }: ComposeService): number {
   return scale ?? deploy?.replicas ?? 1
 }
 

@@ -2,7 +2,7 @@ import { posix } from 'node:path'
 import { type Variables, withVariables } from './env-file.ts'
 
 /** A path that a Compose file references, relative to the repository root. */
-export interface NamedPath {
+export interface ReferencedPath {
   readonly path: string
   /** `read`: Compose reads it. `context`: it is a build context. `mount`: a container mounts it. */
   readonly use: 'read' | 'context' | 'mount'
@@ -26,7 +26,7 @@ type Fields = Readonly<Record<string, unknown>>
  * Finds the relative paths in an application's Compose files, including those that they include and extend. The paths
  * are needed before a release exists for Compose to resolve. Errors in a file are left for Compose to report.
  */
-export async function pathsNamedBy(compose: ComposeFiles): Promise<readonly NamedPath[]> {
+export async function findReferencedPaths(compose: ComposeFiles): Promise<readonly ReferencedPath[]> {
   const { folder, files } = compose
   const search = new Search(compose)
   const project = posix.dirname(posix.join(folder, files[0] ?? ''))
@@ -36,7 +36,7 @@ export async function pathsNamedBy(compose: ComposeFiles): Promise<readonly Name
 }
 
 class Search {
-  readonly found: NamedPath[] = []
+  readonly found: ReferencedPath[] = []
   readonly #compose: ComposeFiles
   readonly #variables: Variables
   readonly #seen = new Set<string>()
@@ -47,7 +47,7 @@ class Search {
   }
 
   /** Records a relative path and returns it relative to the repository root. Ignores other values. */
-  add(written: unknown, base: string, use: NamedPath['use']): string | undefined {
+  add(written: unknown, base: string, use: ReferencedPath['use']): string | undefined {
     if (typeof written !== 'string') return undefined
     // The server's .env may override a variable, so the whole folder is needed.
     const fixed = /^([^$:]*\/)[^$:/]*\$/.exec(written)?.[1]
@@ -74,21 +74,21 @@ class Search {
     if (only !== undefined) return
     for (const kind of ['configs', 'secrets'])
       for (const one of Object.values(fieldsOf(model[kind]))) this.add(fieldsOf(one)['file'], base, 'read')
-    for (const one of listOf(model['include'])) {
+    for (const one of toArray(model['include'])) {
       const include = fieldsOf(one, 'path')
-      const files = listOf(include['path']).map(file => this.add(file, base, 'read'))
+      const files = toArray(include['path']).map(file => this.add(file, base, 'read'))
       const { project_directory: named } = include
       const project = typeof named === 'string' ? posix.join(base, named) : posix.dirname(files[0] ?? '')
       if (include['env_file'] === undefined && files[0] !== undefined) this.add('.env', project, 'read')
-      for (const file of listOf(include['env_file'])) this.add(file, base, 'read')
+      for (const file of toArray(include['env_file'])) this.add(file, base, 'read')
       for (const file of files) await this.file(file, project)
     }
   }
 
   async #service(service: Fields, path: string, base: string): Promise<void> {
-    for (const one of [...listOf(service['env_file']), ...listOf(service['label_file'])])
+    for (const one of [...toArray(service['env_file']), ...toArray(service['label_file'])])
       this.add(fieldsOf(one, 'path')['path'], base, 'read')
-    for (const one of listOf(service['volumes'])) {
+    for (const one of toArray(service['volumes'])) {
       const { type, source } = fieldsOf(one, 'source')
       // Without a leading dot, the short syntax names a volume.
       const isPath = type === 'bind' || withVariables(String(source), this.#variables).startsWith('.')
@@ -125,6 +125,6 @@ function fieldsOf(value: unknown, short?: string): Fields {
   return typeof value === 'object' && value !== null ? (value as Fields) : {}
 }
 
-function listOf(value: unknown): readonly unknown[] {
+function toArray(value: unknown): readonly unknown[] {
   return value === undefined ? [] : [value].flat()
 }

@@ -23,14 +23,14 @@ import {
   composeCallOf,
   largestAcceptedSubset,
   otherVariables,
-  reachingDockerOr,
+  dockerVariablesOr,
   withoutFiles,
 } from './compose-call.ts'
 import { persistentMounts } from './persistent-mounts.ts'
 import {
   isOurService,
   projectContainers,
-  type SeenContainer,
+  type ObservedContainer,
   foreignContainerProblem,
   withExitCauses,
 } from './seen-containers.ts'
@@ -46,7 +46,7 @@ import {
 } from './images.ts'
 import type { KontaSettings } from './settings.ts'
 import type { Release, Traits } from './state.ts'
-import { untilHealthy, type HealthWaitOptions, whenStalled } from './until-healthy.ts'
+import { untilHealthy, type HealthWaitOptions, waitForStall } from './until-healthy.ts'
 
 /** Matches the output of `docker compose up` when a dependency or a hook has failed. */
 const UNHEALTHY_OUTPUT =
@@ -70,7 +70,7 @@ export interface UpRequest {
     'healthTimeoutMs' | 'buildTimeoutMs' | 'jobTimeoutMs' | 'removeOrphans'
   >
   /** Called with the pulled or built images before any container uses them. */
-  readonly onImages: (brought: Pick<ObtainedImages, 'images' | 'names'>) => Promise<void>
+  readonly onImages: (obtained: Pick<ObtainedImages, 'images' | 'names'>) => Promise<void>
 }
 
 /** The inputs of the override file that konta applies on top of an application's Compose file. */
@@ -120,8 +120,8 @@ export class Compose {
   }
 
   /** Returns the containers of all our services, including exited ones. */
-  async containers(): Promise<readonly SeenContainer[]> {
-    return withExitCauses((await this.#seen()).filter(isOurService))
+  async containers(): Promise<readonly ObservedContainer[]> {
+    return withExitCauses((await this.#listContainers()).filter(isOurService))
   }
 
   /**
@@ -138,7 +138,7 @@ export class Compose {
    */
   async up(request: UpRequest): Promise<UpResult> {
     const { app, folder, before = {}, isExact = false, canRollBack = false, settings } = request
-    const foreignProblem = foreignContainerProblem(await this.#seen(app))
+    const foreignProblem = foreignContainerProblem(await this.#listContainers(app))
     if (foreignProblem !== undefined) return { problem: foreignProblem, cause: 'could-not-prepare' }
     const read = await this.#read(app, folder)
     if ('problem' in read) return read
@@ -160,20 +160,24 @@ export class Compose {
     if (imageFailure !== undefined) return imageFailure
     // From here on, running containers are affected.
     try {
-      const found = await this.#seen(app)
+      const found = await this.#listContainers(app)
       const running = found.filter(one => canRollBack && isOurService(one) && one.status === 'running')
       const traits = traitsOf(
         services,
         running.map(({ service }) => service),
       )
       // Compose leaves the containers of a disabled profile in place.
-      const isOff = (one: SeenContainer) => settings.removeOrphans && services[one.service] === undefined
+      const isOff = (one: ObservedContainer) => settings.removeOrphans && services[one.service] === undefined
       await remove(found.filter(one => isEndedHook(one) || (isOurService(one) && isOff(one))))
-      const waiting = { listContainers: () => this.#seen(app), traits, timeoutMs: settings.healthTimeoutMs }
+      const waiting = {
+        listContainers: () => this.#listContainers(app),
+        traits,
+        timeoutMs: settings.healthTimeoutMs,
+      }
       const failure = await start(compose, waiting, settings)
       if (failure !== undefined) return { ...failure, hasOtherImages }
       // An untouched container may be unhealthy only because another one is briefly missing.
-      const isStarted = (one: SeenContainer) =>
+      const isStarted = (one: ObservedContainer) =>
         found.every(({ id, startedAt }) => id !== one.id || startedAt !== one.startedAt)
       const outcome = await untilHealthy(waiting, one => (canRollBack || hasOtherImages) && isStarted(one))
       if ('problem' in outcome) return { ...outcome, cause: 'unhealthy', hasOtherImages }
@@ -190,7 +194,7 @@ export class Compose {
 
   /** Restarts unhealthy containers and unpauses paused ones. Compose does neither. */
   async restartUnhealthy(app: string): Promise<void> {
-    const own = (await this.#seen(app)).filter(isOurService)
+    const own = (await this.#listContainers(app)).filter(isOurService)
     for (const [action, health] of [['unpause', 'paused'] as const, ['restart', 'unhealthy'] as const]) {
       const ids = own.filter(one => one.health === health).map(({ id }) => id)
       if (ids.length > 0) await runCommand('docker', [action, ...ids])
@@ -202,7 +206,7 @@ export class Compose {
    * ours.
    */
   async down(app: string): Promise<string | undefined> {
-    const found = await this.#seen(app)
+    const found = await this.#listContainers(app)
     const foreignProblem = foreignContainerProblem(found)
     if (foreignProblem !== undefined) return found.some(isOurService) ? foreignProblem : undefined
     await remove(found.filter(isEndedHook))
@@ -215,7 +219,7 @@ export class Compose {
     return result.code === 0 ? undefined : reasonOf(result)
   }
 
-  #seen(app?: string): Promise<readonly SeenContainer[]> {
+  #listContainers(app?: string): Promise<readonly ObservedContainer[]> {
     return projectContainers({ instance: this.#instance, dataDir: this.#dataDir }, app)
   }
 
@@ -229,7 +233,7 @@ export class Compose {
         runCommand('docker', [...base.args, ...args], {
           ...options,
           cwd: base.options.cwd,
-          inherits: reachingDockerOr(names),
+          inherits: dockerVariablesOr(names),
           env: { ...base.options.env, [PASS_MARK]: this.#instance },
         })
     const configWith = (names: readonly string[]) => callWith(names)(['config', '--format', 'json'])
@@ -303,7 +307,7 @@ export class Compose {
 async function neededByDocker(): Promise<readonly string[] | undefined> {
   const all = otherVariables()
   const startsWithout = async (names: readonly string[]): Promise<boolean> => {
-    const inherits = reachingDockerOr(all.filter(name => !names.includes(name)))
+    const inherits = dockerVariablesOr(all.filter(name => !names.includes(name)))
     return (await runCommand('docker', ['compose', 'version'], { ...withoutFiles(), inherits })).code === 0
   }
   if (!(await startsWithout([]))) return undefined
@@ -318,16 +322,16 @@ async function prepareImages(
   compose: RunCompose,
 ): Promise<UpFailure | undefined> {
   const timeoutMs = WORK_TIMEOUT_MS
-  const brought = await obtainImages({
+  const obtained = await obtainImages({
     app,
     services,
     build: names => compose(['build', ...names], { timeoutMs, silenceMs: buildTimeoutMs }),
     pull: names =>
       compose(['pull', ...names], { timeoutMs, silenceMs: Math.min(buildTimeoutMs, PULL_SILENCE_MS) }),
   })
-  if (Object.keys(brought.names).length > 0) await onImages(brought)
-  if (brought.failure === undefined) return undefined
-  const reason = reasonOf(brought.failure)
+  if (Object.keys(obtained.names).length > 0) await onImages(obtained)
+  if (obtained.failure === undefined) return undefined
+  const reason = reasonOf(obtained.failure)
   const isLate = reason === `it made no progress for ${buildTimeoutMs / 1_000} s`
   return {
     problem: isLate ? `${reason} while pulling or building images: see deploy.build_timeout` : reason,
@@ -344,7 +348,7 @@ async function start(
   const { buildTimeoutMs, jobTimeoutMs = buildTimeoutMs, removeOrphans } = settings
   const up = async (...args: readonly string[]): Promise<UpFailure | undefined> => {
     const ended = new AbortController()
-    const stalled = whenStalled(waiting, jobTimeoutMs, ended.signal)
+    const stalled = waitForStall(waiting, jobTimeoutMs, ended.signal)
     const result = await compose(['up', '--detach', '--quiet-pull', '--no-build', ...args], {
       timeoutMs: WORK_TIMEOUT_MS,
       stalled,
@@ -366,11 +370,11 @@ async function start(
 }
 
 /** Compose retains the container of a failed hook, and loses track of it once the hook is removed from the file. */
-function isEndedHook({ kind, status }: SeenContainer): boolean {
+function isEndedHook({ kind, status }: ObservedContainer): boolean {
   return kind === 'hook' && status !== 'running'
 }
 
-async function remove(containers: readonly SeenContainer[]): Promise<void> {
+async function remove(containers: readonly ObservedContainer[]): Promise<void> {
   if (containers.length === 0) return
   const ids = containers.map(({ id }) => id)
   await runCommand('docker', ['stop', ...ids])

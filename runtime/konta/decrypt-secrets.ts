@@ -8,7 +8,7 @@ import { reasonOf, runCommand } from '../lib/ports/node/run-command.ts'
 /** File names from which SOPS infers the format. */
 const SOPS_NAMES = /\.(env|ya?ml|json|ini)$/
 /** Documentation may contain an example of a SOPS file. */
-const PROSE = /\.(md|rst|adoc|html?)$/i
+const DOCUMENTATION_FILE = /\.(md|rst|adoc|html?)$/i
 /** The MAC that SOPS writes after the values, in each format. */
 const SOPS_MARKS = [
   ['dotenv', /^sops_mac=ENC\[AES256_GCM/m],
@@ -32,7 +32,7 @@ export async function decryptSecrets(place: string, keyFile: string | undefined)
   for await (const [path, stats] of walk(place)) if (stats.isFile()) files.push([path, stats.size])
   for (const [path, sizeBytes] of files) {
     const name = basename(path)
-    const { head, tail } = await endsOf(path, sizeBytes)
+    const { head, tail } = await readHeadAndTail(path, sizeBytes)
     if (head.startsWith(GIT_CRYPT))
       throw failed(`${name} is encrypted with git-crypt, which konta does not support: use age or SOPS`)
     const format = formatOf(name, head, tail)
@@ -52,7 +52,7 @@ export async function decryptSecrets(place: string, keyFile: string | undefined)
 export async function dropSecrets(folder: string): Promise<void> {
   for await (const [path, stats] of walk(folder)) {
     if (!stats.isFile()) continue
-    const { head, tail } = await endsOf(path, stats.size)
+    const { head, tail } = await readHeadAndTail(path, stats.size)
     if (!head.startsWith(GIT_CRYPT) && formatOf(basename(path), head, tail) === undefined) continue
     await rm(path)
     const opened = path.replace(/\.age$/, '')
@@ -79,10 +79,10 @@ function formatOf(name: string, head: string, tail: string): string | undefined 
   const [format] = SOPS_MARKS.find(([, mark]) => mark.test(tail)) ?? []
   if (format === undefined || SOPS_NAMES.test(name)) return format
   if (SOPS_BINARY.test(head)) return 'binary'
-  return tail.includes('lastmodified') && !PROSE.test(name) ? format : undefined
+  return tail.includes('lastmodified') && !DOCUMENTATION_FILE.test(name) ? format : undefined
 }
 
-async function endsOf(path: string, sizeBytes: number) {
+async function readHeadAndTail(path: string, sizeBytes: number) {
   const file = await open(path)
   try {
     const read = async (position: number, length: number) =>

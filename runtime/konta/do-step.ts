@@ -2,13 +2,13 @@ import type { Compose, UpRequest, UpFailure, UpResult } from './compose.ts'
 import type { FetchedApp } from './fetch-repositories.ts'
 import { type Container, rejectedImages, type Step } from './plan-pass.ts'
 import type { Releases } from './releases.ts'
-import { doneOf } from './seen-containers.ts'
+import { completedServicesOf } from './seen-containers.ts'
 import type { Log } from './settings.ts'
 import type { ObtainedImages } from './images.ts'
 import { type Retry, type AppState, type Release, withEntry } from './state.ts'
 import type { StateStore } from './state-file.ts'
 
-export interface StepTools {
+export interface StepContext {
   readonly state: StateStore
   readonly compose: Pick<Compose, 'up' | 'down' | 'restartUnhealthy'>
   readonly releases: Pick<Releases, 'folderOf'>
@@ -29,8 +29,8 @@ export interface StepTools {
 /** Maximum attempts for a release that cannot start. Each attempt stops the running release. */
 const TRIES_MAX = 3
 
-type Deploying = Step & { readonly do: 'deploy' }
-type Healing = Step & { readonly do: 'heal' }
+type DeployStep = Step & { readonly do: 'deploy' }
+type HealStep = Step & { readonly do: 'heal' }
 
 const LOG_LABELS = {
   keep: 'unchanged',
@@ -55,12 +55,12 @@ export type StepOutcome = 'well' | 'failed' | 'failed again' | 'cut off'
  * - `could-not-start`: the previous release is restored. The new one gets `TRIES_MAX` attempts in total.
  * - `unhealthy`: the previous release is restored. The new one is abandoned until a new commit or a retry.
  */
-export async function doStep(tools: StepTools, step: Step): Promise<StepOutcome> {
+export async function runStep(tools: StepContext, step: Step): Promise<StepOutcome> {
   const { app, reason } = step
   const { state, log, apps } = tools
   const repository = apps.get(app)?.repository
   const before = {
-    ...state.of(app),
+    ...state.appState(app),
     isRetried: false,
     ...(repository === undefined ? {} : { repository }),
   }
@@ -68,15 +68,15 @@ export async function doStep(tools: StepTools, step: Step): Promise<StepOutcome>
   log(`${app}: ${LOG_LABELS[step.do]}${reason === '' ? '' : `, ${reason}`}`, level)
   switch (step.do) {
     case 'keep':
-      await state.note(app, kept(before, doneOf(tools.containers, app)))
+      await state.saveApp(app, withRetriesCleared(before, completedServicesOf(tools.containers, app)))
       return 'well'
     case 'leave':
       return 'well'
     case 'tell':
-      await state.note(app, { ...before, state: 'drifted', reason })
+      await state.saveApp(app, { ...before, state: 'drifted', reason })
       return 'well'
     case 'block':
-      await state.note(app, blocked(before, reason))
+      await state.saveApp(app, blocked(before, reason))
       return 'well'
     case 'remove':
       return remove(tools, app)
@@ -88,8 +88,8 @@ export async function doStep(tools: StepTools, step: Step): Promise<StepOutcome>
 }
 
 /** The application is in its desired state, so this clears all pending retries. */
-function kept(before: AppState, done: NonNullable<Release['done']>): AppState {
-  const known = withKnownOfCurrent(before, { done })
+function withRetriesCleared(before: AppState, done: NonNullable<Release['done']>): AppState {
+  const known = withCurrentReleaseUpdated(before, { done })
   return withRollbackEntry({ ...known, ...healthyState(before), again: null, healing: null })
 }
 
@@ -101,7 +101,7 @@ function blocked(before: AppState, reason: string): AppState {
 }
 
 /** Updates the current release with its images and its completed services. */
-function withKnownOfCurrent(
+function withCurrentReleaseUpdated(
   before: AppState,
   { done, ...images }: Pick<Release, 'done'> & Partial<Pick<Release, 'images' | 'names' | 'traits'>>,
 ): AppState {
@@ -115,12 +115,12 @@ function healthyState({ pin }: AppState) {
   return { state: pin === null ? 'healthy' : 'pinned', reason: '' } as const
 }
 
-async function deploy(tools: StepTools, before: AppState, step: Deploying): Promise<StepOutcome> {
+async function deploy(tools: StepContext, before: AppState, step: DeployStep): Promise<StepOutcome> {
   const { app, release } = step
-  await tools.state.note(app, { ...before, state: 'deploying', reason: step.reason, applied: null })
+  await tools.state.saveApp(app, { ...before, state: 'deploying', reason: step.reason, applied: null })
   const result = await bringUp(tools, app, release, { canRollBack: before.good !== null })
   if ('problem' in result) return failDeployment(tools, before, step, result)
-  await tools.state.note(app, deployed(before, step, { ...release, ...result }))
+  await tools.state.saveApp(app, stateAfterDeploy(before, step, { ...release, ...result }))
   return 'well'
 }
 
@@ -128,7 +128,7 @@ async function deploy(tools: StepTools, before: AppState, step: Deploying): Prom
  * Returns the state after `good` became healthy. A step has an `attempt` if it tries newer images for the same
  * content.
  */
-function deployed(before: AppState, { why, attempt, reason }: Deploying, good: Release): AppState {
+function stateAfterDeploy(before: AppState, { why, attempt, reason }: DeployStep, good: Release): AppState {
   // A commit that did not change the images is no reason to retry the rejected ones.
   const hasSameImages = Object.entries(before.good?.traits ?? {}).every(
     ([service, { tag }]) => tag === undefined || good.images[service] === before.good?.images[service],
@@ -151,11 +151,11 @@ function deployed(before: AppState, { why, attempt, reason }: Deploying, good: R
   return withEntry(after, { ...entry, outcome: 'healthy', detail, release: good })
 }
 
-/** Handles a failed deployment, as documented on `doStep`. */
+/** Handles a failed deployment, as documented on `runStep`. */
 async function failDeployment(
-  tools: StepTools,
+  tools: StepContext,
   before: AppState,
-  step: Deploying,
+  step: DeployStep,
   { cause, problem }: UpFailure,
 ): Promise<StepOutcome> {
   const { app, release, why, attempt = release.content } = step
@@ -176,14 +176,14 @@ async function failDeployment(
   const after = { ...before, state: 'failed', reason, applied, ...next } as const
   const failure = { ...entry, outcome: 'failed', detail: reason, release: null } as const
   // Intermediate attempts stay out of the history, because its length also limits how far a rollback can reach.
-  await tools.state.note(app, isFirstTry || isGivenUp ? withEntry(after, failure) : after)
+  await tools.state.saveApp(app, isFirstTry || isGivenUp ? withEntry(after, failure) : after)
   return isFirstTry ? 'failed' : 'failed again'
 }
 
 /**
  * Restores the previous release with exactly the images that it ran. `sequel` is appended to the user-facing reason.
  */
-async function rollBack(tools: StepTools, app: string, { good }: AppState) {
+async function rollBack(tools: StepContext, app: string, { good }: AppState) {
   if (good === null) return { applied: null, sequel: 'no earlier release to roll back to' }
   const result = await bringUp(tools, app, good, { isExact: true })
   const commit = good.commit.slice(0, 12)
@@ -193,22 +193,22 @@ async function rollBack(tools: StepTools, app: string, { good }: AppState) {
 }
 
 /** Starts the release that should already be running: after drift, a rollback or a change to the .env. */
-async function heal(tools: StepTools, before: AppState, step: Healing): Promise<StepOutcome> {
+async function heal(tools: StepContext, before: AppState, step: HealStep): Promise<StepOutcome> {
   const { app, release, isExact = false } = step
   const { state, compose, signal } = tools
   // The files are written before the containers load them. After an interruption in between, only `applied: null`
   // shows that.
-  await state.note(app, { ...before, applied: null })
+  await state.saveApp(app, { ...before, applied: null })
   await compose.restartUnhealthy(app)
   const result = await bringUp(tools, app, { ...(before.pin ?? before.good), ...release }, { isExact })
   if (!('problem' in result)) {
     const after = {
-      ...withKnownOfCurrent(before, result),
-      ...afterHealing(before, step),
+      ...withCurrentReleaseUpdated(before, result),
+      ...stateAfterHeal(before, step),
       applied: release.content,
       healing: null,
     }
-    await state.note(app, withRollbackEntry(isExact ? after : { ...after, envProblem: null }))
+    await state.saveApp(app, withRollbackEntry(isExact ? after : { ...after, envProblem: null }))
     return 'well'
   }
   const { cause, problem, hasOtherImages } = result
@@ -217,12 +217,12 @@ async function heal(tools: StepTools, before: AppState, step: Healing): Promise<
   if (hasOtherImages === true && (await restoreImages(tools, before, step, problem))) return 'failed'
   const healing = nextRetry(before.healing, release.content)
   const after = { ...before, state: 'drifted', applied: null, reason: problem, healing } as const
-  await state.note(app, withRollbackEntry(after))
+  await state.saveApp(app, withRollbackEntry(after))
   return healing.times === 1 ? 'failed' : 'failed again'
 }
 
 /** An application whose newest release does not run is not healthy, even if the previous release runs again. */
-function afterHealing(before: AppState, { held }: Healing): Pick<AppState, 'state' | 'reason'> {
+function stateAfterHeal(before: AppState, { held }: HealStep): Pick<AppState, 'state' | 'reason'> {
   if (held === undefined) return healthyState(before)
   const { state, reason, applied, failed, again, envProblem } = before
   if (state === 'failed' && applied !== null) return { state, reason }
@@ -231,9 +231,9 @@ function afterHealing(before: AppState, { held }: Healing): Pick<AppState, 'stat
 
 /** The server's .env specifies images that do not work. Tries to restore the previous images. */
 async function restoreImages(
-  tools: StepTools,
+  tools: StepContext,
   before: AppState,
-  { app, release, why }: Healing,
+  { app, release, why }: HealStep,
   problem: string,
 ): Promise<boolean> {
   const restored = await bringUp(
@@ -246,7 +246,7 @@ async function restoreImages(
   const reason = `${problem} with the images that its .env on this server specifies; rolled back to the previous images`
   tools.log(`${app}: ${reason}`, 'error')
   const after = {
-    ...withKnownOfCurrent(before, restored),
+    ...withCurrentReleaseUpdated(before, restored),
     state: 'failed',
     reason,
     envProblem: reason,
@@ -254,7 +254,7 @@ async function restoreImages(
     healing: null,
   } as const
   const entry = { at: new Date().toISOString(), commit: release.commit, why, detail: reason } as const
-  await tools.state.note(app, withEntry(after, { ...entry, outcome: 'failed', release: null }))
+  await tools.state.saveApp(app, withEntry(after, { ...entry, outcome: 'failed', release: null }))
   return true
 }
 
@@ -267,15 +267,15 @@ function withRollbackEntry(after: AppState): AppState {
   if (pin === null) return after
   const outcome = state === 'pinned' ? 'healthy' : 'failed'
   const [last] = history
-  const isNoted = last?.why === 'rollback' && last.commit === pin.commit
-  if (isNoted && (last.outcome === outcome || last.outcome === 'healthy')) return after
+  const isRecorded = last?.why === 'rollback' && last.commit === pin.commit
+  if (isRecorded && (last.outcome === outcome || last.outcome === 'healthy')) return after
   const at = new Date().toISOString()
   return withEntry(after, { at, commit: pin.commit, outcome, why: 'rollback', detail: reason, release: null })
 }
 
 /** Converts any error into a failure of only this application. */
 async function bringUp(
-  { apps, releases, compose, settings, state }: StepTools,
+  { apps, releases, compose, settings, state }: StepContext,
   app: string,
   release: Omit<Release, 'images'> & Partial<Pick<Release, 'images'>>,
   how: Pick<UpRequest, 'isExact' | 'canRollBack'>,
@@ -285,7 +285,7 @@ async function bringUp(
   try {
     const files = wanted?.content === content ? wanted.files : undefined
     const folder = await releases.folderOf({ source: wanted?.source, app, content, files })
-    const onImages: UpRequest['onImages'] = brought => noteImages(state, app, brought)
+    const onImages: UpRequest['onImages'] = obtained => recordImages(state, app, obtained)
     return await compose.up({ app, folder, settings, before: release, ...how, onImages })
   } catch (thrown) {
     return { problem: (thrown as Error).message, cause: 'could-not-prepare' }
@@ -293,7 +293,7 @@ async function bringUp(
 }
 
 /** Records the images that konta pulled or built, so that it can remove them later. */
-export function noteImages(
+export function recordImages(
   state: StateStore,
   app: string,
   { images, names }: Pick<ObtainedImages, 'images' | 'names'>,
@@ -306,11 +306,11 @@ export function noteImages(
 }
 
 /** Retains the state. Whether it can be deleted is known only after the other steps. */
-async function remove({ compose, state }: StepTools, app: string): Promise<StepOutcome> {
+async function remove({ compose, state }: StepContext, app: string): Promise<StepOutcome> {
   const problem = await compose.down(app)
   if (problem === undefined) return 'well'
-  const before = state.of(app)
-  await state.note(app, { ...before, state: 'blocked', reason: problem })
+  const before = state.appState(app)
+  await state.saveApp(app, { ...before, state: 'blocked', reason: problem })
   return before.state === 'blocked' && before.reason === problem ? 'failed again' : 'failed'
 }
 

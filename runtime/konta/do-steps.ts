@@ -1,9 +1,9 @@
-import { doStep, type StepOutcome, type StepTools } from './do-step.ts'
+import { runStep, type StepOutcome, type StepContext } from './do-step.ts'
 import { type Step, keptUntilReason } from './plan-pass.ts'
 import { NEW_APP } from './state.ts'
 
 /** The outcome of a sync's steps. */
-export interface StepsDone {
+export interface StepsResult {
   readonly steps: readonly Step[]
   /** False if konta was signaled to stop before all steps finished. */
   readonly isWhole: boolean
@@ -21,18 +21,18 @@ export interface StepsDone {
  * and both attempts count as one. An application that left the repository is removed only when the new applications
  * run, because one of them may replace it.
  */
-export async function doSteps(
-  tools: Omit<StepTools, 'blocked'>,
+export async function runSteps(
+  tools: Omit<StepContext, 'blocked'>,
   wanted: readonly Step[],
-): Promise<StepsDone> {
+): Promise<StepsResult> {
   const { state, signal, log } = tools
   const ends = new Map<Step, StepOutcome>()
   const missingFor = (step: Step): readonly string[] =>
-    step.do === 'remove' ? (step.after ?? []).filter(name => state.of(name).good === null) : []
+    step.do === 'remove' ? (step.after ?? []).filter(name => state.appState(name).good === null) : []
   let isWhole = true
   let round = wanted
   while (round.length > 0 && isWhole) {
-    const before = new Map(round.map(({ app }) => [app, state.of(app)]))
+    const before = new Map(round.map(({ app }) => [app, state.appState(app)]))
     const blocked = new Set<string>()
     for (const planned of round) {
       if (signal?.aborted === true) isWhole = false
@@ -41,29 +41,29 @@ export async function doSteps(
       const missing = missingFor(planned).find(name => !blocked.has(name))
       const step: Step =
         missing === undefined ? planned : { do: 'block', app: planned.app, reason: keptUntilReason(missing) }
-      ends.set(step, await doStep({ ...tools, blocked }, step))
+      ends.set(step, await runStep({ ...tools, blocked }, step))
       if (ends.get(step) === 'cut off') isWhole = false
     }
     const lastChange = round.findLastIndex(step => changesContainers(step) && ends.get(step) === 'well')
     round = round.filter(({ app }, index) => index < lastChange && blocked.has(app))
     for (const { app } of round) {
       log(`${app}: retrying because other applications have changed`)
-      const { applied } = state.of(app)
-      await state.note(app, { ...(before.get(app) ?? NEW_APP), applied })
+      const { applied } = state.appState(app)
+      await state.saveApp(app, { ...(before.get(app) ?? NEW_APP), applied })
     }
   }
   for (const [step, end] of ends) {
     if (step.do !== 'remove' || end !== 'well') continue
     const { app } = step
-    const { good } = state.of(app)
+    const { good } = state.appState(app)
     const [missing] = missingFor(step)
-    if (missing === undefined || good === null) await state.forget(app)
+    if (missing === undefined || good === null) await state.removeApp(app)
     else if (isWhole) {
       // The removed application was not the blocker, so restore it.
       ends.delete(step)
       const reason = keptUntilReason(missing)
       const restore = { do: 'heal', app, release: good, why: 'drift', isExact: true, reason } as const
-      ends.set(restore, await doStep({ ...tools, blocked: new Set() }, restore))
+      ends.set(restore, await runStep({ ...tools, blocked: new Set() }, restore))
     }
   }
   const steps = [...ends.keys()]

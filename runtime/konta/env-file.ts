@@ -3,7 +3,7 @@ const ENTRY =
   /^[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*[=:][ \t]*("(?:\\[^]|[^"\\])*"|'(?:\\[^]|[^'\\])*'|(?![ \t"']).*).*\r?\n?/gm
 const VARIABLE = /\$(?:\$|(\w+)|\{(\w+)(?:(:?[-?+])([^}]*))?\})/g
 /** Matches the start of a Compose error about an env file. The rest quotes the file, possibly over several lines. */
-const UNREAD = /failed to (?:read|load|parse)(?: env file)? (\/.*?): (line \d+)?/
+const ENV_FILE_ERROR = /failed to (?:read|load|parse)(?: env file)? (\/.*?): (line \d+)?/
 const QUOTING = /unterminated quoted value|in variable name/
 
 export type Variables = ReadonlyMap<string, string>
@@ -57,7 +57,7 @@ export function withVariables(text: string, variables: Variables): string {
 
 /** Extracts the file and line from a Compose error about an env file, without any password that it quotes. */
 export function envErrorIn(output: string): string | undefined {
-  const [, file, line] = UNREAD.exec(output) ?? []
+  const [, file, line] = ENV_FILE_ERROR.exec(output) ?? []
   if (file === undefined && !QUOTING.test(output)) return undefined
   const place = `${file ?? 'an env file'}${line === undefined ? '' : `, ${line}`}`
   return `Compose cannot read ${place}: run \`docker compose config\` in its folder for details`

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import test from 'ava'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
-import { fetchRepositories, movedFrom, placesOf, problemsOf } from './fetch-repositories.ts'
+import { fetchRepositories, movedRepositories, locationsToStore, problemsOf } from './fetch-repositories.ts'
 import { type AppState, type KontaState, NEW_APP } from './state.ts'
 
 const SETTINGS = {
@@ -84,13 +84,13 @@ test('a changed location is flagged in each sync until no application from the o
     checkedAt: null,
     apps: { web: NEW_APP },
   }
-  t.deepEqual(movedFrom(state, at('vps0')), [], 'an older konta remembered no place')
-  state = { ...state, places: placesOf(state, at('vps0'), fetched('web')) }
-  t.deepEqual(movedFrom(state, at('vps0')), [])
+  t.deepEqual(movedRepositories(state, at('vps0')), [], 'an older konta remembered no place')
+  state = { ...state, places: locationsToStore(state, at('vps0'), fetched('web')) }
+  t.deepEqual(movedRepositories(state, at('vps0')), [])
   for (let pass = 0; pass < 2; pass++) {
-    t.deepEqual(movedFrom(state, at('vps1')), [''])
-    state = { ...state, places: placesOf(state, at('vps1'), fetched('other')) }
+    t.deepEqual(movedRepositories(state, at('vps1')), [''])
+    state = { ...state, places: locationsToStore(state, at('vps1'), fetched('other')) }
   }
-  state = { ...state, places: placesOf(state, at('servers/vps0'), fetched('web')) }
-  t.deepEqual(movedFrom(state, at('servers/vps0')), [], 'it has the same applications')
+  state = { ...state, places: locationsToStore(state, at('servers/vps0'), fetched('web')) }
+  t.deepEqual(movedRepositories(state, at('servers/vps0')), [], 'it has the same applications')
 })

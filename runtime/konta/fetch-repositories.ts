@@ -196,14 +196,17 @@ type Repositories = Pick<KontaSettings, 'repositories'>
  * Returns the repositories whose location changed. A mistyped path has other applications, or another server's, and
  * must not cause ours to be removed.
  */
-export function movedFrom({ places = {} }: KontaState, { repositories }: Repositories): readonly string[] {
+export function movedRepositories(
+  { places = {} }: KontaState,
+  { repositories }: Repositories,
+): readonly string[] {
   return repositories
-    .filter(one => (places[one.name] ?? placeOf(one)) !== placeOf(one))
+    .filter(one => (places[one.name] ?? locationOf(one)) !== locationOf(one))
     .map(({ name }) => name)
 }
 
 /** Stores a new location only when no application from the old one remains, so the next sync checks again. */
-export function placesOf(
+export function locationsToStore(
   { places = {}, apps }: KontaState,
   { repositories }: Repositories,
   fetched: Pick<Fetched, 'apps'>,
@@ -211,12 +214,12 @@ export function placesOf(
   const left = Object.entries(apps).filter(([app]) => fetched.apps.every(({ name }) => name !== app))
   const kept = repositories.flatMap(one => {
     const isOpen = left.some(([, { repository = '' }]) => repository === one.name)
-    const place = isOpen ? places[one.name] : placeOf(one)
-    return place === undefined ? [] : [[one.name, place] as const]
+    const location = isOpen ? places[one.name] : locationOf(one)
+    return location === undefined ? [] : [[one.name, location] as const]
   })
   return Object.fromEntries(kept)
 }
 
-function placeOf({ url, branch, path }: RepositorySettings): string {
+function locationOf({ url, branch, path }: RepositorySettings): string {
   return [url, branch, path].join(' ')
 }

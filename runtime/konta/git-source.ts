@@ -5,7 +5,7 @@ import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { isName } from '../../actors/vocabulary/names.ts'
 import { CommitFiles, type Entry, LINK, SUBMODULE, appFailedError } from '../lib/git/commit-files.ts'
 import { composeFilesOf } from './compose-call.ts'
-import { pathsNamedBy } from './compose-paths.ts'
+import { findReferencedPaths } from './compose-paths.ts'
 import { variablesIn } from './env-file.ts'
 import { setModes } from './folder-files.ts'
 import { GitMirror, sourceError } from '../lib/git/git-mirror.ts'
@@ -91,7 +91,7 @@ export class GitSource {
         throw appFailedError(
           `it is a symbolic link to ${await files.text(entry)}, which is not in the repository`,
         )
-      const read = (file: string) => textOf(files, file)
+      const read = (file: string) => readTextFile(files, file)
       const variables = variablesIn(await read(`${path}/.env`))
       const names = [...(folder.children?.keys() ?? [])]
       const composeFiles = composeFilesOf(names, variables)
@@ -99,7 +99,7 @@ export class GitSource {
         return { name, tree: await this.#treeOf(entry), isPlain: true, problem: 'it has no Compose file' }
       if (!APP_NAME.test(name))
         throw appFailedError('its folder name is not a valid project name: use a-z, 0-9, - and _')
-      const named = await pathsNamedBy({ folder: path, files: composeFiles, variables, read })
+      const named = await findReferencedPaths({ folder: path, files: composeFiles, variables, read })
       const own = { path: `${path}/.env`, use: 'read' } as const
       const tree = await releaseTreeOf({ copy: this.#copy, files }, path, folder, [own, ...named])
       if (!names.includes(GROUP_FILE)) return { name, tree }
@@ -142,7 +142,7 @@ export class GitSource {
   }
 }
 
-async function textOf(files: CommitFiles, path: string): Promise<string> {
+async function readTextFile(files: CommitFiles, path: string): Promise<string> {
   const { entry } = await files.find(path)
   return entry === undefined || entry.children !== undefined ? '' : files.text(entry)
 }

@@ -76,8 +76,8 @@ export async function obtainImages({ app, services, build, pull }: ObtainOptions
     image,
     ...service,
   }))
-  const idsNow = () => Promise.all(wanted.map(({ image }) => imageOf(image)))
-  const before = await idsNow()
+  const currentImageIds = () => Promise.all(wanted.map(({ image }) => imageOf(image)))
+  const before = await currentImageIds()
   const built = wanted.filter(one => one.build !== undefined)
   const own = new Set(built.map(({ image }) => image))
   const pulled = wanted.filter(
@@ -91,7 +91,7 @@ export async function obtainImages({ app, services, build, pull }: ObtainOptions
     const made = await bring(some.map(({ name }) => name))
     if (made.code !== 0) failure = made
   }
-  const after = await idsNow()
+  const after = await currentImageIds()
   const images = after.filter(id => id !== '' && !before.includes(id))
   const given = wanted.flatMap(({ image }, index) => {
     const id = after[index] ?? ''
@@ -110,7 +110,7 @@ export interface FollowTagsOptions {
   readonly followTags: boolean
   readonly log: Log
   /** Called with each pulled image before any container uses it. */
-  readonly onImages: (app: string, brought: Pick<ObtainedImages, 'images' | 'names'>) => Promise<void>
+  readonly onImages: (app: string, obtained: Pick<ObtainedImages, 'images' | 'names'>) => Promise<void>
 }
 
 /**
@@ -185,7 +185,7 @@ async function remove(id: string, given: readonly string[]): Promise<boolean> {
   const seen = await runCommand('docker', ['image', 'inspect', '--format', '{{json .RepoTags}}', id])
   if (seen.code !== 0) return isGone(seen.stderr)
   const names = (JSON.parse(seen.stdout) ?? []) as readonly string[]
-  const own = names.filter(name => given.some(one => listedAs(one) === name))
+  const own = names.filter(name => given.some(one => normalizeImageName(one) === name))
   // An older konta stored no names. Docker removes an image by ID only if it has at most one name.
   const isByName = names.length > 0 && given.length > 0
   if (isByName && own.length === 0) return true
@@ -198,7 +198,7 @@ function isGone(output: string): boolean {
 }
 
 /** Normalizes a name as Docker lists it: without the default registry, and with a tag. */
-function listedAs(name: string): string {
+function normalizeImageName(name: string): string {
   const short = name.replace(/^(index\.)?docker\.io\/(library\/)?/, '')
   return /:[^/]*$/.test(short) ? short : `${short}:latest`
 }

@@ -40,7 +40,7 @@ export async function fetchLargeFiles(
   if (missing().length > 0) await removeUnused(copy, now.getTime() - UNUSED_MS)
   for (const module of new Set(missing().map(({ entry }) => entry.module))) {
     const own = () => missing().flatMap(({ entry }) => (entry.module === module ? [entry] : []))
-    const error = await fetchOf(copy, module, own())
+    const error = await fetchPointers(copy, module, own())
     const [left] = own()
     if (left !== undefined)
       throw appFailedError(`cannot fetch ${left.path} from Git LFS: ${error.message}`, error)
@@ -55,7 +55,11 @@ async function removeUnused({ folder }: GitMirror, sinceMs: number): Promise<voi
 }
 
 /** Returns the error to report if a file is still missing afterwards. */
-async function fetchOf(copy: GitMirror, { url, commit }: Module, pointers: readonly Entry[]): Promise<Error> {
+async function fetchPointers(
+  copy: GitMirror,
+  { url, commit }: Module,
+  pointers: readonly Entry[],
+): Promise<Error> {
   if ((await copy.run(['lfs', 'version'])).code !== 0) return appFailedError('install git-lfs on this server')
   const tree = await copy.treeOf(pointers.map(entry => [entry.id, entry] as const))
   const wanted = (await copy.read([...AUTHOR, 'commit-tree', '-m', 'large files', tree])).trim()

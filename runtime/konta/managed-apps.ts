@@ -17,7 +17,7 @@ export class ManagedApps {
   readonly #ending = new AbortController()
   #watching: Promise<void> = Promise.resolve()
   #reported: readonly AppReport[] = []
-  #gathering: NodeJS.Timeout | undefined
+  #debounceTimer: NodeJS.Timeout | undefined
   #listener: () => void = () => undefined
 
   constructor(options: Omit<WatchOptions, 'signal' | 'trigger' | 'onChanged'>, trigger = new SyncTrigger()) {
@@ -59,7 +59,7 @@ export class ManagedApps {
 
   /** Gives the current step some time to finish, so that applications are rarely left half deployed. */
   async stop(): Promise<void> {
-    clearTimeout(this.#gathering)
+    clearTimeout(this.#debounceTimer)
     this.#ending.abort()
     const enough = new AbortController()
     const timeout = setTimeout(LEAVE_MS, undefined, { signal: enough.signal }).catch(() => undefined)
@@ -68,9 +68,9 @@ export class ManagedApps {
   }
 
   #changed(): void {
-    if (this.#gathering !== undefined || this.#ending.signal.aborted) return
-    this.#gathering = globalThis.setTimeout(() => {
-      this.#gathering = undefined
+    if (this.#debounceTimer !== undefined || this.#ending.signal.aborted) return
+    this.#debounceTimer = globalThis.setTimeout(() => {
+      this.#debounceTimer = undefined
       void this.#report()
     }, DEBOUNCE_MS)
   }

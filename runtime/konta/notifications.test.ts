@@ -39,7 +39,7 @@ async function server(t: ExecutionContext, receivers: readonly Receiver[] = []) 
     const before = state.now
     await state.save({ hooks: { '': 'tree' } })
     for (const [app, now] of Object.entries(apps))
-      await state.note(app, { ...NEW_APP, good, state: now, reason: '<!channel>' })
+      await state.saveApp(app, { ...NEW_APP, good, state: now, reason: '<!channel>' })
     const steps = Object.keys(apps).map((app): Step => ({ do: 'keep', app, reason: '' }))
     const unread = new Map(isRead ? [] : [['', new Error('away')]])
     const done = { steps, newlyFailed: [], done: changed }

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { hostname } from 'node:os'
 import { chatBody } from '../monitoring/notifications/chat-body.ts'
 import { postOverHttp, signedHeaders } from '../lib/webhook/delivery.ts'
-import type { StepsDone } from './do-steps.ts'
+import type { StepsResult } from './do-steps.ts'
 import type { Step } from './plan-pass.ts'
 import type { AppState, KontaState, PendingDelivery, Reason, KnownFailures } from './state.ts'
 import type { Hooks } from './hooks.ts'
@@ -28,7 +28,7 @@ export interface SyncNotification {
 export interface SyncResult {
   readonly before: KontaState
   readonly after: KontaState
-  readonly done: Pick<StepsDone, 'steps' | 'newlyFailed' | 'done'>
+  readonly done: Pick<StepsResult, 'steps' | 'newlyFailed' | 'done'>
   /** Repositories that could not be read, with their errors. */
   readonly unread: ReadonlyMap<string, Error>
   readonly read: readonly string[]
@@ -58,7 +58,7 @@ function notificationsOf(result: SyncResult): {
     const { app } = step
     const [was, now] = [before.apps[app], after.apps[app]]
     if (step.do === 'leave' || now?.state === 'deploying') continue
-    const common = { app, repository: (now ?? was)?.repository ?? '', why: whyOf(step, was) }
+    const common = { app, repository: (now ?? was)?.repository ?? '', why: reasonOfStep(step, was) }
     const wasFailing = failing.delete(app)
     const runs = (now?.pin ?? now?.good)?.commit.slice(0, 12)
     if (now === undefined)
@@ -79,7 +79,7 @@ function notificationsOf(result: SyncResult): {
   }
 }
 
-export function isBad({ event }: SyncNotification): boolean {
+export function isFailureEvent({ event }: SyncNotification): boolean {
   return event.endsWith('.failed')
 }
 
@@ -88,7 +88,7 @@ export function primaryReason(reasons: readonly Reason[]): Reason {
   return reasons.find(one => one !== 'drift') ?? 'drift'
 }
 
-export function whyOf(step: Step, before?: AppState): Reason {
+export function reasonOfStep(step: Step, before?: AppState): Reason {
   if ('why' in step) return step.why
   return step.do === 'tell' || (step.do === 'keep' && before?.state === 'drifted') ? 'drift' : 'commit'
 }
@@ -126,12 +126,16 @@ export async function sendNotifications(
     const own = notifications.filter(one => one.repository === repository)
     const ofRepository = own.filter(({ app }) => app === undefined)
     const ofApps = own.filter(({ app }) => app !== undefined)
-    for (const some of [ofRepository, ofApps.filter(isBad), ofApps.filter(one => !isBad(one))]) {
+    for (const some of [
+      ofRepository,
+      ofApps.filter(isFailureEvent),
+      ofApps.filter(one => !isFailureEvent(one)),
+    ]) {
       if (some.length === 0) continue
       await hooks.run(
         { commit: commits[repository] ?? '', hooks: tree },
         {
-          name: some.some(isBad) ? 'failure' : 'success',
+          name: some.some(isFailureEvent) ? 'failure' : 'success',
           why: primaryReason(some.map(({ why }) => why)),
           apps: some.flatMap(({ app }) => app ?? []),
           message: some.map(({ message }) => message).join('\n'),
@@ -160,7 +164,7 @@ async function post({ state, receivers, log }: NotifyOptions): Promise<void> {
   for (const delivery of state.now.letters ?? []) {
     const receiver = receivers.find(({ id }) => id === delivery.to)
     if (unreachable.has(delivery.to)) continue
-    const problem = receiver && (await problemOfPosting(receiver, delivery))
+    const problem = receiver && (await tryPost(receiver, delivery))
     if (receiver !== undefined && problem !== undefined) {
       const isOld = Date.now() - Date.parse(delivery.at) > DELIVERY_AGE_MS_MAX
       const next = isOld ? 'giving up after one day' : 'retrying in the next run'
@@ -173,7 +177,7 @@ async function post({ state, receivers, log }: NotifyOptions): Promise<void> {
   }
 }
 
-async function problemOfPosting(
+async function tryPost(
   { url, secrets }: Receiver,
   { id, body }: PendingDelivery,
 ): Promise<string | undefined> {

@@ -46,7 +46,7 @@ export async function persistentMounts(
     // The server's .env is already in every release.
     if (type !== 'bind' || path === '' || path === '.env') continue
     const isInRelease = !isOutside(relative(root, source))
-    const linked = isInRelease ? await linkedTo(root, source, path) : undefined
+    const linked = isInRelease ? await resolveMountSymlink(root, source, path) : undefined
     if (linked !== undefined) {
       if (!isOutside(relative(data, linked)))
         throw failed(`./${path} links into ${data}, which is reserved for konta`)
@@ -59,11 +59,11 @@ export async function persistentMounts(
     }
     if (isOutside(path)) {
       // A backup may mount the whole data directory, and any application may mount the persistent folders.
-      const isLasting = source === data || !isOutside(relative(join(data, 'shared'), source))
+      const isPersistent = source === data || !isOutside(relative(join(data, 'shared'), source))
       // A read-only mount cannot lose data, but a missing source would become an empty folder.
-      const isOfGit = isInRelease && (await hasFilesOfGit(root, source))
+      const isOfGit = isInRelease && (await hasTrackedFiles(root, source))
       const isSeen = isRead && (isInRelease ? isOfGit : await exists(source))
-      if (isLasting || isSeen || isOutside(relative(data, source))) continue
+      if (isPersistent || isSeen || isOutside(relative(data, source))) continue
       if (isOfGit)
         throw failed(
           `${path} is outside the application's folder, so data written there is lost with the release: mount it with :ro, or use a named volume`,
@@ -73,7 +73,7 @@ export async function persistentMounts(
       )
     }
     const kept = join(shared, path)
-    if (await hasFilesOfGit(root, source)) {
+    if (await hasTrackedFiles(root, source)) {
       if (!(await hasFiles(kept))) continue
       throw failed(
         `Git now has files in ./${path}, but the application has written files to ${kept}: move one of the two, then run konta retry`,
@@ -96,7 +96,7 @@ export async function persistentMounts(
  * Returns the server path that a symlink in the release redirects a mount to, such as a large disk. Undefined if the
  * mount stays inside the release.
  */
-async function linkedTo(root: string, source: string, path: string): Promise<string | undefined> {
+async function resolveMountSymlink(root: string, source: string, path: string): Promise<string | undefined> {
   let there = source
   while (there !== root && (await lstat(there).catch(() => undefined)) === undefined) there = dirname(there)
   const real = await realpath(there).catch(() => undefined)
@@ -142,7 +142,7 @@ function isOutside(path: string): boolean {
 }
 
 /** Uses the release's file list, because Docker and containers also create files in the release. */
-async function hasFilesOfGit(root: string, source: string): Promise<boolean> {
+async function hasTrackedFiles(root: string, source: string): Promise<boolean> {
   if (!(await hasFiles(source))) return false
   if (!(await exists(`${root}${LIST}`))) return true
   const place = relative(await realpath(root), await realpath(source))

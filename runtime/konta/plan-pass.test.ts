@@ -19,8 +19,8 @@ function stateOf(apps: KontaState['apps']): KontaState {
 
 function observed(wanted: readonly WantedApp[], ...ill: readonly string[]): Observed {
   const containers = wanted.map(({ name: app }): Container => {
-    const isWell = !ill.includes(app)
-    return { app, service: 'web', isWell, health: isWell ? 'running' : 'unhealthy', image: 'sha256:1' }
+    const isHealthy = !ill.includes(app)
+    return { app, service: 'web', isHealthy, health: isHealthy ? 'running' : 'unhealthy', image: 'sha256:1' }
   })
   return { wanted, read: [''], containers }
 }

@@ -16,7 +16,7 @@ export interface Container {
   readonly app: string
   readonly service: string
   /** Whether it is running and not unhealthy, or has completed successfully. */
-  readonly isWell: boolean
+  readonly isHealthy: boolean
   /** It exited successfully, but a user stopped it or its settings require it to keep running. */
   readonly isStopped?: boolean
   /** It exited successfully, and Docker no longer knows whether a user stopped it. */
@@ -89,7 +89,7 @@ export function planPass(state: KontaState, observed: Observed, options: PassOpt
   const stepForOther = ([app, before]: (typeof others)[number]): Step => {
     const { pin, good, repository = '' } = before
     if (pin !== null || unread.includes(repository))
-      return stepForCurrent({ app, before, held: heldBefore(before) }, observed, options)
+      return stepForCurrent({ app, before, held: previousFailureReason(before) }, observed, options)
     const isMoved = moved.includes(repository) && !options.prune
     const reason = read.includes(repository)
       ? isMoved
@@ -99,7 +99,7 @@ export function planPass(state: KontaState, observed: Observed, options: PassOpt
         ? ''
         : NOT_IN_SETTINGS
     if (reason !== '') return { do: 'block', app, reason }
-    const after = options.prune || good === null ? [] : newIn(repository, wanted, state)
+    const after = options.prune || good === null ? [] : neverHealthyApps(repository, wanted, state)
     const waiting = after.find(name => own.every(step => step.app !== name || step.do !== 'deploy'))
     if (waiting !== undefined)
       return stepForCurrent({ app, before, held: keptUntilReason(waiting) }, observed, options)
@@ -110,7 +110,7 @@ export function planPass(state: KontaState, observed: Observed, options: PassOpt
 }
 
 /** A commit that failed to run stays failed while its repository is unreadable. */
-function heldBefore({ pin, state, reason, envProblem }: AppState): string {
+function previousFailureReason({ pin, state, reason, envProblem }: AppState): string {
   return pin === null && !envProblem && (state === 'failed' || state === 'blocked') ? reason : ''
 }
 
@@ -128,7 +128,11 @@ export function keptUntilReason(name: string): string {
 }
 
 /** Returns the applications that have never been healthy on this server. */
-function newIn(repository: string, wanted: readonly WantedApp[], { apps }: KontaState): readonly string[] {
+function neverHealthyApps(
+  repository: string,
+  wanted: readonly WantedApp[],
+  { apps }: KontaState,
+): readonly string[] {
   return wanted
     .filter(one => (one.repository ?? '') === repository && !apps[one.name]?.good)
     .map(({ name }) => name)
@@ -136,8 +140,8 @@ function newIn(repository: string, wanted: readonly WantedApp[], { apps }: Konta
 
 /** Guards against mass removal, which is what an empty or mistyped folder looks like. A single rename passes. */
 function whyNotRemove(known: number, gone: number, wanted: number): string {
-  const isMost = gone > 1 && gone * 2 > known
-  if (gone === 0 || !(isMost || wanted === 0)) return ''
+  const removesMajority = gone > 1 && gone * 2 > known
+  if (gone === 0 || !(removesMajority || wanted === 0)) return ''
   return `${gone} of ${known} applications were removed from the repository at once: run konta run --prune to confirm`
 }
 
@@ -153,13 +157,13 @@ function stepFor(
     const newer = problem === undefined ? imageStep(app, before, observed, options) : problem
     return typeof newer === 'string' ? stepForCurrent({ app, before, held: newer }, observed, options) : newer
   }
-  const wait = waitOf(before, content, options)
+  const wait = backoffUntil(before, content, options)
   const hasFailed = before?.failed === content
   if (problem === undefined && wait === undefined && !hasFailed)
     return {
       do: 'deploy',
       app,
-      release: { content, commit, ...imagesBefore(before) },
+      release: { content, commit, ...previousImages(before) },
       why: before?.isRetried === true ? 'manual' : 'commit',
       reason: good === null ? 'it is new' : 'it changed',
     }
@@ -179,7 +183,7 @@ export function rejectedImages({ good, failed, rejected = [] }: AppState): reado
 }
 
 /** While a tag points to a rejected image, a commit with the same tag gets the running image. */
-function imagesBefore(before: AppState | undefined): Partial<Pick<Release, 'images' | 'names'>> {
+function previousImages(before: AppState | undefined): Partial<Pick<Release, 'images' | 'names'>> {
   if (!before?.good || rejectedImages(before).length === 0) return {}
   const { images, traits = {} } = before.good
   const tags = Object.entries(traits).flatMap(([service, { tag }]) =>
@@ -205,7 +209,7 @@ function imageStep(
   const attempt = [good.content, ...Object.values(images)].join(' ')
   if (rejectedImages(before).join(' ') === Object.values(images).join(' '))
     return 'a newer image did not become healthy: run konta retry to try again'
-  const wait = waitOf(before, attempt, options)
+  const wait = backoffUntil(before, attempt, options)
   if (wait !== undefined) return `retrying a newer image at ${wait}`
   return {
     do: 'deploy',
@@ -232,27 +236,27 @@ function stepForCurrent(
 ): Step {
   const release = before?.pin ?? before?.good ?? null
   if (release === null) return { do: 'block', app, reason: held }
-  const isBroughtUp = before?.applied === release.content
+  const isStarted = before?.applied === release.content
   const renewal = renewed.includes(app) ? 'its .env on this server changed' : undefined
-  const drift = isBroughtUp
+  const drift = isStarted
     ? (driftOf(app, release, containers) ?? renewal)
     : `${release.commit.slice(0, 12)} is not running yet`
   const hold = held || (before?.envProblem ?? '')
   if (drift === undefined)
     return hold === '' ? { do: 'keep', app, reason: '' } : { do: 'block', app, reason: hold }
-  if (isBroughtUp && !options.heal) return { do: 'tell', app, reason: drift }
-  const wait = waitOf(before, release.content, options)
+  if (isStarted && !options.heal) return { do: 'tell', app, reason: drift }
+  const wait = backoffUntil(before, release.content, options)
   if (wait !== undefined) return { do: 'block', app, reason: `${drift}; retrying at ${wait}` }
-  const isDrift = isBroughtUp || (before?.pin === null && before.applied === null)
+  const isDrift = isStarted || (before?.pin === null && before.applied === null)
   const why = before?.isRetried === true ? 'manual' : isDrift ? 'drift' : 'rollback'
   // If konta was interrupted, the images of a new .env may not have been tried yet.
-  const isExact = isBroughtUp ? renewal === undefined : why === 'rollback'
+  const isExact = isStarted ? renewal === undefined : why === 'rollback'
   const still = isExact ? hold : held
   return { do: 'heal', app, release, why, isExact, reason: drift, ...(still === '' ? {} : { held: still }) }
 }
 
 /** Returns the time of this content's next attempt, if it is in backoff. */
-function waitOf(
+function backoffUntil(
   before: AppState | undefined,
   content: string,
   { nowMs = Infinity }: PassOptions,
@@ -271,7 +275,7 @@ export function driftOf(
   const own = containers.filter(one => one.app === app && services.includes(one.service))
   const missing = services.find(service => own.every(one => one.service !== service))
   if (missing !== undefined) return `${missing} is missing`
-  const unhealthy = own.find(({ isWell }) => !isWell)
+  const unhealthy = own.find(({ isHealthy }) => !isHealthy)
   if (unhealthy !== undefined) return `${unhealthy.service} is ${unhealthy.health}`
   for (const [name, { count }] of Object.entries(traits)) {
     const { length } = own.filter(({ service }) => service === name)

@@ -1,6 +1,6 @@
 import { posix } from 'node:path'
-import { type CommitFiles, type Entry, LINK, partsOf, appFailedError } from '../lib/git/commit-files.ts'
-import type { NamedPath } from './compose-paths.ts'
+import { type CommitFiles, type Entry, LINK, pathSegments, appFailedError } from '../lib/git/commit-files.ts'
+import type { ReferencedPath } from './compose-paths.ts'
 import type { GitMirror } from '../lib/git/git-mirror.ts'
 import { fetchLargeFiles } from './large-files.ts'
 import { PLACEHOLDERS } from './persistent-mounts.ts'
@@ -12,7 +12,7 @@ const DATA_DIR = '../../..'
 /** Symlinks can multiply the number of files. */
 const FILES_MAX = 1_000_000
 /** Attributes that make Git convert a file on checkout. */
-const CONVERTS = /eol=crlf|\bident\b|working-tree-encoding/
+const CONVERTING_ATTRIBUTES = /eol=crlf|\bident\b|working-tree-encoding/
 const IS_CONVERTED = /\0(eol\0crlf|ident\0set|working-tree-encoding\0(?!unspecified|unset)[^\0]+)\0/
 
 /** The layout of a release. All paths are relative to its root. */
@@ -46,17 +46,17 @@ export async function releaseTreeOf(
   source: TreeSource,
   path: string,
   folder: Entry,
-  named: readonly NamedPath[] = [],
+  named: readonly ReferencedPath[] = [],
 ): Promise<string> {
   const { copy, files } = source
   if (folder.children?.has(LAYOUT_FILE) === true)
     throw appFailedError(`the name ${LAYOUT_FILE} is reserved for konta`)
   const own = new ReleaseEntries(files)
   await own.add('', folder)
-  const around = await neededAround(files, path, named)
+  const around = await referencedOutsidePaths(files, path, named)
   const attributes = await attributesAbove(files, path)
   const isNested = around.length > 0 || (await isConverted(source, attributes, own.entries))
-  const moved = named.find(one => isNested && isOfServer(path, one))
+  const moved = named.find(one => isNested && isServerPath(path, one))
   if (moved !== undefined)
     throw appFailedError(
       `${fromFolder(path, moved.path)} is mounted together with other repository paths and would resolve to a different folder on the server: mount an absolute path`,
@@ -75,7 +75,7 @@ export async function releaseTreeOf(
     one =>
       one.use !== 'context' &&
       !choices.includes(one.path) &&
-      ![one.path, one.entry.path].some(place => holdsOthers(path, place, one.entry)),
+      ![one.path, one.entry.path].some(place => containsOtherApps(path, place, one.entry)),
   )
   const open = [path, ...opened.map(one => one.path)]
   const layout: Layout = isNested
@@ -91,15 +91,15 @@ export async function releaseTreeOf(
  * Returns the referenced paths outside the folder that exist in Git. Build contexts come first, because they may
  * contain the others.
  */
-async function neededAround(files: CommitFiles, folder: string, named: readonly NamedPath[]) {
-  const needed: (NamedPath & { readonly entry: Entry })[] = []
+async function referencedOutsidePaths(files: CommitFiles, folder: string, named: readonly ReferencedPath[]) {
+  const needed: (ReferencedPath & { readonly entry: Entry })[] = []
   for (const one of named) {
     const { path, use } = one
     const { place, entry, path: target } = await files.find(path)
     if (place === 'server' && (use !== 'mount' || !isWithin(folder, path)))
       throw appFailedError(`${path} links to ${target} on the server, and konta does not follow such links`)
     if (isWithin(folder, path) || place !== 'repository') continue
-    if (isOfServer(folder, one)) {
+    if (isServerPath(folder, one)) {
       const written = fromFolder(folder, path)
       if (written === DATA_DIR || entry === undefined) continue
       throw appFailedError(
@@ -109,7 +109,8 @@ async function neededAround(files: CommitFiles, folder: string, named: readonly 
     const closed = entry === undefined ? (await files.find(`${path}.age`)).entry : undefined
     if (closed !== undefined) needed.push({ path: `${path}.age`, use, entry: closed })
     const isEmpty = entry?.children && [...entry.children.keys()].every(name => PLACEHOLDERS.includes(name))
-    if (entry !== undefined && isEmpty !== true) needed.push({ ...one, path: partsOf(path).join('/'), entry })
+    if (entry !== undefined && isEmpty !== true)
+      needed.push({ ...one, path: pathSegments(path).join('/'), entry })
   }
   return needed.sort((a, b) => Number(b.use === 'context') - Number(a.use === 'context'))
 }
@@ -118,7 +119,7 @@ async function neededAround(files: CommitFiles, folder: string, named: readonly 
  * Whether a mount refers to a server folder: konta's data directory, its `shared` folder, or a folder above the
  * repository.
  */
-function isOfServer(folder: string, { path, use }: NamedPath): boolean {
+function isServerPath(folder: string, { path, use }: ReferencedPath): boolean {
   const written = fromFolder(folder, path)
   return (
     use === 'mount' &&
@@ -128,24 +129,24 @@ function isOfServer(folder: string, { path, use }: NamedPath): boolean {
 
 /** Converts a path from the repository root to a path relative to `folder`. */
 function fromFolder(folder: string, path: string): string {
-  if (isWithin('..', path)) return posix.join(...partsOf(folder).map(() => '..'), path)
+  if (isWithin('..', path)) return posix.join(...pathSegments(folder).map(() => '..'), path)
   return posix.relative(`/${folder}`, `/${path}`)
 }
 
 /** Whether a path is a folder that encloses the application, or a sibling application's folder. */
-function holdsOthers(folder: string, place: string, { children }: Entry): boolean {
-  const isBeside = posix.dirname(place) === posix.dirname(folder)
-  return children !== undefined && (place === '' || isWithin(place, folder) || isBeside)
+function containsOtherApps(folder: string, place: string, { children }: Entry): boolean {
+  const isSibling = posix.dirname(place) === posix.dirname(folder)
+  return children !== undefined && (place === '' || isWithin(place, folder) || isSibling)
 }
 
 async function attributesAbove(files: CommitFiles, path: string): Promise<ReadonlyMap<string, Entry>> {
   const found = new Map<string, Entry>()
-  const parts = partsOf(path)
+  const parts = pathSegments(path)
   for (const depth of parts.keys()) {
     const place = [...parts.slice(0, depth), '.gitattributes'].join('/')
     const { entry } = await files.find(place)
     const isFile = entry !== undefined && entry.children === undefined
-    if (isFile && CONVERTS.test(await files.text(entry))) found.set(place, entry)
+    if (isFile && CONVERTING_ATTRIBUTES.test(await files.text(entry))) found.set(place, entry)
   }
   return found
 }
@@ -209,7 +210,7 @@ class ReleaseEntries {
     const from = posix.dirname(link.path)
     const found = await this.#files.find(posix.basename(link.path), from)
     // A symlink with an absolute path is also retained. It may be meant for a container, and konta never follows it.
-    if (found.depth >= partsOf(top).length) return false
+    if (found.depth >= pathSegments(top).length) return false
     const where = `the symbolic link ${link.path} points to ${await this.#files.text(link)}`
     if (found.place !== 'repository') throw appFailedError(`${where}, which is outside the repository`)
     const entry = found.entry ?? (await this.#files.find(`${found.path}.age`)).entry

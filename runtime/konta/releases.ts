@@ -94,7 +94,7 @@ export class Releases {
     for (const path of choices) if (await exists(join(draft, path))) await dropSecrets(join(draft, path))
     for (const [name, text] of Object.entries(files ?? {})) await writeOwnFile(join(draft, app, name), text)
     await setModes(draft)
-    const env = (await textWithin(draft, join(app, '.env'))) ?? ''
+    const env = (await readTextWithin(draft, join(app, '.env'))) ?? ''
     await writeOrigin(release, { app, env, written: env })
     await writeFile(`${release}${LIST}`, JSON.stringify(await filesIn(draft)))
     await rename(draft, release)
@@ -111,7 +111,7 @@ export class Releases {
     const own = (await exists(file)) ? await readFile(file, 'utf8') : undefined
     if (own === undefined && origin.env === undefined) return { folder }
     const text = layeredEnv(origin.env ?? '', own ?? '')
-    const used = await textWithin(release, join(origin.app, '.env'))
+    const used = await readTextWithin(release, join(origin.app, '.env'))
     if (used !== undefined && text === origin.written) return { folder }
     const known = { folder, origin: { ...origin, written: text } }
     if (text === (used ?? (own === undefined ? '' : undefined))) return known
@@ -119,7 +119,7 @@ export class Releases {
   }
 
   /** Returns the applications whose server-side `.env` has changed since their release started. */
-  async renewed({ apps }: KontaState): Promise<readonly string[]> {
+  async appsWithChangedEnv({ apps }: KontaState): Promise<readonly string[]> {
     const found: string[] = []
     for (const [app, { good, pin }] of Object.entries(apps)) {
       const release = pin ?? good
@@ -173,7 +173,7 @@ export class Releases {
         const folder = join(root, app, release)
         const isUsed =
           named.includes(release) || mounts.some(path => path === folder || path.startsWith(`${folder}/`))
-        if (isUsed || (await isWrittenTo(folder))) continue
+        if (isUsed || (await hasUserFiles(folder))) continue
         for (const path of [folder, `${folder}${ORIGIN}`, `${folder}${LIST}`])
           await rm(path, { recursive: true, force: true })
       }
@@ -194,7 +194,7 @@ async function writeOrigin(release: string, origin: Origin): Promise<void> {
 }
 
 /** Returns the text of a file in a release. Undefined if it is missing or a symlink points outside the release. */
-async function textWithin(release: string, path: string): Promise<string | undefined> {
+async function readTextWithin(release: string, path: string): Promise<string | undefined> {
   const real = await realpath(join(release, path)).catch(() => undefined)
   if (real?.startsWith(`${await realpath(release)}/`) !== true) return undefined
   return (await stat(real)).isFile() ? readFile(real, 'utf8') : undefined
@@ -211,13 +211,13 @@ async function hasLinks(view: string, links: readonly (readonly [string, string]
 }
 
 /** Whether a release has files that konta did not write. They belong to users and must not be deleted. */
-async function isWrittenTo(folder: string): Promise<boolean> {
+async function hasUserFiles(folder: string): Promise<boolean> {
   // An unfinished draft has no file list and was never mounted.
   if (!(await exists(`${folder}${LIST}`))) return false
   const before = JSON.parse(await readFile(`${folder}${LIST}`, 'utf8')) as Awaited<ReturnType<typeof filesIn>>
   const { app, written } = await originOf(folder)
   const env = join(app, '.env')
-  if (written !== undefined && ((await textWithin(folder, env)) ?? written) !== written) return true
+  if (written !== undefined && ((await readTextWithin(folder, env)) ?? written) !== written) return true
   return Object.entries(await filesIn(folder)).some(([path, mark]) => path !== env && before[path] !== mark)
 }
 

@@ -3,25 +3,25 @@ import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { withQueuedRequests } from './control-app.ts'
 import { storeInstance, readState, StateStore, withClaim } from './state-file.ts'
 import { Compose } from './compose.ts'
-import { noteImages } from './do-step.ts'
-import { doSteps, changesContainers, type StepsDone } from './do-steps.ts'
+import { recordImages } from './do-step.ts'
+import { runSteps, changesContainers, type StepsResult } from './do-steps.ts'
 import { stopLeftovers } from './leftovers.ts'
 import {
   type GroupValues,
   fetchRepositories,
   type Fetched,
-  movedFrom,
-  placesOf,
+  movedRepositories,
+  locationsToStore,
   problemsOf,
 } from './fetch-repositories.ts'
 import { type HookRun, Hooks } from './hooks.ts'
 import { newerImages, removeImages } from './images.ts'
-import { primaryReason, sendNotifications, whyOf } from './notifications.ts'
+import { primaryReason, sendNotifications, reasonOfStep } from './notifications.ts'
 import { planPass, type Step } from './plan-pass.ts'
 import { Releases } from './releases.ts'
-import { allMounts, type SeenContainer } from './seen-containers.ts'
+import { allMounts, type ObservedContainer } from './seen-containers.ts'
 import type { KontaSettings, Log } from './settings.ts'
-import { type KontaState, type Release, type Troubles, troublesWith } from './state.ts'
+import { type KontaState, type Release, type RepositoryProblems, updateRepositoryProblems } from './state.ts'
 
 export interface PassRequest {
   readonly settings: KontaSettings
@@ -82,7 +82,8 @@ async function pass(request: PassRequest): Promise<PassReport> {
   }
   const fetched = await fetchRepositories(settings, dataDir, { values, known: Object.keys(state.now.apps) })
   const unread = [...fetched.unread.keys()]
-  if (!dryRun) await state.save({ troubles: { ...state.now.troubles, ...troublesOf(fetched, state.now) } })
+  if (!dryRun)
+    await state.save({ troubles: { ...state.now.troubles, ...repositoryProblemsOf(fetched, state.now) } })
   const [notRead] = fetched.repositories.length > 0 ? [] : fetched.unread.values()
   if (notRead !== undefined && Object.keys(state.now.apps).length === 0) {
     if (dryRun) throw notRead
@@ -94,14 +95,14 @@ async function pass(request: PassRequest): Promise<PassReport> {
     for (const [name, { message }] of fetched.unread) log(`${name}: ${message}`, 'error')
   const compose = new Compose(state.now.instance, dataDir)
   const releases = new Releases(dataDir, settings.ageKeyFile)
-  const renewed = await releases.renewed(state.now)
+  const renewed = await releases.appsWithChangedEnv(state.now)
   const observed = {
     // Pull before listing the containers, because a pull can take a long time.
     newer: dryRun ? {} : await followTags(request, { state, fetched, compose, releases }, renewed),
     wanted: fetched.apps,
     read: fetched.repositories.map(({ name }) => name),
     unread,
-    moved: movedFrom(state.now, settings),
+    moved: movedRepositories(state.now, settings),
     containers: await compose.containers(),
     renewed,
   }
@@ -114,9 +115,9 @@ async function pass(request: PassRequest): Promise<PassReport> {
   const report = { commit, ...(notRead === undefined ? {} : { notRead }) }
   if (dryRun) return { ...report, steps: wanted, failed: [] }
   for (const step of planned) {
-    const left = state.of(step.app)
+    const left = state.appState(step.app)
     if (step.do !== 'deploy' || wanted.includes(step) || left.state !== 'healthy') continue
-    await state.note(step.app, {
+    await state.saveApp(step.app, {
       ...left,
       state: 'drifted',
       reason: `${step.reason}; waiting for the next run`,
@@ -135,7 +136,7 @@ interface Planned {
   readonly fetched: Fetched
   readonly compose: Compose
   readonly releases: Releases
-  readonly containers: readonly SeenContainer[]
+  readonly containers: readonly ObservedContainer[]
   readonly wanted: readonly Step[]
   /** Whether konta's own version has changed since the last sync. */
   readonly isUpdated: boolean
@@ -149,7 +150,7 @@ async function followTags(
 ) {
   const following = new Map<string, Release>()
   for (const { name: app, content, source, files, problem } of fetched.apps) {
-    const before = state.of(app)
+    const before = state.appState(app)
     const { good, pin, pausedAt, envProblem } = before
     if (good?.content !== content || pin !== null || pausedAt || envProblem || problem !== undefined) continue
     if (renewed.includes(app) || (only.length > 0 && !only.includes(app))) continue
@@ -157,13 +158,13 @@ async function followTags(
     // Problems with a release are reported when it has to start.
     const traits = good.traits ?? (await read().catch(() => undefined))
     if (traits === undefined) continue
-    if (good.traits === undefined) await state.note(app, { ...before, good: { ...good, traits } })
+    if (good.traits === undefined) await state.saveApp(app, { ...before, good: { ...good, traits } })
     following.set(app, { ...good, traits })
   }
   return newerImages(following, {
     followTags: settings.followTags === true,
     log,
-    onImages: (app, brought) => noteImages(state, app, brought),
+    onImages: (app, obtained) => recordImages(state, app, obtained),
   })
 }
 
@@ -171,7 +172,7 @@ function notify(
   { settings, dataDir, log }: PassRequest,
   { state, fetched: { unread, repositories } }: Pick<Planned, 'state' | 'fetched'>,
   before: KontaState,
-  done: Pick<StepsDone, 'steps' | 'newlyFailed' | 'done'>,
+  done: Pick<StepsResult, 'steps' | 'newlyFailed' | 'done'>,
 ): Promise<void> {
   const hooks = new Hooks(dataDir, settings.hooks, log)
   const read = repositories.map(({ name }) => name)
@@ -192,26 +193,26 @@ async function executePlan(
   for (const one of fetched.repositories) await hooks.keep(one)
   await state.save({ hooks: hooksOf(fetched, before) })
   const run = async (hook: HookRun): Promise<void> => {
-    for (const one of concernedBy(fetched, hook.apps)) await hooks.run(one, hook)
+    for (const one of affectedRepositories(fetched, hook.apps)) await hooks.run(one, hook)
   }
   if (isUpdated) await run({ name: 'post_update', why: 'manual', apps: [] })
   const apps = new Map(fetched.apps.map(app => [app.name, app]))
   const tools = { state, compose, releases, apps, settings, containers, log, signal }
   const changing = wanted.filter(changesContainers)
-  const why = primaryReason(changing.map(step => whyOf(step)))
+  const why = primaryReason(changing.map(step => reasonOfStep(step)))
   // Run the hook before any container changes, so that a failing hook leaves everything unchanged.
   if (changing.length > 0 && signal?.aborted !== true) {
     const pre = { name: 'pre', why, apps: changing.map(({ app }) => app) } as const
-    await run(pre).catch((thrown: Error) => refused(request, planned, { apps: pre.apps, thrown }))
+    await run(pre).catch((thrown: Error) => handleFailedPreHook(request, planned, { apps: pre.apps, thrown }))
   }
-  const { steps, isWhole, failed, newlyFailed, done } = await doSteps(tools, wanted)
+  const { steps, isWhole, failed, newlyFailed, done } = await runSteps(tools, wanted)
   const names = steps.filter(changesContainers).map(({ app }) => app)
   const now = new Date().toISOString()
-  if (isWhole) await state.save({ troubles: troublesOf(fetched, state.now) })
+  if (isWhole) await state.save({ troubles: repositoryProblemsOf(fetched, state.now) })
   if (isWhole && fetched.repositories.length > 0)
     await state.save({
       ...commitsOf(fetched, state.now),
-      places: placesOf(state.now, settings, fetched),
+      places: locationsToStore(state.now, settings, fetched),
       checkedAt: now,
     })
   await releases.switchCurrent(state.now)
@@ -237,15 +238,15 @@ interface Refused {
  * Handles a failed `pre` hook. Records the reason in the state, and rejects the change for the groups that wait for
  * it.
  */
-async function refused(
+async function handleFailedPreHook(
   request: PassRequest,
   { state, fetched }: Planned,
   { apps, thrown }: Refused,
 ): Promise<never> {
-  const concerned = concernedBy(fetched, apps)
+  const concerned = affectedRepositories(fetched, apps)
   const reasons = concerned.map(({ name }) => [name, thrown.message] as const)
   const { troubles = {} } = state.now
-  const added = troublesWith(troubles, reasons, new Date().toISOString())
+  const added = updateRepositoryProblems(troubles, reasons, new Date().toISOString())
   await state.save({ troubles: { ...troubles, ...added } })
   const own = fetched.apps.filter(({ name }) => apps.includes(name))
   settle(
@@ -267,9 +268,9 @@ function hooksOf({ repositories, unread }: Fetched, { hooks = {} }: KontaState):
   return Object.fromEntries([...Object.entries(hooks).filter(([name]) => unread.has(name)), ...found])
 }
 
-function troublesOf({ unread }: Fetched, { troubles = {} }: KontaState): Troubles {
+function repositoryProblemsOf({ unread }: Fetched, { troubles = {} }: KontaState): RepositoryProblems {
   const reasons = [...unread].map(([name, { message }]) => [name, message] as const)
-  return troublesWith(troubles, reasons, new Date().toISOString())
+  return updateRepositoryProblems(troubles, reasons, new Date().toISOString())
 }
 
 /** Reports the outcome of their values to the groups. A sync of only some applications reports nothing. */
@@ -294,7 +295,10 @@ function settle(
 }
 
 /** Returns the repositories whose hooks apply to these applications. A removed application affects all of them. */
-function concernedBy({ repositories, apps }: Fetched, names: readonly string[]): Fetched['repositories'] {
+function affectedRepositories(
+  { repositories, apps }: Fetched,
+  names: readonly string[],
+): Fetched['repositories'] {
   const from = names.map(name => apps.find(app => app.name === name)?.repository)
   if (from.length === 0 || from.includes(undefined)) return repositories
   return repositories.filter(({ name }) => from.includes(name))

@@ -30,7 +30,7 @@ interface Inspected {
   readonly Mounts: readonly { readonly Source?: string }[]
 }
 
-export interface SeenContainer extends Container {
+export interface ObservedContainer extends Container {
   readonly id: string
   /** `hook`: Compose created it for a `pre_start`. `run`: a user created it with `docker compose run`. */
   readonly kind: 'service' | 'hook' | 'run'
@@ -59,14 +59,14 @@ export interface Owner {
 /**
  * Lists a project's Compose containers, including exited and foreign ones. Without `app`, lists those of all projects.
  */
-export async function projectContainers(owner: Owner, app?: string): Promise<readonly SeenContainer[]> {
-  const all = await listed('--filter', `label=${PROJECT}${app === undefined ? '' : `=${app}`}`)
+export async function projectContainers(owner: Owner, app?: string): Promise<readonly ObservedContainer[]> {
+  const all = await listAndInspect('--filter', `label=${PROJECT}${app === undefined ? '' : `=${app}`}`)
   return Promise.all(
-    all.map(async one => containerOf(one, await makerOf(one, owner), await isCutOff(one, all))),
+    all.map(async one => containerOf(one, await creatorOf(one, owner), await hasLostNetwork(one, all))),
   )
 }
 
-export function isOurService({ kind, maker }: SeenContainer): boolean {
+export function isOurService({ kind, maker }: ObservedContainer): boolean {
   return kind === 'service' && (maker === 'konta' || maker === 'hand')
 }
 
@@ -74,7 +74,7 @@ export function isOurService({ kind, maker }: SeenContainer): boolean {
  * Returns why a project is not ours to change, and how to fix that. Hook containers do not record which konta created
  * them.
  */
-export function foreignContainerProblem(containers: readonly SeenContainer[]): string | undefined {
+export function foreignContainerProblem(containers: readonly ObservedContainer[]): string | undefined {
   const foreign = containers.filter(
     ({ kind, maker }) => maker === 'other' || (maker === 'unknown' && kind !== 'hook'),
   )
@@ -93,7 +93,7 @@ export function foreignContainerProblem(containers: readonly SeenContainer[]): s
 
 /** Returns the mount sources of all containers on this machine. */
 export async function allMounts(): Promise<readonly string[]> {
-  return (await listed()).flatMap(({ Mounts }) =>
+  return (await listAndInspect()).flatMap(({ Mounts }) =>
     Mounts.flatMap(({ Source = '' }) => (Source === '' ? [] : [Source])),
   )
 }
@@ -103,8 +103,8 @@ export async function allMounts(): Promise<readonly string[]> {
  * completed job. Only Docker's events show the difference, and it retains only the last few hundred.
  */
 export async function withExitCauses(
-  containers: readonly SeenContainer[],
-): Promise<readonly SeenContainer[]> {
+  containers: readonly ObservedContainer[],
+): Promise<readonly ObservedContainer[]> {
   const open = containers.filter(one => hasExitedCleanly(one) && one.isStopped !== true)
   if (open.length === 0) return containers
   const filters = [
@@ -135,7 +135,7 @@ export function hasExitedCleanly({ health }: Container): boolean {
 }
 
 /** Returns an application's services that completed successfully. */
-export function doneOf(containers: readonly Container[], app: string): readonly string[] {
+export function completedServicesOf(containers: readonly Container[], app: string): readonly string[] {
   return containers
     .filter(one => one.app === app && hasExitedCleanly(one) && one.isStopped !== true)
     .map(({ service }) => service)
@@ -151,7 +151,10 @@ function isStopped({ State, HostConfig }: Inspected): boolean {
   )
 }
 
-async function makerOf({ Config }: Inspected, { instance, dataDir }: Owner): Promise<SeenContainer['maker']> {
+async function creatorOf(
+  { Config }: Inspected,
+  { instance, dataDir }: Owner,
+): Promise<ObservedContainer['maker']> {
   const { 'konta.instance': made, [`${PROJECT}.working_dir`]: folder } = Config.Labels ?? {}
   if (made !== undefined) return made === instance ? 'konta' : 'other'
   if (folder === undefined) return 'unknown'
@@ -160,14 +163,17 @@ async function makerOf({ Config }: Inspected, { instance, dataDir }: Owner): Pro
   return isInside ? 'hand' : 'unknown'
 }
 
-async function isCutOff({ State, HostConfig }: Inspected, known: readonly Inspected[]): Promise<boolean> {
+async function hasLostNetwork(
+  { State, HostConfig }: Inspected,
+  known: readonly Inspected[],
+): Promise<boolean> {
   const [, name] = /^container:(.+)$/.exec(HostConfig.NetworkMode ?? '') ?? []
   if (name === undefined || State.Status !== 'running') return false
-  const holder = known.find(({ Id }) => Id === name) ?? (await inspected([name]))[0]
+  const holder = known.find(({ Id }) => Id === name) ?? (await inspectContainers([name]))[0]
   return holder === undefined || Date.parse(holder.State.StartedAt) > Date.parse(State.StartedAt)
 }
 
-function containerOf(seen: Inspected, maker: SeenContainer['maker'], isCut: boolean): SeenContainer {
+function containerOf(seen: Inspected, maker: ObservedContainer['maker'], isCut: boolean): ObservedContainer {
   const { Id: id, Image, State, Config, RestartCount = 0 } = seen
   const labels = Config.Labels ?? {}
   const health = healthOf(seen, maker, isCut)
@@ -181,7 +187,7 @@ function containerOf(seen: Inspected, maker: SeenContainer['maker'], isCut: bool
     maker,
     folder: labels[`${PROJECT}.working_dir`],
     status: State.Status,
-    isWell: ['running', 'healthy', 'exited with 0'].includes(health),
+    isHealthy: ['running', 'healthy', 'exited with 0'].includes(health),
     isStopped: health === 'exited with 0' && isStopped(seen),
     isCutOff: isCut,
     health,
@@ -192,7 +198,7 @@ function containerOf(seen: Inspected, maker: SeenContainer['maker'], isCut: bool
   }
 }
 
-function healthOf({ State }: Inspected, maker: SeenContainer['maker'], isCut: boolean): string {
+function healthOf({ State }: Inspected, maker: ObservedContainer['maker'], isCut: boolean): string {
   // It lacks konta's additions, such as the persistent folders.
   if (maker === 'hand') return 'made by hand'
   if (State.Status === 'exited') return `exited with ${State.ExitCode}`
@@ -200,14 +206,14 @@ function healthOf({ State }: Inspected, maker: SeenContainer['maker'], isCut: bo
   return isCut ? 'cut off from its network' : (State.Health?.Status ?? 'running')
 }
 
-async function listed(...filter: readonly string[]): Promise<readonly Inspected[]> {
+async function listAndInspect(...filter: readonly string[]): Promise<readonly Inspected[]> {
   const result = await runCommand('docker', ['ps', '--all', '--quiet', '--no-trunc', ...filter])
   if (result.code !== 0)
     throw new KonorError('KONOR_APPS_ENGINE', `docker is not responding: ${reasonOf(result)}`)
-  return inspected(result.stdout.split('\n').filter(id => id !== ''))
+  return inspectContainers(result.stdout.split('\n').filter(id => id !== ''))
 }
 
-async function inspected(ids: readonly string[]): Promise<readonly Inspected[]> {
+async function inspectContainers(ids: readonly string[]): Promise<readonly Inspected[]> {
   if (ids.length === 0) return []
   const result = await runCommand('docker', ['inspect', '--type', 'container', ...ids])
   // Docker reports an error for a container that was removed in the meantime, but still returns the others.

@@ -1,4 +1,4 @@
-import type { NoticeForm } from '../monitoring/notifications/notice-body.ts'
+import type { RequestNotificationFormat } from '../monitoring/notifications/notice-body.ts'
 
 /** The validated contents of `konta.yaml`. */
 export interface KontaSettings {
@@ -45,7 +45,7 @@ export interface Receiver {
   /** An opaque ID derived from the URL. */
   readonly id: string
   readonly url: string
-  readonly form: NoticeForm
+  readonly form: RequestNotificationFormat
   /** Each secret adds a signature. */
   readonly secrets: readonly string[]
 }

@@ -85,15 +85,15 @@ export class StateStore {
     return this.#state
   }
 
-  of(app: string): AppState {
+  appState(app: string): AppState {
     return this.#state.apps[app] ?? NEW_APP
   }
 
-  note(app: string, state: AppState): Promise<void> {
+  saveApp(app: string, state: AppState): Promise<void> {
     return this.save({ apps: { ...this.#state.apps, [app]: state } })
   }
 
-  forget(app: string): Promise<void> {
+  removeApp(app: string): Promise<void> {
     const { [app]: _, ...apps } = this.#state.apps
     return this.save({ apps })
   }

@@ -16,7 +16,7 @@ export interface KontaState {
   /** The names that konta gave each image, by ID. Users may have added other names. */
   readonly imageNames?: Readonly<Record<string, readonly string[]>>
   /** The repositories that are currently not synced, by name. */
-  readonly troubles?: Troubles
+  readonly troubles?: RepositoryProblems
   /** Each repository's hooks as of its last read, by name. They also run while it is unreadable. */
   readonly hooks?: Readonly<Record<string, string>>
   /** The failures that receivers were last notified of. */
@@ -137,19 +137,19 @@ export function withEntry(app: AppState, entry: HistoryEntry): AppState {
 }
 
 /** Why a repository is currently not synced. */
-export interface Trouble {
+export interface RepositoryProblem {
   readonly reason: string
   readonly since: string
 }
 
-export type Troubles = Readonly<Record<string, Trouble>>
+export type RepositoryProblems = Readonly<Record<string, RepositoryProblem>>
 
 /** Returns the problems by repository name. An ongoing problem keeps its start time. */
-export function troublesWith(
-  before: Troubles,
+export function updateRepositoryProblems(
+  before: RepositoryProblems,
   reasons: Iterable<readonly [repository: string, reason: string]>,
   at: string,
-): Troubles {
+): RepositoryProblems {
   return Object.fromEntries(
     [...reasons].map(([name, reason]) => [name, { reason, since: before[name]?.since ?? at }]),
   )

@@ -1,7 +1,7 @@
 import test from 'ava'
 import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
-import { NEW_APP, troublesWith } from './state.ts'
+import { NEW_APP, updateRepositoryProblems } from './state.ts'
 import { readState, writeState } from './state-file.ts'
 import { readStatus } from './status.ts'
 import { controlApp, applyQueuedRequests } from './control-app.ts'
@@ -53,7 +53,9 @@ test('no application is reported healthy while Docker is unreachable', async t =
 })
 
 test('an ongoing problem keeps its start time', t => {
-  const first = troublesWith({}, [['one', 'away']], 't1')
-  t.deepEqual(troublesWith(first, [['one', 'refused']], 't2'), { one: { reason: 'refused', since: 't1' } })
-  t.deepEqual(troublesWith(first, [], 't2'), {})
+  const first = updateRepositoryProblems({}, [['one', 'away']], 't1')
+  t.deepEqual(updateRepositoryProblems(first, [['one', 'refused']], 't2'), {
+    one: { reason: 'refused', since: 't1' },
+  })
+  t.deepEqual(updateRepositoryProblems(first, [], 't2'), {})
 })

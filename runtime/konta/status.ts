@@ -2,9 +2,9 @@ import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { AppReport } from '../network/links/protocol.ts'
 import { Compose } from './compose.ts'
 import { driftOf } from './plan-pass.ts'
-import type { SeenContainer } from './seen-containers.ts'
+import type { ObservedContainer } from './seen-containers.ts'
 import type { KontaSettings } from './settings.ts'
-import type { AppState, KontaState, Trouble } from './state.ts'
+import type { AppState, KontaState, RepositoryProblem } from './state.ts'
 import { readState } from './state-file.ts'
 
 /** A Git host must be unreachable for this long before it changes an application's state. */
@@ -15,12 +15,12 @@ export interface KontaStatus {
   readonly checkedAt: string | null
   readonly nextAt: string | null
   /** The repositories that are currently not synced, with the reasons. */
-  readonly troubles: readonly (Trouble & { readonly repository: string })[]
+  readonly troubles: readonly (RepositoryProblem & { readonly repository: string })[]
   readonly apps: readonly AppReport[]
 }
 
-interface Seen {
-  readonly containers: readonly SeenContainer[]
+interface ContainerListing {
+  readonly containers: readonly ObservedContainer[]
   /** Why the containers could not be listed. */
   readonly problem?: string
 }
@@ -33,7 +33,7 @@ export async function readStatus(
 ): Promise<KontaStatus> {
   const state = await readState(dataDir)
   const { last_commit: commit, commits = {}, checkedAt, apps, troubles = {} } = state
-  const seen = await seenBy(state, containersOf)
+  const seen = await listContainers(state, containersOf)
   const nextMs = checkedAt === null ? undefined : Date.parse(checkedAt) + settings.intervalMs
   return {
     commit,
@@ -46,9 +46,9 @@ export async function readStatus(
       const { repository = '' } = app
       return {
         name,
-        ...stateNow(name, app, seen, troubles[repository]),
+        ...currentStateOf(name, app, seen, troubles[repository]),
         wanted: commits[repository] ?? commit,
-        applied: commitThatRuns(app),
+        applied: runningCommitOf(app),
         services: seen.containers
           .filter(({ app }) => app === name)
           .map(({ service, health }) => ({ name: service, health })),
@@ -57,10 +57,10 @@ export async function readStatus(
   }
 }
 
-async function seenBy(
+async function listContainers(
   { instance, apps }: KontaState,
-  containersOf: (instance: string) => Promise<readonly SeenContainer[]>,
-): Promise<Seen> {
+  containersOf: (instance: string) => Promise<readonly ObservedContainer[]>,
+): Promise<ContainerListing> {
   if (Object.keys(apps).length === 0) return { containers: [] }
   try {
     return { containers: await containersOf(instance) }
@@ -71,11 +71,11 @@ async function seenBy(
 }
 
 /** Reflects changes since the last sync immediately. */
-function stateNow(
+function currentStateOf(
   name: string,
   { state, reason, good, pin, applied, pausedAt }: AppState,
-  { containers, problem }: Seen,
-  trouble: Trouble | undefined,
+  { containers, problem }: ContainerListing,
+  repositoryProblem: RepositoryProblem | undefined,
 ): Pick<AppReport, 'state' | 'reason'> {
   if (pausedAt) return { state: 'blocked', reason: `paused since ${pausedAt}: run konta resume ${name}` }
   const current = pin ?? good
@@ -85,16 +85,16 @@ function stateNow(
     return { state, reason: `${reason}; now ${drift}` }
   if (state !== 'healthy' && state !== 'pinned') return { state, reason }
   if (drift !== undefined) return { state: 'drifted', reason: drift }
-  if (trouble === undefined || state === 'pinned') return { state, reason }
-  const isLasting = Date.now() - Date.parse(trouble.since) > TRANSIENT_MS
+  if (repositoryProblem === undefined || state === 'pinned') return { state, reason }
+  const isPersistent = Date.now() - Date.parse(repositoryProblem.since) > TRANSIENT_MS
   return {
-    state: isLasting ? 'blocked' : state,
-    reason: `not synced since ${trouble.since}: ${trouble.reason}`,
+    state: isPersistent ? 'blocked' : state,
+    reason: `not synced since ${repositoryProblem.since}: ${repositoryProblem.reason}`,
   }
 }
 
 /** Returns the running commit instead of the requested one, because a rollback may still be in progress. */
-function commitThatRuns({ applied, good, pin, history }: AppState): string | null {
+function runningCommitOf({ applied, good, pin, history }: AppState): string | null {
   const releases = [pin, good, ...history.map(({ release }) => release)]
   return (releases.find(one => applied !== null && one?.content === applied) ?? good)?.commit ?? null
 }

@@ -1,6 +1,6 @@
 import { setTimeout } from 'node:timers/promises'
 import { runCommand } from '../lib/ports/node/run-command.ts'
-import { hasExitedCleanly, isOurService, type SeenContainer } from './seen-containers.ts'
+import { hasExitedCleanly, isOurService, type ObservedContainer } from './seen-containers.ts'
 import type { Release, Traits } from './state.ts'
 
 const POLL_MS = 500
@@ -15,7 +15,7 @@ const JOB_POLL_MS = 15_000
 
 export interface HealthWaitOptions {
   /** Lists the application's current containers. */
-  readonly listContainers: () => Promise<readonly SeenContainer[]>
+  readonly listContainers: () => Promise<readonly ObservedContainer[]>
   readonly traits: Traits
   readonly timeoutMs: number
 }
@@ -26,28 +26,28 @@ export interface HealthWaitOptions {
  */
 export async function untilHealthy(
   { listContainers, traits, timeoutMs }: HealthWaitOptions,
-  isFinal: (container: SeenContainer) => boolean,
+  isFinal: (container: ObservedContainer) => boolean,
 ): Promise<Required<Pick<Release, 'images' | 'done'>> | { readonly problem: string }> {
   const startedMs = performance.now()
   const steadyMs = Math.min(STEADY_MS, timeoutMs / 2)
-  const faultOf = (one: SeenContainer): string | undefined => {
-    if (!one.isWell) return `is ${one.health}`
+  const problemOf = (one: ObservedContainer): string | undefined => {
+    if (!one.isHealthy) return `is ${one.health}`
     if (hasExitedCleanly(one) && traits[one.service]?.role === 'lasting')
       return 'exited but should keep running (set restart: "no" for a one-off job)'
     return (one.runsMs ?? steadyMs) < steadyMs ? 'is restarting repeatedly' : undefined
   }
   for (;;) {
     const own = (await listContainers()).filter(one => isOurService(one) && traits[one.service] !== undefined)
-    const unhealthy = own.filter(one => faultOf(one) !== undefined)
+    const unhealthy = own.filter(one => problemOf(one) !== undefined)
     const lost = unhealthy.find(
       one => (one.health === 'unhealthy' || one.status === 'exited') && isFinal(one),
     )
-    if (lost !== undefined) return { problem: `${lost.service} ${faultOf(lost)}` }
+    if (lost !== undefined) return { problem: `${lost.service} ${problemOf(lost)}` }
     const missing = Object.entries(traits).find(
       ([name, { count }]) => own.filter(({ service }) => service === name).length < count,
     )
     const [problem] = [
-      ...unhealthy.map(one => `${one.service} ${faultOf(one)}`),
+      ...unhealthy.map(one => `${one.service} ${problemOf(one)}`),
       ...(missing === undefined ? [] : [`${missing[0]} is missing`]),
     ]
     if (problem === undefined)
@@ -67,13 +67,13 @@ export async function untilHealthy(
  * waits for jobs such as migrations, and an interrupted one can leave a database half migrated. A job may therefore
  * run as long as it prints output.
  */
-export async function whenStalled(
+export async function waitForStall(
   { listContainers, traits, timeoutMs }: HealthWaitOptions,
   jobTimeoutMs: number,
   ended: AbortSignal,
 ): Promise<string | undefined> {
   let last = { mark: '', atMs: performance.now() }
-  let seen: readonly SeenContainer[] = []
+  let seen: readonly ObservedContainer[] = []
   const pollMs = Math.min(JOB_POLL_MS, jobTimeoutMs / 4)
   while (await setTimeout(pollMs, true, { signal: ended }).catch(() => false)) {
     // One failed poll must not shorten a job's limit. If Docker stays unreachable, Compose fails anyway.
@@ -96,11 +96,11 @@ export async function whenStalled(
   return undefined
 }
 
-function longestStartMs(containers: readonly SeenContainer[]): number {
+function longestStartMs(containers: readonly ObservedContainer[]): number {
   return Math.max(0, ...containers.map(({ startMs }) => startMs))
 }
 
-async function lastLineOf({ id }: SeenContainer): Promise<string> {
+async function lastLineOf({ id }: ObservedContainer): Promise<string> {
   const { stdout, stderr } = await runCommand('docker', ['logs', '--timestamps', '--tail=1', id])
   return `${id} ${stdout}${stderr}`
 }

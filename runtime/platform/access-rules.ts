@@ -4,7 +4,7 @@ import { checkOwnedDocument, checkOffer } from '../core/leader/commands/owner-ri
 import { checkedByHandler, checkEditor, checkPaths } from '../core/leader/commands/role-checks.ts'
 import { SYNC_KIND } from '../core/governance/synced.ts'
 import type { StateView } from '../core/kernel/kernel-state.ts'
-import type { Person } from '../core/governance/person.ts'
+import type { User } from '../core/governance/person.ts'
 import type { DeclareBody, DocumentChange, PlacedOrder } from '../core/leader/commands/declare-body.ts'
 import {
   rulesAt,
@@ -16,18 +16,18 @@ import {
 } from '../core/governance/namespaces.ts'
 import { checkAdmin } from '../core/leader/commands/declare-rights.ts'
 import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
-import { firstOf } from '../lib/ports/first-of.ts'
+import { findMap } from '../lib/ports/first-of.ts'
 import { quotaAt } from './deployments/quotas.ts'
 import { contextAt } from '../core/kernel/actor-record.ts'
 import { addressNamed, documentAddress } from '../../actors/vocabulary/address.ts'
-import { stackAddress } from '../../actors/vocabulary/addresses.ts'
+import { deploymentStateAddress } from '../../actors/vocabulary/addresses.ts'
 import { setsOf, checkGroup } from '../core/leader/commands/group-rights.ts'
 import { SINCE } from '../../actors/vocabulary/fold-version.ts'
 import { checkOutputs } from '../core/leader/commands/approvals.ts'
 import { ownerOf } from '../core/governance/access.ts'
 import type { DocumentRule } from '../core/leader/commands/command.ts'
 
-type Refused = InputRefusal | undefined
+type AccessResult = InputRefusal | undefined
 
 export const DOCUMENT_RULES: Readonly<Record<string, DocumentRule>> = {
   rule: (view, person, { name }) => checkRule(view, person, name),
@@ -41,23 +41,23 @@ export const DOCUMENT_RULES: Readonly<Record<string, DocumentRule>> = {
 
 export function checkDeclaration(
   view: StateView,
-  person: Person,
+  person: User,
   { documents = [], orders = [] }: DeclareBody,
-): Refused {
+): AccessResult {
   return (
-    firstOf(documents, change => checkQuota(view, person, change) ?? checkLabels(view, person, change)) ??
-    firstOf(orders, placed => checkOrder(view, person, placed))
+    findMap(documents, change => checkQuota(view, person, change) ?? checkLabels(view, person, change)) ??
+    findMap(orders, placed => checkOrder(view, person, placed))
   )
 }
 
 /** A parent Namespace may reference a rule below it. The admins of the child must not be able to weaken that rule. */
-function checkRule(view: StateView, person: Person, path: string): InputRefusal | undefined {
+function checkRule(view: StateView, person: User, path: string): InputRefusal | undefined {
   const above = rulesAt(view, path).flatMap(({ rule, namespace }) => (rule === path ? [namespace] : []))
-  return firstOf([path, ...above], at => checkAdmin(view, person, at))
+  return findMap([path, ...above], at => checkAdmin(view, person, at))
 }
 
 /** A quota also binds the admins of its Namespace, so only admins of a parent Namespace can set it. */
-function checkQuota(view: StateView, person: Person, { kind, name, declare }: DocumentChange) {
+function checkQuota(view: StateView, person: User, { kind, name, declare }: DocumentChange) {
   if (kind !== 'namespace' || digestOf(quotaAt(view, name) ?? {}) === digestOf(declare?.spec['quota'] ?? {}))
     return undefined
   const above = namespacesOf(view, name.slice(0, name.lastIndexOf('/')))
@@ -70,17 +70,17 @@ function checkQuota(view: StateView, person: Person, { kind, name, declare }: Do
  * Rules read Namespace labels, so a label change requires the admin role in every parent Namespace that references a
  * rule.
  */
-function checkLabels(view: StateView, person: Person, { kind, name, declare }: DocumentChange) {
+function checkLabels(view: StateView, person: User, { kind, name, declare }: DocumentChange) {
   const before = contextAt(view, addressNamed('namespace', name))
   const labels = before === undefined || before.head.deleted ? {} : before.labels
   if (kind !== 'namespace' || digestOf(labels) === digestOf(declare?.labels ?? {})) return undefined
-  const refusal = firstOf(rulesAt(view, name), ({ namespace }) => checkAdmin(view, person, namespace))
+  const refusal = findMap(rulesAt(view, name), ({ namespace }) => checkAdmin(view, person, namespace))
   return refusal && { ...refusal, message: `rules depend on the labels of ${name}: ${refusal.message}` }
 }
 
 /** A typo in a path must not bypass every quota and rule. */
-function checkInNamespace(view: StateView, person: Person, path: string): InputRefusal | undefined {
-  const isFree = namespacesOf(view, path).length === 0 && view.get(stackAddress(path)) === undefined
+function checkInNamespace(view: StateView, person: User, path: string): InputRefusal | undefined {
+  const isFree = namespacesOf(view, path).length === 0 && view.get(deploymentStateAddress(path)) === undefined
   if (!isFree || person.isOperator) return undefined
   const hasLimits = (at: string): boolean => quotaAt(view, at) !== undefined || rulesAt(view, at).length > 0
   if (!namespacePaths(view).some(hasLimits)) return undefined
@@ -93,10 +93,10 @@ function checkInNamespace(view: StateView, person: Person, path: string): InputR
  */
 export function checkOrder(
   view: StateView,
-  person: Person,
+  person: User,
   { path, order }: PlacedOrder,
 ): InputRefusal | undefined {
-  const declared = contextAt(view, stackAddress(path))?.declared
+  const declared = contextAt(view, deploymentStateAddress(path))?.declared
   const before = declared?.spec.for ?? []
   // A state or a release name decides which existing resources the runner's credentials act on.
   const isAdoption =
@@ -109,7 +109,7 @@ export function checkOrder(
   return (
     (order.isForgetting || isAdoption ? checkPaths(view, person, [path]) : checkEditor(view, person, path)) ??
     checkInNamespace(view, person, path) ??
-    firstOf(added, group =>
+    findMap(added, group =>
       setsOf(view, group).some(mayAddKeys) ? undefined : checkGroup(view, person, group),
     )
   )
@@ -117,21 +117,21 @@ export function checkOrder(
 
 export function checkControlDeployment(
   view: StateView,
-  person: Person,
+  person: User,
   { path, action }: { readonly path: string; readonly action: string },
   foldVersion: number,
-): Refused {
+): AccessResult {
   if (action === 'abort') return checkEditor(view, person, path)
-  const order = contextAt(view, stackAddress(path))?.order ?? null
+  const order = contextAt(view, deploymentStateAddress(path))?.order ?? null
   const isExempt = order === null || person.isOperator || foldVersion < SINCE.outputsNeedOperator
   return checkPaths(view, person, [path]) ?? (isExempt ? undefined : checkOutputs(view, { path, order }))
 }
 
 export function checkUpgrade(
   view: StateView,
-  person: Person,
+  person: User,
   { offer }: { readonly offer: string },
-): Refused {
+): AccessResult {
   const refusal = checkOffer(view, person, offer)
   if (ownerOf(view, addressNamed('offer', offer)) !== undefined) return refusal
   const owner = contextAt(view, addressNamed('offer', offer))?.spec['owner']
@@ -144,7 +144,7 @@ export function checkUpgrade(
 }
 
 /** The preceding dry run authorized the whole operation. This rule covers a role that was revoked since. */
-export function checkPreview(view: StateView, person: Person, { path }: { readonly path: string }) {
+export function checkPreview(view: StateView, person: User, { path }: { readonly path: string }) {
   return checkEditor(view, person, path)
 }
 
@@ -152,11 +152,7 @@ export function checkPreview(view: StateView, person: Person, { path }: { readon
  * A Source reads files on central and acts as an admin of its owning Namespace. That Namespace's admins may delete it
  * and change its branch and interval, but not its location.
  */
-export function ownsSourceChange(
-  view: StateView,
-  person: Person,
-  { name, declare }: DocumentChange,
-): boolean {
+export function ownsSourceChange(view: StateView, person: User, { name, declare }: DocumentChange): boolean {
   const address = documentAddress('source', name)
   const owner = ownerOf(view, address)
   if (owner === undefined || checkPaths(view, person, [owner], 'admin') !== undefined) return false

@@ -1,10 +1,10 @@
 // Registers the platform with central. Start reading here.
-import { stackStatechart } from '../../actors/stack/statechart.ts'
+import { deploymentStatechart } from '../../actors/stack/statechart.ts'
 import { upgradeStatechart } from '../../actors/upgrade/statechart.ts'
 import type { ModuleReads } from '../core/contract/reads.ts'
 import type { SourceControl } from '../core/contract/source-views.ts'
 import type { ModuleWrites } from '../core/contract/writes.ts'
-import type { LeadingModule, ServerModule, Term } from '../server/central/module.ts'
+import type { LeadingModule, ServerModule, LeaderTerm } from '../server/central/module.ts'
 import { platformCommands } from './commands.ts'
 import { deploymentConditions } from './deployments/controllers/deployment-conditions.ts'
 import { Dispatcher } from './deployments/controllers/dispatcher.ts'
@@ -25,7 +25,7 @@ import { upgradeWrites } from './deployments/writes/upgrade-writes.ts'
 
 export const platform: ServerModule = {
   kinds: PLATFORM_KINDS,
-  statecharts: [stackStatechart, upgradeStatechart],
+  statecharts: [deploymentStatechart, upgradeStatechart],
   commands: platformCommands,
   fold: foldHooks,
   apply: applyHooks,
@@ -81,7 +81,7 @@ export function platformWrites(runners: PlanPreviews | undefined): LeadingModule
   }
 }
 
-function startDispatcher({ leader, options: { clock, random, logger }, closers }: Term): Dispatcher {
+function startDispatcher({ leader, options: { clock, random, logger }, closers }: LeaderTerm): Dispatcher {
   const runners = new Dispatcher({ leader, clock, random, logger })
   const watch = new DriftWatch({ leader, clock, logger, runners })
   closers.push(() => {

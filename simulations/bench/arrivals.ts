@@ -8,7 +8,7 @@ const NAMES_MAX = 10_000
  * A countdown latch per name. It completes when the expected number of parties have reported that name, even before it
  * is awaited.
  */
-export class Arrivals {
+export class ArrivalLatch {
   readonly #expected: number
   readonly #counts = new Map<string, number>()
   readonly #completeAtMs = new Map<string, number>()

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { type Figure, isMet, ratioOf } from './figure.ts'
+import { type Figure, meetsGoals, ratioOf } from './figure.ts'
 
 const latency: Figure = {
   name: 'a',
@@ -15,16 +15,16 @@ test('a ratio is our value divided by the baseline', t => {
 
 test('a figure meets its goals only if all of them hold', t => {
   const withGoals = (goals: Figure['goals'] & object): Figure => ({ ...latency, goals })
-  t.is(isMet(latency), undefined)
-  t.true(isMet(withGoals([{ of: 'ratio', atMost: 2 }])))
-  t.true(isMet(withGoals([{ of: 'value', atLeast: 6 }])))
+  t.is(meetsGoals(latency), undefined)
+  t.true(meetsGoals(withGoals([{ of: 'ratio', atMost: 2 }])))
+  t.true(meetsGoals(withGoals([{ of: 'value', atLeast: 6 }])))
   t.false(
-    isMet(
+    meetsGoals(
       withGoals([
         { of: 'value', atMost: 80 },
         { of: 'p99', atMost: 19 },
       ]),
     ),
   )
-  t.false(isMet({ name: 'a', unit: 'ms', ours: { value: 1 }, goals: [{ of: 'ratio', atMost: 2 }] }))
+  t.false(meetsGoals({ name: 'a', unit: 'ms', ours: { value: 1 }, goals: [{ of: 'ratio', atMost: 2 }] }))
 })

@@ -39,7 +39,7 @@ export function ratioOf({ ours, beside }: Figure): number | undefined {
 }
 
 /** Whether every goal is met. Undefined if the figure has no goals. */
-export function isMet(figure: Figure): boolean | undefined {
+export function meetsGoals(figure: Figure): boolean | undefined {
   const { goals } = figure
   if (goals === undefined || goals.length === 0) return undefined
   return goals.every(({ of, atLeast = -Infinity, atMost = Infinity }) => {

@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises'
 import { parseArgs } from 'node:util'
 import { allBenches } from './all-benches.ts'
-import { type Figure, isMet, ratioOf } from './figure.ts'
+import { type Figure, meetsGoals, ratioOf } from './figure.ts'
 import { describeMachine, machineLine } from './machine.ts'
 import { renderMarkdown, renderTable } from './render-table.ts'
 import { withinScope } from './bench.ts'
@@ -50,6 +50,6 @@ async function measure(): Promise<void> {
 
 function complete(figure: Figure): Figure & { readonly ratio?: number; readonly met?: boolean } {
   const ratio = ratioOf(figure)
-  const met = isMet(figure)
+  const met = meetsGoals(figure)
   return { ...figure, ...(ratio === undefined ? {} : { ratio }), ...(met === undefined ? {} : { met }) }
 }

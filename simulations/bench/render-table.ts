@@ -1,4 +1,4 @@
-import { type Figure, type Goal, isMet, type Measured, ratioOf } from './figure.ts'
+import { type Figure, type Goal, meetsGoals, type Measured, ratioOf } from './figure.ts'
 
 const HEADINGS = ['', 'ours', 'p99', 'unit', 'baseline', '', 'p99', 'ratio', 'goal', ''] as const
 
@@ -32,7 +32,7 @@ export function renderMarkdown(title: string, figures: readonly Figure[]): strin
 function rowOf(figure: Figure): readonly string[] {
   const { name, ours, unit, beside, goals = [] } = figure
   const ratio = ratioOf(figure)
-  const met = isMet(figure)
+  const met = meetsGoals(figure)
   return [
     name,
     formatNumber(ours.value),

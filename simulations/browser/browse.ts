@@ -57,11 +57,11 @@ export class InspectorUser {
   }
 
   /** Waits for the debounced preview of an unsent edit, if the page has one. */
-  async editIsPreviewed(): Promise<void> {
+  async waitForEditPreview(): Promise<void> {
     await this.page.getByText('Computing the effect in each group…').waitFor({ state: 'detached' })
   }
 
-  async sees(text: string | RegExp): Promise<void> {
+  async waitForText(text: string | RegExp): Promise<void> {
     await this.page.getByText(text).first().waitFor()
   }
 
@@ -70,7 +70,7 @@ export class InspectorUser {
    * blocks other ways.
    */
   async accessibilityViolations(rules?: readonly string[]): Promise<readonly string[]> {
-    await this.editIsPreviewed()
+    await this.waitForEditPreview()
     const session = await this.context.newCDPSession(this.page)
     const options = { resultTypes: ['violations'], ...(rules && { runOnly: rules }) }
     const run = `${AXE}; axe.run(document, ${JSON.stringify(options)}).then(({ violations }) =>

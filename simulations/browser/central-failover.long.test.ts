@@ -34,7 +34,7 @@ testInBrowser(
 
     const person = await InspectorUser.signIn(await openBrowser(t, chromium), first)
     await person.goTo('/config/web?at=4')
-    await person.sees(/the state at journal record 4/)
+    await person.waitForText(/the state at journal record 4/)
     const other = await person.context.newPage()
     await other.goto(`${person.url}/config/web`)
     await other.getByRole('button', { name: 'Edit limit' }).click()
@@ -43,7 +43,7 @@ testInBrowser(
 
     const { page } = person
     await page.getByText(/This page failed over to/).waitFor({ timeout: ARRIVAL_MS_MAX })
-    await person.sees(/the state at journal record 4/)
+    await person.waitForText(/the state at journal record 4/)
     const url = new URL(page.url())
     t.is(url.hostname, '[::1]')
     t.is(`${url.pathname}${url.search}${url.hash}`, '/config/web?at=4')

@@ -42,7 +42,7 @@ testInBrowser(
     const { id } = await makeChanges(services)
     const person = await InspectorUser.signIn(await openBrowser(t, chromium), services.approver)
     const { page } = person
-    await person.sees(AUTHORS)
+    await person.waitForText(AUTHORS)
 
     await page.getByRole('link', { name: 'Last hour' }).click()
     await page.getByRole('row', { name: /\/mail\/prod: set batch/ }).waitFor()
@@ -99,7 +99,7 @@ testInBrowser(
     const person = await InspectorUser.signIn(await openBrowser(t, chromium), author)
     const { page } = person
     await person.goTo(`/actors/policy-run/checkout-prod/${revision}`)
-    await person.sees(/The timer bake is due at .*\(in (59m|1h)/)
+    await person.waitForText(/The timer bake is due at .*\(in (59m|1h)/)
     t.regex(await page.getByRole('region', { name: 'Current state' }).innerText(), /Waiting: [^]*after bake/)
     const steps = page.getByRole('region', { name: 'Recent steps' })
     await steps.getByRole('row', { name: /report from .*prod-.* → .*baking/ }).waitFor()

@@ -44,14 +44,14 @@ testInBrowser(
     await field('replicas').fill('2')
     await field('shop').check()
     await button('Preview plan').click()
-    await person.sees('1 to add')
-    await person.sees(`konor deploy postgres ${DB} world=${world.folder} replicas=2 --for shop`)
+    await person.waitForText('1 to add')
+    await person.waitForText(`konor deploy postgres ${DB} world=${world.folder} replicas=2 --for shop`)
     t.deepEqual(world.effects(), [])
     world.set('hold')
     await person.clickAndConfirm('Deploy')
     await page.getByRole('region', { name: 'Log' }).getByText('making db').waitFor()
     world.unset('hold')
-    await person.sees('small.db.example')
+    await person.waitForText('small.db.example')
     await platform.inState('ready')
 
     // A new deployment cannot replace one at the same path.
@@ -72,7 +72,7 @@ testInBrowser(
     await page.getByRole('dialog').getByText('This plan destroys or replaces 1 resource').waitFor()
     await button('Cancel').click()
     await page.getByRole('region', { name: 'Needs attention' }).getByRole('link', { name: DB }).click()
-    await person.sees('This plan destroys or replaces 1 resource')
+    await person.waitForText('This plan destroys or replaces 1 resource')
     t.deepEqual(await person.accessibilityViolations(), [])
     const [asked, text] = await Promise.all([
       page.waitForRequest('**/rollout/promote'),
@@ -80,7 +80,7 @@ testInBrowser(
     ])
     t.regex(text, /replace db: size cannot be changed in place/)
     t.deepEqual(asked.postDataJSON(), { plan: paused.planDigest })
-    await person.sees('large.db.example')
+    await person.waitForText('large.db.example')
     t.deepEqual(world.effects(), ['made', 'destroyed', 'made'])
     t.false((await page.content()).includes(PASSWORD))
     t.deepEqual(person.pageErrors, [])

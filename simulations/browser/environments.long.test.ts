@@ -43,7 +43,7 @@ testInBrowser(
 
     await person.goTo('/environments')
     await page.getByRole('link', { name: 'test → staging → prod' }).waitFor()
-    await person.sees('1 to 50 of 5,003')
+    await person.waitForText('1 to 50 of 5,003')
     t.deepEqual(await columns(), ['Key', 'test', 'staging', 'prod'])
     await page.getByRole('link', { name: 'different 3' }).click()
     t.regex(

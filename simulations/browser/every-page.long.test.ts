@@ -13,7 +13,7 @@ import { spawnKonor } from '../kit/spawn-konor.test.kit.ts'
 import { tempDir } from '../kit/temp-dir.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
 import { InspectorUser, openBrowser } from './browse.ts'
-import { pageFaults } from './page-faults.ts'
+import { findVisualDefects } from './page-faults.ts'
 import { SEALED_TEXT, type Services, startServices } from './services.test.kit.ts'
 
 const testInBrowser = await testWith('chromium')
@@ -158,7 +158,7 @@ testInBrowser('every page renders without faults in light, dark and phone views'
       // Diagrams follow the new width in the next frame.
       await page.evaluate('new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done)))')
       await loaded()
-      faults.push(...(await pageFaults(page)).map(fault => `${path} (${name}): ${fault}`))
+      faults.push(...(await findVisualDefects(page)).map(fault => `${path} (${name}): ${fault}`))
       if (SCREENSHOTS !== undefined)
         await page.screenshot({
           path: join(SCREENSHOTS, `${name}${path.replaceAll(/\W/g, '-')}.png`),
@@ -182,7 +182,7 @@ testInBrowser(
     await page.setContent(`<style>.way { fill: none }</style><p>${'x'.repeat(500)}</p>
     <svg><path class="arc" d="M0 0h9v9"/><path class="way" d="M0 0h9v9"/></svg>`)
     t.regex(
-      (await pageFaults(page)).join('\n'),
+      (await findVisualDefects(page)).join('\n'),
       /^no style for the class arc\noverflow.*<p>.*\nblack shape.*"arc".*$/,
     )
   },

@@ -21,12 +21,12 @@ testInBrowser('the controls of a flag prepare a change, and leave its rules inta
   t.regex(await page.getByRole('region', { name: 'Targeting of staff' }).innerText(), /ends_with/)
   t.is(await page.getByRole('spinbutton').count(), 1)
   await percent.fill('500')
-  await person.sees('expected 0 to 100')
+  await person.waitForText('expected 0 to 100')
   await percent.fill('')
   await percent.pressSequentially('50')
   await page.getByRole('switch', { name: 'On for everyone: banner' }).press('Space')
   await page.getByRole('switch', { name: 'Enabled: staff' }).uncheck()
-  await person.sees('use the default in their code')
+  await person.waitForText('use the default in their code')
   t.regex(
     await page.locator('.review').innerText(),
     /checkout\.split\s*"?on 10%, off 90%"?\s*"?on 50%, off 50%/,
@@ -52,6 +52,6 @@ testInBrowser('the controls of a flag prepare a change, and leave its rules inta
   t.deepEqual(JSON.parse(await page.getByLabel('Value of checkout').inputValue()), splitEntry(75))
   await person.clickAndConfirm('Request')
   await page.waitForURL(/\/requests\//)
-  await person.sees('on 75%, off 25%')
+  await person.waitForText('on 75%, off 25%')
   t.deepEqual(person.pageErrors, [])
 })

@@ -3,14 +3,14 @@ import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
 import type { GroupReport, ProgressPhase } from '../../actors/vocabulary/report.ts'
 import type { Generation } from '../../actors/vocabulary/revision.ts'
 import { decodeToken, type Token } from '../../actors/vocabulary/token.ts'
-import { groupDesiredStateOf, shareOf } from '../../runtime/server/central/link-host/desired-state.ts'
+import { groupDesiredStateOf, narrowToNode } from '../../runtime/server/central/link-host/desired-state.ts'
 import { livenessInput, redeemInput, reportInput } from '../../runtime/server/central/link-host/inputs.ts'
 import { inputOf } from '../../runtime/core/leader/input-of.ts'
 import type { Leader } from '../../runtime/core/leader/leader.ts'
 
 const ZONES = ['eu-1', 'eu-2', 'us-1', 'us-2', 'ap-1', 'ap-2'] as const
 /** The rejection reason of a node's process. */
-export const REFUSAL = 'rate-limit 250 is more than the pool of 200 connections allows'
+export const REJECTION_REASON = 'rate-limit 250 is more than the pool of 200 connections allows'
 /** Maximum number of nodes that join or report concurrently. */
 export const NODES_AT_ONCE_MAX = 250
 const POLL_INTERVAL_MS = 40
@@ -45,7 +45,7 @@ export class FleetNodes {
   readonly #behavior: NodeBehavior
   readonly #nodes = new Map<string, SimulatedNode>()
   /** The number of nodes that were offered each revision. */
-  readonly #turns = new Map<number, number>()
+  readonly #offerCounts = new Map<number, number>()
   #timer: NodeJS.Timeout | undefined
   #polling: Promise<void> | undefined
   #seenSeq = 0
@@ -113,15 +113,15 @@ export class FleetNodes {
   #readDesiredState(): void {
     const { view } = this.#leader
     const { refuses, stepMs = 300 } = this.#behavior
-    const wish = groupDesiredStateOf(view, this.#group)
+    const desired = groupDesiredStateOf(view, this.#group)
     for (const node of this.#nodes.values()) {
       const record = view.get(subscriptionAddress(this.#group, node.name))
-      const { candidate, committed } = shareOf(wish, record, null)
+      const { candidate, committed } = narrowToNode(desired, record, null)
       const of = candidate ?? committed
       if (of === null || of.revision <= node.seenRevision) continue
       node.seenRevision = of.revision
-      const turn = this.#turns.get(of.revision) ?? 0
-      this.#turns.set(of.revision, turn + 1)
+      const turn = this.#offerCounts.get(of.revision) ?? 0
+      this.#offerCounts.set(of.revision, turn + 1)
       const isRefusing = candidate !== null && refuses?.(turn) === true
       if (isRefusing) this.refusing.push(node.name)
       const phases = ['staged', 'activated', isRefusing ? 'rejected' : 'applied'] as const
@@ -134,14 +134,20 @@ export class FleetNodes {
     if (phase === 'applied') node.runs = of
     const served = phase === 'activated' ? of : node.runs
     const isRefused = phase === 'rejected'
-    const how = isRefused ? ({ state: 'refused', said: REFUSAL } as const) : ({ state: 'running' } as const)
+    const how = isRefused
+      ? ({ state: 'refused', said: REJECTION_REASON } as const)
+      : ({ state: 'running' } as const)
     const revision = node.runs?.revision ?? null
     const report: GroupReport = {
       group: this.#group,
       active: served?.revision ?? null,
       digest: served?.digest ?? null,
       activation: ++node.reports,
-      progress: { revision: of.revision, phase, ...(isRefused && { reason: `billing: ${REFUSAL}` }) },
+      progress: {
+        revision: of.revision,
+        phase,
+        ...(isRefused && { reason: `billing: ${REJECTION_REASON}` }),
+      },
       fallback: null,
       processes: 1,
       programs: [{ process: 'billing', instance: '1', revision, sinceMs: Date.now(), ...how }],

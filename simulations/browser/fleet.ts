@@ -18,7 +18,7 @@ import { createWorkerRehearser } from '../commands/rehearse/worker-rehearser.ts'
 import { FleetNodes, type NodeBehavior, NODES_AT_ONCE_MAX } from './fleet-nodes.ts'
 import { REGISTRY } from '../../runtime/modules.ts'
 
-export { REFUSAL } from './fleet-nodes.ts'
+export { REJECTION_REASON } from './fleet-nodes.ts'
 
 const TIMEOUT_MS = 300_000
 const DAY_MS = 86_400_000
@@ -48,8 +48,8 @@ export interface Fleet {
 /** Starts a real in-process central with an in-memory journal, and simulated nodes. */
 export async function startFleet(t: TeardownContext, options: FleetOptions): Promise<Fleet> {
   const { url, apiKey: first, leader, control } = await startCentral(t)
-  const { key } = await requesterOf(url, first)<{ key: string }>('POST', 'keys', { name: 'ana' })
-  const ask = requesterOf(url, key)
+  const { key } = await createRequester(url, first)<{ key: string }>('POST', 'keys', { name: 'ana' })
+  const callApi = createRequester(url, key)
   const policy = { waves: [1, '10%', '50%', '100%'], bake: '2s', promote: 'manual', ...options.policy }
   const entries = { 'rate-limit': 100, currency: 'EUR' }
   for (const document of [
@@ -57,38 +57,41 @@ export async function startFleet(t: TeardownContext, options: FleetOptions): Pro
     { kind: 'Policy', metadata: { name: 'careful' }, spec: { uses: 'gradual', with: policy } },
     { kind: 'Group', metadata: { name: 'checkout' }, spec: { sets: ['/shop/checkout'], policy: 'careful' } },
   ])
-    await ask('POST', 'apply', { apiVersion: 'konorkestra/v1', ...document })
-  const groupWhen = (what: string, holds: (group: GroupView) => boolean): Promise<GroupView> => {
+    await callApi('POST', 'apply', { apiVersion: 'konorkestra/v1', ...document })
+  const waitForGroup = (what: string, holds: (group: GroupView) => boolean): Promise<GroupView> => {
     const check = (): GroupView | false => {
       const group = control.group('checkout')
       return holds(group) && group
     }
     return pollUntil(what, check, { timeoutMs: TIMEOUT_MS })
   }
-  await groupWhen('the group has its first revision', ({ committed }) => committed !== null)
+  await waitForGroup('the group has its first revision', ({ committed }) => committed !== null)
   const nodes = new FleetNodes(leader, 'checkout', options)
   for (let left = options.nodes; left > 0; left -= NODES_AT_ONCE_MAX) {
     const uses = Math.min(left, NODES_AT_ONCE_MAX)
-    const { token } = await ask<{ token: string }>('POST', 'groups/checkout/tokens', { uses, expires: '1h' })
+    const { token } = await callApi<{ token: string }>('POST', 'groups/checkout/tokens', {
+      uses,
+      expires: '1h',
+    })
     await nodes.join(token, uses)
   }
   nodes.start()
   t.teardown(() => nodes.stop())
-  const rests = ({ rollout }: GroupView): boolean => rollout === undefined || rollout.needsPerson === true
+  const isIdle = ({ rollout }: GroupView): boolean => rollout === undefined || rollout.needsPerson === true
   return {
     control: { url, apiKey: () => key },
-    request: ask,
+    request: callApi,
     refusing: nodes.refusing,
     lose: (...names) => nodes.lose(names),
     async change(value) {
-      const { id } = await ask<{ id: string }>('PUT', 'config/shop/checkout/rate-limit', { value })
+      const { id } = await callApi<{ id: string }>('PUT', 'config/shop/checkout/rate-limit', { value })
       const hasBegun = ({ candidate, committed, wentBack }: GroupView): boolean =>
         [candidate?.job, committed?.job, wentBack?.job].includes(id)
-      return groupWhen('the rollout rests', group => hasBegun(group) && rests(group))
+      return waitForGroup('the rollout rests', group => hasBegun(group) && isIdle(group))
     },
     async promote() {
-      await ask('POST', 'groups/checkout/rollout/promote')
-      return groupWhen('the rollout rests again', rests)
+      await callApi('POST', 'groups/checkout/rollout/promote')
+      return waitForGroup('the rollout rests again', isIdle)
     },
   }
 }
@@ -100,7 +103,7 @@ async function startCentral(t: TeardownContext) {
   const keys = await clusterKeys(dataDir, { random, isNew: true })
   const apiKey = await adminKey(dataDir, { random, isFirst: true })
   const world = { version: '1.0.0', clock, random, logger: silentLogger }
-  const links = { transport: createTcpTransport(), link: '127.0.0.1:0', accusesAfterMs: DAY_MS }
+  const links = { transport: createTcpTransport(), link: '127.0.0.1:0', livenessGraceMs: DAY_MS }
   const own = { journal: new MemoryJournal(), keys, apiKey, faults: noFaults }
   const { control, leader } = await composeCentral(
     { registry: REGISTRY, ...world, ...links, ...own },
@@ -117,7 +120,7 @@ async function startCentral(t: TeardownContext) {
   return { url, apiKey, leader, control }
 }
 
-export function requesterOf(url: string, apiKey: string): Fleet['request'] {
+export function createRequester(url: string, apiKey: string): Fleet['request'] {
   return async (method, path, body) => {
     const response = await fetch(`${url}/api/v1/${path}`, {
       method,

@@ -76,17 +76,17 @@ testInBrowser(
     // A change waits after its first node until a user promotes it.
     const first = control.put('web/limit', 1)
     await person.goTo('/groups/web')
-    await person.sees(/to start the next wave, run konor rollout promote web/)
+    await person.waitForText(/to start the next wave, run konor rollout promote web/)
     t.regex(await person.clickAndConfirm('Promote'), /konor rollout promote web/)
     t.is((await first)?.state, 'succeeded')
-    await person.sees('steady')
+    await person.waitForText('steady')
     const promoted = await control.group('web')
 
     // The next change is paused and then aborted. The dialog shows how many nodes that affects.
     const second = control.put('web/limit', 2)
-    await person.sees('wave 1/2')
+    await person.waitForText('wave 1/2')
     await person.clickAndConfirm('Pause')
-    await person.sees('paused')
+    await person.waitForText('paused')
     t.regex(
       await person.clickAndConfirm('Abort'),
       /stops\. The group rolls back to revision \d+, which affects up to 1 node/,
@@ -96,7 +96,7 @@ testInBrowser(
       const { state } = await control.get<JobView>(`/api/v1/jobs/${given}`)
       return state === 'failed'
     })
-    await person.sees('steady')
+    await person.waitForText('steady')
 
     // A job can also be canceled from its own page.
     const cancelled = control.put('web/limit', 2)
@@ -108,7 +108,7 @@ testInBrowser(
     // The aborted change is no longer rolling out but is still shown. Navigation works with only the keyboard.
     for (const key of ['g', 'o']) await page.keyboard.press(key)
     await page.getByRole('heading', { name: 'Overview' }).waitFor()
-    await person.sees(/Version \d+ of \/web was rolled back\. Nodes run version \d+/)
+    await person.waitForText(/Version \d+ of \/web was rolled back\. Nodes run version \d+/)
     await page.keyboard.press('/')
     await page.keyboard.type('web')
     await page.getByRole('listitem').filter({ hasText: 'group web' }).waitFor()
@@ -126,7 +126,7 @@ testInBrowser(
       .getByRole('dialog')
       .getByRole('button', { name: /^Roll back / })
       .click()
-    await person.sees(/is now at revision \d+, not \d+/)
+    await person.waitForText(/is now at revision \d+, not \d+/)
     await page.getByRole('button', { name: 'Cancel' }).click()
     await person.clickAndConfirm('Promote')
     t.is((await third)?.state, 'succeeded')
@@ -134,7 +134,7 @@ testInBrowser(
     // The URL selects a past state.
     const seq = await newestRecord(cluster)
     await person.goTo(`/groups/web?at=${seq}`)
-    await person.sees(`the state at journal record ${seq}`)
+    await person.waitForText(`the state at journal record ${seq}`)
     await page
       .getByRole('button', { name: /unavailable, you are viewing a past state/ })
       .first()
@@ -147,7 +147,7 @@ testInBrowser(
     await other.goto(`${person.url}/`)
     await central.restart()
     const fourth = control.put('web/limit', 4)
-    await person.sees('wave 1/2')
+    await person.waitForText('wave 1/2')
     await person.clickAndConfirm('Promote')
     t.is((await fourth)?.state, 'succeeded')
     await other.bringToFront()
@@ -206,24 +206,24 @@ testInBrowser(
     const type = { 'Content-Type': 'application/yaml' }
     await cluster.control.send('POST', '/api/v1/apply', manyConfigSets(120), type)
     await viewer.goTo('/config')
-    await viewer.sees('1 to 50 of 121')
+    await viewer.waitForText('1 to 50 of 121')
     await viewer.page.getByRole('link', { name: 'Next' }).first().click()
     await viewer.page.getByRole('searchbox', { name: 'Filter: ConfigSets' }).fill('TEAM 119')
-    await viewer.sees('1 match in 121')
+    await viewer.waitForText('1 match in 121')
     await viewer.page.waitForURL(/\?find=TEAM\+119$/)
     await viewer.page.getByRole('link', { name: '/team/119' }).click()
     await viewer.page.getByRole('heading', { name: '/team/119' }).waitFor()
     await viewer.page.goBack()
-    await viewer.sees('1 match in 121')
+    await viewer.waitForText('1 match in 121')
 
     // A value that looks like a secret is masked everywhere until the user reveals it.
     await cluster.control.put('team/119/db-password', 'battery staple')
     await viewer.goTo('/config/team/119')
-    await viewer.sees(/^hidden$/)
-    await viewer.sees('Version 2')
+    await viewer.waitForText(/^hidden$/)
+    await viewer.waitForText('Version 2')
     t.notRegex(await viewer.page.locator('body').innerText(), /battery/)
     await viewer.page.getByRole('button', { name: 'Show db-password' }).first().click()
-    await viewer.sees('battery staple')
+    await viewer.waitForText('battery staple')
 
     // A secret is masked while it is typed, even for a new key, and appears nowhere else on the page.
     await cluster.control.send('POST', '/api/v1/apply', SECRET_TOKEN, type)

@@ -26,7 +26,7 @@ testInBrowser('after a rollback, keeping the running version is the primary acti
     t.deepEqual(await person.accessibilityViolations(), [], path)
   }
   await page.getByRole('button', { name: KEEP, exact: true }).click()
-  await person.sees('konor rollout keep pay')
+  await person.waitForText('konor rollout keep pay')
   await page
     .getByRole('dialog')
     .getByRole('button', { name: `${KEEP} of pay`, disabled: false })
@@ -38,7 +38,7 @@ testInBrowser('after a rollback, keeping the running version is the primary acti
   })
   t.deepEqual([after.held, after.committed?.digest], [[], committed?.digest])
   await person.goTo('/')
-  await person.sees('Nothing needs attention')
+  await person.waitForText('Nothing needs attention')
   t.deepEqual(person.pageErrors, [])
 })
 
@@ -51,6 +51,6 @@ testInBrowser('the page of a queued job shows the command that ends its wait', a
   const queued = await put(manifest('ConfigSet', { path: '/web' }, { entries: { a: 1, b: 2 } }))
   const person = await InspectorUser.signIn(await openBrowser(t, chromium), cluster)
   await person.goTo(`/jobs/${queued}`)
-  await person.sees('to end the wait, run konor rollout abort web')
+  await person.waitForText('to end the wait, run konor rollout abort web')
   t.deepEqual(person.pageErrors, [])
 })

@@ -4,7 +4,7 @@ import { paste } from '../kit/paste-line.test.kit.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
 import { openBrowser, InspectorUser } from './browse.ts'
-import { type Fleet, REFUSAL, startFleet } from './fleet.ts'
+import { type Fleet, REJECTION_REASON, startFleet } from './fleet.ts'
 
 const testInBrowser = await testWith('chromium')
 
@@ -38,7 +38,7 @@ const TASKS: readonly (readonly [
       const node = await pollUntil('a node refuses', () => fleet.refusing[0])
       await page
         .getByRole('region', { name: 'Needs attention' })
-        .getByText(new RegExp(`${node}.*${REFUSAL}`))
+        .getByText(new RegExp(`${node}.*${REJECTION_REASON}`))
         .waitFor()
     },
   ],
@@ -104,7 +104,7 @@ testInBrowser('six on-call tasks stay within their click budgets', async (t, chr
     await page.getByLabel(/^Time \(/).fill(local.toISOString().slice(0, 19).replace(/:00$/, ''))
     await click('button', 'Show')
     await page.getByRole('row', { name: /rate-limit\s+100/ }).waitFor()
-    await person.sees('Processes had applied it on 200 nodes.')
+    await person.waitForText('Processes had applied it on 200 nodes.')
   }
   for (const [title, clicksMax, task] of [
     ...TASKS,

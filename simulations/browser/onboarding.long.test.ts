@@ -46,7 +46,7 @@ const createsFirstResources: Scenario = async (t, { ben, person, page }) => {
   await person.goTo('/begin/config')
   await page.getByLabel('Path').fill('/shop')
   await press(page, 'Review')
-  await person.sees('/shop already exists')
+  await person.waitForText('/shop already exists')
 }
 
 const addsAMachine: Scenario = async (t, { person, page }) => {
@@ -55,13 +55,13 @@ const addsAMachine: Scenario = async (t, { person, page }) => {
   await page.getByLabel('Name', { exact: true }).fill('n7')
   await page.getByLabel('Labels').fill('zone=eu-1')
   await press(page, 'Create join command')
-  await person.sees('works only on central’s own host')
+  await person.waitForText('works only on central’s own host')
   t.notRegex(await page.content(), /konor\d+\.[\w-]{40}/)
   t.deepEqual(await person.accessibilityViolations(), [])
   await press(page, 'Show the command')
   paste(t, await page.locator('.secret-text code').innerText())
   await page.getByText('n7 joined and received revision').waitFor({ timeout: 90_000 })
-  await person.sees('This token is used up')
+  await person.waitForText('This token is used up')
   t.regex(page.url(), /\/begin\/machine\?group=shop$/)
 
   await person.goTo('/begin/machine?group=*')
@@ -71,7 +71,7 @@ const addsAMachine: Scenario = async (t, { person, page }) => {
   await press(page, 'Show the command')
   paste(t, await page.locator('.secret-text code').innerText())
   await page.getByRole('link', { name: 'n8' }).click({ timeout: 90_000 })
-  await person.sees('Token labels: role=web')
+  await person.waitForText('Token labels: role=web')
 }
 
 const makesAndRevokesKeys: Scenario = async (t, { ben, person, page }) => {
@@ -90,7 +90,7 @@ const makesAndRevokesKeys: Scenario = async (t, { ben, person, page }) => {
   const reader = await InspectorUser.signIn(browser, { control: { url: person.url, apiKey: () => key } })
   for (const path of ['/keys', '/begin/config', '/begin/machine']) {
     await reader.goTo(path)
-    await reader.sees('Cannot continue: your API key is read-only.')
+    await reader.waitForText('Cannot continue: your API key is read-only.')
   }
   await reader.context.close()
 
@@ -112,7 +112,7 @@ const submitsChangeRequest: Scenario = async (_, { ben, person, page }) => {
   await press(page, 'Review')
   await press(page, 'Submit request')
   await page.waitForURL('**/requests/*')
-  await person.sees('pending-review')
+  await person.waitForText('pending-review')
 }
 
 testInBrowser('a user sets up an empty central, adds a machine and creates keys for others', (t, chromium) =>

@@ -19,8 +19,8 @@ testInBrowser('the overview lists each cause once, and its buttons resolve it', 
   const person = await InspectorUser.signIn(await openBrowser(t, chromium), cluster)
   const { page } = person
   const needs = page.getByRole('region', { name: 'Needs attention' })
-  await person.sees('Nothing needs attention')
-  await person.sees('2 groups are steady. 2 nodes are alive.')
+  await person.waitForText('Nothing needs attention')
+  await person.waitForText('2 groups are steady. 2 nodes are alive.')
 
   // A rejection and a waiting wave also raise alerts. The alerts must not appear as extra items.
   await control.put('pay/behave', 'reject n2-a')
@@ -34,7 +34,7 @@ testInBrowser('the overview lists each cause once, and its buttons resolve it', 
     items.map(({ kind }) => kind),
     ['rollout-waits', 'went-back'],
   )
-  await person.sees('2 items need attention')
+  await person.waitForText('2 items need attention')
   await needs.getByText(/n2: .*n2-a is configured to reject/).waitFor()
   await needs.getByRole('link', { name: 'n2', exact: true }).waitFor()
   await needs.getByText('limit added: 250').waitFor()
@@ -53,12 +53,12 @@ testInBrowser('the overview lists each cause once, and its buttons resolve it', 
   ])
   t.is(request.headers()['if-match'], `"${items[0]?.cases[0]?.revision}"`)
   t.is((await waiting)?.state, 'succeeded')
-  await person.sees('No rows in state “needs action”.')
+  await person.waitForText('No rows in state “needs action”.')
 
   // Search works with only the keyboard.
   await page.keyboard.press('/')
   await page.keyboard.type('no-such-thing')
-  await person.sees('No results for “no-such-thing”')
+  await person.waitForText('No results for “no-such-thing”')
   await page.keyboard.press('Escape')
   await page.keyboard.type('limit 250')
   await page.keyboard.press('Enter')
@@ -96,8 +96,8 @@ testInBrowser(
     const sets = groups.map(({ name }) => manifest('ConfigSet', { path: `/${name}` }, { entries: { a: 1 } }))
     await cluster.control.submit({ method: 'POST', path: '/api/v1/apply', body: sets.join('') })
     const person = await InspectorUser.signIn(browser, cluster)
-    await person.sees('6 rollouts are waiting to be promoted or resumed')
-    await person.sees('1 item needs attention')
+    await person.waitForText('6 rollouts are waiting to be promoted or resumed')
+    await person.waitForText('1 item needs attention')
     t.deepEqual(await person.accessibilityViolations(), [])
     await person.page.getByRole('link', { name: '6 rollouts are waiting to be promoted or resumed' }).click()
     await person.page.getByRole('link', { name: 'g5', exact: true }).waitFor()

@@ -24,7 +24,7 @@ const UNPAINTED = `[...document.querySelectorAll('svg :is(path, polyline, rect, 
   .map(one => 'black shape: ' + one.outerHTML.slice(0, 120))`
 
 /** Returns what is visibly broken on the page, at most three faults of each kind. */
-export async function pageFaults(page: Page): Promise<readonly string[]> {
+export async function findVisualDefects(page: Page): Promise<readonly string[]> {
   const found = await page.evaluate<string[][]>(`[${[UNSTYLED, OVERFLOWING, UNPAINTED].join()}]`)
   return found.flatMap(faults => faults.slice(0, 3))
 }

@@ -38,7 +38,7 @@ const pagesThroughAuditLog: Scenario = async (t, { ben, person, page }) => {
   t.notRegex(String(await page.evaluate('location.search')), /from=/, 'the user is still typing')
   await page.getByLabel('To', { exact: true }).fill('2001-02-03T04:06')
   await page.getByLabel('To', { exact: true }).press('Enter')
-  await person.sees('No entries match.')
+  await person.waitForText('No entries match.')
   t.regex(page.url(), /from=2001-02-0\dT\d\d%3A\d\d%3A00.000Z/)
 }
 
@@ -61,10 +61,10 @@ const updatesForSlowNodes: Scenario = async (_, { ben, person, page }) => {
   )
   await page.clock.install()
   await person.goTo('/groups/web')
-  await person.sees(/on 3 of 5 nodes/)
+  await person.waitForText(/on 3 of 5 nodes/)
   group['counts'] = { nodes: 5, live: 5, has: 5, programs: 5, applied: 5 }
   await page.clock.fastForward(5_000)
-  await person.sees(/on 5 of 5 nodes/)
+  await person.waitForText(/on 5 of 5 nodes/)
 
   // The group was healthy at page load. A later rollout emits an event only when it starts.
   Object.assign(group, { state: 'rolling' })
@@ -100,7 +100,7 @@ const editsFromSelectedVersion: Scenario = async (t, { ben, person, page }) => {
   }
   await begin()
   t.regex(await person.clickAndConfirm('Request'), /konor request create \/layered a=3 b=3 --from 1 --submit/)
-  await person.sees(/^Changes$/)
+  await person.waitForText(/^Changes$/)
   const [request] = (await ben('GET', 'requests')).body.items
   t.deepEqual(request.changes, [{ path: '/layered', set: { a: 3, b: 3 }, remove: [], from: 1 }])
   await begin()
@@ -153,7 +153,7 @@ const separatesPastFromPresent: Scenario = async (t, { person, page }) => {
   await person.goTo('/jobs?at=4')
   await page.getByRole('link', { name: 'Groups', exact: true }).click()
   t.regex(page.url(), /\/groups\?at=4$/)
-  await person.sees('No groups yet.')
+  await person.waitForText('No groups yet.')
   await page.keyboard.press('g')
   await page.keyboard.press('n')
   await page.getByRole('link', { name: 'Return to the present' }).click()

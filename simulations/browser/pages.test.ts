@@ -11,7 +11,7 @@ const confirmsBeforeOverwrite: Scenario = async (t, { ben, person, page }) => {
   await page.getByRole('button', { name: 'Edit limits' }).click()
   await page.getByLabel('Value of limits').fill('{ "a": 2, "b": 1 }')
   await ben('PUT', 'config/edited/limits', { value: { a: 1, b: 2 } })
-  await person.sees('Your edit would overwrite the new values')
+  await person.waitForText('Your edit would overwrite the new values')
   t.is(
     await page.getByRole('button', { name: /unavailable, limits changed while you were editing/ }).count(),
     2,
@@ -55,19 +55,19 @@ const sharesSessionAcrossTabs: Scenario = async (_, { ben, person, page }) => {
   await (await observed).finished()
   await page.getByRole('button', { name: 'Freeze' }).click()
   await page.getByRole('button', { name: 'Freeze the cluster' }).click()
-  await person.sees('the signed-in user changed from ana to admin')
+  await person.waitForText('the signed-in user changed from ana to admin')
   await page.getByRole('button', { name: 'Freeze the cluster' }).click()
-  await person.sees('The cluster is frozen')
+  await person.waitForText('The cluster is frozen')
 
   // The session expires during an edit. The input is preserved, and signing in on one tab unblocks the other.
   await ben('POST', 'thaw')
   await person.goTo('/config/edited')
   await page.getByRole('button', { name: 'Edit on' }).click()
   await page.getByLabel('Value of on').fill('false')
-  await person.editIsPreviewed()
+  await person.waitForEditPreview()
   await person.context.clearCookies()
   await ben('PUT', 'config/other/a', { value: 2 })
-  await person.sees('Your session has expired.')
+  await person.waitForText('Your session has expired.')
   const again = await ben('POST', 'session/codes')
   await other.goto('about:blank')
   await other.goto(`${person.url}/#code=${again.body.code}`)

@@ -61,10 +61,10 @@ for (const [title, way, label] of [
     }
     await page.getByRole('navigation').getByRole('link', { name: 'Config', exact: true }).click()
     await page.getByRole('main').getByRole('link', { name: '/teams/payments' }).first().click()
-    await person.sees('rate-limit')
+    await person.waitForText('rate-limit')
     t.is(page.url(), `${proxy.url}/config/teams/payments`)
     await konor(['config', 'set', '/teams/payments', 'heard=live'])
-    await person.sees('heard')
+    await person.waitForText('heard')
     await person.goTo('/policies/eventual')
     await page.locator('main svg').getByText('settled').first().waitFor()
     const links = await page

@@ -1,6 +1,6 @@
 import { testWith } from '../kit/test-with.test.kit.ts'
 import { openBrowser, InspectorUser } from './browse.ts'
-import { REFUSAL, startFleet } from './fleet.ts'
+import { REJECTION_REASON, startFleet } from './fleet.ts'
 
 const testInBrowser = await testWith('chromium')
 
@@ -14,13 +14,13 @@ testInBrowser('a stale confirmation dialog does not promote a later wave', async
   await person.page.route('**/api/v1/needs*', route => route.fulfill({ json }))
   await person.goTo('/')
   await person.page.getByRole('button', { name: 'Promote', exact: true }).click()
-  await person.sees('It has reached up to 1 node')
+  await person.waitForText('It has reached up to 1 node')
   const { rollout } = await fleet.promote()
   await person.page
     .getByRole('dialog')
     .getByRole('button', { name: /^Promote / })
     .click()
-  await person.sees(/cannot promote wave 1: .* is at wave 2/)
+  await person.waitForText(/cannot promote wave 1: .* is at wave 2/)
   t.like(await fleet.request('GET', 'groups/checkout'), { rollout: { wave: rollout?.wave } })
 })
 
@@ -66,7 +66,7 @@ testInBrowser(
     const why = page.getByRole('region', { name: `Node ${refusing}` })
     await why.getByText('This node rejected revision 2').waitFor()
     await why.filter({ hasText: /rate-limit\s*100\s*250/ }).waitFor()
-    t.regex(await why.innerText(), new RegExp(`billing.*${REFUSAL}`, 's'))
+    t.regex(await why.innerText(), new RegExp(`billing.*${REJECTION_REASON}`, 's'))
     t.deepEqual(await person.accessibilityViolations(), [])
     await page.keyboard.press('Escape')
     await why.waitFor({ state: 'detached' })
@@ -74,7 +74,7 @@ testInBrowser(
     // Repeat with only the keyboard. Focus must return to the element that opened the panel.
     const name = part.getByRole('button', { name: refusing })
     await name.press('Enter')
-    await why.getByText(REFUSAL).waitFor()
+    await why.getByText(REJECTION_REASON).waitFor()
     await page.keyboard.press('Escape')
     await name.and(page.locator(':focus')).waitFor()
 

@@ -3,7 +3,7 @@ import { flagEntry, splitEntry } from '../../runtime/core/manifest/flags/flag.te
 import { CrashCluster, manifest } from '../crash/crash-cluster.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import type { TeardownContext } from '../kit/teardown-context.test.kit.ts'
-import { type Fleet, requesterOf } from './fleet.ts'
+import { type Fleet, createRequester } from './fleet.ts'
 
 const SERVICES =
   `accounts ads analytics auth billing cart catalog chat checkout coupons delivery exports feeds fraud
@@ -53,7 +53,7 @@ export interface Services {
 export async function startServices(t: TeardownContext, { hasNodes = true } = {}): Promise<Services> {
   const cluster = await CrashCluster.start(t, { groups: [], nodes: 0 })
   const { control } = cluster
-  const root = requesterOf(control.url, control.apiKey())
+  const root = createRequester(control.url, control.apiKey())
   const apply: Services['apply'] = async (...manifests) => {
     const { status, body } = await control.send<JobView>('POST', '/api/v1/apply', manifests.join(''))
     const job = status === 202 ? await control.settled(body.id) : body
@@ -62,7 +62,7 @@ export async function startServices(t: TeardownContext, { hasNodes = true } = {}
   }
   const createUser = async (name: string): Promise<User> => {
     const { key } = await root<{ key: string }>('POST', 'keys', { name })
-    return { control: { url: control.url, apiKey: () => key }, request: requesterOf(control.url, key) }
+    return { control: { url: control.url, apiKey: () => key }, request: createRequester(control.url, key) }
   }
   await apply(
     manifest('Policy', { name: 'careful' }, { uses: 'gradual', with: { waves: [1, '100%'], bake: '1s' } }),

@@ -55,7 +55,7 @@ testInBrowser(
     await page.getByText(/[1-9]\d* of 20 runs/).waitFor({ timeout: 150_000 })
 
     await draft.fill(HASTY.replace('10m: baking', '10m: bakin'))
-    await person.sees('The diagram shows the last valid version')
+    await person.waitForText('The diagram shows the last valid version')
     await draft.fill(HASTY)
     await press('Check')
     await isLit('begin')
@@ -63,7 +63,7 @@ testInBrowser(
     await isLit('baking')
     await press('Play')
     await isLit('settled')
-    await person.sees(/passed\s+scenario: it takes a quarter of an hour/)
+    await person.waitForText(/passed\s+scenario: it takes a quarter of an hour/)
     t.deepEqual(await person.accessibilityViolations(), [])
 
     await page.getByRole('link', { name: 'Back to the policy' }).click()
@@ -93,18 +93,18 @@ testInBrowser(
     await messages.locator('.under-way').waitFor({ state: 'attached' })
     t.regex(await messages.getByRole('listitem').first().innerText(), /^input → /)
     await messages.getByRole('button', { name: 'Next' }).click()
-    await person.sees(/step 2 of/)
+    await person.waitForText(/step 2 of/)
     t.is(await page.evaluate(`getComputedStyle(document.querySelector('.under-way')).animationName`), 'none')
     t.deepEqual(await person.accessibilityViolations(), [])
 
     await person.goTo('/actors/group/checkout')
     await page.getByRole('button', { name: 'Since yesterday' }).click()
-    await person.sees('The journal covers less than one day')
-    await person.sees('The actor did not exist.')
+    await person.waitForText('The journal covers less than one day')
+    await person.waitForText('The actor did not exist.')
     // A day later the same click finds the newest record.
     await page.clock.setFixedTime(Date.now() + 86_400_000)
     await page.getByRole('button', { name: 'Since yesterday' }).click()
-    await person.sees('The context did not change.')
+    await person.waitForText('The context did not change.')
     t.deepEqual([await person.accessibilityViolations(), person.pageErrors], [[], []])
   },
 )

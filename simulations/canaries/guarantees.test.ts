@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
 import { findProjectRoot } from '../tidy/project-files.ts'
-import { CANARIES } from './canaries.ts'
+import { PLANTED_BUGS } from './canaries.ts'
 
 const PAGE = join('docs', 'architecture.md')
 
@@ -17,11 +17,11 @@ test('every guarantee lists a check that detects a planted bug', t => {
   }))
   t.true(guarantees.length >= 12)
   for (const { number, promise, checks } of guarantees) {
-    const broken = CANARIES.filter(canary => canary.promise === number)
-    const named = broken.filter(({ noticedBy }) => checks.includes(`\`${noticedBy}.test.ts\``))
+    const broken = PLANTED_BUGS.filter(bug => bug.guarantee === number)
+    const named = broken.filter(({ detectedBy }) => checks.includes(`\`${detectedBy}.test.ts\``))
     t.true(named.length > 0, `${PAGE} names no check of "${promise}" that a planted bug breaks`)
   }
   const numbers = guarantees.map(({ number }) => number)
-  for (const { name, promise } of CANARIES)
-    t.true(numbers.includes(promise), `${name} breaks no guarantee of ${PAGE}`)
+  for (const { name, guarantee } of PLANTED_BUGS)
+    t.true(numbers.includes(guarantee), `${name} breaks no guarantee of ${PAGE}`)
 })

@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs'
 import { register } from 'node:module'
-import { CANARIES } from './canaries.ts'
+import { PLANTED_BUGS } from './canaries.ts'
 
 // Plants one bug. Run `node --import plant.js …` with `KONOR_PLANTED_BUG=NAME`. A loader hook patches the module
 // in memory, so files on disk never change. Child processes inherit the bug.
-const canary = CANARIES.find(({ name }) => name === process.env['KONOR_PLANTED_BUG'])
-if (canary !== undefined) {
-  const url = new URL(`../../${canary.file}.js`, import.meta.url)
-  const source = readFileSync(url, 'utf8').replace(canary.before, () => canary.after)
+const bug = PLANTED_BUGS.find(({ name }) => name === process.env['KONOR_PLANTED_BUG'])
+if (bug !== undefined) {
+  const url = new URL(`../../${bug.file}.js`, import.meta.url)
+  const source = readFileSync(url, 'utf8').replace(bug.before, () => bug.after)
   const hook = `export async function load(url, context, next) {
     if (url !== ${JSON.stringify(url.href)}) return next(url, context)
     return { format: 'module', shortCircuit: true, source: ${JSON.stringify(source)} }

@@ -8,7 +8,7 @@ import {
   type Violation,
   asViolations,
 } from './evidence.ts'
-import { desireIn } from './wire-history.ts'
+import { desiredStateIn } from './wire-history.ts'
 
 /**
  * Checks guarantee 1. An accepted job is in the journal, and either ends exactly once or is paused with a reason.
@@ -16,13 +16,17 @@ import { desireIn } from './wire-history.ts'
  * is durable, or after a restore has discarded that record.
  */
 export function acceptedJobsEnd(evidence: Evidence): Violation[] {
-  return asViolations(1, [...lost(evidence), ...badEndings(evidence), ...reportedBeforeDurable(evidence)])
+  return asViolations(1, [
+    ...lostJobs(evidence),
+    ...invalidEndings(evidence),
+    ...reportedBeforeDurable(evidence),
+  ])
 }
 
 /**
  * Finds jobs that central acknowledged but the journal lacks. Jobs that a restore deliberately discarded do not count.
  */
-function lost({ records, restores, answers }: Evidence): string[] {
+function lostJobs({ records, restores, answers }: Evidence): string[] {
   const known = new Set([...records, ...restores.flatMap(one => one.lost)].flatMap(jobsIn))
   return answers
     .filter(({ job }) => job !== undefined && !known.has(job))
@@ -40,7 +44,7 @@ export function decidingJob(jobs: readonly JobView[], id: string): JobView | und
   return next !== undefined && next.finishedAt === undefined ? next : job
 }
 
-function badEndings({ records, jobs, isFork }: Evidence): string[] {
+function invalidEndings({ records, jobs, isFork }: Evidence): string[] {
   const outputs = records.flatMap(one => one.outputs)
   const count = (type: string, job: string): number =>
     outputs.filter(one => one.type === type && one.data['job'] === job).length
@@ -61,16 +65,16 @@ interface Durable {
 
 function reportedBeforeDurable({ records, restores, replies, wire }: Evidence): string[] {
   const durable = new Map<string, Durable[]>()
-  const note = (read: ReadRecord, untilMs: number): void => {
+  const recordDurable = (read: ReadRecord, untilMs: number): void => {
     for (const name of [...jobsIn(read).map(job => `job ${job}`), ...revisionsIn(read)])
       durable.set(name, [...(durable.get(name) ?? []), { fromMs: read.atMs, untilMs }])
   }
-  for (const read of records) note(read, Infinity)
-  for (const { atMs, lost: gone } of restores) for (const read of gone) note(read, atMs)
+  for (const read of records) recordDurable(read, Infinity)
+  for (const { atMs, lost: gone } of restores) for (const read of gone) recordDurable(read, atMs)
   const desired = wire.flatMap(({ t, isSent, from, atMs, body }) => {
     // Ignore the deposed central, which replays old messages.
     if (t !== 'desire' || !isSent || from === STALE_MACHINE) return []
-    const { group, candidate, committed } = desireIn(body)
+    const { group, candidate, committed } = desiredStateIn(body)
     return [candidate, committed].flatMap(one => (one ? [{ atMs, name: `${group}@${one.revision}` }] : []))
   })
   return [...replies.map(({ job, atMs }) => ({ atMs, name: `job ${job}` })), ...desired]

@@ -16,14 +16,14 @@ import {
   contextAt,
   contextOf,
   isDone,
-  isIn,
+  isInState,
   liveAt,
   liveContextAt,
   liveContexts,
 } from '../../runtime/core/kernel/actor-record.ts'
 import type { StateView } from '../../runtime/core/kernel/kernel-state.ts'
 import { nodesIn } from './policy-terms.ts'
-import { broken, hasSameItems, type Rules } from './rules.ts'
+import { violatedRules, hasSameItems, type Rules } from './rules.ts'
 
 /** The states in which a policy waits for a bake, the calendar or a person. */
 const PROMOTABLE = ['baking', 'watching', 'rebaking', 'asking', 'closed', 'undecided', 'waiting']
@@ -37,7 +37,9 @@ export function impossibleStates(view: StateView): string[] {
     kind: Kind,
     rulesOf: (view: StateView, record: ActorRecord<Kind>) => Rules,
   ): string[] =>
-    view.list(kind).flatMap(record => (isDone(record) ? [] : broken(record.address, rulesOf(view, record))))
+    view
+      .list(kind)
+      .flatMap(record => (isDone(record) ? [] : violatedRules(record.address, rulesOf(view, record))))
   return [
     ...check('group', groupRules),
     ...check('group', groupCountRules),
@@ -69,16 +71,16 @@ function groupRules(view: StateView, record: ActorRecord<'group'>): Rules {
     revisions,
     watchers = [],
   } = contextOf(record)
-  const isResting = isIn(record, 'steady') || isIn(record, 'degraded')
+  const isResting = isInState(record, 'steady') || isInState(record, 'degraded')
   const rollouts = liveContexts(view.listBelow(`rollout/${name}/`)).map(({ revision }) => revision)
   const watching = liveContexts(view.list('wait')).filter(
     ({ group, finished }) => group === name || finished.some(([one]) => one === name),
   )
   return {
-    'has a holder if and only if it rolls': isIn(record, 'rolling') === (holder !== null),
+    'has a holder if and only if it rolls': isInState(record, 'rolling') === (holder !== null),
     'has a candidate only for its holder': candidate === null || candidate.job === holder,
     'has a reason if and only if it is paused or degraded':
-      (reason !== null) === (isIn(record, 'rolling', 'paused') || isIn(record, 'degraded')),
+      (reason !== null) === (isInState(record, 'rolling', 'paused') || isInState(record, 'degraded')),
     'has no waiting rollback at rest': !isResting || waiting.length === 0,
     'has no content left to restore': restoreTo === null,
     'tracks its committed revision': tracked === (committed?.revision ?? null),
@@ -134,7 +136,7 @@ function rolloutRules(view: StateView, record: ActorRecord<'rollout'>): Rules {
   } = contextOf(record)
   const { candidate, tracked } = liveContextAt(view, groupAddress(group)) ?? {}
   const members = membersOf(view, group)
-  const isRolling = isIn(record, 'rolling')
+  const isRolling = isInState(record, 'rolling')
   const chosen = cohort?.counts && cohort.members
   return {
     'delivers the candidate or the committed revision':
@@ -142,7 +144,7 @@ function rolloutRules(view: StateView, record: ActorRecord<'rollout'>): Rules {
     'is committed unless it rolls': committed !== isRolling,
     'has a policy until it settles':
       (liveAt(view, policyRunAddress(group, revision)) !== undefined) ===
-      (isRolling || isIn(record, 'committed')),
+      (isRolling || isInState(record, 'committed')),
     'has a reason if and only if it is paused': paused === (reason !== null),
     'remembers that an earlier policy activated its candidate':
       cohort === undefined || activate || ran === true,
@@ -183,11 +185,11 @@ function policyRules(view: StateView, record: ActorRecord<'policy-run'>): Rules 
   const wave = cohort?.members ? cohort : rollout
   return {
     'is paused together with its rollout':
-      isIn(record, 'paused') === rollout.paused && (pauseReason ?? null) === rollout.reason,
+      isInState(record, 'paused') === rollout.paused && (pauseReason ?? null) === rollout.reason,
     'knows the progress of all nodes':
       isSelecting || isDeepStrictEqual([counts, programs], [rollout.counts, rollout.programs]),
     'has restarted its silence timeout for each node that made progress':
-      !isIn(record, 'listening') ||
+      !isInState(record, 'listening') ||
       heard >= counts.staged + counts.activated + counts.applied + counts.rejected,
     'is within its failure budget, or paused':
       !offered ||
@@ -212,7 +214,8 @@ function controlRules(view: StateView, record: ActorRecord<'policy-run'>): Rules
     'would roll back after an abort': causes('ABORT', 'ROLL_BACK'),
     'would pause or resume':
       committed === true || (paused === true ? causes('RESUME', 'CONTINUE') : causes('PAUSE', 'HOLD')),
-    'would accept a promotion': !PROMOTABLE.some(state => isIn(record, state)) || after('PROMOTE').handled,
+    'would accept a promotion':
+      !PROMOTABLE.some(state => isInState(record, state)) || after('PROMOTE').handled,
   }
 }
 
@@ -235,25 +238,26 @@ function waitRules(view: StateView, record: ActorRecord<'wait'>): Rules {
     outcomes.some(one => one.group === name && one.outcome === 'pending')
   const runs = (name: string): boolean =>
     typeof contextAt(view, groupAddress(name))?.runTime?.sinceMs === 'number'
-  const isSoak = isIn(record, 'soaking') || isIn(record, 'stalled')
+  const isSoak = isInState(record, 'soaking') || isInState(record, 'stalled')
   return {
     'is a waiting group of an unfinished job':
       isPending(group) && own?.revision === null && own.reason !== null,
     'knows which upstream groups have finished':
-      !isIn(record, 'waiting') ||
+      !isInState(record, 'waiting') ||
       upstream.every(one => isPending(one.group) !== finished.some(([name]) => name === one.group)),
     'knows which upstream groups have settled': finished.every(([name]) => {
       const found = view.get(groupAddress(name))
       return (
         found === undefined ||
         ready.includes(name) ||
-        !isIn(found, 'steady') ||
+        !isInState(found, 'steady') ||
         contextOf(found).isResuming === true
       )
     }),
     'knows whether upstream processes run': statuses.every(one => one.isRunning === runs(one.group)),
     'soaks if and only if upstream processes run the change':
-      !isSoak || isIn(record, 'soaking') === (hidden.length === 0 && (evidence?.groups ?? []).every(runs)),
+      !isSoak ||
+      isInState(record, 'soaking') === (hidden.length === 0 && (evidence?.groups ?? []).every(runs)),
     'has a status of each group in which it soaks':
       !isSoak ||
       hasSameItems(
@@ -266,7 +270,7 @@ function waitRules(view: StateView, record: ActorRecord<'wait'>): Rules {
         ready,
         upstream.map(one => one.group),
       ),
-    'counts no more than its soak': soakedMs >= 0 && soakedMs <= (isIn(record, 'waiting') ? 0 : soakMs),
+    'counts no more than its soak': soakedMs >= 0 && soakedMs <= (isInState(record, 'waiting') ? 0 : soakMs),
   }
 }
 
@@ -289,13 +293,16 @@ function jobRules(view: StateView, record: ActorRecord<'job'>): Rules {
       ({ group, outcome }) => outcome !== 'pending' || isDelivered(group),
     ),
     'follows an unfinished job, without outcomes of its own':
-      !isIn(record, 'following') ||
+      !isInState(record, 'following') ||
       (outcomes.length === 0 && liveAt(view, jobAddress(supersededBy ?? '')) !== undefined),
     'waits at a freeze if and only if it is in a state for that':
-      isIn(record, 'rolling') || isAtFreeze === (isIn(record, 'admitting') || isIn(record, 'thawing')),
+      isInState(record, 'rolling') ||
+      isAtFreeze === (isInState(record, 'admitting') || isInState(record, 'thawing')),
     'has a reason if and only if it is frozen, paused or replaced':
       (reason !== null) ===
-      (isIn(record, 'rolling') ? isIn(record, 'rolling', 'paused') : isAtFreeze || isIn(record, 'following')),
+      (isInState(record, 'rolling')
+        ? isInState(record, 'rolling', 'paused')
+        : isAtFreeze || isInState(record, 'following')),
   }
 }
 
@@ -304,15 +311,15 @@ function jobLockRules(view: StateView, record: ActorRecord<'job'>): Rules {
   const holds = (resource: string): boolean => contextAt(view, lockAddress(resource))?.holder === id
   const waitsForUpstream = (group: string): boolean => {
     const wait = liveAt(view, waitAddress(`${group}/${id}`))
-    return wait !== undefined && !isIn(wait, 'due') && !isIn(wait, 'planning')
+    return wait !== undefined && !isInState(wait, 'due') && !isInState(wait, 'planning')
   }
   return {
     'holds no more locks than it needs': held <= locks.length,
     'knows which locks it holds':
-      !isIn(record, 'locking') ||
+      !isInState(record, 'locking') ||
       locks.every((one, index) => holds(one) === (index < held && !lost.includes(one))),
     'locks no group that it only waits for': !groups.some(
-      group => holds(groupAddress(group)) && (isIn(record, 'following') || waitsForUpstream(group)),
+      group => holds(groupAddress(group)) && (isInState(record, 'following') || waitsForUpstream(group)),
     ),
   }
 }
@@ -320,7 +327,7 @@ function jobLockRules(view: StateView, record: ActorRecord<'job'>): Rules {
 function membersOf(view: StateView, group: string): SubscriptionContext[] {
   return view
     .listBelow(`sub/${group}/`)
-    .filter(record => isIn(record, 'following'))
+    .filter(record => isInState(record, 'following'))
     .map(contextOf)
 }
 

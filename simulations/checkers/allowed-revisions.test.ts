@@ -1,5 +1,5 @@
 import test from 'ava'
-import type { Sighting } from '../cluster/simulated-process.ts'
+import type { Observation } from '../cluster/simulated-process.ts'
 import type { GroupPlan } from '../cluster/topology.ts'
 import { allowedRevisions } from './allowed-revisions.ts'
 import { announcedRollbacks } from './announced-rollbacks.ts'
@@ -11,7 +11,7 @@ const seen = (revision: number, activation: number, values: object = { left: 1, 
     node: 'n1',
     process: 'a',
     snapshot: { group: 'web', revision, activation, digest: `d${revision}`, stale: false, values },
-  }) as unknown as Sighting
+  }) as unknown as Observation
 const committed = (revision: number): Output => ['group.committed', { group: 'web', revision }]
 const started = (revision: number): Output => ['rollout.started', { group: 'web', revision }]
 const group = (uses: 'strong' | 'eventual'): GroupPlan => ({
@@ -20,9 +20,9 @@ const group = (uses: 'strong' | 'eventual'): GroupPlan => ({
   policy: { uses, with: {} },
 })
 /** Guarantees 2 and 4 both apply to the revisions that processes see. */
-const judge = (uses: 'strong' | 'eventual', outputs: Output[], sightings: Sighting[], more = {}) => {
+const judge = (uses: 'strong' | 'eventual', outputs: Output[], observations: Observation[], more = {}) => {
   const topology = { groups: [group(uses)], nodes: [] }
-  const evidence = evidenceOf({ topology, records: journalOf([[], outputs]), sightings, ...more })
+  const evidence = evidenceOf({ topology, records: journalOf([[], outputs]), observations, ...more })
   return [...allowedRevisions(evidence), ...announcedRollbacks(evidence)].map(({ promise }) => promise)
 }
 
@@ -61,8 +61,11 @@ test('allows a revision number that a restore discarded to be reused for other c
   const lost = journalOf([[], [committed(2)]])
   const restores = [{ atMs: 5_000, keptMs: 500, keptSeq: 0, lost }]
   const other = (revision: number, activation: number) => {
-    const sighting = seen(revision, activation, { left: 3, right: 3 })
-    return { ...sighting, snapshot: { ...sighting.snapshot, digest: 'other' } } as unknown as Sighting
+    const observation = seen(revision, activation, { left: 3, right: 3 })
+    return {
+      ...observation,
+      snapshot: { ...observation.snapshot, digest: 'other' },
+    } as unknown as Observation
   }
   t.deepEqual(judge('strong', both, [seen(2, 2), other(2, 3)], { restores }), [])
   t.deepEqual(judge('strong', [committed(1)], [seen(2, 2)], { restores }), [])

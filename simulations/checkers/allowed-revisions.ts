@@ -1,7 +1,13 @@
 import { isDeepStrictEqual } from 'node:util'
-import type { Sighting } from '../cluster/simulated-process.ts'
+import type { Observation } from '../cluster/simulated-process.ts'
 import { immediateJobs } from './declared-jobs.ts'
-import { everWritten, type Evidence, revisionsIn, type Violation, asViolations } from './evidence.ts'
+import {
+  allRecordsEverWritten,
+  type Evidence,
+  revisionsIn,
+  type Violation,
+  asViolations,
+} from './evidence.ts'
 import { variantOfNode, markerKeyOf } from '../cluster/topology.ts'
 
 /**
@@ -18,32 +24,32 @@ export function allowedRevisions(evidence: Evidence): Violation[] {
 }
 
 /** Checks that a revision has the same content in each variant, and that two keys written together stay together. */
-function mixedSnapshots({ topology, sightings, restores }: Evidence): string[] {
+function mixedSnapshots({ topology, observations, restores }: Evidence): string[] {
   // Central reuses revision numbers that a restore discarded, so the digest distinguishes those revisions.
   const forgotten = new Set(restores.flatMap(({ lost }) => lost.flatMap(revisionsIn)))
-  const first = new Map<string, Sighting['snapshot']>()
-  return sightings.flatMap(sighting => {
-    const { snapshot } = sighting
+  const first = new Map<string, Observation['snapshot']>()
+  return observations.flatMap(observation => {
+    const { snapshot } = observation
     const { values, digest, activation } = snapshot
     if (activation === 0) return []
     const name = `${snapshot.group}@${snapshot.revision}`
-    const key = forgotten.has(name) ? `${name} ${digest}` : name + variantOfNode(topology, sighting.node)
+    const key = forgotten.has(name) ? `${name} ${digest}` : name + variantOfNode(topology, observation.node)
     const known = first.get(key) ?? snapshot
     first.set(key, known)
     if (values['left'] !== values['right'])
-      return [`${describeSighting(sighting)}: ${String(values['left'])} and ${String(values['right'])}`]
+      return [`${describeObservation(observation)}: ${String(values['left'])} and ${String(values['right'])}`]
     const isSame = known.digest === digest && isDeepStrictEqual(known.values, values)
-    return isSame ? [] : [`${describeSighting(sighting)}: another process saw different content`]
+    return isSame ? [] : [`${describeObservation(observation)}: another process saw different content`]
   })
 }
 
 /** Checks that no process sees an override that is meant for other nodes. */
-function foreignOverrides({ topology, sightings }: Evidence): string[] {
-  return sightings.flatMap(sighting => {
-    const { group, values } = sighting.snapshot
+function foreignOverrides({ topology, observations }: Evidence): string[] {
+  return observations.flatMap(observation => {
+    const { group, values } = observation.snapshot
     const { overrides = [] } = topology.groups.find(({ name }) => name === group) ?? {}
     const { labels = {}, laterLabels = labels } =
-      topology.nodes.find(({ name }) => name === sighting.node) ?? {}
+      topology.nodes.find(({ name }) => name === observation.node) ?? {}
     return overrides
       .filter(
         ({ where, set }) =>
@@ -52,7 +58,7 @@ function foreignOverrides({ topology, sightings }: Evidence): string[] {
             Object.entries(where).some(([name, value]) => own[name] !== value),
           ),
       )
-      .map(({ set }) => `${describeSighting(sighting)}, with the override ${set} of other nodes`)
+      .map(({ set }) => `${describeObservation(observation)}, with the override ${set} of other nodes`)
   })
 }
 
@@ -60,12 +66,12 @@ function foreignOverrides({ topology, sightings }: Evidence): string[] {
  * Checks that processes run only committed revisions under `strong`. Under other policies, the revision's rollout must
  * have started.
  */
-function forbiddenRevisions({ topology, sightings, ...evidence }: Evidence): string[] {
+function forbiddenRevisions({ topology, observations, ...evidence }: Evidence): string[] {
   const sinceMs = new Map<string, number>()
   const strong = new Set(
     topology.groups.filter(({ policy }) => policy.uses === 'strong').map(({ name }) => name),
   )
-  for (const { atMs, outputs } of everWritten(evidence))
+  for (const { atMs, outputs } of allRecordsEverWritten(evidence))
     for (const { type, data } of outputs) {
       const [group, revision] = [String(data['group']), String(data['revision'])]
       const opens =
@@ -73,12 +79,12 @@ function forbiddenRevisions({ topology, sightings, ...evidence }: Evidence): str
         (type === 'rollout.started' && (!strong.has(group) || data['policy'] === 'eventual'))
       if (opens && !sinceMs.has(`${group}@${revision}`)) sinceMs.set(`${group}@${revision}`, atMs)
     }
-  return sightings
+  return observations
     .filter(({ atMs, snapshot: { group, revision, activation } }) => {
       const allowedMs = sinceMs.get(`${group}@${revision}`) ?? Infinity
       return activation > 0 && revision > 0 && allowedMs > atMs
     })
-    .map(sighting => `${describeSighting(sighting)}, which its policy had not allowed`)
+    .map(observation => `${describeObservation(observation)}, which its policy had not allowed`)
 }
 
 /**
@@ -100,7 +106,7 @@ function startedWhileFrozen({ records }: Evidence): string[] {
 }
 
 /** Describes a sighting for a violation message. */
-export function describeSighting({ atMs, node, process, snapshot }: Sighting): string {
+export function describeObservation({ atMs, node, process, snapshot }: Observation): string {
   const { group, revision, activation } = snapshot
   return `${node}/${process} saw ${group}@${revision} (activation ${activation}) at ${atMs} ms`
 }

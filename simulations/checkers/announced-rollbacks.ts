@@ -1,7 +1,7 @@
-import type { Sighting } from '../cluster/simulated-process.ts'
-import { describeSighting } from './allowed-revisions.ts'
-import { everWritten, type Evidence, type Violation, asViolations } from './evidence.ts'
-import { type WireEntry, reportedGroups, desireIn } from './wire-history.ts'
+import type { Observation } from '../cluster/simulated-process.ts'
+import { describeObservation } from './allowed-revisions.ts'
+import { allRecordsEverWritten, type Evidence, type Violation, asViolations } from './evidence.ts'
+import { type WireEntry, reportedGroups, desiredStateIn } from './wire-history.ts'
 import { variantOfNode } from '../cluster/topology.ts'
 
 /**
@@ -16,30 +16,30 @@ export function announcedRollbacks(evidence: Evidence): Violation[] {
   ])
 }
 
-function silentRollbacks({ sightings, fallbacks, rebuilt, wire, ...evidence }: Evidence): string[] {
+function silentRollbacks({ observations, fallbacks, rebuilt, wire, ...evidence }: Evidence): string[] {
   const announced: Pick<Evidence['fallbacks'][number], 'node' | 'group' | 'activation'>[] = [...fallbacks]
-  for (const { inputs } of everWritten(evidence))
+  for (const { inputs } of allRecordsEverWritten(evidence))
     for (const { route, body } of inputs)
       if (route === 'report')
         for (const { fallback, group, activation } of reportedGroups(body))
           if (fallback !== null) announced.push({ node: String(body['node']), group, activation })
   // After a restore, a node may rejoin a group that was deleted or that it had left.
   const left = evidence.restores.length === 0 ? [] : wire.filter(isLeaving)
-  const last = new Map<string, Sighting>()
-  return sightings.flatMap(sighting => {
-    const { node, process, atMs, snapshot } = sighting
+  const last = new Map<string, Observation>()
+  return observations.flatMap(observation => {
+    const { node, process, atMs, snapshot } = observation
     const { group, revision, activation } = snapshot
     if (activation === 0) return []
     // A machine with an empty disk restarts its activation count.
     const rebuilds = rebuilt.filter(one => one.node === node && one.atMs <= atMs).length
     const before = last.get(`${node} ${rebuilds} ${process}`)
-    last.set(`${node} ${rebuilds} ${process}`, sighting)
+    last.set(`${node} ${rebuilds} ${process}`, observation)
     if (before === undefined) return []
     const was = before.snapshot
     if (activation < was.activation)
-      return [`${describeSighting(sighting)} after activation ${was.activation}`]
+      return [`${describeObservation(observation)} after activation ${was.activation}`]
     if (activation === was.activation && revision !== was.revision)
-      return [`${describeSighting(sighting)}, but that activation was revision ${was.revision} earlier`]
+      return [`${describeObservation(observation)}, but that activation was revision ${was.revision} earlier`]
     // A process may miss activations, so accept any fallback reported since its previous snapshot.
     const isAnnounced = announced.some(
       one =>
@@ -50,16 +50,19 @@ function silentRollbacks({ sightings, fallbacks, rebuilt, wire, ...evidence }: E
     )
     const hasLeft = left.some(
       one =>
-        one.to === node && desireIn(one.body).group === group && one.atMs > before.atMs && one.atMs <= atMs,
+        one.to === node &&
+        desiredStateIn(one.body).group === group &&
+        one.atMs > before.atMs &&
+        one.atMs <= atMs,
     )
     return revision >= was.revision || isAnnounced || hasLeft
       ? []
-      : [`${describeSighting(sighting)} after revision ${was.revision}, without a reported fallback`]
+      : [`${describeObservation(observation)} after revision ${was.revision}, without a reported fallback`]
   })
 }
 
 function isLeaving(entry: WireEntry): boolean {
-  return !entry.isSent && entry.t === 'desire' && desireIn(entry.body).removed
+  return !entry.isSent && entry.t === 'desire' && desiredStateIn(entry.body).removed
 }
 
 function reusedRevisions({ records }: Evidence): string[] {
@@ -80,7 +83,7 @@ function changedDigests({ topology, wire }: Evidence): string[] {
   const bundles = new Map<string, string>()
   return wire.flatMap(entry => {
     if (!entry.isSent || entry.t !== 'desire') return []
-    const { group, timeline, committed, candidate } = desireIn(entry.body)
+    const { group, timeline, committed, candidate } = desiredStateIn(entry.body)
     return [committed, candidate].flatMap(one => {
       if (!one) return []
       const name = `revision ${one.revision} of ${group} in timeline ${timeline}${variantOfNode(topology, entry.to)}`

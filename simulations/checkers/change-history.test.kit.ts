@@ -45,7 +45,7 @@ export function historyOf(...given: readonly Step[]): Evidence {
     jobs: requests.map(request => ({ ...request, groups: [{ group: 'web' }] })),
     programs: ['n1/agent', 'n1/app'].map(name => ({ name, fromMs: 0 })),
     wire: [wireOf(0, 'got', ['central', 'n1'], { t: 'welcome' })],
-    sightings: steps.flatMap(({ sees }, index) => {
+    observations: steps.flatMap(({ sees }, index) => {
       const where = { atMs: (index + 1) * 1_000 + 10, node: 'n1', process: 'app' }
       return sees === undefined ? [] : [{ ...where, snapshot: { group: 'web', ...sees } }]
     }),

@@ -76,7 +76,7 @@ export class ChangeHistory {
       const { path, keys, id: value, urgent } = job.operation
       return [{ ...job, path, keys, value, isUrgent: urgent === true }]
     })
-    for (const { snapshot } of evidence.sightings)
+    for (const { snapshot } of evidence.observations)
       this.#values.set(`${snapshot.group}@${snapshot.revision}`, snapshot.values)
   }
 

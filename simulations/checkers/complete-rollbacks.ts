@@ -19,7 +19,7 @@ function notRestored(history: RolloutHistory, undone: JournalEvent): string[] {
   const { group, revision, seq, atMs } = undone
   const commits = history.ofType('group.committed').filter(one => one.group === group)
   const before = commits.findLast(one => one.revision < revision)
-  const wasRun = history.evidence.sightings.some(
+  const wasRun = history.evidence.observations.some(
     ({ snapshot }) => snapshot.group === group && snapshot.revision === revision,
   )
   const isRecreated = history.ofType('group.deleted').some(one => one.group === group)

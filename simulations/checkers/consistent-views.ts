@@ -4,7 +4,7 @@ import { timeOf } from './change-history.ts'
 import { asViolations, type Evidence, type Violation } from './evidence.ts'
 import { needsPromotion } from './policy-terms.ts'
 import { isPausedAfter, RolloutHistory } from './rollout-history.ts'
-import { broken, type Rules } from './rules.ts'
+import { violatedRules, type Rules } from './rules.ts'
 
 /** Guarantee 21: the revisions, progress and waits that the API shows agree with each other and with the events. */
 export function consistentViews(evidence: Evidence): Violation[] {
@@ -14,10 +14,10 @@ export function consistentViews(evidence: Evidence): Violation[] {
     [
       ...sample.groups.flatMap(group =>
         [revisionRules, progressRules, waitRules].flatMap(rulesOf =>
-          broken(group.name, rulesOf(history, sample, group)),
+          violatedRules(group.name, rulesOf(history, sample, group)),
         ),
       ),
-      ...sample.jobs.flatMap(job => broken(`job ${job.id}`, jobRules(history, sample, job))),
+      ...sample.jobs.flatMap(job => violatedRules(`job ${job.id}`, jobRules(history, sample, job))),
     ].map(problem => `${problem}, ${timeOf(sample.atMs)}`),
   )
   return asViolations(21, problems.slice(0, 1))

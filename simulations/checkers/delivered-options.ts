@@ -3,8 +3,8 @@ import { timeOf } from './change-history.ts'
 import { asViolations, type Evidence, type ReadRecord, type Violation } from './evidence.ts'
 import { reachOf } from './policy-terms.ts'
 import { hasWaves, optionMs, RolloutHistory, type Step, stepName } from './rollout-history.ts'
-import { broken, isAscending, type Rules } from './rules.ts'
-import { desireIn, type WireEntry } from './wire-history.ts'
+import { violatedRules, isAscending, type Rules } from './rules.ts'
+import { desiredStateIn, type WireEntry } from './wire-history.ts'
 
 /** Guarantee 20: agents get the policy's timeouts and bake, and a wave gets the nodes that it names. */
 export function deliveredOptions(evidence: Evidence): Violation[] {
@@ -17,7 +17,7 @@ export function deliveredOptions(evidence: Evidence): Violation[] {
 
 function wrongOptions(history: RolloutHistory, { t, isSent, body, atMs, to }: WireEntry): string[] {
   if (t !== 'desire' || !isSent) return []
-  const { group, candidate, retry } = desireIn(body)
+  const { group, candidate, retry } = desiredStateIn(body)
   // A message may be sent just after a hand-over, so the options of any policy so far are valid.
   const steps = history.steps.filter(
     one => one.group.name === group && one.revision === candidate?.revision && one.from.atMs <= atMs,
@@ -34,7 +34,7 @@ function wrongOptions(history: RolloutHistory, { t, isSent, body, atMs, to }: Wi
         data['actor'] !== 'system' &&
         Object(data['detail']).job === step.start.job,
     )
-  return broken(`${to}, which was offered ${stepName(step)} ${timeOf(atMs)},`, {
+  return violatedRules(`${to}, which was offered ${stepName(step)} ${timeOf(atMs)},`, {
     'lifts its quarantine for a retry': !isRetry || retry > 0 || history.ofType('group.deleted').length > 0,
     "has the policy's timeouts": steps.some(
       one =>
@@ -59,7 +59,7 @@ function wrongSelections(history: RolloutHistory, { inputs, record, atMs }: Read
     const step = history.stepAt(group ?? '', record.seq - 1)
     if (step?.revision !== Number(revision) || step.wave === 0 || step.from.seq > Number(asked)) return []
     const selection = body['event'] as unknown as CohortSelection
-    return broken(
+    return violatedRules(
       `${stepName(step)}, which selected nodes ${timeOf(atMs)},`,
       selectionRules(history, step, selection, atMs),
     )

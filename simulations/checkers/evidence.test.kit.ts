@@ -7,7 +7,13 @@ import type { WireEntry } from './wire-history.ts'
 /** Returns empty evidence with the given overrides. */
 export function evidenceOf(given: Partial<Evidence>): Evidence {
   const admins = { answers: [], replies: [], operations: [], repetitions: [], jobs: [] }
-  const nodes = { wire: [], rebuilt: [], sightings: [], fallbacks: [], gossip: { lives: [], sightings: [] } }
+  const nodes = {
+    wire: [],
+    rebuilt: [],
+    observations: [],
+    fallbacks: [],
+    gossip: { lifetimes: [], observations: [] },
+  }
   const world = {
     reactions: [],
     blobs: new Map(),

@@ -4,9 +4,9 @@ import type { JobView } from '../../runtime/core/contract/views.ts'
 import type { Checkpoint, JournalRecord } from '../../runtime/journal/journal.ts'
 import type { CentralReply } from '../cluster/central-log.ts'
 import type { Cluster, Fallback } from '../cluster/cluster.ts'
-import type { GossipSighting, MemberLife } from '../cluster/gossip-log.ts'
+import type { GossipObservation, MemberLifetime } from '../cluster/gossip-log.ts'
 import type { FailedStart } from '../cluster/simulated-central.ts'
-import type { Reaction, Sighting } from '../cluster/simulated-process.ts'
+import type { Reaction, Observation } from '../cluster/simulated-process.ts'
 import type { Received } from '../cluster/simulated-receiver.ts'
 import type { Topology } from '../cluster/topology.ts'
 import type { FaultSpan } from '../faults/fault.ts'
@@ -14,7 +14,7 @@ import type { OperationResult } from '../workload/admins.ts'
 import type { Repetition } from '../workload/edge-operations.ts'
 import type { ViewSample } from '../workload/on-call.ts'
 import type { KeyOperation } from '../workload/register-race.ts'
-import type { ProgramLife } from '../world/program.ts'
+import type { ProgramLifetime } from '../world/program.ts'
 import type { StateSample } from './same-fold.ts'
 import type { WireEntry } from './wire-history.ts'
 
@@ -26,7 +26,7 @@ export interface ReadRecord {
   /** True time at which the record became durable. */
   readonly atMs: number
   /** The program that appended the record, if known. */
-  readonly writer?: ProgramLife | undefined
+  readonly writer?: ProgramLifetime | undefined
   readonly inputs: readonly { readonly route: string; readonly by: string; readonly body: Fields }[]
   readonly outputs: readonly { readonly type: string; readonly address: string; readonly data: Fields }[]
 }
@@ -65,7 +65,7 @@ export interface Evidence {
   readonly wire: readonly WireEntry[]
   /** Machines that restarted with an empty disk. */
   readonly rebuilt: readonly { readonly node: string; readonly atMs: number }[]
-  readonly sightings: readonly Sighting[]
+  readonly observations: readonly Observation[]
   readonly reactions: readonly Reaction[]
   /** The stored values, plans and bundles, by digest. */
   readonly blobs: ReadonlyMap<string, Uint8Array>
@@ -73,8 +73,11 @@ export interface Evidence {
   readonly views: readonly ViewSample[]
   readonly fallbacks: readonly Fallback[]
   /** Gossip members' lifetimes and their observations of each other, in true time. */
-  readonly gossip: { readonly lives: readonly MemberLife[]; readonly sightings: readonly GossipSighting[] }
-  readonly programs: readonly ProgramLife[]
+  readonly gossip: {
+    readonly lifetimes: readonly MemberLifetime[]
+    readonly observations: readonly GossipObservation[]
+  }
+  readonly programs: readonly ProgramLifetime[]
   readonly spans: readonly FaultSpan[]
   /** Failed starts of central, with their causes. */
   readonly failures: readonly FailedStart[]
@@ -90,7 +93,7 @@ export interface Violation {
 }
 
 /** Evidence that is recorded outside the cluster. */
-export type Notes = Pick<
+export type ExternalEvidence = Pick<
   Evidence,
   | 'answers'
   | 'operations'
@@ -104,12 +107,12 @@ export type Notes = Pick<
   | 'views'
 >
 
-export function gatherEvidence(cluster: Cluster, notes: Notes): Evidence {
-  const { topology, sightings, reactions, fallbacks, rebuilt, gossip, world, central, receiver } = cluster
+export function gatherEvidence(cluster: Cluster, external: ExternalEvidence): Evidence {
+  const { topology, observations, reactions, fallbacks, rebuilt, gossip, world, central, receiver } = cluster
   return {
-    ...notes,
+    ...external,
     topology,
-    sightings,
+    observations,
     reactions,
     blobs: central.store.disk.blobs,
     fallbacks,
@@ -120,7 +123,7 @@ export function gatherEvidence(cluster: Cluster, notes: Notes): Evidence {
     replies: central.log.replies,
     received: receiver?.received ?? [],
     absences: receiver?.absences ?? [],
-    programs: world.lives,
+    programs: world.lifetimes,
     failures: central.all.flatMap(({ failures }) => failures),
     endMs: world.nowMs,
   }
@@ -172,7 +175,7 @@ const read = new WeakMap<JournalRecord, Pick<ReadRecord, 'inputs' | 'outputs'>>(
 function readAll(
   records: readonly JournalRecord[],
   writtenAtMs: readonly number[],
-  writers: ReadonlyMap<string, ProgramLife>,
+  writers: ReadonlyMap<string, ProgramLifetime>,
 ): readonly ReadRecord[] {
   return records.map((record, index): ReadRecord => {
     const known = read.get(record) ?? {
@@ -184,29 +187,29 @@ function readAll(
   })
 }
 
-type Written = Pick<Evidence, 'records' | 'restores'>
+type WrittenRecords = Pick<Evidence, 'records' | 'restores'>
 
 /** The period between two restores that lost records, with the whole journal as of the end of that period. */
-export interface JournalAge {
+export interface JournalPeriod {
   readonly fromMs: number
   readonly untilMs: number
   readonly records: readonly ReadRecord[]
 }
 
 /** Returns the journal's ages, oldest first. A journal that never lost records has one age. */
-export function journalAges({ records, restores }: Written): readonly JournalAge[] {
-  const ages: JournalAge[] = []
+export function journalPeriods({ records, restores }: WrittenRecords): readonly JournalPeriod[] {
+  const periods: JournalPeriod[] = []
   let [known, untilMs] = [records, Infinity]
   for (const { atMs, keptSeq, lost } of restores.toReversed()) {
-    ages.unshift({ fromMs: atMs, untilMs, records: known })
+    periods.unshift({ fromMs: atMs, untilMs, records: known })
     known = [...known.slice(0, keptSeq), ...lost]
     untilMs = atMs
   }
-  return [{ fromMs: 0, untilMs, records: known }, ...ages]
+  return [{ fromMs: 0, untilMs, records: known }, ...periods]
 }
 
 /** Returns every record that was ever durable, in write order, including records that restores discarded. */
-export function everWritten({ records, restores }: Written): readonly ReadRecord[] {
+export function allRecordsEverWritten({ records, restores }: WrittenRecords): readonly ReadRecord[] {
   if (restores.length === 0) return records
   return [...records, ...restores.flatMap(({ lost }) => lost)].toSorted((a, b) => a.atMs - b.atMs)
 }

@@ -1,4 +1,4 @@
-import { findImpossible } from './linearizable.ts'
+import { findNonLinearizable } from './linearizable.ts'
 import { type Evidence, type Violation, asViolations } from './evidence.ts'
 
 type Operations = Evidence['operations']
@@ -12,13 +12,13 @@ export function freshReads({ operations, restores }: Evidence): Violation[] {
   const problems = [...new Set(operations.map(({ key }) => key))].flatMap(key => {
     const ofKey = operations.filter(one => one.key === key)
     return ends.flatMap((untilMs, index) => {
-      const age = ofAge(ofKey, ends[index - 1] ?? 0, untilMs)
+      const period = operationsInPeriod(ofKey, ends[index - 1] ?? 0, untilMs)
       const known = ofKey.flatMap(({ did }) => (did.kind === 'read' ? [] : [did.value]))
-      const isFit = (index === 0 ? [null] : [null, ...known]).some(
-        initial => findImpossible(age, initial) === undefined,
+      const isLinearizable = (index === 0 ? [null] : [null, ...known]).some(
+        initial => findNonLinearizable(period, initial) === undefined,
       )
-      const what = `reads and writes of ${key} are not linearizable: ${age.map(describeOperation).join('; ')}`
-      return [...(isFit ? [] : [what]), ...checkVersions(key, age)]
+      const what = `reads and writes of ${key} are not linearizable: ${period.map(describeOperation).join('; ')}`
+      return [...(isLinearizable ? [] : [what]), ...checkVersions(key, period)]
     })
   })
   return asViolations(23, problems)
@@ -28,7 +28,7 @@ export function freshReads({ operations, restores }: Evidence): Violation[] {
  * Returns the operations that start and finish within one age. A swap that crosses the age's boundary has an unknown
  * outcome.
  */
-function ofAge(operations: Operations, fromMs: number, untilMs: number): Operations {
+function operationsInPeriod(operations: Operations, fromMs: number, untilMs: number): Operations {
   return operations.flatMap(one => {
     if (one.fromMs >= untilMs) return []
     if (one.fromMs >= fromMs && one.toMs < untilMs) return [one]

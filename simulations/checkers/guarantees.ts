@@ -12,10 +12,10 @@ import { deliveredOptions } from './delivered-options.ts'
 import { effectsOnce } from './effects-once.ts'
 import { asViolations, type Evidence, type Violation, type ReadRecord } from './evidence.ts'
 import { freshReads } from './fresh-reads.ts'
-import { honestGroups } from './honest-groups.ts'
-import { honestJobs } from './honest-jobs.ts'
+import { accurateGroups } from './honest-groups.ts'
+import { accurateJobs } from './honest-jobs.ts'
 import { immediateUndos } from './immediate-undos.ts'
-import { keptPlans } from './kept-plans.ts'
+import { followedPlans } from './kept-plans.ts'
 import { quorumCommits } from './quorum-commits.ts'
 import { liveNodes } from './live-nodes.ts'
 import { needlessStops } from './needless-stops.ts'
@@ -28,11 +28,11 @@ import { releasedValues } from './released-values.ts'
 import { replacedValues } from './replaced-values.ts'
 import { returningNodes } from './returning-nodes.ts'
 import { rolloutControls } from './rollout-controls.ts'
-import { sameFold } from './same-fold.ts'
+import { deterministicFold } from './same-fold.ts'
 import { soakEvidence } from './soak-evidence.ts'
-import { trueReasons } from './true-reasons.ts'
+import { accurateReasons } from './true-reasons.ts'
 import { untestedKeys } from './untested-keys.ts'
-import { wholeBakes } from './whole-bakes.ts'
+import { completeBakes } from './whole-bakes.ts'
 import { upstreamFirst } from './upstream-first.ts'
 import { urgentChanges } from './urgent-changes.ts'
 import { isDone } from '../../runtime/core/kernel/actor-record.ts'
@@ -62,7 +62,7 @@ const EXTERNAL_CHECKERS: readonly Checker[] = [
   noDamageUsed,
   liveNodes,
   freshReads,
-  wholeBakes,
+  completeBakes,
   upstreamFirst,
   soakEvidence,
   untestedKeys,
@@ -77,12 +77,12 @@ const EXTERNAL_CHECKERS: readonly Checker[] = [
   needlessStops,
   completeRollbacks,
   releasedValues,
-  honestGroups,
-  honestJobs,
+  accurateGroups,
+  accurateJobs,
   consistentViews,
   orderedEvents,
-  trueReasons,
-  keptPlans,
+  accurateReasons,
+  followedPlans,
   deliveredOptions,
 ]
 
@@ -98,7 +98,7 @@ export function checkGuarantees(gathered: Evidence): {
 } {
   const views = [...gathered.views]
   let states: string[] = []
-  const folded = sameFold(gathered, (state, read) => {
+  const folded = deterministicFold(gathered, (state, read) => {
     // The journal of a fork may have actors of older versions.
     if (gathered.isFork) return
     views.push(...viewsAfter(state, read))

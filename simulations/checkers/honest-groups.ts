@@ -5,7 +5,7 @@ import { asViolations, type Evidence, type Violation } from './evidence.ts'
 import { isPausedAfter, RolloutHistory } from './rollout-history.ts'
 
 /** Guarantee 21: what the API shows of a group agrees with its events, and with what its processes did. */
-export function honestGroups(evidence: Evidence): Violation[] {
+export function accurateGroups(evidence: Evidence): Violation[] {
   const history = new RolloutHistory(evidence)
   if (history.events.length === 0) return []
   const sampled = evidence.views.flatMap(sample =>
@@ -54,16 +54,20 @@ function wrongHealth(
     return []
   const fromMs = start?.revision === commit.revision ? start.atMs : commit.atMs
   if (!history.isSteady(name, { fromMs, toMs: atMs })) return []
-  const harms = history.evidence.reactions.filter(
+  const harmfulReactions = history.evidence.reactions.filter(
     one =>
       one.group === name &&
       one.revision === commit.revision &&
       !['accept', 'errors', 'mute'].includes(one.behaviour),
   )
-  const isRejected = harms.some(
+  const isRejected = harmfulReactions.some(
     one => one.behaviour === 'reject' && one.phase === 'change' && one.atMs < atMs - PROMPT_MS,
   )
-  if (harms.some(({ behaviour }) => behaviour !== 'reject') || isRejected !== harms.length > 0) return []
+  if (
+    harmfulReactions.some(({ behaviour }) => behaviour !== 'reject') ||
+    isRejected !== harmfulReactions.length > 0
+  )
+    return []
   return state === (isRejected ? 'degraded' : 'steady')
     ? []
     : [

@@ -8,7 +8,7 @@ import { asViolations, type Evidence, type Violation } from './evidence.ts'
 import { isPausedAfter, RolloutHistory } from './rollout-history.ts'
 
 /** Guarantee 21: a job's state, reason and outcomes agree with the events of its groups. */
-export function honestJobs(evidence: Evidence): Violation[] {
+export function accurateJobs(evidence: Evidence): Violation[] {
   const history = new RolloutHistory(evidence)
   if (history.events.length === 0 || evidence.isFork) return []
   const atomic = new Set(

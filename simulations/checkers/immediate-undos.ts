@@ -20,7 +20,7 @@ export function immediateUndos(evidence: Evidence): Violation[] {
       ...waitsOf(history, undo),
       ...lateCommits(history, undo, undone),
       ...advancesAfter(history, undone, undone.keys, undo),
-      ...survivors(history, undo, undone),
+      ...stillRunningUndoneValue(history, undo, undone),
       ...movedValues(history, undo, others),
       ...lostWrites(history, undo, others),
     ]
@@ -66,16 +66,17 @@ function lateCommits(history: ChangeHistory, undo: AcceptedJob, undone: Write): 
 }
 
 /** Finds processes on connected nodes that run an undone value when the undo succeeds. */
-function survivors(history: ChangeHistory, undo: AcceptedJob, undone: Write): string[] {
+function stillRunningUndoneValue(history: ChangeHistory, undo: AcceptedJob, undone: Write): string[] {
   if (undo.state !== 'succeeded' || history.onlyEditsUntil(undo.seq) <= undo.endSeq) return []
-  const { sightings, programs } = history.evidence
+  const { observations, programs } = history.evidence
   const last = new Map(
-    sightings.filter(({ atMs }) => atMs <= undo.endMs).map(one => [`${one.node}/${one.process}`, one]),
+    observations.filter(({ atMs }) => atMs <= undo.endMs).map(one => [`${one.node}/${one.process}`, one]),
   )
   return [...last].flatMap(([name, { node, atMs, snapshot }]) => {
     const key = undone.keys.find(one => snapshot.values[one] === undone.value)
     const isUp = programs.some(
-      life => life.name === name && life.fromMs <= atMs && (life.toMs ?? Infinity) > undo.endMs,
+      lifetime =>
+        lifetime.name === name && lifetime.fromMs <= atMs && (lifetime.toMs ?? Infinity) > undo.endMs,
     )
     if (key === undefined || !isUp || !history.isConnected(node, snapshot.group, undo.atMs, undo.endMs))
       return []

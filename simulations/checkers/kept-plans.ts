@@ -6,7 +6,7 @@ import type { Plan, PlannedGroup, PlannedStep } from '../../runtime/core/planner
 import { groupsBefore } from '../cluster/topology.ts'
 import { ChangeHistory, timeOf } from './change-history.ts'
 import { asViolations, type Evidence, type ReadRecord, type Violation } from './evidence.ts'
-import { broken, hasSameItems, isAscending, type Rules } from './rules.ts'
+import { violatedRules, hasSameItems, isAscending, type Rules } from './rules.ts'
 
 /** A job's plan, as the API returns it, with the record that stored it. */
 interface StoredPlan {
@@ -16,19 +16,19 @@ interface StoredPlan {
 }
 
 /** Guarantee 21: a job's plan describes the versions, revisions, key changes and order of what then happens. */
-export function keptPlans(evidence: Evidence): Violation[] {
+export function followedPlans(evidence: Evidence): Violation[] {
   const history = new ChangeHistory(evidence)
   const problems = evidence.records.flatMap(read =>
     plansIn(history, read).flatMap(stored => {
       const { job, plan } = stored
       const subject = `the plan of job ${job} ${timeOf(read.atMs)}`
       return [
-        ...broken(subject, planRules(history, stored)),
+        ...violatedRules(subject, planRules(history, stored)),
         ...plan.steps.flatMap(step =>
-          broken(`for ${step.target}, ${subject}`, stepRules(history, stored, step)),
+          violatedRules(`for ${step.target}, ${subject}`, stepRules(history, stored, step)),
         ),
         ...plan.groups.flatMap(one =>
-          broken(`for ${one.group}, ${subject}`, {
+          violatedRules(`for ${one.group}, ${subject}`, {
             ...revisionRules(history, stored, one),
             ...keyRules(evidence, one),
           }),

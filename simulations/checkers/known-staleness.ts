@@ -11,14 +11,14 @@ const NOTICED_MS = 2_000
 export function unreportedStaleness({ processes, agents, world }: Cluster): Violation[] {
   const sinceMs = world.nowMs - NOTICED_MS
   const busy = new Set(
-    world.lives
+    world.lifetimes
       .filter(({ name, machine, toMs = Infinity }) => name === `${machine}/agent` && toMs >= sinceMs)
       .map(({ machine }) => machine),
   )
   return [...processes].flatMap(([name, { program, snapshot, machine, options }]) => {
     if (program === undefined || snapshot === undefined || snapshot.stale) return []
     if (busy.has(machine.name) || agents.get(machine.name)?.program !== undefined) return []
-    const { fromMs, suspensions: stands } = program.life
+    const { fromMs, suspensions: stands } = program.lifetime
     const hadTime = fromMs <= sinceMs && stands.every(({ toMs = Infinity }) => toMs < sinceMs)
     return hadTime ? [{ promise: 5, what: `${name} reports ${options.group} as fresh without an agent` }] : []
   })

@@ -1,8 +1,8 @@
 import test from 'ava'
 import fc from 'fast-check'
-import { findImpossible, type Operation, type RegisterValue } from './linearizable.ts'
+import { findNonLinearizable, type Operation, type RegisterValue } from './linearizable.ts'
 
-const isLinearizable = (operations: readonly Operation[]) => findImpossible(operations) === undefined
+const isLinearizable = (operations: readonly Operation[]) => findNonLinearizable(operations) === undefined
 const read = (startedAt: number, endedAt: number, value: RegisterValue): Operation => ({
   startedAt,
   endedAt,
@@ -51,14 +51,14 @@ test('a call without a response may take effect late or never, but not twice', t
 
 test('returns the impossible operation, even at the end of a long history', t => {
   const swaps = Array.from({ length: 1_000 }, (_, at) => swap(at * 10, at * 10 + 25, at, at + 1, true))
-  t.is(findImpossible(swaps, 0), undefined)
+  t.is(findNonLinearizable(swaps, 0), undefined)
   const [lostWrite, staleRead] = [swap(60_000, 60_001, 7, 'b', true), read(60_000, 60_001, 7)]
   const [unknownValue, wrongRefusal] = [read(60_000, 60_001, 'x'), swap(60_000, 60_001, 1_000, 'b', false)]
   for (const bad of [lostWrite, staleRead, unknownValue, wrongRefusal])
-    t.is(findImpossible([...swaps, bad, read(60_002, 60_003, 1_000)], 0), bad)
+    t.is(findNonLinearizable([...swaps, bad, read(60_002, 60_003, 1_000)], 0), bad)
   const early = read(0, 5, 'a')
-  t.is(findImpossible([early, write(10, 20, 'a')]), early)
-  t.is(findImpossible([early, write(5, 20, 'a')]), undefined)
+  t.is(findNonLinearizable([early, write(10, 20, 'a')]), early)
+  t.is(findNonLinearizable([early, write(5, 20, 'a')]), undefined)
 })
 
 test('accepts any history of a real register, whatever the call latencies', t => {

@@ -35,7 +35,7 @@ interface Configuration {
  * configurations. Returns undefined if the history is linearizable, or else the first operation whose result no order
  * explains. Registers are independent, so check each one separately. Throws `RangeError` after `STATES_MAX` states.
  */
-export function findImpossible(
+export function findNonLinearizable(
   operations: readonly Operation[],
   initial: RegisterValue = null,
 ): Operation | undefined {
@@ -67,14 +67,14 @@ function candidates(all: readonly Operation[], now: Configuration) {
   const open = [...now.open]
   let firstToEnd: Operation | undefined
   const firstEnd = (): number => firstToEnd?.endedAt ?? Infinity
-  const note = (operation: Operation): void => {
+  const trackFirstToEnd = (operation: Operation): void => {
     if (operation.endedAt < firstEnd()) firstToEnd = operation
   }
-  for (const index of open) note(all[index] as Operation)
+  for (const index of open) trackFirstToEnd(all[index] as Operation)
   let { next } = now
   for (let one = all[next]; one !== undefined && one.startedAt <= firstEnd(); one = all[++next]) {
     open.push(next)
-    note(one)
+    trackFirstToEnd(one)
   }
   return { next, open, firstToEnd }
 }

@@ -1,7 +1,7 @@
-import type { GossipSighting, MemberLife } from '../cluster/gossip-log.ts'
+import type { GossipObservation, MemberLifetime } from '../cluster/gossip-log.ts'
 import type { FaultKind } from '../faults/fault.ts'
 import { type Evidence, type Violation, asViolations } from './evidence.ts'
-import type { ProgramLife } from '../world/program.ts'
+import type { ProgramLifetime } from '../world/program.ts'
 
 /** Time after a fault during which a member may exceed the bound, because its local health recovers gradually. */
 const RECOVERY_MS = 30_000
@@ -50,47 +50,50 @@ class GossipChecker {
 
   constructor(evidence: Evidence) {
     this.#evidence = evidence
-    const members = new Set(evidence.gossip.lives.map(({ id }) => id)).size
+    const members = new Set(evidence.gossip.lifetimes.map(({ id }) => id)).size
     this.#boundMs = publishedBoundMs(evidence.topology.gossip ?? 'lan', Math.max(2, members))
   }
 
   falseDeaths(): string[] {
-    return this.#evidence.gossip.sightings.flatMap(({ type, atMs, observer, subject, epoch }) => {
-      const life = this.#evidence.gossip.lives.find(one => one.id === subject && one.epoch === epoch)
+    return this.#evidence.gossip.observations.flatMap(({ type, atMs, observer, subject, epoch }) => {
+      const lifetime = this.#evidence.gossip.lifetimes.find(one => one.id === subject && one.epoch === epoch)
       const fromMs = atMs - this.#boundMs
-      if (type !== 'MEMBER_DEAD' || life === undefined) return []
-      if (!isHealthy(life, fromMs, atMs) || wasPaused(observer, fromMs, atMs)) return []
+      if (type !== 'MEMBER_DEAD' || lifetime === undefined) return []
+      if (!isHealthy(lifetime, fromMs, atMs) || wasPaused(observer, fromMs, atMs)) return []
       if (this.#isDisturbed(NETWORK_FAULTS, fromMs, atMs)) return []
-      return [`${observer.machine} declared the healthy node ${life.machine} dead at ${formatSeconds(atMs)}`]
+      return [
+        `${observer.machine} declared the healthy node ${lifetime.machine} dead at ${formatSeconds(atMs)}`,
+      ]
     })
   }
 
   missedDeaths(): string[] {
     const { gossip, endMs } = this.#evidence
-    return gossip.lives.flatMap(life => {
-      const { toMs: goneMs, end } = life.program
-      if (goneMs === undefined || end === 'exit' || life.silentSinceMs !== undefined) return []
+    return gossip.lifetimes.flatMap(lifetime => {
+      const { toMs: goneMs, end } = lifetime.program
+      if (goneMs === undefined || end === 'exit' || lifetime.silentSinceMs !== undefined) return []
       const [fromMs, dueMs] = [goneMs - RECOVERY_MS, goneMs + this.#boundMs]
-      const hasRestarted = gossip.lives.some(
-        ({ id, epoch, atMs }) => id === life.id && epoch > life.epoch && atMs < dueMs,
+      const hasRestarted = gossip.lifetimes.some(
+        ({ id, epoch, atMs }) => id === lifetime.id && epoch > lifetime.epoch && atMs < dueMs,
       )
-      if (hasRestarted || dueMs > endMs || life.atMs > goneMs - SETTLED_MS) return []
+      if (hasRestarted || dueMs > endMs || lifetime.atMs > goneMs - SETTLED_MS) return []
       if (this.#isDisturbed(NETWORK_FAULTS, fromMs, dueMs) || this.#isDisturbed(CLOCK_FAULTS, fromMs, dueMs))
         return []
-      if (gossip.lives.some(other => wasPaused(other, fromMs, dueMs))) return []
+      if (gossip.lifetimes.some(other => wasPaused(other, fromMs, dueMs))) return []
       // A member whose probes mostly fail doubts its own network, and slows down.
-      const present = gossip.lives.filter(
+      const present = gossip.lifetimes.filter(
         ({ atMs, program }) => atMs <= goneMs && (program.toMs ?? Infinity) >= fromMs,
       )
       if (present.filter(({ program }) => program.toMs === goneMs).length * 2 > present.length) return []
-      return gossip.lives
-        .filter(other => other.id !== life.id && isHealthy(other, goneMs - SETTLED_MS, dueMs))
+      return gossip.lifetimes
+        .filter(other => other.id !== lifetime.id && isHealthy(other, goneMs - SETTLED_MS, dueMs))
         .filter(
-          other => this.#considersAlive(other, life, goneMs) && this.#considersAlive(other, life, dueMs),
+          other =>
+            this.#considersAlive(other, lifetime, goneMs) && this.#considersAlive(other, lifetime, dueMs),
         )
         .map(
           ({ machine }) =>
-            `${machine} had not detected by ${formatSeconds(dueMs)} that ${life.machine} died at ${formatSeconds(goneMs)}`,
+            `${machine} had not detected by ${formatSeconds(dueMs)} that ${lifetime.machine} died at ${formatSeconds(goneMs)}`,
         )
     })
   }
@@ -102,12 +105,12 @@ class GossipChecker {
         const changes = (route === 'liveness' ? body['changes'] : []) as unknown as readonly Change[]
         return changes.flatMap(({ node, to }) => {
           const fromMs = atMs - this.#boundMs
-          const life = gossip.lives.findLast(one => one.machine === node && one.atMs <= atMs)
+          const lifetime = gossip.lifetimes.findLast(one => one.machine === node && one.atMs <= atMs)
           // With several centrals, use the one that wrote the record.
           const central =
             writer ?? programs.findLast(({ name, fromMs: began }) => name === 'central' && began <= atMs)
-          if (to !== 'offline' || life === undefined || central === undefined) return []
-          if (!isHealthy(life, fromMs, atMs) || !ranThrough(central, fromMs, atMs)) return []
+          if (to !== 'offline' || lifetime === undefined || central === undefined) return []
+          if (!isHealthy(lifetime, fromMs, atMs) || !ranThrough(central, fromMs, atMs)) return []
           if (
             this.#isDisturbed(NETWORK_FAULTS, fromMs, atMs) ||
             this.#isDisturbed(JOURNAL_FAULTS, fromMs, atMs)
@@ -122,8 +125,8 @@ class GossipChecker {
   }
 
   /** Returns whether the observer's last verdict by `atMs` considered this epoch of the member alive. */
-  #considersAlive(observer: MemberLife, { id, epoch }: MemberLife, atMs: number): boolean {
-    const last = this.#evidence.gossip.sightings.findLast(
+  #considersAlive(observer: MemberLifetime, { id, epoch }: MemberLifetime, atMs: number): boolean {
+    const last = this.#evidence.gossip.observations.findLast(
       one => one.observer === observer && one.subject === id && one.atMs <= atMs && isVerdict(one),
     )
     return (
@@ -146,27 +149,27 @@ interface Change {
 }
 
 /** Returns whether the member ran for the whole interval without a restart, a pause or a voluntary shutdown. */
-function isHealthy(life: MemberLife, fromMs: number, toMs: number): boolean {
-  const isSilent = life.silentSinceMs !== undefined && life.silentSinceMs <= toMs
-  return life.atMs <= fromMs && !isSilent && ranThrough(life.program, fromMs, toMs)
+function isHealthy(lifetime: MemberLifetime, fromMs: number, toMs: number): boolean {
+  const isSilent = lifetime.silentSinceMs !== undefined && lifetime.silentSinceMs <= toMs
+  return lifetime.atMs <= fromMs && !isSilent && ranThrough(lifetime.program, fromMs, toMs)
 }
 
-function ranThrough(program: ProgramLife, fromMs: number, toMs: number): boolean {
+function ranThrough(program: ProgramLifetime, fromMs: number, toMs: number): boolean {
   return (
     program.fromMs <= fromMs && (program.toMs ?? Infinity) > toMs && !wasProgramPaused(program, fromMs, toMs)
   )
 }
 
-function wasPaused({ program }: MemberLife, fromMs: number, toMs: number): boolean {
+function wasPaused({ program }: MemberLifetime, fromMs: number, toMs: number): boolean {
   return wasProgramPaused(program, fromMs, toMs)
 }
 
-function wasProgramPaused(program: ProgramLife, fromMs: number, toMs: number): boolean {
+function wasProgramPaused(program: ProgramLifetime, fromMs: number, toMs: number): boolean {
   return program.suspensions.some(stand => stand.fromMs <= toMs && (stand.toMs ?? Infinity) >= fromMs)
 }
 
 /** A suspicion is not a verdict. */
-function isVerdict({ type }: GossipSighting): boolean {
+function isVerdict({ type }: GossipObservation): boolean {
   return type !== 'MEMBER_SUSPECT' && type !== 'MEMBER_UPDATED'
 }
 

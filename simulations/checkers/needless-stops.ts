@@ -24,7 +24,7 @@ function stoppedWait(history: RolloutHistory, stop: JournalEvent): string[] {
   const related = new Set([...groupsBefore(topology, group), ...history.groupsOf({ id: job })])
   // An earlier failure may have left a version behind that this change needs.
   const hasFailure = history.events.some(
-    one => one.seq <= seq && one !== stop && related.has(one.group) && isSetback(one),
+    one => one.seq <= seq && one !== stop && related.has(one.group) && isRollbackOrStop(one),
   )
   const hasHarm = reactions.some(
     one => one.atMs <= atMs && related.has(one.group) && one.behaviour !== 'accept',
@@ -71,7 +71,7 @@ function needlessStall(history: RolloutHistory, { group, job, seq, atMs }: Journ
     : []
 }
 
-function isSetback({ type, data }: JournalEvent): boolean {
+function isRollbackOrStop({ type, data }: JournalEvent): boolean {
   if (type === 'group.committed') return data['kind'] === 'rollback'
   return ['rollout.undone', 'rollout.stopped', 'group.deleted'].includes(type)
 }

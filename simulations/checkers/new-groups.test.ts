@@ -2,7 +2,7 @@ import test from 'ava'
 import { findings } from './change-history.test.kit.ts'
 import type { Output } from './evidence.test.kit.ts'
 import { newGroups } from './new-groups.ts'
-import { type Life, pipelineOf } from './soak-history.test.kit.ts'
+import { type Lifetime, pipelineOf } from './soak-history.test.kit.ts'
 
 const group = 'prod-eu'
 const CREATED: readonly Output[] = [
@@ -11,10 +11,10 @@ const CREATED: readonly Output[] = [
 ]
 const DELIVERED: Output = ['group.committed', { group, job: 'd1', revision: 2 }]
 const ENDED: Output = ['job.ended', { job: 'd1', state: 'succeeded' }]
-const FIRST: Life = { group, revision: 1, hasValue: false, fromS: 16 }
+const FIRST: Lifetime = { group, revision: 1, hasValue: false, fromS: 16 }
 
-function judge(lives: readonly Life[], ...last: readonly Output[]): string {
-  return findings(newGroups(pipelineOf({ startS: 30, lives, events: { 15: CREATED, 31: last } })))
+function judge(lifetimes: readonly Lifetime[], ...last: readonly Output[]): string {
+  return findings(newGroups(pipelineOf({ startS: 30, lifetimes, events: { 15: CREATED, 31: last } })))
 }
 
 test('accepts a new group that gets the change after the soak', t => {

@@ -14,7 +14,10 @@ export function newGroups(evidence: Evidence): Violation[] {
     creationsOf(history, group).flatMap(created =>
       history.writes
         .filter(write => group.sets.includes(write.path) && isSoaking(history, write, group, created))
-        .flatMap(write => [...early(history, write, group, created), ...missed(history, write, group)]),
+        .flatMap(write => [
+          ...receivedTooEarly(history, write, group, created),
+          ...missedChange(history, write, group),
+        ]),
     ),
   )
   return asViolations(16, problems)
@@ -33,11 +36,17 @@ function isSoaking(history: SoakHistory, write: Write, { name, after }: GroupPla
     one => one.name !== name && after !== undefined && one.after?.groups.join() === after.groups.join(),
   )
   const events = history.eventsOf(write, 'rollout.soaking', 'rollout.started', 'rollout.stopped')
-  const lastIn = (group: string) => events.findLast(one => one.group === group && one.seq < seq)?.type
-  return write.endSeq > seq && peers.some(one => lastIn(one.name) === 'rollout.soaking')
+  const lastEventTypeIn = (group: string) =>
+    events.findLast(one => one.group === group && one.seq < seq)?.type
+  return write.endSeq > seq && peers.some(one => lastEventTypeIn(one.name) === 'rollout.soaking')
 }
 
-function early(history: SoakHistory, write: Write, group: GroupPlan, created: JournalEvent): string[] {
+function receivedTooEarly(
+  history: SoakHistory,
+  write: Write,
+  group: GroupPlan,
+  created: JournalEvent,
+): string[] {
   const commit = history
     .eventsOf(write, 'group.committed')
     .find(one => group.after?.groups.includes(one.group))
@@ -49,11 +58,11 @@ function early(history: SoakHistory, write: Write, group: GroupPlan, created: Jo
     .find(({ snapshot }) => write.keys.some(key => snapshot.values[key] === write.value))
   if (run === undefined || isSkipped) return []
   return [
-    `${run.life.name} of the new group ${group.name} saw ${nameOf(write)} ${timeOf(run.fromMs)}, during its soak`,
+    `${run.lifetime.name} of the new group ${group.name} saw ${nameOf(write)} ${timeOf(run.fromMs)}, during its soak`,
   ]
 }
 
-function missed(history: SoakHistory, write: Write, { name }: GroupPlan): string[] {
+function missedChange(history: SoakHistory, write: Write, { name }: GroupPlan): string[] {
   const isLast = !history.jobs.some(
     ({ seq, operation }) => seq > write.seq && seq <= write.endSeq && operation?.kind !== 'declare-group',
   )

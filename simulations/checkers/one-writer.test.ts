@@ -11,7 +11,7 @@ const judge = (...wire: ReturnType<typeof welcome>[]) => oneWriter(evidenceOf({ 
 
 test('detects an unclaimed epoch, an epoch claimed twice, and an epoch with two writers', t => {
   const violations = (records: ReturnType<typeof journalOf>) => oneWriter(evidenceOf({ records })).length
-  const life = {
+  const lifetime = {
     name: 'central',
     machine: 'central',
     fromMs: 0,
@@ -21,7 +21,7 @@ test('detects an unclaimed epoch, an epoch claimed twice, and an epoch with two 
   }
   const records = journalOf(CLAIM, [[], []])
   t.is(violations(records), 0)
-  t.is(violations(records.map((one, index) => ({ ...one, writer: { ...life, fromMs: index } }))), 1)
+  t.is(violations(records.map((one, index) => ({ ...one, writer: { ...lifetime, fromMs: index } }))), 1)
   t.is(violations(journalOf([[], []])), 1)
   t.is(violations(journalOf(CLAIM, CLAIM)), 1)
 })

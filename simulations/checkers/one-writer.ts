@@ -46,12 +46,12 @@ function agentFencing({ wire, rebuilt, spans }: Evidence): string[] {
     // A machine with an empty disk is a new agent. An agent with corrupted state falls back to an older copy and
     // reports that.
     const rebuilds = rebuilt.filter(one => one.node === from && one.atMs <= atMs).length
-    const isRotten = spans.some(
+    const isCorrupted = spans.some(
       ({ fault, fromMs }) =>
-        'machine' in fault && fault.machine === from && ROT.has(fault.kind) && fromMs <= atMs,
+        'machine' in fault && fault.machine === from && BIT_ROT_FAULTS.has(fault.kind) && fromMs <= atMs,
     )
     const before = highest.get(`${from} ${rebuilds}`)
-    if (before !== undefined && isBelow(order, before) && !isRotten)
+    if (before !== undefined && isBelow(order, before) && !isCorrupted)
       return [
         `the agent of ${from} accepted a command from ${formatEpoch(order)} at ${atMs} ms, after ${formatEpoch(before)}`,
       ]
@@ -60,7 +60,7 @@ function agentFencing({ wire, rebuilt, spans }: Evidence): string[] {
   })
 }
 
-const ROT: ReadonlySet<string> = new Set(['bit-rot'])
+const BIT_ROT_FAULTS: ReadonlySet<string> = new Set(['bit-rot'])
 
 function orderOf(body: WireEntry['body']): EpochPosition {
   return { timeline: Number(body['timeline']), epoch: Number(body['epoch']) }

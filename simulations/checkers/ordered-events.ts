@@ -4,7 +4,7 @@ import { type JournalEvent, timeOf } from './change-history.ts'
 import { asViolations, type Evidence, type Violation } from './evidence.ts'
 import { isLastWave } from './policy-terms.ts'
 import { RolloutHistory } from './rollout-history.ts'
-import { broken, type Rules } from './rules.ts'
+import { violatedRules, type Rules } from './rules.ts'
 
 /** `earlier` has the events of the same group before this one. */
 type RulesOf = (history: RolloutHistory, event: JournalEvent, earlier: readonly JournalEvent[]) => Rules
@@ -35,7 +35,7 @@ export function orderedEvents(evidence: Evidence): Violation[] {
     const rules = RULES[type]?.(history, event, earlier) ?? {}
     earlier.push(event)
     byGroup.set(group, earlier)
-    return broken(`${type} of ${group || 'central'} ${timeOf(atMs)}`, rules)
+    return violatedRules(`${type} of ${group || 'central'} ${timeOf(atMs)}`, rules)
   })
   return asViolations(21, problems)
 }

@@ -4,7 +4,7 @@ import { type AcceptedJob, type ChangeHistory, nameOf, timeOf, type Write } from
 import { replacerOf } from './replaced-values.ts'
 
 /** Operations that give no write a reason to fail. */
-const HARMLESS: ReadonlySet<string> = new Set(['set-keys', 'undo-job', 'undo-config', 'freeze'])
+const HARMLESS_OPERATIONS: ReadonlySet<string> = new Set(['set-keys', 'undo-job', 'undo-config', 'freeze'])
 
 /** Finds the events in which a job waits for upstream groups or for an earlier wave. */
 export function waitsOf(history: ChangeHistory, job: AcceptedJob): string[] {
@@ -34,7 +34,8 @@ export function movedValues(history: ChangeHistory, job: AcceptedJob, others: re
 /** Finds writes among `others` that a job overtook, and that then failed without cause or never arrived. */
 export function lostWrites(history: ChangeHistory, job: AcceptedJob, others: readonly Write[]): string[] {
   const { answers, spans } = history.evidence
-  const mayFail = spans.length > 0 || answers.some(({ operation }) => !HARMLESS.has(operation.kind))
+  const mayFail =
+    spans.length > 0 || answers.some(({ operation }) => !HARMLESS_OPERATIONS.has(operation.kind))
   return others
     .filter(other => other.seq < job.seq && other.endSeq >= job.seq)
     .filter(other => history.jobs.every(one => one.id === job.id || !mayUndo(one, other)))

@@ -26,7 +26,7 @@ import { CLOCK_TOLERANCE } from './soak-history.ts'
  */
 export function policyLimits(evidence: Evidence): Violation[] {
   const history = new RolloutHistory(evidence)
-  const checks = [tooManyNodes, pastTheBudget, pastItsChecks, pastItsGates, pastAPause]
+  const checks = [tooManyNodes, ignoredFailureBudget, ignoredChecks, ignoredGates, ignoredPause]
   const problems = history.steps.flatMap(step =>
     checks.flatMap(check => check(history, step) ?? []).map(problem => `${stepName(step)} ${problem}`),
   )
@@ -41,14 +41,14 @@ function tooManyNodes(history: RolloutHistory, step: Step): string | undefined {
   const { size } = new Set(ran.map(({ node }) => node))
   // Another node replaces one whose process is down.
   const replaced = history.unsteadyNodes(group.name, { fromMs: start.atMs, toMs }).size
-  const allowed = reachUntil(history, step) + replaced
+  const allowed = allowedNodeCount(history, step) + replaced
   return size > allowed ? `ran on ${size} nodes ${timeOf(toMs)}, but may reach only ${allowed}` : undefined
 }
 
 /** Returns the highest number of nodes with processes that may run the candidate during a step. */
-function reachUntil(history: RolloutHistory, step: Step | undefined): number {
+function allowedNodeCount(history: RolloutHistory, step: Step | undefined): number {
   if (step === undefined) return 0
-  const before = reachUntil(history, step.earlier)
+  const before = allowedNodeCount(history, step.earlier)
   if (!hasWaves(step.policy)) return step.policy.uses === 'eventual' ? Infinity : before
   const reach = reachOf(step)
   const readers = history.readersOf(step)
@@ -66,7 +66,7 @@ function reachUntil(history: RolloutHistory, step: Step | undefined): number {
 }
 
 /** More failed nodes than the policy tolerates must end the rollout at once, unless it is paused. */
-function pastTheBudget(history: RolloutHistory, step: Step): string | undefined {
+function ignoredFailureBudget(history: RolloutHistory, step: Step): string | undefined {
   const { group, start, from, to, toMs } = step
   if (!history.hasStableNodes(group.name, { fromMs: start.atMs, toMs })) return undefined
   const failures = new Map<string, number>()
@@ -89,7 +89,7 @@ function pastTheBudget(history: RolloutHistory, step: Step): string | undefined 
 }
 
 /** A high error rate and a missing measurement both prevent an advance, unless a user promotes the rollout. */
-function pastItsChecks(history: RolloutHistory, step: Step): string | undefined {
+function ignoredChecks(history: RolloutHistory, step: Step): string | undefined {
   const { to, policy } = step
   const reactions = history.reactionsIn(step).filter(({ phase }) => phase !== 'prepare')
   if (!('checks' in policy.with) || !isAdvance(to) || reactions.length === 0 || isPromoted(history, step))
@@ -106,7 +106,7 @@ function pastItsChecks(history: RolloutHistory, step: Step): string | undefined 
   return behaviour && `advanced ${timeOf(to.atMs)}, although its processes had the behaviour ${behaviour}`
 }
 
-function pastItsGates(history: RolloutHistory, step: Step): string | undefined {
+function ignoredGates(history: RolloutHistory, step: Step): string | undefined {
   const { group, from, to, toMs } = step
   if (!isAdvance(to) || isPromoted(history, step) || history.membersAt(group.name, from.seq).length === 0)
     return undefined
@@ -137,7 +137,7 @@ function isPromoted(history: RolloutHistory, step: Step): boolean {
     )
 }
 
-function pastAPause(history: RolloutHistory, step: Step): string | undefined {
+function ignoredPause(history: RolloutHistory, step: Step): string | undefined {
   const { to, toMs, pauses } = step
   if (isAdvance(to) && pauses.at(-1)?.type === 'rollout.paused')
     return `advanced ${timeOf(toMs)} while it was paused`

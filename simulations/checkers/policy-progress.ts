@@ -19,7 +19,7 @@ type ActivePeriod = ReturnType<typeof activePeriods>[number]
 /** A policy decides within this time after its wait has ended. */
 const DECISION_MS = 2 * PROMPT_MS
 /** Behaviours that fail no node. */
-const HARMLESS: readonly Behaviour[] = ['accept', 'errors', 'mute']
+const HARMLESS_BEHAVIOURS: readonly Behaviour[] = ['accept', 'errors', 'mute']
 
 /**
  * Guarantee 20: a change that its policy allows advances on time, and reaches the nodes that its wave names. Every
@@ -27,7 +27,7 @@ const HARMLESS: readonly Behaviour[] = ['accept', 'errors', 'mute']
  */
 export function policyProgress(evidence: Evidence): Violation[] {
   const history = new RolloutHistory(evidence)
-  const checks = [late, tooFewNodes, pastItsTimeout, stoppedWithoutCause]
+  const checks = [lateAdvance, tooFewNodes, exceededTimeout, stoppedWithoutCause]
   const problems = history.steps.flatMap(step =>
     activePeriods(step)
       .filter(period => history.isUndisturbed({ fromMs: step.start.atMs, toMs: period.toMs }))
@@ -38,8 +38,8 @@ export function policyProgress(evidence: Evidence): Violation[] {
 }
 
 /** Returns the nodes whose processes may have failed on the candidate. */
-function suspects(history: RolloutHistory, step: Step): Set<string> {
-  const harmed = history.reactionsIn(step).filter(({ behaviour }) => !HARMLESS.includes(behaviour))
+function possiblyFailedNodes(history: RolloutHistory, step: Step): Set<string> {
+  const harmed = history.reactionsIn(step).filter(({ behaviour }) => !HARMLESS_BEHAVIOURS.includes(behaviour))
   const unsteady = history.unsteadyNodes(step.group.name, { fromMs: step.start.atMs, toMs: step.toMs })
   return new Set([...harmed.map(({ node }) => node), ...unsteady])
 }
@@ -50,13 +50,13 @@ function isAcceptable(history: RolloutHistory, step: Step, { toMs }: Period): bo
   const failed = new Set(reactions.filter(one => failsAt(step, one) === one.atMs).map(({ node }) => node))
   return (
     history.isSteady(step.group.name, { fromMs: step.start.atMs, toMs }) &&
-    suspects(history, step).size === failed.size &&
+    possiblyFailedNodes(history, step).size === failed.size &&
     failed.size <= toleratedIn(history, step) &&
     (failed.size === 0 || reactions.some(({ node }) => !failed.has(node)))
   )
 }
 
-function late(history: RolloutHistory, step: Step, period: ActivePeriod): string | undefined {
+function lateAdvance(history: RolloutHistory, step: Step, period: ActivePeriod): string | undefined {
   if (!isAcceptable(history, step, period) || isEmptyWave(history, step)) return undefined
   const behaviours = new Set(history.reactionsIn(step).map(({ behaviour }) => behaviour))
   const isFailing = 'checks' in step.policy.with && behaviours.has('errors')
@@ -78,8 +78,8 @@ function isEmptyWave(history: RolloutHistory, step: Step): boolean {
 
 function mayLackData(history: RolloutHistory, step: Step): boolean {
   const reactions = history.reactionsIn(step)
-  const isMute = reactions.length === 0 || reactions.some(({ behaviour }) => behaviour === 'mute')
-  return 'checks' in step.policy.with && isMute
+  const isUnresponsive = reactions.length === 0 || reactions.some(({ behaviour }) => behaviour === 'mute')
+  return 'checks' in step.policy.with && isUnresponsive
 }
 
 function tooFewNodes(history: RolloutHistory, step: Step, period: ActivePeriod): string | undefined {
@@ -103,7 +103,7 @@ function timeoutMs(step: Step): number {
 }
 
 /** Whatever nodes do, a step that waits for neither a person nor the calendar ends or pauses within its timeouts. */
-function pastItsTimeout(_: RolloutHistory, step: Step, { fromMs, toMs }: ActivePeriod): string | undefined {
+function exceededTimeout(_: RolloutHistory, step: Step, { fromMs, toMs }: ActivePeriod): string | undefined {
   const unbounded = ['promote', 'windows', 'freezes', 'checks', 'silenceTimeout']
   if (unbounded.some(name => name in step.policy.with)) return undefined
   // A wave applies, bakes, and has another bake and timeout for processes that restarted.
@@ -138,7 +138,7 @@ function mayPause(history: RolloutHistory, step: Step, period: Period): boolean 
 
 function mayRollBack(history: RolloutHistory, step: Step, period: Period, end: JournalEvent): boolean {
   const { uses, with: options } = step.policy
-  const { size } = suspects(history, step)
+  const { size } = possiblyFailedNodes(history, step)
   const isStable = history.hasStableNodes(step.group.name, { fromMs: step.start.atMs, toMs: period.toMs })
   const isSteady = history.isSteady(step.group.name, { fromMs: step.start.atMs, toMs: period.toMs })
   const tolerated = isStable && (isSteady || uses !== 'eventual') ? toleratedIn(history, step) : 0

@@ -1,6 +1,6 @@
 import type { Snapshot } from '../../agent/sdk/snapshot.ts'
 import { groupBy } from '../../runtime/lib/ports/group-by.ts'
-import type { ProgramLife } from '../world/program.ts'
+import type { ProgramLifetime } from '../world/program.ts'
 import type { Evidence } from './evidence.ts'
 
 export interface Period {
@@ -11,19 +11,19 @@ export interface Period {
 /** A period in which one process was up with one snapshot. */
 export interface ProcessRun extends Period {
   readonly node: string
-  readonly life: ProgramLife
+  readonly lifetime: ProgramLifetime
   readonly snapshot: Snapshot
 }
 
 /** Returns what each process ran, from the processes' own observations. Each process's runs are in time order. */
-export function processRuns({ sightings, programs, endMs }: Evidence): ProcessRun[] {
-  const lives = groupBy(programs, ({ name }) => name)
-  return [...groupBy(sightings, ({ node, process }) => `${node}/${process}`)].flatMap(([name, own]) =>
+export function processRuns({ observations, programs, endMs }: Evidence): ProcessRun[] {
+  const lifetimes = groupBy(programs, ({ name }) => name)
+  return [...groupBy(observations, ({ node, process }) => `${node}/${process}`)].flatMap(([name, own]) =>
     own.flatMap(({ node, snapshot, atMs: fromMs }, index) => {
-      const life = lives.get(name)?.findLast(one => one.fromMs <= fromMs)
-      if (life === undefined) return []
-      const toMs = Math.min(life.toMs ?? endMs, own[index + 1]?.atMs ?? endMs)
-      return [{ node, life, snapshot, fromMs, toMs }]
+      const lifetime = lifetimes.get(name)?.findLast(one => one.fromMs <= fromMs)
+      if (lifetime === undefined) return []
+      const toMs = Math.min(lifetime.toMs ?? endMs, own[index + 1]?.atMs ?? endMs)
+      return [{ node, lifetime, snapshot, fromMs, toMs }]
     }),
   )
 }

@@ -51,7 +51,7 @@ export function quorumCommits({ topology, records, wire }: Evidence): Violation[
     })
   })
   const notDurable = wire.flatMap(one =>
-    (one.unkept ?? []).map(
+    (one.notDurable ?? []).map(
       what => `${one.from} reported ${what} as staged at ${one.atMs} ms, but it is not durable`,
     ),
   )

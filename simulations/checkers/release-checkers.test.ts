@@ -9,17 +9,17 @@ import { completeRollbacks } from './complete-rollbacks.ts'
 import { consistentViews } from './consistent-views.ts'
 import { deliveredOptions } from './delivered-options.ts'
 import type { Evidence } from './evidence.ts'
-import { honestGroups } from './honest-groups.ts'
-import { honestJobs } from './honest-jobs.ts'
-import { keptPlans } from './kept-plans.ts'
+import { accurateGroups } from './honest-groups.ts'
+import { accurateJobs } from './honest-jobs.ts'
+import { followedPlans } from './kept-plans.ts'
 import { needlessStops } from './needless-stops.ts'
 import { orderedEvents } from './ordered-events.ts'
 import { policyLimits } from './policy-limits.ts'
 import { policyProgress } from './policy-progress.ts'
 import { releasedValues } from './released-values.ts'
 import { rolloutControls } from './rollout-controls.ts'
-import { sameFold } from './same-fold.ts'
-import { trueReasons } from './true-reasons.ts'
+import { deterministicFold } from './same-fold.ts'
+import { accurateReasons } from './true-reasons.ts'
 
 // Each test takes the evidence of one correct run, and changes the policy or what was observed.
 
@@ -115,7 +115,7 @@ test('a rollback must restore the earlier values', t => {
 })
 
 test('processes must run a value that succeeded, and none that was rolled back', t => {
-  const sightings = run.sightings.map(one =>
+  const observations = run.observations.map(one =>
     one.snapshot.values['limit'] === 'd3'
       ? {
           ...one,
@@ -123,7 +123,7 @@ test('processes must run a value that succeeded, and none that was rolled back',
         }
       : one,
   )
-  const text = textOf(releasedValues({ ...run, sightings }))
+  const text = textOf(releasedValues({ ...run, observations }))
   t.regex(text, /d3 succeeded, but/)
   t.regex(text, /d2 was rolled-back in web, but/)
 })
@@ -154,7 +154,8 @@ test('events must be complete and in order', t => {
 })
 
 test('a reason must describe what happened', t => {
-  const withReason = (reason: string): string => textOf(trueReasons(withFields('rollout.undone', { reason })))
+  const withReason = (reason: string): string =>
+    textOf(accurateReasons(withFields('rollout.undone', { reason })))
   t.regex(withReason('aborted'), /follows a request/)
   t.regex(withReason('rejected'), /quotes the first rejections/)
   t.regex(withReason('check-failed: undefined'), /is complete/)
@@ -162,7 +163,7 @@ test('a reason must describe what happened', t => {
 
 test('plans and views must have the digest that commits', t => {
   const evidence = withFields('group.committed', { digest: 'other' })
-  t.regex(textOf(keptPlans(evidence)), /has the digest that commits/)
+  t.regex(textOf(followedPlans(evidence)), /has the digest that commits/)
   t.regex(textOf(consistentViews(evidence)), /shows its last commit/)
 })
 
@@ -173,7 +174,7 @@ test('agents must get the options of the policy', t => {
 
 test('actors must agree with each other', t => {
   const problems: string[] = []
-  sameFold(run, state => {
+  deterministicFold(run, state => {
     const withoutNodes = {
       get: state.get.bind(state),
       list: state.list.bind(state),
@@ -191,6 +192,6 @@ test('the API must show a pause in the group and in the job', t => {
     groups: sample.groups.map(one => (one.state === 'paused' ? { ...one, state: 'rolling' as const } : one)),
     jobs: sample.jobs.map(one => (one.state === 'paused' ? { ...one, state: 'running' as const } : one)),
   }))
-  t.regex(textOf(honestGroups({ ...run, views })), /web showed/)
-  t.regex(textOf(honestJobs({ ...run, views })), /did not show the pause/)
+  t.regex(textOf(accurateGroups({ ...run, views })), /web showed/)
+  t.regex(textOf(accurateJobs({ ...run, views })), /did not show the pause/)
 })

@@ -1,10 +1,10 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
 import { textsIn } from '../cluster/behaviour.ts'
-import type { Sighting } from '../cluster/simulated-process.ts'
+import type { Observation } from '../cluster/simulated-process.ts'
 import { ownedPath, USERS } from '../cluster/teams.ts'
 import { type GroupPlan, layersOf, markerKeyOf } from '../cluster/topology.ts'
 import type { OperationOf } from '../workload/admin-operation.ts'
-import { describeSighting } from './allowed-revisions.ts'
+import { describeObservation } from './allowed-revisions.ts'
 import { type AcceptedJob, ChangeHistory } from './change-history.ts'
 import { asViolations, type Evidence, type Violation } from './evidence.ts'
 
@@ -29,7 +29,7 @@ export function releasedValues(evidence: Evidence): Violation[] {
     )
   return [
     ...asViolations(21, [...perGroup(withoutEffect), ...wrongLayers(evidence)]),
-    ...asViolations(22, perGroup(returnedUnasked)),
+    ...asViolations(22, perGroup(unrequestedReturns)),
     ...asViolations(14, forbiddenWrites(evidence)),
     ...asViolations(15, plaintexts(evidence)),
   ]
@@ -55,10 +55,10 @@ class ReleaseHistory extends ChangeHistory {
   }
 
   /** Returns the sightings of a group's revisions that were issued between two records. */
-  sightingsOf(group: string, afterSeq: number, untilSeq: number): Sighting[] {
+  observationsOf(group: string, afterSeq: number, untilSeq: number): Observation[] {
     const issued = this.ofType('rollout.started', 'group.committed').filter(one => one.group === group)
     const seqOf = (revision: number): number => issued.find(one => one.revision === revision)?.seq ?? 0
-    return this.evidence.sightings.filter(
+    return this.evidence.observations.filter(
       ({ snapshot }) =>
         snapshot.group === group &&
         seqOf(snapshot.revision) > afterSeq &&
@@ -70,11 +70,11 @@ class ReleaseHistory extends ChangeHistory {
 function withoutEffect(history: ReleaseHistory, { release, job }: Accepted, group: GroupPlan): string[] {
   const { path, key, field, value, how } = release
   // A write whose response was lost has no known operation.
-  const isRival = ({ operation }: AcceptedJob): boolean =>
+  const isCompetingWrite = ({ operation }: AcceptedJob): boolean =>
     operation === undefined ||
     (operation.kind === 'release' && operation.path === path && operation.key === key)
-  const rival = history.jobs.find(one => one.seq > job.seq && isRival(one))
-  const untilSeq = Math.min(rival?.seq ?? Infinity, history.onlyEditsUntil(job.seq))
+  const competing = history.jobs.find(one => one.seq > job.seq && isCompetingWrite(one))
+  const untilSeq = Math.min(competing?.seq ?? Infinity, history.onlyEditsUntil(job.seq))
   const { revision = Infinity } = history.commitBefore(group.name, job.endSeq + 1) ?? {}
   const wasDeleted = history
     .ofType('group.deleted')
@@ -83,32 +83,32 @@ function withoutEffect(history: ReleaseHistory, { release, job }: Accepted, grou
   // A write that only repeats an unfinished job succeeds at once, and must name that job.
   const { warnings = [] } = history.evidence.answers.find(one => one.job === job.id) ?? {}
   if (history.openAt(job).some(({ id }) => warnings.some(warning => warning.includes(id)))) return []
-  const isAbove = (other: Release): boolean =>
+  const isInHigherLayer = (other: Release): boolean =>
     layersOf(group).indexOf(other.path) > layersOf(group).indexOf(path)
   return history
-    .sightingsOf(group.name, 0, untilSeq)
+    .observationsOf(group.name, 0, untilSeq)
     .filter(({ snapshot }) => snapshot.revision >= revision && markerKeyOf(path) in snapshot.values)
     .filter(({ snapshot: { values } }) => {
       const sources = history.sourcesOf(values[key])
       if (sources.some(one => one.path === path && one !== release)) return true
       if (how === 'remove' || textsIn(values[key]).includes(value)) return false
-      return !sources.some(one => isAbove(one) && (group.merge !== 'deep' || one.field === field))
+      return !sources.some(one => isInHigherLayer(one) && (group.merge !== 'deep' || one.field === field))
     })
     .map(
-      sighting =>
-        `${release.id} succeeded, but ${describeSighting(sighting)} with ${key}=${JSON.stringify(sighting.snapshot.values[key])}`,
+      observation =>
+        `${release.id} succeeded, but ${describeObservation(observation)} with ${key}=${JSON.stringify(observation.snapshot.values[key])}`,
     )
 }
 
 /** Without `merge: deep`, a map comes from one write. Each release writes a map with one field. */
-function wrongLayers({ topology, sightings }: Evidence): string[] {
-  return sightings
+function wrongLayers({ topology, observations }: Evidence): string[] {
+  return observations
     .filter(({ snapshot }) => topology.groups.find(({ name }) => name === snapshot.group)?.merge !== 'deep')
     .filter(({ snapshot }) => textsIn(snapshot.values['db']).length > 1)
-    .map(sighting => `${describeSighting(sighting)} with a merged map`)
+    .map(observation => `${describeObservation(observation)} with a merged map`)
 }
 
-function returnedUnasked(history: ReleaseHistory, { release, job }: Accepted, group: GroupPlan): string[] {
+function unrequestedReturns(history: ReleaseHistory, { release, job }: Accepted, group: GroupPlan): string[] {
   const view = history.evidence.jobs.find(({ id }) => id === job.id)
   const { outcome = 'unchanged' } = view?.groups.find(one => one.group === group.name) ?? {}
   // A replaced job reports the outcome of its successor.
@@ -129,7 +129,7 @@ function returnedUnasked(history: ReleaseHistory, { release, job }: Accepted, gr
   if (failedUpstream !== true && last?.type !== 'group.committed') return []
   // So has a layer that the group adds later.
   const { revision } = history.commitBefore(group.name, job.endSeq) ?? {}
-  const hadLayer = history.evidence.sightings.some(
+  const hadLayer = history.evidence.observations.some(
     ({ snapshot }) =>
       snapshot.group === group.name &&
       snapshot.revision === revision &&
@@ -137,15 +137,15 @@ function returnedUnasked(history: ReleaseHistory, { release, job }: Accepted, gr
   )
   if (release.path === group.spareSet && !hadLayer) return []
   return history
-    .sightingsOf(group.name, job.endSeq, history.onlyEditsUntil(job.seq))
+    .observationsOf(group.name, job.endSeq, history.onlyEditsUntil(job.seq))
     .filter(({ snapshot }) => textsIn(snapshot.values[release.key]).includes(release.value))
     .map(
-      sighting =>
-        `${release.id} was ${outcome} in ${group.name}, but ${describeSighting(sighting)} with its value`,
+      observation =>
+        `${release.id} was ${outcome} in ${group.name}, but ${describeObservation(observation)} with its value`,
     )
 }
 
-function forbiddenWrites({ topology, answers, sightings, jobs }: Evidence): string[] {
+function forbiddenWrites({ topology, answers, observations, jobs }: Evidence): string[] {
   const { editor, publisher, outsider } = USERS
   const isAllowed = ({ path, by, how }: Release): boolean => {
     if (path === ownedPath(topology, outsider)) return by === outsider.name
@@ -154,7 +154,7 @@ function forbiddenWrites({ topology, answers, sightings, jobs }: Evidence): stri
   }
   return answers.flatMap(({ operation, job }) => {
     if (operation.kind !== 'release' || isAllowed(operation)) return []
-    const isSeen = sightings.some(({ snapshot }) =>
+    const isSeen = observations.some(({ snapshot }) =>
       textsIn(snapshot.values[operation.key]).includes(operation.value),
     )
     const who = operation.by ?? publisher.name

@@ -36,7 +36,7 @@ function takesOver(history: ChangeHistory, earlier: Write, later: Write): boolea
   // An urgent job keeps its other keys, because its successor would delay them.
   if (earlier.isUrgent && hasOwnKeys) return false
   const mayHaveMore = hasOwnKeys || history.openAt(earlier).length > 0 || history.openAt(later).length > 1
-  return !(later.isUrgent && mayHaveMore) && wasOnItsWay(history, earlier, later)
+  return !(later.isUrgent && mayHaveMore) && wasInProgress(history, earlier, later)
 }
 
 /** Finds waves, groups and commits that a write's values reach after the job `stopper` was accepted. */
@@ -79,7 +79,7 @@ export function advancesAfter(
 }
 
 /** Returns whether a write had a group left to reach, and nothing but the later write stopped it. */
-function wasOnItsWay(history: ChangeHistory, earlier: Write, later: Write): boolean {
+function wasInProgress(history: ChangeHistory, earlier: Write, later: Write): boolean {
   const before = (...types: string[]) =>
     history.eventsOf(earlier, ...types).filter(({ seq }) => seq < later.seq)
   const committed = new Set(before('group.committed').map(({ group }) => group))
@@ -119,7 +119,7 @@ function droppedKeys(history: ChangeHistory, earlier: Write, later: Write): stri
 function blockedBySoak(history: ChangeHistory, write: Write): string[] {
   const open = history.openAt(write)
   const untilMs = write.atMs + PROMPT_MS
-  if (open.length === 0 || !open.every(job => onlySoaks(history, job, write.seq, untilMs))) return []
+  if (open.length === 0 || !open.every(job => isOnlySoaking(history, job, write.seq, untilMs))) return []
   if (history.isFrozenAt(write.seq) || history.hasFaults(write.atMs, untilMs)) return []
   const progress = history.eventsOf(write, 'rollout.started', 'rollout.waiting', 'job.ended')
   if (progress.some(({ atMs }) => atMs <= untilMs)) return []
@@ -128,7 +128,7 @@ function blockedBySoak(history: ChangeHistory, write: Write): string[] {
   ]
 }
 
-function onlySoaks(history: ChangeHistory, job: AcceptedJob, seq: number, untilMs: number): boolean {
+function isOnlySoaking(history: ChangeHistory, job: AcceptedJob, seq: number, untilMs: number): boolean {
   const events = history.eventsOf(job, 'rollout.soaking', 'rollout.started', 'group.committed')
   const last = history
     .groupsOf(job)

@@ -30,7 +30,7 @@ function skippedPolicy(history: ChangeHistory, write: Write, { group, seq }: Jou
   const before = new Map(membership.filter(one => one.seq <= seq).map(one => [one.data['node'], one.type]))
   const isEmpty = [...before.values()].every(type => /absent|left/.test(type))
   const next = membership.find(one => one.seq > seq)
-  const first = history.evidence.sightings.find(
+  const first = history.evidence.observations.find(
     ({ snapshot }) =>
       snapshot.group === group && write.keys.some(key => snapshot.values[key] === write.value),
   )

@@ -6,7 +6,7 @@ import { declaredJobs } from './declared-jobs.ts'
 import type { Evidence } from './evidence.ts'
 import type { Period } from './process-runs.ts'
 import { NOTICE_MS } from './soak-history.ts'
-import { desireIn } from './wire-history.ts'
+import { desiredStateIn } from './wire-history.ts'
 
 /** The part of a rollout between two decisions of its policy: one wave, or a whole policy without waves. */
 export interface Step {
@@ -39,7 +39,7 @@ const START_MS = 26_000
 /** An agent that has just started waits this long for processes. */
 const AGENT_START_MS = 6_000
 /** A process with one of these behaviours may not respond to later revisions either. */
-const LASTING: readonly Behaviour[] = ['hang', 'slow', 'slow-to-prepare']
+const PERSISTENT_BEHAVIOURS: readonly Behaviour[] = ['hang', 'slow', 'slow-to-prepare']
 
 /** Divides each rollout under its group's own policy into steps, and adds what processes did during each. */
 export class RolloutHistory extends ChangeHistory {
@@ -90,7 +90,9 @@ export class RolloutHistory extends ChangeHistory {
   offeredIn({ group, revision, toMs }: Step): Set<string> {
     const offers = this.evidence.wire.filter(({ t, isSent, atMs, body }) => {
       if (t !== 'desire' || !isSent || atMs >= toMs) return false
-      return desireIn(body).group === group.name && desireIn(body).candidate?.revision === revision
+      return (
+        desiredStateIn(body).group === group.name && desiredStateIn(body).candidate?.revision === revision
+      )
     })
     return new Set(offers.map(({ to }) => to))
   }
@@ -152,12 +154,16 @@ export class RolloutHistory extends ChangeHistory {
   unsteadyNodes(group: string, { fromMs, toMs }: Period): Set<string> {
     const own = this.evidence.reactions.filter(one => one.group === group && one.atMs <= toMs)
     const unsteady = own.filter(({ node, process, atMs, behaviour }) => {
-      const life = this.evidence.programs.findLast(
+      const lifetime = this.evidence.programs.findLast(
         one => one.name === `${node}/${process}` && one.fromMs <= toMs,
       )
-      if (life === undefined || life.fromMs > fromMs - NOTICE_MS || (life.toMs ?? Infinity) <= toMs)
+      if (
+        lifetime === undefined ||
+        lifetime.fromMs > fromMs - NOTICE_MS ||
+        (lifetime.toMs ?? Infinity) <= toMs
+      )
         return true
-      return LASTING.includes(behaviour) && atMs >= life.fromMs
+      return PERSISTENT_BEHAVIOURS.includes(behaviour) && atMs >= lifetime.fromMs
     })
     return new Set(unsteady.map(({ node }) => node))
   }

@@ -2,7 +2,7 @@
 export type Rules = Readonly<Record<string, boolean>>
 
 /** Describes each rule that does not hold. */
-export function broken(subject: string, rules: Rules): string[] {
+export function violatedRules(subject: string, rules: Rules): string[] {
   return Object.keys(rules)
     .filter(rule => rules[rule] === false)
     .map(rule => `expected that ${subject} ${rule}`)

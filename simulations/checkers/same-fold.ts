@@ -35,7 +35,7 @@ export function statesOf({ central: { all, store } }: Cluster): StateSample[] {
  * Checks guarantee 6. A replay of the journal must reproduce the recorded outputs and every sampled state. After each
  * record, also checks the state's invariants for locks, counts, verdicts and commits (guarantees 3, 4, 5 and 9).
  */
-export function sameFold(
+export function deterministicFold(
   { records, states, foldsFrom }: Evidence,
   onState?: (state: KernelState, read: ReadRecord) => void,
 ): Violation[] {

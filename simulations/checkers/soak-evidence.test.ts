@@ -1,10 +1,10 @@
 import test from 'ava'
 import { findings } from './change-history.test.kit.ts'
 import { soakEvidence } from './soak-evidence.ts'
-import { BEFORE, type Life, pipelineOf, running } from './soak-history.test.kit.ts'
+import { BEFORE, type Lifetime, pipelineOf, running } from './soak-history.test.kit.ts'
 
-function judge(startS: number, ...lives: readonly Life[]): string {
-  return findings(soakEvidence(pipelineOf({ startS, lives: [BEFORE, ...lives] })))
+function judge(startS: number, ...lifetimes: readonly Lifetime[]): string {
+  return findings(soakEvidence(pipelineOf({ startS, lifetimes: [BEFORE, ...lifetimes] })))
 }
 
 test('accepts a whole soak, and one that an outage extends', t => {
@@ -18,7 +18,7 @@ test('detects a soak that counts an outage, or time without the value', t => {
 })
 
 test('accepts a plain timer if the upstream group had no process', t => {
-  t.deepEqual(soakEvidence(pipelineOf({ startS: 30, lives: [] })), [])
+  t.deepEqual(soakEvidence(pipelineOf({ startS: 30, lifetimes: [] })), [])
 })
 
 test('detects a soak that starts again after a restart', t => {

@@ -2,7 +2,7 @@ import { groupBy } from '../../runtime/lib/ports/group-by.ts'
 import { type JournalEvent, nameOf, PROMPT_MS, timeOf } from './change-history.ts'
 import { asViolations, type Evidence, type Violation } from './evidence.ts'
 import { coveredMs, type Period, type ProcessRun } from './process-runs.ts'
-import { CLOCK_TOLERANCE, NOTICE_MS, type Passage, SoakHistory } from './soak-history.ts'
+import { CLOCK_TOLERANCE, NOTICE_MS, type DownstreamRollout, SoakHistory } from './soak-history.ts'
 
 /** Central learns within this time that a machine lost power, or that a fault has ended. */
 const SILENCE_MS = 30_000
@@ -14,19 +14,26 @@ const MAX_RESTARTS_DEFAULT = 1
  */
 export function soakEvidence(evidence: Evidence): Violation[] {
   const history = new SoakHistory(evidence)
-  const problems = history.passages
+  const problems = history.downstreamRollouts
     .filter(({ isSkipped, soakMs }) => !isSkipped && soakMs > 0)
-    .flatMap(passage => [
-      ...passage.commits
-        .filter(({ group }) => history.hadProcess(group, passage.job))
-        .flatMap(commit => [...tooShort(history, passage, commit), ...crashed(history, passage, commit)]),
-      ...tooLong(history, passage),
+    .flatMap(downstream => [
+      ...downstream.commits
+        .filter(({ group }) => history.hadProcess(group, downstream.job))
+        .flatMap(commit => [
+          ...soakTooShort(history, downstream, commit),
+          ...ignoredCrashes(history, downstream, commit),
+        ]),
+      ...soakTooLong(history, downstream),
     ])
   return asViolations(16, problems)
 }
 
 /** Returns the runs of the committed or a later revision that still have the values which go downstream. */
-function runsOfChange(history: SoakHistory, { job, start }: Passage, commit: JournalEvent): ProcessRun[] {
+function runsOfChange(
+  history: SoakHistory,
+  { job, start }: DownstreamRollout,
+  commit: JournalEvent,
+): ProcessRun[] {
   const write = history.writes.find(({ id }) => id === job.id)
   const keys = write?.keys.filter(key => history.has(commit, write, key) && history.has(start, write, key))
   return history
@@ -36,37 +43,37 @@ function runsOfChange(history: SoakHistory, { job, start }: Passage, commit: Jou
 }
 
 /** Central cannot know at once that a process is down, and during a fault it may not know at all. */
-function tooShort(history: SoakHistory, passage: Passage, commit: JournalEvent): string[] {
-  const { job, group, soakMs, start } = passage
-  const runs = runsOfChange(history, passage, commit)
-  const believed: Period[] = [
-    ...runs.map(({ fromMs, toMs, life }) => {
-      return { fromMs, toMs: toMs + (life.end === 'power' ? SILENCE_MS : NOTICE_MS) }
+function soakTooShort(history: SoakHistory, downstream: DownstreamRollout, commit: JournalEvent): string[] {
+  const { job, group, soakMs, start } = downstream
+  const runs = runsOfChange(history, downstream, commit)
+  const presumedRuns: Period[] = [
+    ...runs.map(({ fromMs, toMs, lifetime }) => {
+      return { fromMs, toMs: toMs + (lifetime.end === 'power' ? SILENCE_MS : NOTICE_MS) }
     }),
     ...history.evidence.spans.map(({ fromMs, toMs = Infinity }) => ({ fromMs, toMs: toMs + SILENCE_MS })),
   ]
   const soak = { fromMs: job.atMs, toMs: start.atMs }
-  if (coveredMs(believed, soak) >= soakMs * CLOCK_TOLERANCE) return []
+  if (coveredMs(presumedRuns, soak) >= soakMs * CLOCK_TOLERANCE) return []
   return [
     `${nameOf(job)} started in ${group.name} ${timeOf(start.atMs)}, but ${commit.group} had run it for only ` +
       `${seconds(coveredMs(runs, soak))} of the soak of ${seconds(soakMs)}`,
   ]
 }
 
-function crashed(history: SoakHistory, passage: Passage, commit: JournalEvent): string[] {
-  const { job, group, start } = passage
+function ignoredCrashes(history: SoakHistory, downstream: DownstreamRollout, commit: JournalEvent): string[] {
+  const { job, group, start } = downstream
   const { topology } = history.evidence
-  const soaking = soakStart(history, passage)
+  const soaking = soakStart(history, downstream)
   if (soaking === undefined) return []
   const fromMs = soaking.atMs + PROMPT_MS
   // The group may queue behind another job after its soak has ended.
-  const untilMs = Math.min(start.atMs, soaking.atMs + passage.soakMs * CLOCK_TOLERANCE) - NOTICE_MS
+  const untilMs = Math.min(start.atMs, soaking.atMs + downstream.soakMs * CLOCK_TOLERANCE) - NOTICE_MS
   const options = topology.groups.find(({ name }) => name === commit.group)?.policy.with
   const allowed = Number(options?.['maxRestarts'] ?? MAX_RESTARTS_DEFAULT)
-  const crashes = runsOfChange(history, passage, commit).filter(
-    ({ node, life, toMs }) =>
-      life.end === 'crash' &&
-      life.toMs === toMs &&
+  const crashes = runsOfChange(history, downstream, commit).filter(
+    ({ node, lifetime, toMs }) =>
+      lifetime.end === 'crash' &&
+      lifetime.toMs === toMs &&
       toMs > fromMs &&
       toMs < untilMs &&
       !hasCopies(history, node) &&
@@ -74,7 +81,7 @@ function crashed(history: SoakHistory, passage: Passage, commit: JournalEvent): 
       !topology.nodes.some(({ name, isOlder }) => name === node && isOlder) &&
       history.isConnected(node, commit.group, commit.atMs, start.atMs),
   )
-  return [...groupBy([...new Set(crashes.map(({ life }) => life))], ({ name }) => name)]
+  return [...groupBy([...new Set(crashes.map(({ lifetime }) => lifetime))], ({ name }) => name)]
     .filter(([, { length }]) => length > allowed)
     .map(
       ([name, { length }]) =>
@@ -89,9 +96,9 @@ function hasCopies({ evidence }: SoakHistory, node: string): boolean {
 }
 
 /** If nothing else delays the group, it starts once all upstream processes have run the change for the soak time. */
-function tooLong(history: SoakHistory, passage: Passage): string[] {
-  const { job, group, soakMs, start, commits } = passage
-  const soaking = soakStart(history, passage)
+function soakTooLong(history: SoakHistory, downstream: DownstreamRollout): string[] {
+  const { job, group, soakMs, start, commits } = downstream
+  const soaking = soakStart(history, downstream)
   const [commit] = commits
   if (soaking === undefined || commit === undefined || group.after?.groups.length !== 1) return []
   const soak = { fromMs: soaking.atMs, toMs: start.atMs }
@@ -100,12 +107,12 @@ function tooLong(history: SoakHistory, passage: Passage): string[] {
   const all = history.runsIn(commit.group).filter(({ fromMs }) => fromMs <= start.atMs)
   const isConnected = all.every(({ node }) => history.isConnected(node, commit.group, job.atMs, start.atMs))
   if (!isAlone || wasFrozen || !isConnected || all.length === 0) return []
-  const good = runsOfChange(history, passage, commit)
+  const good = runsOfChange(history, downstream, commit)
     .filter(({ snapshot }) => (snapshot.values['behave'] ?? 'accept') === 'accept')
     .map(run => ({ ...run, fromMs: run.fromMs + PROMPT_MS }))
   const lengthMs = soak.toMs - soak.fromMs
-  const lostMs = [...new Set(all.map(({ life }) => life.name))]
-    .map(name => good.filter(({ life }) => life.name === name))
+  const lostMs = [...new Set(all.map(({ lifetime }) => lifetime.name))]
+    .map(name => good.filter(({ lifetime }) => lifetime.name === name))
     .reduce((sum, own) => sum + lengthMs - coveredMs(own, soak), 0)
   if (lengthMs - lostMs <= soakMs / CLOCK_TOLERANCE + PROMPT_MS) return []
   return [
@@ -114,7 +121,7 @@ function tooLong(history: SoakHistory, passage: Passage): string[] {
   ]
 }
 
-function soakStart(history: SoakHistory, { job, group, start }: Passage): JournalEvent | undefined {
+function soakStart(history: SoakHistory, { job, group, start }: DownstreamRollout): JournalEvent | undefined {
   return history
     .eventsOf(job, 'rollout.soaking')
     .find(one => one.group === group.name && one.seq <= start.seq)

@@ -3,7 +3,7 @@ import { evidenceOf, journalOf, type Output, wireOf } from './evidence.test.kit.
 import type { Evidence } from './evidence.ts'
 
 /** One life of the process `app`, in seconds. It sees one revision, at its start. */
-export interface Life {
+export interface Lifetime {
   readonly group: string
   readonly revision: number
   readonly hasValue: boolean
@@ -15,7 +15,7 @@ export interface Life {
 export interface Pipeline {
   /** When prod starts to roll out the change. */
   readonly startS: number
-  readonly lives: readonly Life[]
+  readonly lifetimes: readonly Lifetime[]
   readonly after?: object
   readonly untested?: readonly string[]
   readonly warnings?: readonly string[]
@@ -26,15 +26,15 @@ export interface Pipeline {
 const NODES: Readonly<Record<string, string>> = { staging: 'n1', prod: 'n2', 'prod-eu': 'n3' }
 
 /** A life of staging's process with the change. */
-export function running(fromS: number, toS?: number, end: Life['end'] = 'exit'): Life {
+export function running(fromS: number, toS?: number, end: Lifetime['end'] = 'exit'): Lifetime {
   return { group: 'staging', revision: 2, hasValue: true, fromS, ...(toS !== undefined && { toS, end }) }
 }
 
 /** Staging's process before the change. */
-export const BEFORE: Life = { ...running(1, 10), revision: 1, hasValue: false }
+export const BEFORE: Lifetime = { ...running(1, 10), revision: 1, hasValue: false }
 
 /** Builds the evidence of a write `d1` of `limit`, which commits in staging at 10 s and has a soak of 20 s. */
-export function pipelineOf({ startS, lives, after, untested, warnings, events }: Pipeline): Evidence {
+export function pipelineOf({ startS, lifetimes, after, untested, warnings, events }: Pipeline): Evidence {
   const about = (group: string, job = 'd1', revision = 2) => ({ group, job, revision })
   const known: Record<number, readonly Output[]> = {
     1: ['staging', 'prod'].flatMap((group): Output[] => [
@@ -49,7 +49,7 @@ export function pipelineOf({ startS, lives, after, untested, warnings, events }:
     [startS]: [['rollout.started', about('prod')]],
     ...events,
   }
-  const all: Life[] = [...lives, { group: 'prod', revision: 2, hasValue: true, fromS: startS }]
+  const all: Lifetime[] = [...lifetimes, { group: 'prod', revision: 2, hasValue: true, fromS: startS }]
   const policy: GroupPlan['policy'] = { uses: 'eventual', with: {} }
   const order = { after: { groups: ['staging'], soak: '20s', ...after } }
   const groups = Object.keys(NODES).map((name, index) => ({
@@ -71,7 +71,7 @@ export function pipelineOf({ startS, lives, after, untested, warnings, events }:
         return { name: `${NODES[group]}/app`, fromMs: fromS * 1_000, toMs: toS && toS * 1_000, end }
       }),
     ],
-    sightings: all.map(({ group, revision, hasValue, fromS }) => {
+    observations: all.map(({ group, revision, hasValue, fromS }) => {
       const snapshot = { group, revision, values: hasValue ? { limit: 'd1' } : {} }
       return { atMs: fromS * 1_000, node: NODES[group], process: 'app', snapshot }
     }),

@@ -11,7 +11,7 @@ export const CLOCK_TOLERANCE = 0.9
 export const NOTICE_MS = 3_500
 
 /** A job's passage into a group that comes after other groups. */
-export interface Passage {
+export interface DownstreamRollout {
   readonly job: AcceptedJob
   readonly group: GroupPlan
   readonly soakMs: number
@@ -27,7 +27,7 @@ export interface Passage {
 export class SoakHistory extends ChangeHistory {
   readonly runs: readonly ProcessRun[]
   /** Omits undos, urgent changes, rollbacks and a group's first revision. */
-  readonly passages: readonly Passage[]
+  readonly downstreamRollouts: readonly DownstreamRollout[]
 
   constructor(evidence: Evidence) {
     // The crash of a process delays no message, so it excuses nothing.
@@ -37,9 +37,9 @@ export class SoakHistory extends ChangeHistory {
     super({ ...evidence, spans })
     this.runs = processRuns(evidence)
     const exempt = new Set(declaredJobs(evidence.records).flatMap(job => (job.skipsWait ? [job.id] : [])))
-    this.passages = this.jobs
+    this.downstreamRollouts = this.jobs
       .filter(({ id }) => !this.immediate.has(id) && !exempt.has(id))
-      .flatMap(job => evidence.topology.groups.flatMap(group => this.#passage(job, group)))
+      .flatMap(job => evidence.topology.groups.flatMap(group => this.#downstreamRollout(job, group)))
   }
 
   runsIn(group: string): ProcessRun[] {
@@ -50,17 +50,19 @@ export class SoakHistory extends ChangeHistory {
   hadProcess(group: string, { atMs }: AcceptedJob): boolean {
     const sinceMs = atMs - NOTICE_MS
     const runs = this.runsIn(group)
-    const exits = runs.filter(({ life, toMs }) => life.end === 'exit' && toMs === life.toMs && toMs <= atMs)
+    const exits = runs.filter(
+      ({ lifetime, toMs }) => lifetime.end === 'exit' && toMs === lifetime.toMs && toMs <= atMs,
+    )
     return runs.some(
-      ({ node, fromMs, toMs, life }) =>
-        !exits.some(exit => exit.life.name === life.name && exit.toMs > toMs) &&
+      ({ node, fromMs, toMs, lifetime }) =>
+        !exits.some(exit => exit.lifetime.name === lifetime.name && exit.toMs > toMs) &&
         fromMs <= sinceMs &&
-        toMs >= (life.end === 'exit' ? atMs : sinceMs) &&
+        toMs >= (lifetime.end === 'exit' ? atMs : sinceMs) &&
         this.isConnected(node, group, sinceMs, atMs),
     )
   }
 
-  #passage(job: AcceptedJob, group: GroupPlan): Passage[] {
+  #downstreamRollout(job: AcceptedJob, group: GroupPlan): DownstreamRollout[] {
     const { name, after } = group
     const start = this.eventsOf(job, 'rollout.started').find(one => one.group === name)
     if (after === undefined || start === undefined || start.data['policy'] === '') return []

@@ -4,7 +4,7 @@ import { groupsBefore } from '../cluster/topology.ts'
 import { type JournalEvent, timeOf } from './change-history.ts'
 import { asViolations, type Evidence, type Violation } from './evidence.ts'
 import { RolloutHistory } from './rollout-history.ts'
-import { broken, type Rules } from './rules.ts'
+import { violatedRules, type Rules } from './rules.ts'
 import { CLOCK_TOLERANCE } from './soak-history.ts'
 
 /** A reason names at most this many rejections. */
@@ -15,11 +15,11 @@ const SETTLE_MS = 60_000
 const MALFORMED = /\b(?:undefined|null|NaN|0 nodes|[01] times)\b|\[object |: $/
 
 /** Guarantee 21: the reason of each pause, rollback, stop and failed job describes something that happened. */
-export function trueReasons(evidence: Evidence): Violation[] {
+export function accurateReasons(evidence: Evidence): Violation[] {
   const history = new RolloutHistory(evidence)
   const stops = history.ofType('rollout.undone', 'rollout.paused', 'rollout.stopped').flatMap(event => {
     const reason = String(event.data['reason'])
-    return broken(`the reason "${reason}" of ${event.type} in ${event.group} ${timeOf(event.atMs)}`, {
+    return violatedRules(`the reason "${reason}" of ${event.type} in ${event.group} ${timeOf(event.atMs)}`, {
       'is complete': reason !== '' && !MALFORMED.test(reason),
       ...causeRules(history, event, reason),
     })
@@ -30,14 +30,14 @@ export function trueReasons(evidence: Evidence): Violation[] {
     const outcomes = end.data['groups'] as unknown as readonly JobOutcome[]
     const isOwn = evidence.jobs.some(({ id, supersededBy }) => id === end.job && supersededBy === undefined)
     return [
-      ...broken(subject, {
+      ...violatedRules(subject, {
         'has a complete reason': !MALFORMED.test(reason) && (end.data['state'] !== 'failed' || reason !== ''),
         // A deletion keeps the reason for which it waited at a freeze.
         'has no reason after a success':
           end.data['kind'] === 'delete-group' || !isOwn || end.data['state'] !== 'succeeded' || reason === '',
       }),
       ...(isOwn ? outcomes : []).flatMap(one =>
-        broken(`in ${one.group}, ${subject}`, outcomeRules(history, end, one)),
+        violatedRules(`in ${one.group}, ${subject}`, outcomeRules(history, end, one)),
       ),
     ]
   })

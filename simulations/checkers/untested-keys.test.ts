@@ -6,7 +6,7 @@ import { untestedKeys } from './untested-keys.ts'
 const NAMED = { untested: ['limit'], warnings: ['no process runs limit'] }
 
 function judge(given: Partial<Pipeline>): string {
-  return findings(untestedKeys(pipelineOf({ startS: 30, lives: [], ...given })))
+  return findings(untestedKeys(pipelineOf({ startS: 30, lifetimes: [], ...given })))
 }
 
 test('a key that no upstream process saw must appear in the job and in a warning', t => {
@@ -20,7 +20,7 @@ test('detects a group with `untested: pause` that starts automatically', t => {
 })
 
 test('a key that an upstream process ran must not be listed', t => {
-  const lives = [BEFORE, running(10)]
-  t.is(judge({ lives }), '')
-  t.regex(judge({ lives, ...NAMED }), /listed as untested in prod, but staging ran it/)
+  const lifetimes = [BEFORE, running(10)]
+  t.is(judge({ lifetimes }), '')
+  t.regex(judge({ lifetimes, ...NAMED }), /listed as untested in prod, but staging ran it/)
 })

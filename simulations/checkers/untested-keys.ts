@@ -1,7 +1,7 @@
 import { groupsBefore } from '../cluster/topology.ts'
 import { nameOf, timeOf, type Write } from './change-history.ts'
 import { asViolations, type Evidence, type Violation } from './evidence.ts'
-import { NOTICE_MS, type Passage, SoakHistory } from './soak-history.ts'
+import { NOTICE_MS, type DownstreamRollout, SoakHistory } from './soak-history.ts'
 
 /**
  * Guarantee 16: if a value reaches a group although no upstream process saw it, the write's response and the job named
@@ -9,18 +9,23 @@ import { NOTICE_MS, type Passage, SoakHistory } from './soak-history.ts'
  */
 export function untestedKeys(evidence: Evidence): Violation[] {
   const history = new SoakHistory(evidence)
-  const problems = history.passages.flatMap(passage => {
-    const write = history.writes.find(({ id }) => id === passage.job.id)
+  const problems = history.downstreamRollouts.flatMap(downstream => {
+    const write = history.writes.find(({ id }) => id === downstream.job.id)
     if (write === undefined) return []
     return write.keys
-      .filter(key => history.has(passage.start, write, key))
-      .flatMap(key => problemsOf(history, passage, write, key))
+      .filter(key => history.has(downstream.start, write, key))
+      .flatMap(key => problemsOf(history, downstream, write, key))
   })
   return asViolations(16, problems)
 }
 
-function problemsOf(history: SoakHistory, passage: Passage, write: Write, key: string): string[] {
-  const { group, start, commits, isSkipped } = passage
+function problemsOf(
+  history: SoakHistory,
+  downstream: DownstreamRollout,
+  write: Write,
+  key: string,
+): string[] {
+  const { group, start, commits, isSkipped } = downstream
   const { topology, jobs, answers } = history.evidence
   const outcome = jobs.find(({ id }) => id === write.id)?.groups.find(one => one.group === group.name)
   const isListed = outcome?.untested?.includes(key) === true
@@ -56,7 +61,9 @@ function wasStoppedAtPlan(history: SoakHistory, group: string, write: Write): bo
   if (first === undefined || first.seq === write.seq) return false
   return !history
     .runsIn(group)
-    .some(({ life: { fromMs, toMs = Infinity } }) => fromMs <= first.atMs - NOTICE_MS && toMs >= first.atMs)
+    .some(
+      ({ lifetime: { fromMs, toMs = Infinity } }) => fromMs <= first.atMs - NOTICE_MS && toMs >= first.atMs,
+    )
 }
 
 /** Returns whether an earlier write set the key in a later layer of the group. */

@@ -1,7 +1,7 @@
 import { ChangeHistory, nameOf, PROMPT_MS, timeOf, type Write } from './change-history.ts'
 import { asViolations, type Evidence, type Violation } from './evidence.ts'
 import { lostWrites, movedValues, waitsOf } from './overtaken-changes.ts'
-import { desireIn } from './wire-history.ts'
+import { desiredStateIn } from './wire-history.ts'
 
 /**
  * Guarantee 19: an urgent change passes order, soak, windows and waves, and is marked. It carries no other waiting
@@ -43,18 +43,18 @@ function missingMarks(history: ChangeHistory, urgent: Write): string[] {
 /** Finds groups that start late, and connected nodes that get the revision late. Only an immediate job may delay it. */
 function lateOffers(history: ChangeHistory, urgent: Write): string[] {
   const dueMs = urgent.atMs + PROMPT_MS
-  const hasRival = history.jobs.some(
+  const hasCompetingJob = history.jobs.some(
     ({ id, atMs, endMs }) =>
       id !== urgent.id && history.immediate.has(id) && atMs <= dueMs && endMs >= urgent.atMs,
   )
-  if (hasRival || history.hasFaults(urgent.atMs, dueMs)) return []
+  if (hasCompetingJob || history.hasFaults(urgent.atMs, dueMs)) return []
   const starts = history.eventsOf(urgent, 'rollout.started')
   const first = starts.filter((one, index) => starts.findIndex(({ group }) => group === one.group) === index)
   return first.flatMap(({ group, revision, atMs }) => {
     if (atMs > dueMs) return [`${nameOf(urgent)} started in ${group} only ${timeOf(atMs)}`]
     const offers = history.evidence.wire.filter(({ t, isSent, body }) => {
-      if (t !== 'desire' || !isSent || desireIn(body).group !== group) return false
-      const { candidate, committed } = desireIn(body)
+      if (t !== 'desire' || !isSent || desiredStateIn(body).group !== group) return false
+      const { candidate, committed } = desiredStateIn(body)
       return candidate?.revision === revision || committed?.revision === revision
     })
     return [...new Set(offers.map(({ to }) => to))]

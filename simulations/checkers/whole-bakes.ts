@@ -25,7 +25,7 @@ interface Advance {
  * Without faults, the bake is the time just before the advance. A fault can delay the report of a later restart, so
  * under faults any earlier whole bake counts. An undo, an urgent change and `rollout keep` have no bake.
  */
-export function wholeBakes(evidence: Evidence): Violation[] {
+export function completeBakes(evidence: Evidence): Violation[] {
   return advancesOf(evidence).flatMap(advance => {
     const { group, revision, bakeMs, startedMs, atMs } = advance
     // The permanent loss of a machine is a fault without a span.
@@ -83,20 +83,25 @@ interface Run {
 }
 
 /** The uninterrupted runs on the candidate of each `NODE/PROCESS` that the advance has to wait for. */
-function uptimesOf({ topology, sightings, programs }: Evidence, advance: Advance): Map<string, Run[]> {
+function uptimesOf({ topology, observations, programs }: Evidence, advance: Advance): Map<string, Run[]> {
   const { group, revision, startedMs, atMs } = advance
   const awaited = awaitedProcesses(advance)
   const runs = new Map<string, Run[]>()
-  for (const { node, process: copy, snapshot, atMs: fromMs } of sightings) {
+  for (const { node, process: copy, snapshot, atMs: fromMs } of observations) {
     if (snapshot.group !== group || snapshot.revision !== revision || fromMs > atMs) continue
     const plan = topology.nodes.find(({ name }) => name === node)?.processes.find(({ name }) => name === copy)
     const name = `${node}/${plan?.process ?? copy}`
-    const life = programs.findLast(one => one.name === `${node}/${copy}` && one.fromMs <= fromMs)
-    if (!awaited.has(name) || life === undefined) continue
+    const lifetime = programs.findLast(one => one.name === `${node}/${copy}` && one.fromMs <= fromMs)
+    if (!awaited.has(name) || lifetime === undefined) continue
     // A process that first starts during the rollout and exits cleanly may be a one-off command.
-    if (!runs.has(name) && life.end === 'exit' && life.fromMs > startedMs && (life.toMs ?? atMs) < atMs)
+    if (
+      !runs.has(name) &&
+      lifetime.end === 'exit' &&
+      lifetime.fromMs > startedMs &&
+      (lifetime.toMs ?? atMs) < atMs
+    )
       continue
-    runs.set(name, joined(runs.get(name) ?? [], { fromMs, toMs: Math.min(life.toMs ?? atMs, atMs) }))
+    runs.set(name, joined(runs.get(name) ?? [], { fromMs, toMs: Math.min(lifetime.toMs ?? atMs, atMs) }))
   }
   return runs
 }
@@ -116,7 +121,7 @@ function awaitedProcesses({ group, revision, records }: Advance): ReadonlySet<st
   const excused = new Set(
     records
       .flatMap(({ outputs }) => outputs)
-      .filter(({ type }) => EXCUSES.has(type))
+      .filter(({ type }) => EXCUSING_EVENTS.has(type))
       .map(({ data }) => String(data['node'])),
   )
   const reported = records
@@ -134,7 +139,7 @@ function awaitedProcesses({ group, revision, records }: Advance): ReadonlySet<st
   return new Set(reported)
 }
 
-const EXCUSES: ReadonlySet<string> = new Set([
+const EXCUSING_EVENTS: ReadonlySet<string> = new Set([
   'subscription.rejected',
   'subscription.left',
   'subscription.absent',

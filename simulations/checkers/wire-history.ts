@@ -26,7 +26,7 @@ export interface WireEntry {
   /**
    * For a sent report, the revisions that it reports as staged although a power loss would destroy their generation.
    */
-  readonly unkept?: readonly string[]
+  readonly notDurable?: readonly string[]
 }
 
 /** Message types that the checkers need. Excludes bundle chunks and heartbeats. */
@@ -47,20 +47,20 @@ export function recordWire(world: World): readonly WireEntry[] {
     const [sender, receiver] = [from.machine.name, to.machine.name]
     const entry = { atMs: world.nowMs, isSent, from: sender, to: receiver, link: number, t, body }
     if (!isSent && t === 'desire') {
-      const { group, candidate, committed } = desireIn(body)
+      const { group, candidate, committed } = desiredStateIn(body)
       for (const one of [candidate, committed])
         if (one) digests.set(`${receiver} ${group}@${one.revision}`, one.digest)
     }
     const { files } = from.machine
-    const isWatched = isSent && t === 'report' && !files.conditions.lies
-    const unkept = (isWatched ? reportedGroups(body) : [])
+    const isWatched = isSent && t === 'report' && !files.conditions.fakesSync
+    const notDurable = (isWatched ? reportedGroups(body) : [])
       .filter(({ progress }) => progress?.phase === 'staged')
       .map(({ group, progress }) => `${group}@${progress?.revision}`)
       .filter(name => {
         const digest = digests.get(`${sender} ${name}`)
-        return digest !== undefined && !files.isDurable(digest) && !isCarried(files, digest)
+        return digest !== undefined && !files.isDurable(digest) && !isEmbeddedInState(files, digest)
       })
-    entries.push(unkept.length === 0 ? entry : { ...entry, unkept })
+    entries.push(notDurable.length === 0 ? entry : { ...entry, notDurable })
   }
   return entries
 }
@@ -69,7 +69,7 @@ export function recordWire(world: World): readonly WireEntry[] {
  * Returns whether the agent's newest durable state embeds the bundle, or deltas from a durable file. Also returns true
  * if a copy is corrupted, because it might have.
  */
-function isCarried(files: SimulatedFiles, digest: string): boolean {
+function isEmbeddedInState(files: SimulatedFiles, digest: string): boolean {
   const key = Buffer.from(Buffer.from(files.durableBytes('seal.key') ?? []).toString(), 'hex')
   const copies = SLOTS.flatMap(slot => {
     const bytes = files.durableBytes(slot)
@@ -90,6 +90,6 @@ export function reportedGroups(body: Fields): readonly GroupReport[] {
 }
 
 /** Returns the desired state in a `desire` message. */
-export function desireIn(body: Fields): DesiredState {
+export function desiredStateIn(body: Fields): DesiredState {
   return body['desire'] as unknown as DesiredState
 }

@@ -1,5 +1,5 @@
 import type { RecordDraft } from '../../runtime/journal/journal.ts'
-import type { ProgramLife } from '../world/program.ts'
+import type { ProgramLifetime } from '../world/program.ts'
 
 /** A job that central returned to an admin. */
 export interface CentralReply {
@@ -13,14 +13,14 @@ export interface CentralReply {
  */
 export class CentralLog {
   /** Keyed by record ID. */
-  readonly writers = new Map<string, ProgramLife>()
+  readonly writers = new Map<string, ProgramLifetime>()
   readonly replies: CentralReply[] = []
 
-  drafted(records: readonly RecordDraft[], life: ProgramLife): void {
-    for (const { id } of records) this.writers.set(id, life)
+  recordDrafts(records: readonly RecordDraft[], lifetime: ProgramLifetime): void {
+    for (const { id } of records) this.writers.set(id, lifetime)
   }
 
-  replied(atMs: number, value: unknown): void {
+  recordReply(atMs: number, value: unknown): void {
     const isJob =
       typeof value === 'object' && value !== null && 'id' in value && 'groups' in value && 'plan' in value
     if (isJob) this.replies.push({ atMs, job: String(value.id) })

@@ -55,14 +55,14 @@ export class Centrals {
     const random = world.random('central central')
     this.#chooser = world.random('who is asked')
     this.store = new JournalStore(random.fork('journal'))
-    this.store.onAppendRequested = ({ records }, program) => this.log.drafted(records, program.life)
+    this.store.onAppendRequested = ({ records }, program) => this.log.recordDrafts(records, program.lifetime)
     const keys = { keyPair: createKeyPair(random.bytes(32)), tokenSecret: random.bytes(32) }
     this.publicKey = keys.keyPair.publicKey
     this.linkAddress = `${count === 1 ? centralNames(1)[0] : SHARED_NAME}:${LINK_PORT}`
     this.keyPair = keys.keyPair
     const machines = centralNames(count).map(machine)
     this.sharedLog = count === 1 ? undefined : new SharedLog(network, machine(LOG), this.store, kind)
-    const hasOneName = world.within(random.fork('names'), 1) < 0.5
+    const hasOneName = world.uniformDelayMs(random.fork('names'), 1) < 0.5
     const shared = this.sharedLog && {
       sharedLog: this.sharedLog,
       ...(hasOneName && { advertise: SHARED_NAME }),

@@ -22,7 +22,7 @@ async function gossiping(seed: string): Promise<Cluster> {
 }
 
 function viewOf(cluster: Cluster, observer: string): Record<string, string> {
-  const { member } = cluster.gossip.lives.findLast(({ machine }) => machine === observer) ?? {}
+  const { member } = cluster.gossip.lifetimes.findLast(({ machine }) => machine === observer) ?? {}
   const records = [...(member?.records() ?? [])]
   return Object.fromEntries(records.map(({ id, status }) => [cluster.gossip.nameOf(id), status]))
 }
@@ -46,7 +46,7 @@ test('all members detect a powered-off machine as dead, and it rejoins with a hi
   await world.run(10_000)
   for (const observer of ['central', ...NODES]) t.is(viewOf(cluster, observer)['n2'], 'alive')
   t.deepEqual(
-    cluster.gossip.lives.filter(({ machine }) => machine === 'n2').map(({ epoch }) => epoch),
+    cluster.gossip.lifetimes.filter(({ machine }) => machine === 'n2').map(({ epoch }) => epoch),
     [1, 2],
   )
 })
@@ -59,7 +59,7 @@ test('a node whose datagrams reach only central is not declared dead', async t =
   await world.run(30_000)
   t.deepEqual([...network.datagrams.dropped.keys()].sort(), ['n3>n1', 'n3>n2', 'n3>n4'])
   t.deepEqual(
-    cluster.gossip.sightings.filter(({ type }) => type === 'MEMBER_DEAD'),
+    cluster.gossip.observations.filter(({ type }) => type === 'MEMBER_DEAD'),
     [],
   )
   t.is(livenessOf(cluster, 'n3'), 'alive')
@@ -75,7 +75,7 @@ test('duplicated and delayed datagrams have no effect, and the same seed gives t
     return cluster
   }
   const [one, again] = [await run(), await run()]
-  t.false(one.gossip.sightings.some(({ type }) => type === 'MEMBER_SUSPECT' || type === 'MEMBER_DEAD'))
+  t.false(one.gossip.observations.some(({ type }) => type === 'MEMBER_SUSPECT' || type === 'MEMBER_DEAD'))
   t.is(one.gossip.conflicts.size, 0)
   t.is(again.world.trace.hash, one.world.trace.hash)
 })

@@ -38,12 +38,12 @@ async function oneRollout(seed: string): Promise<Cluster> {
 }
 
 test('a change reaches every process through the real central, agents and SDK in virtual time', async t => {
-  const { processes, central, sightings } = await oneRollout('one rollout')
+  const { processes, central, observations } = await oneRollout('one rollout')
   t.is(processes.size, 6)
   for (const { snapshot } of processes.values()) t.like(snapshot, { values: { limit: 7 }, stale: false })
   const [job] = central.control?.jobs({ limit: 1 }).items ?? []
   t.is(job?.state, 'succeeded')
-  t.true(sightings.every(({ atMs }) => atMs < 12_000))
+  t.true(observations.every(({ atMs }) => atMs < 12_000))
 })
 
 test('the same seed reproduces the run event by event, and another seed does not', async t => {

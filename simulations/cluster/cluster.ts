@@ -12,7 +12,7 @@ import { Centrals } from './centrals.ts'
 import { adminCaller } from './simulated-central.ts'
 import { SimulatedReceiver } from './simulated-receiver.ts'
 import { SimulatedAgent } from './simulated-agent.ts'
-import { type Behaviour, type Reaction, SimulatedProcess, type Sighting } from './simulated-process.ts'
+import { type Behaviour, type Reaction, SimulatedProcess, type Observation } from './simulated-process.ts'
 import { STALE_MACHINE, StaleCentral } from './stale-central.ts'
 import { namespaceDocuments, USERS } from './teams.ts'
 import {
@@ -54,11 +54,11 @@ export class Cluster {
   readonly receiver: SimulatedReceiver | undefined
   readonly agents = new Map<string, SimulatedAgent>()
   readonly processes = new Map<string, SimulatedProcess>()
-  readonly #gone = new Set<string>()
+  readonly #lostMachines = new Set<string>()
   readonly machines = new Map<string, Machine>()
   /** The program that sends admin requests. It never fails. */
   readonly admin: Program
-  readonly sightings: Sighting[] = []
+  readonly observations: Observation[] = []
   readonly reactions: Reaction[] = []
   /** Fallbacks that agents reported. */
   readonly fallbacks: Fallback[] = []
@@ -87,7 +87,7 @@ export class Cluster {
       ...options,
     })
     this.admin = new Program(this.machine('admin'), 'admin', 1)
-    world.onInfo = (program, fields) => this.#noteFallback(program, fields)
+    world.onInfo = (program, fields) => this.#recordFallback(program, fields)
     this.staleCentral = new StaleCentral(this.network, this.central.keyPair, () =>
       this.machine(STALE_MACHINE),
     )
@@ -134,7 +134,7 @@ export class Cluster {
 
   /** Adds or replaces a machine, and starts its processes and an agent with these tokens. */
   addNode(node: NodePlan, tokens: readonly string[], machineName = node.name): void {
-    if (this.#gone.has(machineName)) return
+    if (this.#lostMachines.has(machineName)) return
     if (this.machines.has(machineName)) this.rebuilt.push({ node: machineName, atMs: this.world.nowMs })
     this.machines.get(machineName)?.powerOff()
     const machine = this.machine(machineName)
@@ -159,7 +159,7 @@ export class Cluster {
         behaviour: behaviour ?? (({ values }) => behaviourOf(values, machine.name, shared ?? name)),
         reportsHealth: node.isOlder !== true,
         reportsErrors: this.#hasChecks(group),
-        onSighting: sighting => this.sightings.push(sighting),
+        onObservation: observation => this.observations.push(observation),
         onReaction: reaction => this.reactions.push(reaction),
       })
       this.processes.set(`${node.name}/${name}`, process)
@@ -211,9 +211,9 @@ export class Cluster {
    * does nothing.
    */
   losePermanently(machine: string): void {
-    const namesakes = [...this.agents].filter(([, { node }]) => node === machine).map(([name]) => name)
-    for (const name of [machine, ...namesakes]) {
-      this.#gone.add(name)
+    const agentsOfNode = [...this.agents].filter(([, { node }]) => node === machine).map(([name]) => name)
+    for (const name of [machine, ...agentsOfNode]) {
+      this.#lostMachines.add(name)
       this.losePower(name)
     }
   }
@@ -233,7 +233,7 @@ export class Cluster {
     return machine
   }
 
-  #noteFallback(program: Pick<Program, 'name' | 'machine'>, fields: object): void {
+  #recordFallback(program: Pick<Program, 'name' | 'machine'>, fields: object): void {
     const { fallback, group, activation } = fields as Partial<Fallback> & { readonly fallback?: unknown }
     if (typeof fallback !== 'object' || fallback === null || group === undefined || activation === undefined)
       return

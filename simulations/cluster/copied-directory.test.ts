@@ -51,7 +51,7 @@ test('central rejects an agent on a copied data directory, and the original is u
   t.is(agents.get('n1')?.running?.link, 'up')
   const address = agents.get('n1')?.running?.gossipAddress
   for (const observer of ['n2', 'n3', 'central']) {
-    const { member } = gossip.lives.findLast(({ machine }) => machine === observer) ?? {}
+    const { member } = gossip.lifetimes.findLast(({ machine }) => machine === observer) ?? {}
     const known = [...(member?.records() ?? [])].find(({ id }) => gossip.nameOf(id) === 'n1')
     t.like(known, { status: 'alive', address }, `${observer} knows where the node is`)
   }

@@ -1,17 +1,17 @@
 import type { MemberEvent, Output } from '../../runtime/network/gossip/core/step.ts'
 import type { Member } from '../../runtime/network/gossip/core/member.ts'
 import type { UdpHost } from '../../runtime/network/gossip/udp/udp-host.ts'
-import type { Program, ProgramLife } from '../world/program.ts'
+import type { Program, ProgramLifetime } from '../world/program.ts'
 import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { MemberRecord } from '../../runtime/network/gossip/core/member-record.ts'
 import type { Update } from '../../runtime/network/gossip/core/messages.ts'
 
 /** One run of a gossip member, as the simulator observes it. */
-export interface MemberLife {
+export interface MemberLifetime {
   readonly id: string
   readonly epoch: number
   readonly machine: string
-  readonly program: ProgramLife
+  readonly program: ProgramLifetime
   /** True time at which the member bound its socket. It sends nothing earlier. */
   readonly atMs: number
   /** When the member started a graceful leave or closed its socket voluntarily. */
@@ -20,16 +20,16 @@ export interface MemberLife {
 }
 
 /** An event that one member emitted about another. */
-export interface GossipSighting {
+export interface GossipObservation {
   readonly atMs: number
-  readonly observer: MemberLife
-  readonly type: SightingType
+  readonly observer: MemberLifetime
+  readonly type: ObservationType
   readonly subject: string
   /** The subject's epoch that the event refers to. */
   readonly epoch: number
 }
 
-type SightingType =
+type ObservationType =
   | 'MEMBER_JOINED'
   | 'MEMBER_ALIVE'
   | 'MEMBER_SUSPECT'
@@ -39,8 +39,8 @@ type SightingType =
 
 /** Passive, ordered log of the events that gossip members emit about each other. */
 export class GossipLog {
-  readonly lives: MemberLife[] = []
-  readonly sightings: GossipSighting[] = []
+  readonly lifetimes: MemberLifetime[] = []
+  readonly observations: GossipObservation[] = []
   /** Machines whose members currently forge updates about others, each with its random source. */
   readonly forgers = new Map<string, SeededRandom>()
   /** Number of detected conflicts by reason. */
@@ -52,25 +52,25 @@ export class GossipLog {
     const { member } = host
     const { id, epoch } = member.self
     const times = { atMs: world.nowMs, silentSinceMs: undefined }
-    const observer: MemberLife = { id, epoch, machine, program: program.life, ...times, member }
-    this.lives.push(observer)
+    const observer: MemberLifetime = { id, epoch, machine, program: program.lifetime, ...times, member }
+    this.lifetimes.push(observer)
     const step = member.step.bind(member)
     member.step = input => {
       const result = step(input)
       const random = this.forgers.get(machine)
       if (random === undefined || !program.isAlive) return result
-      return { ...result, outputs: [...result.outputs, ...forgeries(random, observer, this.lives)] }
+      return { ...result, outputs: [...result.outputs, ...forgeries(random, observer, this.lifetimes)] }
     }
     const [leave, close] = [host.leave.bind(host), host.close.bind(host)]
-    const note = (): void => {
+    const markSilent = (): void => {
       if (program.isAlive) observer.silentSinceMs ??= world.nowMs
     }
     host.leave = () => {
-      note()
+      markSilent()
       leave()
     }
     host.close = () => {
-      note()
+      markSilent()
       return close()
     }
     return event => {
@@ -79,24 +79,24 @@ export class GossipLog {
         this.conflicts.set(event.reason, (this.conflicts.get(event.reason) ?? 0) + 1)
       if (!('member' in event)) return
       const { type, member: subject } = event
-      world.trace.note(world.nowMs, type, program.name)
+      world.trace.record(world.nowMs, type, program.name)
       if (type === 'MEMBER_DEAD' || type === 'MEMBER_SUSPECT')
         world.traceLog.add({
           atMs: world.nowMs,
           who: program.name,
-          what: describeSighting(type, this.nameOf(subject.id)),
+          what: describeObservation(type, this.nameOf(subject.id)),
         })
-      this.sightings.push({ atMs: world.nowMs, observer, type, subject: subject.id, epoch: subject.epoch })
+      this.observations.push({ atMs: world.nowMs, observer, type, subject: subject.id, epoch: subject.epoch })
     }
   }
 
   /** Returns the name of the machine that a member runs on. */
   nameOf(id: string): string {
-    return this.lives.find(life => life.id === id)?.machine ?? id.slice(0, 8)
+    return this.lifetimes.find(lifetime => lifetime.id === id)?.machine ?? id.slice(0, 8)
   }
 }
 
-function describeSighting(type: SightingType, name: string): string {
+function describeObservation(type: ObservationType, name: string): string {
   return type === 'MEMBER_SUSPECT' ? `suspected ${name}, which did not respond` : `declared ${name} dead`
 }
 
@@ -113,11 +113,11 @@ const INCARNATION_JUMP = 2 ** 21
  */
 function forgeries(
   random: SeededRandom,
-  forger: MemberLife,
-  lives: readonly MemberLife[],
+  forger: MemberLifetime,
+  lifetimes: readonly MemberLifetime[],
 ): readonly Output[] {
   if (random.integer(FORGERY_ONE_IN) > 0) return []
-  const present = lives.filter(
+  const present = lifetimes.filter(
     ({ program, silentSinceMs }) => program.end === undefined && silentSinceMs === undefined,
   )
   const recipient = present[random.integer(present.length)]
@@ -132,7 +132,7 @@ function forgeries(
   return [{ kind: 'datagram', to: address, message: { kind: 'gossip', updates: [update] } }]
 }
 
-function forgedUpdate(choice: number, held: MemberRecord, forger: MemberLife, noise: Uint8Array): Update {
+function forgedUpdate(choice: number, held: MemberRecord, forger: MemberLifetime, noise: Uint8Array): Update {
   const { id, epoch, incarnation, status, signature } = held
   const { address } = forger.member.self
   const accusers = [forger.id, id].toSorted()

@@ -18,17 +18,17 @@ const GOSSIP_PORT = 7602
 /** Starts an agent's gossip host on the simulated network and logs its member's events. */
 export function agentGossip(network: Network, program: Program, log: GossipLog): StartGossipHost {
   return async options => {
-    let note = (_event: MemberEvent): void => {}
+    let recordEvent = (_event: MemberEvent): void => {}
     const host = await UdpHost.start({
       ...options,
       identity: network.proofs.remember(options.identity),
       sockets: createSimulatedSockets(network, program),
       onEvent: event => {
-        note(event)
+        recordEvent(event)
         options.onEvent(event)
       },
     })
-    note = log.register(program, host)
+    recordEvent = log.register(program, host)
     return host
   }
 }

@@ -1,7 +1,7 @@
 import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
 import type { Caller } from '../../runtime/core/contract/caller.ts'
 import type { Control } from '../../runtime/core/contract/control.ts'
-import type { Centrals, Unsent } from '../../runtime/server/api/api-context.ts'
+import type { Centrals, UnsentReason } from '../../runtime/server/api/api-context.ts'
 import { Forwarder, type LeaderResponse, type RequestTraits } from '../../runtime/server/api/forwarder.ts'
 import type { Metrics } from '../../runtime/server/api/metrics/create-metrics.ts'
 import {
@@ -121,13 +121,17 @@ export class SharedRun {
   }
 
   /** A partition fails a new connection. On an open one, it holds the request or the response until it ends. */
-  #send<T>(url: string, signal: AbortSignal, work: Work<T>): Promise<Response<T> | 'unanswered' | Unsent> {
+  #send<T>(
+    url: string,
+    signal: AbortSignal,
+    work: Work<T>,
+  ): Promise<Response<T> | 'unanswered' | UnsentReason> {
     const { network, program, runAt } = this.#options
     const [near, far] = [program.machine.name, new URL(url).hostname]
     return new Promise(resolve => {
-      let isOver = false
-      const finish = (outcome: Response<T> | 'unanswered' | Unsent): void => {
-        isOver = true
+      let isSettled = false
+      const finish = (outcome: Response<T> | 'unanswered' | UnsentReason): void => {
+        isSettled = true
         cancel()
         resolve(outcome)
       }
@@ -139,10 +143,10 @@ export class SharedRun {
         cancel = program.later(RESPONSE_TIMEOUT_MS, () => finish('unanswered'))
         const peer = leader.#options.program
         const back = new Pipe(network, peer, program, () => {})
-        const reset = (): void => void (isOver || back.send(() => finish('unanswered')))
+        const reset = (): void => void (isSettled || back.send(() => finish('unanswered')))
         const respond = (response: Response<T>): void =>
           back.send(() => {
-            if (!isOver) this.#idle = leader
+            if (!isSettled) this.#idle = leader
             finish(response)
           })
         peer.onEnd(end => end !== 'power' && reset())
@@ -152,7 +156,7 @@ export class SharedRun {
       }
       const connect = (afterMs: number): void =>
         void program.later(afterMs + network.linkDelayMs(near, far) + network.linkDelayMs(far, near), () => {
-          if (isOver) return
+          if (isSettled) return
           const [machine, leader] = [network.machineAt(`${far}:`), runAt(far)]
           if (machine === undefined || !network.canConnect(near, machine)) connect(SYN_RETRY_MS)
           else if (leader === undefined) unsent('ECONNREFUSED', 'connection refused')

@@ -35,9 +35,9 @@ const SUPERVISOR_MS = 1_000
 const API_KEY = 'konor_simulated'
 
 /** Thresholds low enough that the fault phase raises alerts and that they clear before it ends. */
-const EAGER_ANOMALIES: AnomalyConfig = {
+const LOW_ANOMALY_THRESHOLDS: AnomalyConfig = {
   ...ANOMALIES,
-  flapping: { windowMs: 15_000, transitionsMin: 1, transitionsCalm: 0 },
+  flapping: { windowMs: 15_000, transitionsMin: 1, transitionsToClear: 0 },
   silent: { ...ANOMALIES.silent, silentAfterMs: 5_000, evaluations: 1 },
 }
 const WEBHOOK_SECRET = 'a secret of the simulated receiver'
@@ -187,7 +187,7 @@ export class SimulatedCentral {
         program.enter(() => {
           program.receive(shared?.serve(work) ?? (async () => work(control))()).then(
             value => {
-              this.log.replied(world.nowMs, value)
+              this.log.recordReply(world.nowMs, value)
               answer(() => resolve(value))
             },
             (error: Error) => answer(() => reject(error)),
@@ -237,7 +237,7 @@ export class SimulatedCentral {
     roles.start(addresses, {
       ...parts,
       journal,
-      transport: relay.lending(parts.transport),
+      transport: relay.wrapTransport(parts.transport),
       onRole: role => role && program.isAlive && world.record(program.name, ROLE_MESSAGES[role], 'turn'),
       onFailed: cause => this.#failed(program, cause),
     })
@@ -302,7 +302,7 @@ export class SimulatedCentral {
       analytics: {
         webhooks: { targets: webhooksOf(alerts.targets), secrets: () => [WEBHOOK_SECRET] },
         post: receiver.postFrom(program),
-        anomalies: EAGER_ANOMALIES,
+        anomalies: LOW_ANOMALY_THRESHOLDS,
       },
       executors: ({ webhook, ...own }) =>
         webhook === undefined ? own : { ...own, webhook: observableWebhook(webhook, program, receiver) },

@@ -32,7 +32,7 @@ export type Behaviour =
   | 'mute'
 
 /** A snapshot that a process observed. */
-export interface Sighting {
+export interface Observation {
   readonly atMs: number
   readonly node: string
   readonly process: string
@@ -61,7 +61,7 @@ export interface ProcessOptions {
   readonly reportsHealth?: boolean
   readonly reportsErrors?: boolean
   /** Called with every snapshot that the process sees, in order. */
-  readonly onSighting: (sighting: Sighting) => void
+  readonly onObservation: (observation: Observation) => void
   /** Called when each reaction starts. */
   readonly onReaction?: (reaction: Reaction) => void
   /** Delay before the supervisor restarts a crashed process. */
@@ -117,14 +117,14 @@ export class SimulatedProcess {
     program?.kill('exit')
   }
 
-  async #run(program: Program, life: number): Promise<void> {
+  async #run(program: Program, lifetime: number): Promise<void> {
     const { group, name, settleMs } = this.options
     const { clock, random, faults, machine } = program
     const client = await connectClient(
       {
         group,
         process: this.options.process ?? name,
-        instance: `${name}-${life}`,
+        instance: `${name}-${lifetime}`,
         socket: SOCKET_PATH,
         settleMs,
       },
@@ -133,7 +133,7 @@ export class SimulatedProcess {
         random,
         faults,
         dial: machine.sockets.dialAs(program),
-        pid: life,
+        pid: lifetime,
         // Write warnings to the trace, so that the simulator's own process does not emit them.
         warn: message => machine.world.record(program.name, message),
       },
@@ -145,20 +145,20 @@ export class SimulatedProcess {
     })
     if (client === undefined || !program.isAlive) return
     this.#client = client
-    this.#recordSighting(program, client.snapshot)
+    this.#recordObservation(program, client.snapshot)
     if (this.options.behaviour(client.snapshot) === 'crash-loop') {
       this.#recordReaction(program, client.snapshot, 'crash-loop')
       return program.kill('crash')
     }
     this.#recordReaction(program, client.snapshot, this.options.behaviour(client.snapshot), 'start')
-    this.#mayDieLater(program, client, client.snapshot)
+    this.#scheduleDelayedCrash(program, client, client.snapshot)
     this.#reportHealth(client, client.snapshot)
     if (this.options.reportsErrors === true) this.#reportErrors(program, client)
     this.#registerPrepare(program, client)
     client.onChange(change => {
       const { next } = change
-      this.#recordSighting(program, next)
-      this.#mayDieLater(program, client, next)
+      this.#recordObservation(program, next)
+      this.#scheduleDelayedCrash(program, client, next)
       this.#reportHealth(client, next)
       return this.#react(program, next)
     })
@@ -207,10 +207,10 @@ export class SimulatedProcess {
   }
 
   /** Schedules a delayed crash. A newer activation cancels it. */
-  #mayDieLater(program: Program, client: SocketClient, snapshot: Snapshot): void {
+  #scheduleDelayedCrash(program: Program, client: SocketClient, snapshot: Snapshot): void {
     const { clock, random } = program
     const behaviour = this.options.behaviour(snapshot)
-    if (!ENDS_LATER.has(behaviour)) return
+    if (!DELAYED_CRASHES.has(behaviour)) return
     const { activation } = snapshot
     const lifetimeMs = random.fork(`lifetime ${clock.monotonicMs()}`).exponential(LIFETIME_MS_MEAN)
     clock.startTimer(Math.min(LIFETIME_MS_MAX, lifetimeMs), () => {
@@ -233,10 +233,10 @@ export class SimulatedProcess {
     if (program.isAlive) this.options.onReaction?.({ atMs: world.nowMs, ...about })
   }
 
-  #recordSighting(program: Program, snapshot: Snapshot): void {
+  #recordObservation(program: Program, snapshot: Snapshot): void {
     const { world, name: node } = program.machine
     if (program.isAlive)
-      this.options.onSighting({ atMs: world.nowMs, node, process: this.options.name, snapshot })
+      this.options.onObservation({ atMs: world.nowMs, node, process: this.options.name, snapshot })
   }
 }
 
@@ -246,11 +246,11 @@ const LIFETIME_MS_MEAN = 1_200
 const LIFETIME_MS_MAX = 30_000
 /** At most two restarts fit into the window of the boot-loop guard. */
 const BACKOFF_MS = 15_000
-const ENDS_LATER: ReadonlySet<Behaviour> = new Set(['crash-later', 'crash-slowly', 'fail-probe'])
+const DELAYED_CRASHES: ReadonlySet<Behaviour> = new Set(['crash-later', 'crash-slowly', 'fail-probe'])
 
 /** Returns the immediate reaction to a change. */
 function immediateBehaviour(behaviour: Behaviour): Behaviour {
-  return ENDS_LATER.has(behaviour) ? 'accept' : behaviour
+  return DELAYED_CRASHES.has(behaviour) ? 'accept' : behaviour
 }
 
 /** A slow listener usually takes a moment, but sometimes exceeds every timeout. */

@@ -73,9 +73,9 @@ export class SimulatedReceiver {
       this.#roundTrip(program, () => {
         const mode = this.#currentMode()
         if (mode === 'away' || mode === 'swallows') return undefined
-        const isThere = this.received.some(one => one.delivery === delivery)
-        if (!isThere) this.absences.push(delivery)
-        return () => resolve(isThere ? 'there' : 'absent')
+        const wasReceived = this.received.some(one => one.delivery === delivery)
+        if (!wasReceived) this.absences.push(delivery)
+        return () => resolve(wasReceived ? 'there' : 'absent')
       })
     })
   }

@@ -60,12 +60,12 @@ export class StaleCentral {
    */
   redirect(machine: string): (() => void) | undefined {
     if ((this.#messages.get(machine)?.length ?? 0) < 2) return undefined
-    const { detours, listeners } = this.#network
+    const { redirects, listeners } = this.#network
     this.#program ??= this.#listen()
-    detours.set(machine, ADDRESS)
+    redirects.set(machine, ADDRESS)
     for (const listener of listeners.values()) listener.drop(machine)
     return () => {
-      detours.delete(machine)
+      redirects.delete(machine)
       listeners.get(ADDRESS)?.drop(machine)
     }
   }
@@ -86,12 +86,12 @@ export class StaleCentral {
   #handleLink(link: Link): LinkHandler {
     const [machine = ''] = link.remoteAddress.split(':')
     // Replay the messages in response to the agent's first message, whatever it is.
-    let isGreeted = false
+    let hasReplayed = false
     return {
       onMessage: () => {
         const messages = this.#messages.get(machine)?.at(-2)
-        if (isGreeted || messages === undefined) return
-        isGreeted = true
+        if (hasReplayed || messages === undefined) return
+        hasReplayed = true
         link.send(messages.welcome)
         for (const desire of messages.desires.values()) link.send(desire)
       },

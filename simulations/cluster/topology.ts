@@ -1,7 +1,7 @@
 import type { Override } from '../../actors/vocabulary/layering.ts'
 import type { SharedLogKind } from '../world/simulated-shared-journal.ts'
 import type { PresetName } from '../../runtime/network/gossip/core/config.ts'
-import type { After } from '../../actors/vocabulary/group-order.ts'
+import type { AfterSpec } from '../../actors/vocabulary/group-order.ts'
 import { type NodeLabels, labelsText } from '../../actors/vocabulary/node-labels.ts'
 
 /** A simulated group and its policy. */
@@ -9,7 +9,7 @@ export interface GroupPlan {
   readonly name: string
   /** Ordered paths of the group's ConfigSets. Groups may share them. */
   readonly sets: readonly string[]
-  readonly after?: After
+  readonly after?: AfterSpec
   readonly absentAfter?: string
   /** The cluster starts without the group. A `declare-group` operation creates it. */
   readonly isDeclaredLater?: true

@@ -53,7 +53,7 @@ export function declareRehearse(program: CliCommand): void {
       const options = readRehearseFlags(flags)
       const { awaitInterruption } = await import('./interruption.ts')
       const { signal, release } = awaitInterruption()
-      const report = await play(session, flags.file, options, signal).finally(release)
+      const report = await runRehearsal(session, flags.file, options, signal).finally(release)
       session.io.progress(undefined)
       await show(session, options, report)
       if (report.runs < report.wanted) throw new ExitWith(EXIT_INTERRUPTED)
@@ -61,7 +61,7 @@ export function declareRehearse(program: CliCommand): void {
     })
 }
 
-async function play(
+async function runRehearsal(
   session: Session,
   files: readonly string[],
   options: RehearseOptions,

@@ -10,7 +10,7 @@ export async function checkGuarantees(cluster: CrashCluster): Promise<void> {
   await checkJobs(cluster)
   await checkRepetition(cluster)
   await checkAudit(cluster)
-  await checkSightings(cluster)
+  await checkObservations(cluster)
 }
 
 /** Checks that every job acknowledged with 202 exists and has ended, and that no other job exists. */
@@ -54,7 +54,7 @@ async function checkAudit({ control }: CrashCluster): Promise<void> {
  * Checks that each revision has one content, and that a process sees an older revision only after its agent logged a
  * fallback.
  */
-async function checkSightings(cluster: CrashCluster): Promise<void> {
+async function checkObservations(cluster: CrashCluster): Promise<void> {
   const digests = new Map<string, string>()
   for (const group of cluster.groups) {
     for (const { revision, digest } of await cluster.control.all<RevisionView>(
@@ -67,10 +67,10 @@ async function checkSightings(cluster: CrashCluster): Promise<void> {
 
 function checkReader(cluster: CrashCluster, reader: Reader, digests: Map<string, string>): void {
   const last = new Map<string, { readonly revision: number; readonly activation: number }>()
-  for (const sighting of cluster.sightingsOf(reader)) {
-    const { instance, group, revision, activation, digest } = sighting
+  for (const observation of cluster.observationsOf(reader)) {
+    const { instance, group, revision, activation, digest } = observation
     if (activation === 0) continue
-    const description = `${instance} saw ${JSON.stringify(sighting)}`
+    const description = `${instance} saw ${JSON.stringify(observation)}`
     const known = digests.get(`${group}@${revision}`) ?? digest
     assert.equal(digest, known, `${description}, which is not what revision ${revision} holds`)
     digests.set(`${group}@${revision}`, digest)

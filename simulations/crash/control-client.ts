@@ -13,7 +13,7 @@ import { pollUntil } from '../kit/poll-until.test.kit.ts'
 const REQUEST_TIMEOUT_MS = 60_000
 const ENDED = new Set(['succeeded', 'failed', 'cancelled'])
 
-export interface Answer<Body = unknown> {
+export interface ControlResponse<Body = unknown> {
   readonly status: number
   readonly headers: Headers
   readonly body: Body
@@ -54,7 +54,7 @@ export class ControlClient {
     path: string,
     body?: unknown,
     headers: Readonly<Record<string, string>> = {},
-  ): Promise<Answer<Body>> {
+  ): Promise<ControlResponse<Body>> {
     const response = await fetch(`${this.url}${path}`, {
       method,
       headers: {
@@ -92,7 +92,7 @@ export class ControlClient {
    */
   async submit(request: WriteRequest): Promise<string | undefined> {
     const idempotencyKey = randomUUID()
-    const { status, body } = await this.#sendUntilAnswered<JobView>(request, idempotencyKey)
+    const { status, body } = await this.#sendUntilResponse<JobView>(request, idempotencyKey)
     if (status !== 202) return undefined
     this.accepted.push({ request, idempotencyKey, job: body.id })
     return body.id
@@ -100,7 +100,7 @@ export class ControlClient {
 
   /** Repeats a request with its original idempotency key and returns the job ID. */
   async repeat({ request, idempotencyKey }: Accepted): Promise<string | undefined> {
-    const { status, body } = await this.#sendUntilAnswered<JobView>(request, idempotencyKey)
+    const { status, body } = await this.#sendUntilResponse<JobView>(request, idempotencyKey)
     return status === 202 ? body.id : undefined
   }
 
@@ -153,7 +153,10 @@ export class ControlClient {
     return items
   }
 
-  #sendUntilAnswered<Body>({ method, path, body }: WriteRequest, key: string): Promise<Answer<Body>> {
+  #sendUntilResponse<Body>(
+    { method, path, body }: WriteRequest,
+    key: string,
+  ): Promise<ControlResponse<Body>> {
     return pollUntil(
       `${method} ${path} is answered`,
       async () => {

@@ -7,7 +7,7 @@ import { spawnKonor } from '../kit/spawn-konor.test.kit.ts'
 import { tempDir } from '../kit/temp-dir.test.kit.ts'
 import { ControlClient } from './control-client.ts'
 import { konorArgs, Member } from './member.ts'
-import { readSightings, type Sighting } from './sighting.ts'
+import { readObservations, type Observation } from './sighting.ts'
 
 const READER_MAIN = fileURLToPath(new URL('reader-process.js', import.meta.url))
 
@@ -137,8 +137,8 @@ export class CrashCluster {
     return join(this.directory, `${node}.sock`)
   }
 
-  sightingsOf(reader: Reader): readonly Sighting[] {
-    return readSightings(reader.logFile)
+  observationsOf(reader: Reader): readonly Observation[] {
+    return readObservations(reader.logFile)
   }
 
   /** Returns the fallbacks in the log of a node's agent. */

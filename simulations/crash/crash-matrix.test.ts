@@ -46,7 +46,7 @@ async function runCrashes(t: ExecutionContext, random: Random): Promise<void> {
   t.true(effects > 0)
   // Processes of the `strong` group must never run an uncommitted revision.
   const seen = cluster.readers
-    .flatMap(reader => cluster.sightingsOf(reader))
+    .flatMap(reader => cluster.observationsOf(reader))
     .filter(({ group }) => group === 'ledger')
   t.true(seen.length > KILLS)
   t.deepEqual(

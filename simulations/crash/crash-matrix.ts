@@ -2,7 +2,7 @@ import type { FaultPoint } from '../../runtime/lib/ports/fault-points.ts'
 import type { Random } from '../../runtime/lib/ports/random.ts'
 import { checkGuarantees } from './check-guarantees.ts'
 import { type CrashCluster, manifest } from './crash-cluster.ts'
-import type { Armed, Member } from './member.ts'
+import type { ArmedFaultPoint, Member } from './member.ts'
 
 /** Maximum number of workload rounds before an armed point counts as unreachable. */
 const ROUNDS_MAX = 12
@@ -36,13 +36,13 @@ export async function runCrashMatrix(
   const kills: Kill[] = []
   let generation = 0
   for (const point of options.points) {
-    const victim = pick(victimsOf(cluster, point), options.random)
+    const victim = pick(targetsOf(cluster, point), options.random)
     const nthMax = point.endsWith('-effect') ? Math.min(RARE_NTH_MAX, options.nthMax) : options.nthMax
     const nth = 1 + Math.floor(options.random.fraction() * nthMax)
     const armed = await injectCrash(victim, { point, nth })
-    for (let round = 0; round < ROUNDS_MAX && !armed.struck; round++)
+    for (let round = 0; round < ROUNDS_MAX && !armed.hasCrashed; round++)
       await driveWorkload(cluster, ++generation)
-    if (!armed.struck) {
+    if (!armed.hasCrashed) {
       armed.abandon()
       throw new Error(`${victim.name} never reached ${point}:${nth}\n${cluster.describe()}`)
     }
@@ -55,7 +55,7 @@ export async function runCrashMatrix(
   return kills
 }
 
-function victimsOf(cluster: CrashCluster, point: FaultPoint): readonly Member[] {
+function targetsOf(cluster: CrashCluster, point: FaultPoint): readonly Member[] {
   if (point.startsWith('agent.')) return cluster.agents
   if (point.startsWith('process.')) return cluster.readers.map(({ member }) => member)
   return [cluster.central]
@@ -99,8 +99,8 @@ async function driveWorkload({ control }: CrashCluster, generation: number): Pro
 /** The progress of an injected crash. */
 interface InjectedCrash {
   readonly victim: Member
-  readonly armed: Armed
-  readonly struck: boolean
+  readonly armed: ArmedFaultPoint
+  readonly hasCrashed: boolean
   /** Resolves after the process is killed at its fault point and restarted. Rejects if it exits on its own. */
   readonly done: Promise<void>
   /** Stops waiting and leaves the process running. */
@@ -113,9 +113,9 @@ const POINT_TIMEOUT_MS = 150_000
  * Restarts the victim with one fault point armed. When the victim stops at that point, kills it and restarts it
  * without the fault.
  */
-async function injectCrash(victim: Member, armed: Armed): Promise<InjectedCrash> {
+async function injectCrash(victim: Member, armed: ArmedFaultPoint): Promise<InjectedCrash> {
   const program = await victim.restart(armed)
-  let struck = false
+  let hasCrashed = false
   let abandoned = false
   const line = new RegExp(`^KONOR_FAULT ${armed.point}$`, 'm')
   const reached = program.waitUntil(
@@ -127,7 +127,7 @@ async function injectCrash(victim: Member, armed: Armed): Promise<InjectedCrash>
   )
   const done = reached.then(async () => {
     if (abandoned) return
-    struck = true
+    hasCrashed = true
     await victim.restart()
   })
   // Avoid an unhandled rejection. The test sees the failure when it awaits `done`.
@@ -135,8 +135,8 @@ async function injectCrash(victim: Member, armed: Armed): Promise<InjectedCrash>
   return {
     victim,
     armed,
-    get struck() {
-      return struck
+    get hasCrashed() {
+      return hasCrashed
     },
     done,
     abandon() {

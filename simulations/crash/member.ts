@@ -6,7 +6,7 @@ import { journalVariables } from '../kit/test-journal.test.kit.ts'
 export type MemberKind = 'central' | 'agent' | 'process'
 
 /** The armed fault point, and the hit at which the process stops. */
-export interface Armed {
+export interface ArmedFaultPoint {
   readonly point: string
   readonly nth: number
 }
@@ -45,7 +45,7 @@ export class Member {
     return [...this.pastLogs, this.#program?.stderr ?? ''].join('\n')
   }
 
-  start(armed?: Armed): ChildProgram {
+  start(armed?: ArmedFaultPoint): ChildProgram {
     const inherited = Object.keys(process.env).filter(name => name.startsWith('KONOR_'))
     const env: Record<string, string | undefined> = {
       ...Object.fromEntries(inherited.map(name => [name, undefined])),
@@ -68,7 +68,7 @@ export class Member {
     this.#program = undefined
   }
 
-  async restart(armed?: Armed): Promise<ChildProgram> {
+  async restart(armed?: ArmedFaultPoint): Promise<ChildProgram> {
     await this.kill()
     return this.start(armed)
   }

@@ -3,7 +3,7 @@ import process from 'node:process'
 import type { Change, Snapshot } from '../../agent/sdk/snapshot.ts'
 import { connectClient } from '../../agent/sdk/connect.ts'
 import { createEnvFaults } from '../../runtime/lib/ports/node/env-faults.ts'
-import type { Sighting } from './sighting.ts'
+import type { Observation } from './sighting.ts'
 
 /** The key that controls how readers handle a change: `ACTION` for all readers, or `ACTION PROCESS` for one. */
 const BEHAVIOUR_KEY = 'behave'
@@ -19,8 +19,8 @@ async function main([socket = '', name = '', log = '', ...groups]: readonly stri
   const faults = createEnvFaults(process.env)
   const instance = `${name}-${process.pid}`
   const write = ({ group, revision, activation, digest }: Snapshot): void => {
-    const sighting: Sighting = { instance, group, revision, activation, digest }
-    writeSync(file, `${JSON.stringify(sighting)}\n`)
+    const observation: Observation = { instance, group, revision, activation, digest }
+    writeSync(file, `${JSON.stringify(observation)}\n`)
   }
   for (const group of groups) {
     const client = await connectClient({ group, process: name, instance, socket, settleMs: 50 }, { faults })

@@ -72,7 +72,7 @@ async function rolls(t: ExecutionContext, cluster: CrashCluster, value: number):
   const job = await cluster.control.put('web/limit', value)
   if (job?.state !== 'succeeded') return t.fail(JSON.stringify(job))
   const { committed } = await cluster.control.group('web')
-  for (const reader of cluster.readers) t.is(cluster.sightingsOf(reader).at(-1)?.digest, committed?.digest)
+  for (const reader of cluster.readers) t.is(cluster.observationsOf(reader).at(-1)?.digest, committed?.digest)
 }
 
 /** Waits until at most `max` flood connections are open, and checks that all were attempted. */

@@ -122,7 +122,7 @@ test.serial('agents that are ahead of a restored backup converge on its state', 
       })),
     )
     for (const reader of cluster.readers) {
-      const seen = cluster.sightingsOf(reader).filter(sighting => sighting.group === name)
+      const seen = cluster.observationsOf(reader).filter(observation => observation.group === name)
       t.is(seen.at(-1)?.digest, group.committed?.digest)
     }
   }

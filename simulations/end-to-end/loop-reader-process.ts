@@ -5,7 +5,7 @@ import type { KonorClient } from '../../agent/sdk/konor-client.ts'
 import type { LoopReport } from './loop-report.ts'
 
 /** Pause between sweeps over all clients, so that the readers do not starve the system under test. */
-const REST_MS = 2
+const SWEEP_PAUSE_MS = 2
 const FAULTS_REPORTED_MAX = 5
 
 /**
@@ -23,7 +23,7 @@ async function main([socket = '', name = '', group = '', clientCount = '', last 
   process.stdout.write('READY\n')
   while (clients.some(client => client.generation < Number(last))) {
     for (const client of clients) client.read()
-    await pause(REST_MS)
+    await pause(SWEEP_PAUSE_MS)
   }
   const faults = clients.flatMap(client => client.faults).slice(0, FAULTS_REPORTED_MAX)
   const reads = clients.reduce((sum, client) => sum + client.reads, 0)

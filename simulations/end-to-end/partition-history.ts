@@ -1,4 +1,4 @@
-import { findImpossible, type Operation } from '../checkers/linearizable.ts'
+import { findNonLinearizable, type Operation } from '../checkers/linearizable.ts'
 
 /** One request of a client, with times since the fault began. A `read` may be stale, and a `fresh-read` may not. */
 export interface Call {
@@ -23,7 +23,7 @@ export function historyProblems(calls: readonly Call[]): string[] {
     const endedAt = outcome === 'done' ? toMs : Infinity
     return [{ startedAt, endedAt, did: { kind: kind === 'write' ? 'write' : 'read', value } }]
   })
-  const impossible = findImpossible(history)
+  const impossible = findNonLinearizable(history)
   const outdated = calls.filter(call => isOutdated(calls, call))
   return [
     ...(impossible === undefined ? [] : [`no order of the calls explains ${JSON.stringify(impossible)}`]),

@@ -18,7 +18,7 @@ export async function startPlatform(t: ExecutionContext, module: ModuleOrName) {
   const cluster = await startCluster(t)
   const world = worldOf(t)
   const central = await cluster.up()
-  const ask = async <Answer>(method: string, path: string, body?: object, key = cluster.key()) => {
+  const callApi = async <Answer>(method: string, path: string, body?: object, key = cluster.key()) => {
     const sent = body && { body: JSON.stringify(body) }
     const headers = { 'x-api-key': key, ...(body && { 'content-type': 'application/json' }) }
     const response = await cluster.call(`/api/v1/${path}`, { method, headers, ...sent })
@@ -28,7 +28,7 @@ export async function startPlatform(t: ExecutionContext, module: ModuleOrName) {
     }
   }
   const apply = (kind: string, metadata: object, spec: object, key?: string, route = 'apply') =>
-    ask<JobView>('POST', route, { apiVersion: 'konorkestra/v1', kind, metadata, spec }, key)
+    callApi<JobView>('POST', route, { apiVersion: 'konorkestra/v1', kind, metadata, spec }, key)
   await apply('ConfigSet', { path: '/base' }, { entries: { region: 'eu' } })
   for (const name of ['runners', 'shop'])
     await apply('Group', { name }, { sets: ['/base'], policy: 'eventual' })
@@ -36,8 +36,8 @@ export async function startPlatform(t: ExecutionContext, module: ModuleOrName) {
   const offer = { form, engines: [{ [engine]: 'db', runners: 'runners' }], files }
   await apply('Offer', { name: 'postgres' }, offer)
   const tokenOf = async (group: string) =>
-    (await ask<{ token: string }>('POST', `groups/${group}/tokens`, {})).token
-  const deployment = () => ask<DeploymentView>('GET', `deployments${DB}`)
+    (await callApi<{ token: string }>('POST', `groups/${group}/tokens`, {})).token
+  const deployment = () => callApi<DeploymentView>('GET', `deployments${DB}`)
   const until = <Found extends object>(
     what: string,
     read: () => Promise<Found>,
@@ -57,7 +57,7 @@ export async function startPlatform(t: ExecutionContext, module: ModuleOrName) {
     central,
     world,
     offer,
-    ask,
+    ask: callApi,
     apply,
     tokenOf,
     deployment,
@@ -68,12 +68,12 @@ export async function startPlatform(t: ExecutionContext, module: ModuleOrName) {
     order: (chosen: object = {}, key?: string) => apply('Deployment', { path: DB }, specOf(chosen), key),
     diff: (chosen: object = {}) => apply('Deployment', { path: DB }, specOf(chosen), undefined, 'diff'),
     rolloutAction: (action: string, key?: string) =>
-      ask<JobView>('POST', `deployments${DB}/rollout/${action}`, {}, key),
+      callApi<JobView>('POST', `deployments${DB}/rollout/${action}`, {}, key),
     inState: (state: DeploymentState) => until(`it is ${state}`, deployment, found => found.state === state),
     ended: ({ id }: Pick<JobView, 'id'>) =>
       until(
         `job ${id} has ended`,
-        () => ask<JobView>('GET', `jobs/${id}`),
+        () => callApi<JobView>('GET', `jobs/${id}`),
         job => job.finishedAt !== undefined,
       ),
     write: (name: string, text: string): void => writeFileSync(join(cluster.home, name), text),

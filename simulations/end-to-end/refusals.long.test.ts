@@ -20,7 +20,7 @@ test.serial('a removed node receives no revisions, even after it restarts', asyn
     throw new Error('two nodes were asked for')
   const run = await cluster.konor('node', 'remove', 'n2')
   t.is(run.code, 0, run.stderr)
-  const seen = cluster.sightingsOf(cutOff).at(-1)
+  const seen = cluster.observationsOf(cutOff).at(-1)
   const isRefused = () => removed.log.includes('KONOR_ENGINE_UNKNOWN_IDENTITY')
   await pollUntil('the node that was linked is refused', isRefused, { onTimeout: () => removed.log })
   t.is((await control.put('web/limit', 1))?.state, 'succeeded')
@@ -35,8 +35,8 @@ test.serial('a removed node receives no revisions, even after it restarts', asyn
     (await control.groupNodes('web')).map(({ node }) => node),
     ['n1'],
   )
-  t.is(cluster.sightingsOf(honest).at(-1)?.digest, (await control.group('web')).committed?.digest)
-  t.is(cluster.sightingsOf(cutOff).at(-1)?.revision, seen?.revision)
+  t.is(cluster.observationsOf(honest).at(-1)?.digest, (await control.group('web')).committed?.digest)
+  t.is(cluster.observationsOf(cutOff).at(-1)?.revision, seen?.revision)
 })
 
 test.serial('central rejects revoked and expired tokens', async t => {

@@ -46,13 +46,13 @@ for (let n = 0; n < WRITES; n++) {
 print('follower lag after an acknowledged write', behindMs)
 
 /** Returns the longest write latency at `central` from the start of `harm` until writes resume. */
-async function longestWrite(central: Central, harm: () => Promise<unknown>): Promise<number> {
+async function longestWrite(central: Central, disrupt: () => Promise<unknown>): Promise<number> {
   const timesMs: number[] = []
   let isOver = false
   const writing = (async () => {
     while (!isOver) timesMs.push(await timed(() => write(central, timesMs.length)))
   })()
-  await harm()
+  await disrupt()
   await timed(() => write(central, -1))
   isOver = true
   await writing

@@ -4,7 +4,7 @@ import type { ExecutionContext } from 'ava'
 import type { CentralView } from '../../runtime/core/contract/fleet-views.ts'
 import type { JobView } from '../../runtime/core/contract/views.ts'
 import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
-import { findImpossible } from '../checkers/linearizable.ts'
+import { findNonLinearizable } from '../checkers/linearizable.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { spawnKonor } from '../kit/spawn-konor.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
@@ -162,7 +162,7 @@ testWithNats(
 
     for (const key of KEYS) {
       const history = clients.flatMap(({ histories }) => histories.get(key) ?? [])
-      t.is(findImpossible(history, INITIAL), undefined, `${key} has no single history; seed ${SEED}`)
+      t.is(findNonLinearizable(history, INITIAL), undefined, `${key} has no single history; seed ${SEED}`)
     }
     const jobs = clients.flatMap(client => client.jobs)
     t.true(jobs.length > 10, `only ${jobs.length} writes were accepted`)

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { JobView, KeyView } from '../../runtime/core/contract/views.ts'
 import type { Random } from '../../runtime/lib/ports/random.ts'
 import type { Operation } from '../checkers/linearizable.ts'
-import type { Answer } from '../crash/control-client.ts'
+import type { ControlResponse } from '../crash/control-client.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import type { Central } from './centrals-cluster.ts'
 
@@ -23,7 +23,7 @@ export function requestAny<Body>(
   centrals: readonly Central[],
   first: number,
   { method, path, body, headers }: Request,
-): Promise<Answer<Body>> {
+): Promise<ControlResponse<Body>> {
   let turn = first
   return pollUntil(
     `${method} ${path} is answered`,

@@ -39,7 +39,7 @@ export async function leakingRoutes(
     for (const { address, guess } of get === undefined ? [] : requestsOf(route, get, walk)) {
       const response = await fetch(`${walk.url}${address}`, { headers, redirect: 'manual' })
       t.not(response.status, 429, address)
-      const text = await textOf(response, walk.lastEvent)
+      const text = await readBody(response, walk.lastEvent)
       const body = response.ok || guess === '' ? text : withoutEcho(text, guess)
       if ([NAME_MARKER, CONTENT_MARKER, ...walk.guesses].some(one => body.includes(one))) leaking.add(route)
     }
@@ -67,7 +67,7 @@ function withoutEcho(text: string, guess: string): string {
   return text.replaceAll(encodeURIComponent(bare), '').replaceAll(bare, '')
 }
 
-async function textOf(response: Response, lastEvent: string): Promise<string> {
+async function readBody(response: Response, lastEvent: string): Promise<string> {
   if (response.headers.get('content-type')?.includes('event-stream') !== true) return response.text()
   let text = ''
   for await (const chunk of response.body ?? []) {

@@ -42,7 +42,7 @@ for (const [uses, options] of played)
       await cluster.converged()
       const revision = refused?.groups[0]?.revision ?? 0
       const saw = readers.filter(reader =>
-        cluster.sightingsOf(reader).some(one => one.revision === revision - 1),
+        cluster.observationsOf(reader).some(one => one.revision === revision - 1),
       )
       t.is(saw.length, 1, 'it reached only the first node')
       t.deepEqual(await control.effective('web'), { generation: 0, limit: 1 })

@@ -1,26 +1,26 @@
 import { FAULT_POINTS, type FaultPoint } from '../../runtime/lib/ports/fault-points.ts'
-import { type Recipes, seconds } from './recipe.ts'
+import { type FaultDefinitions, seconds } from './recipe.ts'
 
-const POINTS_OF = {
+const FAULT_POINTS_BY_ROLE = {
   central: FAULT_POINTS.filter(point => /^(journal|engine|central)\./.test(point)),
   agent: FAULT_POINTS.filter(point => point.startsWith('agent.')),
   process: FAULT_POINTS.filter(point => point.startsWith('process.')),
 }
 
 /** Faults that kill or suspend programs. */
-export const CRASHES: Recipes<{
+export const CRASHES: FaultDefinitions<{
   crash: { readonly program: string; readonly downMs: number }
   /** Kills the program when it reaches the fault point. */
   'crash-at': { readonly program: string; readonly point: FaultPoint; readonly downMs: number }
   pause: { readonly program: string; readonly forMs: number }
 }> = {
   crash: {
-    draw: draw => ({ program: draw.program(), downMs: draw.around(2_000) }),
+    draw: draw => ({ program: draw.program(), downMs: draw.exponentialMs(2_000) }),
     describe: ({ program, downMs }) => `${program} is killed and restarts after ${seconds(downMs)}`,
-    inject({ cluster, once, later }, { program, downMs }) {
+    inject({ cluster, recordInstant, later }, { program, downMs }) {
       const running = cluster.program(program)
       if (running === undefined) return
-      once()
+      recordInstant()
       running.kill('crash')
       later(downMs, () => cluster.start(program))
     },
@@ -29,11 +29,11 @@ export const CRASHES: Recipes<{
     draw(draw) {
       const program = draw.program()
       const role = program.endsWith('/agent') ? 'agent' : program.includes('/') ? 'process' : 'central'
-      return { program, point: draw.pick(POINTS_OF[role]), downMs: draw.around(2_000) }
+      return { program, point: draw.pick(FAULT_POINTS_BY_ROLE[role]), downMs: draw.exponentialMs(2_000) }
     },
     describe: ({ program, point, downMs }) =>
       `${program} is killed at ${point} and restarts after ${seconds(downMs)}`,
-    inject({ cluster, once, later, waits }, { program, point, downMs }) {
+    inject({ cluster, recordInstant, later, armFor }, { program, point, downMs }) {
       const { world } = cluster
       const { onPoint } = world
       let isArmed = true
@@ -41,20 +41,20 @@ export const CRASHES: Recipes<{
         onPoint(running, reached)
         if (!isArmed || running.name !== program || reached !== point || !running.isAlive) return
         isArmed = false
-        once()
+        recordInstant()
         running.kill('crash')
         later(downMs, () => cluster.start(program))
       }
-      waits(Infinity, () => (isArmed = false))
+      armFor(Infinity, () => (isArmed = false))
     },
   },
   pause: {
-    draw: draw => ({ program: draw.program(), forMs: draw.around(8_000) }),
+    draw: draw => ({ program: draw.program(), forMs: draw.exponentialMs(8_000) }),
     describe: ({ program, forMs }) => `${program} is suspended for ${seconds(forMs)}`,
-    inject({ cluster, lasts }, { program, forMs }) {
+    inject({ cluster, recordLasting }, { program, forMs }) {
       const running = cluster.program(program)
       if (running === undefined) return
-      lasts(forMs, () => running.resume())
+      recordLasting(forMs, () => running.resume())
       running.pause()
     },
   },

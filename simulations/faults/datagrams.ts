@@ -1,6 +1,6 @@
 import { adminCaller } from '../cluster/simulated-central.ts'
-import { type DatagramConditions, GOOD_DATAGRAMS } from '../world/datagrams.ts'
-import { percent, type Recipes, seconds, type Injection } from './recipe.ts'
+import { type DatagramConditions, HEALTHY_DATAGRAMS } from '../world/datagrams.ts'
+import { percent, type FaultDefinitions, seconds, type Injection } from './recipe.ts'
 import type { Draw } from './draw.ts'
 
 export interface Shared {
@@ -10,7 +10,7 @@ export interface Shared {
 }
 
 /** Faults that affect only gossip datagrams, not links or streams. The last four must have no effect. */
-export const DATAGRAM_FAULTS: Recipes<{
+export const DATAGRAM_FAULTS: FaultDefinitions<{
   'datagram-loss': Shared
   /** Datagrams may be duplicated and reordered. */
   'datagram-late': { readonly machine: string; readonly spreadMs: number; readonly forMs: number }
@@ -27,59 +27,64 @@ export const DATAGRAM_FAULTS: Recipes<{
     draw: ifGossip(drawShared),
     describe: ({ machine, share, forMs }) =>
       `${percent(share)} of the datagrams to and from ${machine} are lost for ${seconds(forMs)}`,
-    inject: (injection, { machine, share, forMs }) => worsen(injection, machine, forMs, { loss: share }),
+    inject: (injection, { machine, share, forMs }) => degrade(injection, machine, forMs, { loss: share }),
   },
   'datagram-late': {
     draw: ifGossip(draw => ({
       machine: draw.machine(),
       spreadMs: 1 + draw.integer(2_000),
-      forMs: draw.around(6_000),
+      forMs: draw.exponentialMs(6_000),
     })),
     describe: ({ machine, spreadMs, forMs }) =>
       `datagrams to and from ${machine} are delayed by up to ${spreadMs} ms, and some duplicated, for ${seconds(forMs)}`,
     inject: (injection, { machine, spreadMs, forMs }) =>
-      worsen(injection, machine, forMs, { copies: 0.5, spreadMs }),
+      degrade(injection, machine, forMs, { copies: 0.5, spreadMs }),
   },
   'datagram-cut': {
-    draw: ifGossip(draw => ({ machine: draw.machine(), to: draw.machine(), forMs: draw.around(6_000) })),
+    draw: ifGossip(draw => ({
+      machine: draw.machine(),
+      to: draw.machine(),
+      forMs: draw.exponentialMs(6_000),
+    })),
     describe: ({ machine, to, forMs }) => `no datagram from ${machine} reaches ${to} for ${seconds(forMs)}`,
-    inject({ cluster, lasts }, { machine, to, forMs }) {
+    inject({ cluster, recordLasting }, { machine, to, forMs }) {
       const { datagrams } = cluster.network
-      datagrams.setConditions(machine, to, { ...GOOD_DATAGRAMS, loss: 1 })
-      lasts(forMs, () => datagrams.setConditions(machine, to, GOOD_DATAGRAMS))
+      datagrams.setConditions(machine, to, { ...HEALTHY_DATAGRAMS, loss: 1 })
+      recordLasting(forMs, () => datagrams.setConditions(machine, to, HEALTHY_DATAGRAMS))
     },
   },
   replay: {
     draw: ifGossip(draw => ({
       machine: draw.machine(),
       echoMs: 1 + draw.integer(40_000),
-      forMs: draw.around(6_000),
+      forMs: draw.exponentialMs(6_000),
     })),
     describe: ({ machine, echoMs, forMs }) =>
       `datagrams to and from ${machine} are replayed within ${seconds(echoMs)}, for ${seconds(forMs)}`,
-    inject: (injection, { machine, echoMs, forMs }) => worsen(injection, machine, forMs, { echoMs }),
+    inject: (injection, { machine, echoMs, forMs }) => degrade(injection, machine, forMs, { echoMs }),
   },
   garble: {
     draw: ifGossip(drawShared),
     describe: ({ machine, share, forMs }) =>
       `${percent(share)} of the datagrams of ${machine} are replayed with a flipped bit, for ${seconds(forMs)}`,
-    inject: (injection, { machine, share, forMs }) => worsen(injection, machine, forMs, { garbled: share }),
+    inject: (injection, { machine, share, forMs }) =>
+      degrade(injection, machine, forMs, { corruptShare: share }),
   },
   forge: {
-    draw: ifGossip(draw => ({ machine: draw.machine(), forMs: draw.around(6_000) })),
+    draw: ifGossip(draw => ({ machine: draw.machine(), forMs: draw.exponentialMs(6_000) })),
     describe: ({ machine, forMs }) =>
       `${machine} forges gossip updates from other members for ${seconds(forMs)}`,
-    inject({ cluster: { gossip, world }, id, lasts }, { machine, forMs }) {
+    inject({ cluster: { gossip, world }, id, recordLasting }, { machine, forMs }) {
       gossip.forgers.set(machine, world.random(`forger ${id}`))
-      lasts(forMs, () => gossip.forgers.delete(machine))
+      recordLasting(forMs, () => gossip.forgers.delete(machine))
     },
   },
   'rotate-key': {
     draw: ifGossip(() => ({ forMs: 0 })),
     describe: () => 'an admin rotates the gossip key',
     /** Central rejects the request if a rotation is running or there is no leader. */
-    inject({ cluster: { admin, central, world }, once }) {
-      once()
+    inject({ cluster: { admin, central, world }, recordInstant }) {
+      recordInstant()
       central
         .request(admin, control => control.rotateGossipKey(adminCaller('rotation')))
         .then(
@@ -90,15 +95,15 @@ export const DATAGRAM_FAULTS: Recipes<{
   },
 }
 
-function ifGossip<Detail>(recipe: (draw: Draw) => Detail): (draw: Draw) => Detail | undefined {
-  return draw => (draw.topology.gossip === undefined ? undefined : recipe(draw))
+function ifGossip<Detail>(definition: (draw: Draw) => Detail): (draw: Draw) => Detail | undefined {
+  return draw => (draw.topology.gossip === undefined ? undefined : definition(draw))
 }
 
-function worsen(
-  { cluster: { network, machines }, lasts }: Injection,
+function degrade(
+  { cluster: { network, machines }, recordLasting }: Injection,
   machine: string,
   forMs: number,
-  worse: Partial<DatagramConditions>,
+  degraded: Partial<DatagramConditions>,
 ): void {
   const set = (conditions: DatagramConditions): void => {
     for (const other of machines.keys()) {
@@ -106,10 +111,10 @@ function worsen(
       network.datagrams.setConditions(other, machine, conditions)
     }
   }
-  set({ ...GOOD_DATAGRAMS, ...worse })
-  lasts(forMs, () => set(GOOD_DATAGRAMS))
+  set({ ...HEALTHY_DATAGRAMS, ...degraded })
+  recordLasting(forMs, () => set(HEALTHY_DATAGRAMS))
 }
 
 function drawShared(draw: Draw): Shared {
-  return { machine: draw.machine(), share: draw.share(0, 0.8), forMs: draw.around(6_000) }
+  return { machine: draw.machine(), share: draw.share(0, 0.8), forMs: draw.exponentialMs(6_000) }
 }

@@ -24,7 +24,7 @@ export class Draw {
   }
 
   /** Returns `one` and about a third of the other items. */
-  some<T>(list: readonly T[], one: T = this.pick(list)): readonly T[] {
+  subset<T>(list: readonly T[], one: T = this.pick(list)): readonly T[] {
     return list.filter(item => item === one || this.integer(3) === 0)
   }
 
@@ -34,7 +34,7 @@ export class Draw {
   }
 
   /** Returns whole milliseconds, exponentially distributed with this mean, from 1 to ten times the mean. */
-  around(meanMs: number): number {
+  exponentialMs(meanMs: number): number {
     return Math.min(meanMs * 10, 1 + Math.floor(this.#random.exponential(meanMs)))
   }
 

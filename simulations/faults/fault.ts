@@ -8,7 +8,7 @@ import { LINK_FAULTS } from './links.ts'
 import { LOG_FAULTS } from './log-service.ts'
 import { MACHINE_FAULTS } from './machines.ts'
 import { PATH_FAULTS } from './paths.ts'
-import type { Recipe } from './recipe.ts'
+import type { FaultDefinition } from './recipe.ts'
 import { SOCKET_FAULTS } from './sockets.ts'
 import { STEP_FAULTS } from './steps.ts'
 import { Draw } from './draw.ts'
@@ -36,7 +36,7 @@ export type FaultDetail = {
   [Kind in FaultKind]: { readonly kind: Kind } & DetailOf<(typeof FAULTS)[Kind]>
 }[FaultKind]
 
-type DetailOf<Known> = Known extends Recipe<infer Detail> ? Detail : never
+type DetailOf<Known> = Known extends FaultDefinition<infer Detail> ? Detail : never
 
 /** A fault that is planned before the run starts. Its ID identifies it in traces and during shrinking. */
 export type Fault = { readonly id: string; readonly atMs: number } & FaultDetail
@@ -52,13 +52,13 @@ export interface FaultSpan {
 }
 
 /** Returns the definition of a kind. Callers must pass it only details of that kind. */
-export function recipeOf(kind: FaultKind): Recipe<object> {
-  return FAULTS[kind] as unknown as Recipe<object>
+export function definitionOf(kind: FaultKind): FaultDefinition<object> {
+  return FAULTS[kind] as unknown as FaultDefinition<object>
 }
 
 /** Describes a fault for the trace. */
 export function describeFault(fault: Fault): string {
-  return `${fault.id}: ${recipeOf(fault.kind).describe(fault)}`
+  return `${fault.id}: ${definitionOf(fault.kind).describe(fault)}`
 }
 
 export interface FaultPlanOptions {
@@ -80,7 +80,7 @@ export function drawFaults(
     const draw = new Draw(random.fork(`fault ${index}`), topology)
     const kind = draw.pick(kinds)
     const atMs = draw.integer(withinMs)
-    const detail = recipeOf(kind).draw(draw)
+    const detail = definitionOf(kind).draw(draw)
     return detail === undefined ? [] : [{ id: `f${index + 1}`, atMs, kind, ...detail } as Fault]
   })
   return faults.flat().toSorted((a, b) => a.atMs - b.atMs)

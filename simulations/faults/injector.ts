@@ -1,5 +1,5 @@
 import type { Cluster } from '../cluster/cluster.ts'
-import { describeFault, type Fault, type FaultKind, type FaultSpan, recipeOf } from './fault.ts'
+import { describeFault, type Fault, type FaultKind, type FaultSpan, definitionOf } from './fault.ts'
 import { tally } from '../../runtime/lib/ports/tally.ts'
 
 /** Injects the faults of a plan. Each ends after its duration, or at `heal`. */
@@ -33,14 +33,14 @@ export class Injector {
 
   #inject(fault: Fault): void {
     const { world } = this.#cluster
-    recipeOf(fault.kind).inject(
+    definitionOf(fault.kind).inject(
       {
         cluster: this.#cluster,
         id: fault.id,
         atMs: fault.atMs,
-        once: () => void this.#note(fault),
-        lasts: (forMs, undo) => {
-          const span = this.#note(fault)
+        recordInstant: () => void this.#record(fault),
+        recordLasting: (forMs, undo) => {
+          const span = this.#record(fault)
           span.toMs = undefined
           this.#endAfter(forMs, () => {
             span.toMs = world.nowMs
@@ -49,13 +49,13 @@ export class Injector {
           })
         },
         later: (afterMs, act) => this.#later(afterMs, act),
-        waits: (forMs, giveUp) => this.#endAfter(forMs, giveUp),
+        armFor: (forMs, giveUp) => this.#endAfter(forMs, giveUp),
       },
       fault,
     )
   }
 
-  #note(fault: Fault): FaultSpan {
+  #record(fault: Fault): FaultSpan {
     const { world } = this.#cluster
     world.record('fault', describeFault(fault), 'turn')
     const span = { fault, fromMs: world.nowMs, toMs: world.nowMs }

@@ -3,7 +3,7 @@ import type { Cluster } from '../cluster/cluster.ts'
 import { handOver } from '../cluster/shared-run.ts'
 import { adminCaller } from '../cluster/simulated-central.ts'
 import { USUAL_APPEND_MS } from '../world/simulated-journal.ts'
-import { type Recipes, seconds } from './recipe.ts'
+import { type FaultDefinitions, seconds } from './recipe.ts'
 import type { Draw } from './draw.ts'
 import { cut, BLOCK_DIRECTIONS, type BlockDirection, BLOCK_DESCRIPTIONS } from './paths.ts'
 
@@ -25,7 +25,7 @@ const PEERS = {
 export type Peers = keyof typeof PEERS
 
 /** Faults that target the current leader among several centrals. */
-export const LEADER_FAULTS: Recipes<{
+export const LEADER_FAULTS: FaultDefinitions<{
   'leader-crash': Lasting
   /** The leader hands over and shuts down gracefully, as for an upgrade. */
   'leader-stop': Lasting
@@ -43,74 +43,74 @@ export const LEADER_FAULTS: Recipes<{
   'claim-race': Lasting & { readonly appendMs: number }
 }> = {
   'leader-crash': {
-    draw: ifSeveral(draw => ({ forMs: draw.around(9_000) })),
+    draw: ifSeveral(draw => ({ forMs: draw.exponentialMs(9_000) })),
     describe: ({ forMs }) => `the leader is killed and restarts after ${seconds(forMs)}`,
-    inject({ cluster, lasts }, { forMs }) {
+    inject({ cluster, recordLasting }, { forMs }) {
       const leader = cluster.central.leading?.program
       if (leader === undefined) return
-      lasts(forMs, () => cluster.start(leader.name))
+      recordLasting(forMs, () => cluster.start(leader.name))
       leader.kill('crash')
     },
   },
   'leader-stop': {
-    draw: ifSeveral(draw => ({ forMs: draw.around(9_000) })),
+    draw: ifSeveral(draw => ({ forMs: draw.exponentialMs(9_000) })),
     describe: ({ forMs }) => `the leader shuts down gracefully and restarts after ${seconds(forMs)}`,
-    inject({ cluster, lasts }, { forMs }) {
+    inject({ cluster, recordLasting }, { forMs }) {
       const { leading } = cluster.central
       if (leading === undefined) return
       const stopped = leading.stop()
       // Wait for the shutdown, which a slow log can delay, so that two runs never overlap.
-      lasts(forMs, () => void stopped.then(() => cluster.start(leading.machine.name)))
+      recordLasting(forMs, () => void stopped.then(() => cluster.start(leading.machine.name)))
     },
   },
   'leader-pause': {
-    draw: ifSeveral(draw => ({ forMs: draw.around(9_000) })),
+    draw: ifSeveral(draw => ({ forMs: draw.exponentialMs(9_000) })),
     describe: ({ forMs }) => `the leader is suspended for ${seconds(forMs)}`,
-    inject({ cluster, lasts }, { forMs }) {
+    inject({ cluster, recordLasting }, { forMs }) {
       const leader = cluster.central.leading?.program
       if (leader === undefined) return
-      lasts(forMs, () => leader.resume())
+      recordLasting(forMs, () => leader.resume())
       leader.pause()
     },
   },
   'leader-off-log': {
-    draw: ifSeveral(draw => ({ stops: draw.pick(BLOCK_DIRECTIONS), forMs: draw.around(9_000) })),
+    draw: ifSeveral(draw => ({ stops: draw.pick(BLOCK_DIRECTIONS), forMs: draw.exponentialMs(9_000) })),
     describe: ({ stops, forMs }) =>
       `${BLOCK_DESCRIPTIONS[stops]} the leader and the log for ${seconds(forMs)}, but agents can reach the leader`,
-    inject({ cluster, lasts }, { stops, forMs }) {
+    inject({ cluster, recordLasting }, { stops, forMs }) {
       const leader = leaderOf(cluster)
-      if (leader !== undefined) lasts(forMs, cut(cluster, [leader], ['log'], stops))
+      if (leader !== undefined) recordLasting(forMs, cut(cluster, [leader], ['log'], stops))
     },
   },
   'leader-alone': {
-    draw: ifSeveral(draw => ({ forMs: draw.around(9_000) })),
+    draw: ifSeveral(draw => ({ forMs: draw.exponentialMs(9_000) })),
     describe: ({ forMs }) => `the leader can reach only the log for ${seconds(forMs)}`,
-    inject({ cluster, lasts }, { forMs }) {
+    inject({ cluster, recordLasting }, { forMs }) {
       const leader = leaderOf(cluster)
       const others = [...cluster.machines.keys()].filter(name => name !== leader && name !== 'log')
-      if (leader !== undefined) lasts(forMs, cut(cluster, [leader], others, 'both'))
+      if (leader !== undefined) recordLasting(forMs, cut(cluster, [leader], others, 'both'))
     },
   },
   'leader-partition': {
     draw: ifSeveral(draw => ({
-      from: draw.some(Object.keys(PEERS) as Peers[]),
+      from: draw.subset(Object.keys(PEERS) as Peers[]),
       stops: draw.pick(BLOCK_DIRECTIONS),
       // Some must outlast the 20 s for which a follower retries a write.
-      forMs: draw.around(15_000),
+      forMs: draw.exponentialMs(15_000),
     })),
     describe: ({ from, stops, forMs }) =>
       `${BLOCK_DESCRIPTIONS[stops]} the leader and ${from.join(' and ')} for ${seconds(forMs)}`,
-    inject({ cluster, lasts }, { from, stops, forMs }) {
+    inject({ cluster, recordLasting }, { from, stops, forMs }) {
       const leader = leaderOf(cluster)
       const others = from.flatMap(peers => PEERS[peers](cluster))
-      if (leader !== undefined) lasts(forMs, cut(cluster, [leader], others, stops))
+      if (leader !== undefined) recordLasting(forMs, cut(cluster, [leader], others, stops))
     },
   },
   'leader-hand-over': {
     draw: ifSeveral(draw => ({ to: draw.pick([null, ...draw.centrals]) })),
     describe: ({ to }) => `an admin asks the leader to hand over to ${to ?? 'another central'}`,
-    inject({ cluster: { central, admin, world }, id, lasts }, { to }) {
-      lasts(HAND_OVER_MS, () => {})
+    inject({ cluster: { central, admin, world }, id, recordLasting }, { to }) {
+      recordLasting(HAND_OVER_MS, () => {})
       const caller = { ...adminCaller('hand-over'), idempotencyKey: id, requestDigest: digestOf(id) }
       central
         .request(admin, handOver(caller, to ?? undefined))
@@ -118,15 +118,18 @@ export const LEADER_FAULTS: Recipes<{
     },
   },
   'claim-race': {
-    draw: ifSeveral(draw => ({ appendMs: 200 + draw.integer(1_500), forMs: 8_000 + draw.around(9_000) })),
+    draw: ifSeveral(draw => ({
+      appendMs: 200 + draw.integer(1_500),
+      forMs: 8_000 + draw.exponentialMs(9_000),
+    })),
     describe: ({ appendMs, forMs }) =>
       `the leader is killed for ${seconds(forMs)}, and log appends take ${appendMs} ms`,
-    inject({ cluster, lasts }, { appendMs, forMs }) {
+    inject({ cluster, recordLasting }, { appendMs, forMs }) {
       const leader = cluster.central.leading?.program
       if (leader === undefined) return
       const { conditions } = cluster.central.store
       conditions.appendMs = appendMs
-      lasts(forMs, () => {
+      recordLasting(forMs, () => {
         conditions.appendMs = USUAL_APPEND_MS
         cluster.start(leader.name)
       })
@@ -135,8 +138,8 @@ export const LEADER_FAULTS: Recipes<{
   },
 }
 
-function ifSeveral<Detail>(recipe: (draw: Draw) => Detail): (draw: Draw) => Detail | undefined {
-  return draw => (draw.centrals.length > 1 ? recipe(draw) : undefined)
+function ifSeveral<Detail>(definition: (draw: Draw) => Detail): (draw: Draw) => Detail | undefined {
+  return draw => (draw.centrals.length > 1 ? definition(draw) : undefined)
 }
 
 function leaderOf({ central }: Cluster): string | undefined {

@@ -2,7 +2,7 @@ import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import { messageKind } from '../world/simulated-link.ts'
 import { adminCaller } from '../cluster/simulated-central.ts'
 import type { WireMessage } from '../world/world.ts'
-import { type Recipes, seconds } from './recipe.ts'
+import { type FaultDefinitions, seconds } from './recipe.ts'
 
 /** Message types at which a link can be cut. */
 const CUT_AT = [
@@ -18,7 +18,7 @@ const CUT_AT = [
 ] as const
 
 /** Faults of the links between agents and central. */
-export const LINK_FAULTS: Recipes<{
+export const LINK_FAULTS: FaultDefinitions<{
   /** Drops the connection at a message of this type, either in transit or after receipt but before the response. */
   'cut-link': {
     readonly machine: string
@@ -41,39 +41,39 @@ export const LINK_FAULTS: Recipes<{
       when: draw.pick(['sent', 'got']),
       // Favour 0, so that rare message types are cut at their first occurrence.
       after: draw.integer(2) * draw.integer(6),
-      forMs: draw.around(15_000),
+      forMs: draw.exponentialMs(15_000),
     }),
     describe: ({ machine, at, when }) =>
       `the link of ${machine} drops ${when === 'sent' ? 'before' : 'after'} a ${at} message arrives`,
-    inject({ cluster: { world }, once, waits }, { machine, at, when, after, forMs }) {
+    inject({ cluster: { world }, recordInstant, armFor }, { machine, at, when, after, forMs }) {
       let left = after
       const cut = ({ from, to, isSent, bytes }: WireMessage): boolean => {
         if (isSent !== (when === 'sent') || messageKind(bytes) !== at) return false
         if (from.machine.name !== machine && to.machine.name !== machine) return false
         if (left-- > 0) return false
         world.cuts.delete(cut)
-        once()
+        recordInstant()
         return true
       }
       world.cuts.add(cut)
-      waits(forMs, () => world.cuts.delete(cut))
+      armFor(forMs, () => world.cuts.delete(cut))
     },
   },
   'full-link': {
-    draw: draw => ({ machine: draw.node().name, forMs: draw.around(2_000) }),
+    draw: draw => ({ machine: draw.node().name, forMs: draw.exponentialMs(2_000) }),
     describe: ({ machine, forMs }) => `the link buffers of ${machine} are almost full for ${seconds(forMs)}`,
-    inject: ({ cluster: { network, world }, lasts }, { machine, forMs }) =>
-      lasts(forMs, network.linkFaults.jam(machine, world.nowMs)),
+    inject: ({ cluster: { network, world }, recordLasting }, { machine, forMs }) =>
+      recordLasting(forMs, network.linkFaults.jam(machine, world.nowMs)),
   },
   'spoilt-bundles': {
-    draw: draw => ({ machine: draw.node().name, forMs: draw.around(8_000) }),
+    draw: draw => ({ machine: draw.node().name, forMs: draw.exponentialMs(8_000) }),
     describe: ({ machine, forMs }) =>
       `bundles reach ${machine} with a flipped bit for ${seconds(forMs)}, then admins retry`,
-    inject({ cluster, id, lasts }, { machine, forMs }) {
-      const { spoils } = cluster.network.linkFaults
-      spoils.set(machine, spoil)
-      lasts(forMs, () => {
-        spoils.delete(machine)
+    inject({ cluster, id, recordLasting }, { machine, forMs }) {
+      const { corrupters } = cluster.network.linkFaults
+      corrupters.set(machine, corrupt)
+      recordLasting(forMs, () => {
+        corrupters.delete(machine)
         for (const { name } of cluster.topology.groups)
           cluster.central
             .request(cluster.admin, control => control.rollout(name, 'retry', adminCaller(id)))
@@ -84,18 +84,18 @@ export const LINK_FAULTS: Recipes<{
     },
   },
   'stale-central': {
-    draw: draw => ({ machine: draw.node().name, forMs: draw.around(5_000) }),
+    draw: draw => ({ machine: draw.node().name, forMs: draw.exponentialMs(5_000) }),
     describe: ({ machine, forMs }) =>
       `a deposed leader responds to the agent of ${machine} for ${seconds(forMs)}`,
-    inject({ cluster, lasts }, { machine, forMs }) {
+    inject({ cluster, recordLasting }, { machine, forMs }) {
       const undo = cluster.staleCentral.redirect(machine)
-      if (undo !== undefined) lasts(forMs, undo)
+      if (undo !== undefined) recordLasting(forMs, undo)
     },
   },
 }
 
 /** Flips one bit of a bundle chunk. */
-function spoil(message: Uint8Array): void {
+function corrupt(message: Uint8Array): void {
   if (messageKind(message) !== 'chunk') return
   const { bytes } = decodeCbor(message) as { readonly bytes: Uint8Array }
   const at = Buffer.from(message.buffer, message.byteOffset, message.length).indexOf(bytes)

@@ -1,5 +1,5 @@
-import { GOOD_LOG, type LogConditions } from '../world/log-service/log-conditions.ts'
-import { percent, type Recipe, type Recipes, seconds } from './recipe.ts'
+import { HEALTHY_LOG, type LogConditions } from '../world/log-service/log-conditions.ts'
+import { percent, type FaultDefinition, type FaultDefinitions, seconds } from './recipe.ts'
 import type { Draw } from './draw.ts'
 
 export interface Shared {
@@ -8,7 +8,7 @@ export interface Shared {
 }
 
 /** Faults inside the log service that several centrals share. */
-export const LOG_FAULTS: Recipes<{
+export const LOG_FAULTS: FaultDefinitions<{
   /** The log accepts nothing until it elects a new leader. Pending proposals are kept or dropped. */
   'log-election': { readonly electionMs: number }
   /** The log's leader and one connected central are partitioned from the rest, and the leader has not noticed yet. */
@@ -27,8 +27,8 @@ export const LOG_FAULTS: Recipes<{
     draw: ifStream(draw => ({ electionMs: 200 + draw.integer(5_000) })),
     describe: ({ electionMs }) =>
       `the log's leader fails, and a new one is elected after ${seconds(electionMs)}`,
-    inject({ cluster, once }, { electionMs }) {
-      once()
+    inject({ cluster, recordInstant }, { electionMs }) {
+      recordInstant()
       cluster.central.sharedLog?.service?.changeLeader(electionMs)
     },
   },
@@ -36,14 +36,14 @@ export const LOG_FAULTS: Recipes<{
     draw: ifStream(draw => ({
       central: draw.pick(draw.centrals),
       electionMs: 200 + draw.integer(5_000),
-      forMs: draw.around(6_000),
+      forMs: draw.exponentialMs(6_000),
     })),
     describe: ({ central, forMs }) =>
       `the log's leader and ${central} are partitioned from the rest for ${seconds(forMs)}`,
-    inject({ cluster, lasts }, { central, electionMs, forMs }) {
+    inject({ cluster, recordLasting }, { central, electionMs, forMs }) {
       const service = cluster.central.sharedLog?.service
       service?.isolateLeader([central], electionMs)
-      if (service !== undefined) lasts(forMs, () => service.healSides())
+      if (service !== undefined) recordLasting(forMs, () => service.healPartition())
     },
   },
   'log-lag': logFault('log replicas lag', share => ({ lagMs: share * 6_000 })),
@@ -67,22 +67,26 @@ export const LOG_FAULTS: Recipes<{
   'log-slow': logFault('the log is slow', share => ({ slowMs: share * 1_000 })),
 }
 
-function ifStream<Detail>(recipe: (draw: Draw) => Detail): (draw: Draw) => Detail | undefined {
-  return draw => (draw.centrals.length > 1 && draw.topology.log === 'stream' ? recipe(draw) : undefined)
+function ifStream<Detail>(definition: (draw: Draw) => Detail): (draw: Draw) => Detail | undefined {
+  return draw => (draw.centrals.length > 1 && draw.topology.log === 'stream' ? definition(draw) : undefined)
 }
 
 /** Creates a fault that affects a share of the log's operations. */
-function logFault(what: string, worseBy: (share: number) => Partial<LogConditions>): Recipe<Shared> {
+function logFault(
+  what: string,
+  degradeBy: (share: number) => Partial<LogConditions>,
+): FaultDefinition<Shared> {
   return {
-    draw: ifStream(draw => ({ share: draw.share(0.05, 0.5), forMs: draw.around(6_000) })),
+    draw: ifStream(draw => ({ share: draw.share(0.05, 0.5), forMs: draw.exponentialMs(6_000) })),
     describe: ({ share, forMs }) => `${what} (intensity ${percent(share)}) for ${seconds(forMs)}`,
-    inject({ cluster, lasts }, { share, forMs }) {
+    inject({ cluster, recordLasting }, { share, forMs }) {
       const conditions = cluster.central.sharedLog?.service?.conditions
       if (conditions === undefined) return
-      const worse = worseBy(share)
-      Object.assign(conditions, worse)
-      lasts(forMs, () => {
-        for (const name of Object.keys(worse) as (keyof LogConditions)[]) conditions[name] = GOOD_LOG[name]
+      const degraded = degradeBy(share)
+      Object.assign(conditions, degraded)
+      recordLasting(forMs, () => {
+        for (const name of Object.keys(degraded) as (keyof LogConditions)[])
+          conditions[name] = HEALTHY_LOG[name]
       })
     },
   }

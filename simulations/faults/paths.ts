@@ -1,6 +1,6 @@
 import type { Cluster } from '../cluster/cluster.ts'
-import { GOOD_PATH, type PathConditions } from '../world/network.ts'
-import { percent, type Recipes, seconds, type Injection } from './recipe.ts'
+import { HEALTHY_PATH, type PathConditions } from '../world/network.ts'
+import { percent, type FaultDefinitions, seconds, type Injection } from './recipe.ts'
 
 /** The direction in which a partition blocks traffic. */
 export type BlockDirection = 'both' | 'in' | 'out'
@@ -13,7 +13,7 @@ export const BLOCK_DESCRIPTIONS: Readonly<Record<BlockDirection, string>> = {
 }
 
 /** Network faults that affect all traffic between machines. */
-export const PATH_FAULTS: Recipes<{
+export const PATH_FAULTS: FaultDefinitions<{
   partition: { readonly machines: readonly string[]; readonly stops: BlockDirection; readonly forMs: number }
   /** Blocks traffic between two sets of machines. Both still reach all other machines. */
   'partial-partition': {
@@ -30,13 +30,13 @@ export const PATH_FAULTS: Recipes<{
     draw: draw => ({
       machines: draw.machines(),
       stops: draw.pick(BLOCK_DIRECTIONS),
-      forMs: draw.around(8_000),
+      forMs: draw.exponentialMs(8_000),
     }),
     describe: ({ machines, stops, forMs }) =>
       `${BLOCK_DESCRIPTIONS[stops]} ${machines.join(' and ')} and all others for ${seconds(forMs)}`,
-    inject({ cluster, lasts }, { machines, stops, forMs }) {
+    inject({ cluster, recordLasting }, { machines, stops, forMs }) {
       const others = [...cluster.machines.keys()].filter(name => !machines.includes(name))
-      lasts(forMs, cut(cluster, machines, others, stops))
+      recordLasting(forMs, cut(cluster, machines, others, stops))
     },
   },
   'partial-partition': {
@@ -48,48 +48,52 @@ export const PATH_FAULTS: Recipes<{
         'admin',
         ...topology.nodes.map(({ name }) => name),
       ]
-      const these = draw.some(all, draw.pick(centrals))
+      const these = draw.subset(all, draw.pick(centrals))
       const others = all.filter(name => !these.includes(name))
       if (others.length === 0) return undefined
       return {
         these,
-        those: draw.some(others),
+        those: draw.subset(others),
         stops: draw.pick(BLOCK_DIRECTIONS),
-        forMs: draw.around(12_000),
+        forMs: draw.exponentialMs(12_000),
       }
     },
     describe: ({ these, those, stops, forMs }) =>
       `${BLOCK_DESCRIPTIONS[stops]} ${these.join(', ')} and only ${those.join(', ')} for ${seconds(forMs)}`,
-    inject: ({ cluster, lasts }, { these, those, stops, forMs }) =>
-      lasts(forMs, cut(cluster, these, those, stops)),
+    inject: ({ cluster, recordLasting }, { these, those, stops, forMs }) =>
+      recordLasting(forMs, cut(cluster, these, those, stops)),
   },
   flap: {
-    draw: draw => ({ machine: draw.machine(), times: 2 + draw.integer(8), everyMs: draw.around(800) }),
+    draw: draw => ({ machine: draw.machine(), times: 2 + draw.integer(8), everyMs: draw.exponentialMs(800) }),
     describe: ({ machine, times, everyMs }) =>
       `the network of ${machine} flaps ${times} times, every ${seconds(everyMs)}`,
-    inject({ cluster, lasts, later }, { machine, times, everyMs }) {
+    inject({ cluster, recordLasting, later }, { machine, times, everyMs }) {
       const others = [...cluster.machines.keys()].filter(name => name !== machine)
       let unblock = (): void => {}
       for (let turn = 0; turn < times; turn++) {
         later(turn * everyMs, () => (unblock = cut(cluster, [machine], others, 'both')))
         later(turn * everyMs + everyMs / 2, () => unblock())
       }
-      lasts(times * everyMs, () => unblock())
+      recordLasting(times * everyMs, () => unblock())
     },
   },
   'slow-path': {
-    draw: draw => ({ machine: draw.machine(), latencyMs: draw.around(150), forMs: draw.around(8_000) }),
+    draw: draw => ({
+      machine: draw.machine(),
+      latencyMs: draw.exponentialMs(150),
+      forMs: draw.exponentialMs(8_000),
+    }),
     describe: ({ machine, latencyMs, forMs }) =>
       `traffic to and from ${machine} has ${latencyMs} ms of latency for ${seconds(forMs)}`,
     inject: (injection, { machine, latencyMs, forMs }) =>
-      worsen(injection, machine, forMs, { latencyMs, jitterMs: latencyMs / 2, loss: 0 }),
+      degrade(injection, machine, forMs, { latencyMs, jitterMs: latencyMs / 2, loss: 0 }),
   },
   loss: {
-    draw: draw => ({ machine: draw.machine(), share: draw.share(0, 0.4), forMs: draw.around(8_000) }),
+    draw: draw => ({ machine: draw.machine(), share: draw.share(0, 0.4), forMs: draw.exponentialMs(8_000) }),
     describe: ({ machine, share, forMs }) =>
       `${percent(share)} of the packets to and from ${machine} are lost for ${seconds(forMs)}`,
     inject: (injection, { machine, share, forMs }) =>
-      worsen(injection, machine, forMs, { ...GOOD_PATH, loss: share }),
+      degrade(injection, machine, forMs, { ...HEALTHY_PATH, loss: share }),
   },
 }
 
@@ -111,7 +115,12 @@ export function cut(
   }
 }
 
-function worsen({ cluster, lasts }: Injection, machine: string, forMs: number, worse: PathConditions): void {
+function degrade(
+  { cluster, recordLasting }: Injection,
+  machine: string,
+  forMs: number,
+  degraded: PathConditions,
+): void {
   const { network, machines } = cluster
   const set = (conditions: PathConditions): void => {
     for (const other of machines.keys()) {
@@ -119,6 +128,6 @@ function worsen({ cluster, lasts }: Injection, machine: string, forMs: number, w
       network.setConditions(other, machine, conditions)
     }
   }
-  set(worse)
-  lasts(forMs, () => set(GOOD_PATH))
+  set(degraded)
+  recordLasting(forMs, () => set(HEALTHY_PATH))
 }

@@ -2,7 +2,7 @@ import type { Cluster } from '../cluster/cluster.ts'
 import type { Draw } from './draw.ts'
 
 /** The definition of one fault kind. */
-export interface Recipe<Detail> {
+export interface FaultDefinition<Detail> {
   /** Draws the fault's details. Returns undefined if the cluster has no target for it. */
   draw(draw: Draw): Detail | undefined
   /** Describes the fault for the trace. */
@@ -12,7 +12,7 @@ export interface Recipe<Detail> {
 }
 
 /** Definitions keyed by fault kind. */
-export type Recipes<Details> = { readonly [Kind in keyof Details]: Recipe<Details[Kind]> }
+export type FaultDefinitions<Details> = { readonly [Kind in keyof Details]: FaultDefinition<Details[Kind]> }
 
 /** The context of one fault's injection. */
 export interface Injection {
@@ -21,13 +21,13 @@ export interface Injection {
   /** Time from the start of the fault phase to the fault. */
   readonly atMs: number
   /** Records an instantaneous fault in the trace and in the sweep's counts. */
-  once(): void
+  recordInstant(): void
   /** Records a lasting fault. Calls `undo` after `forMs`, or earlier if the cluster is healed. */
-  lasts(forMs: number, undo: () => void): void
+  recordLasting(forMs: number, undo: () => void): void
   /** Calls `act` after a delay, unless the cluster is healed by then. */
   later(afterMs: number, act: () => void): void
   /** Arms the fault for at most `forMs`, then calls `giveUp`. */
-  waits(forMs: number, giveUp: () => void): void
+  armFor(forMs: number, giveUp: () => void): void
 }
 
 /** Formats a duration for the trace. */

@@ -1,32 +1,32 @@
 import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
 import type { LocalMessage } from '../world/world.ts'
-import type { Recipes, Injection } from './recipe.ts'
+import type { FaultDefinitions, Injection } from './recipe.ts'
 
 /** `refusal` appears twice because rejections are rare and the most harmful to lose. */
-const LOST_AT = ['hello', 'refusal', 'consent', 'refusal', 'receipt', 'change', 'prepare'] as const
+const LOSABLE_MESSAGES = ['hello', 'refusal', 'consent', 'refusal', 'receipt', 'change', 'prepare'] as const
 /** The agent notices a cut connection immediately, or later if a child process holds it open. */
 const LAG_MS_MAX = 4_000
 const WAIT_MS = 30_000
 
 /** Faults of the socket between an agent and a local process. */
-export const SOCKET_FAULTS: Recipes<{
+export const SOCKET_FAULTS: FaultDefinitions<{
   /**
    * Drops a message and its connection. `refusal` and `consent` are negative and positive acknowledgements. `receipt`
    * is the agent's response to one.
    */
-  'cut-socket': { readonly machine: string; readonly at: (typeof LOST_AT)[number] }
+  'cut-socket': { readonly machine: string; readonly at: (typeof LOSABLE_MESSAGES)[number] }
   /** Drops a process's connection. The agent notices later, possibly after the process has reconnected. */
   'cut-connection': { readonly program: string; readonly lagMs: number }
   /** A process exits cleanly just as a change is sent to it, and restarts later. */
   parting: { readonly machine: string; readonly downMs: number }
 }> = {
   'cut-socket': {
-    draw: draw => ({ machine: draw.node().name, at: draw.pick(LOST_AT) }),
+    draw: draw => ({ machine: draw.node().name, at: draw.pick(LOSABLE_MESSAGES) }),
     describe: ({ machine, at }) =>
       `a connection between the agent and a process on ${machine} drops, and a ${at} message is lost`,
     inject(injection, { machine, at }) {
       let ackConnection: unknown
-      atMessage(injection, machine, ({ end, connection }, body) => {
+      armOnMessage(injection, machine, ({ end, connection }, body) => {
         const isReceipt = end === 'server' && body['ok'] === true && ackConnection === connection
         if (end === 'client') ackConnection = body['op'] === 'ack' ? connection : undefined
         return at === (isReceipt ? 'receipt' : nameOf(body)) ? 'lost' : undefined
@@ -37,17 +37,17 @@ export const SOCKET_FAULTS: Recipes<{
     draw: draw => ({ program: draw.process(), lagMs: draw.integer(2) * draw.integer(LAG_MS_MAX) }),
     describe: ({ program, lagMs }) =>
       `the connection of ${program} drops, and its agent notices ${lagMs} ms later`,
-    inject({ cluster, once }, { program, lagMs }) {
+    inject({ cluster, recordInstant }, { program, lagMs }) {
       const [node = ''] = program.split('/')
-      if ((cluster.machines.get(node)?.sockets.cut(program, lagMs) ?? 0) > 0) once()
+      if ((cluster.machines.get(node)?.sockets.cut(program, lagMs) ?? 0) > 0) recordInstant()
     },
   },
   parting: {
-    draw: draw => ({ machine: draw.node().name, downMs: draw.around(1_000) }),
+    draw: draw => ({ machine: draw.node().name, downMs: draw.exponentialMs(1_000) }),
     describe: ({ machine }) => `a process on ${machine} exits cleanly just as it receives a change`,
     inject(injection, { machine, downMs }) {
       const { world, processes } = injection.cluster
-      atMessage(injection, machine, ({ client }, { event }) => {
+      armOnMessage(injection, machine, ({ client }, { event }) => {
         const process = processes.get(client.name)
         if (process === undefined || event !== 'change') return undefined
         world.after(0, () => void process.stop().then(() => world.after(downMs, () => process.start())))
@@ -60,8 +60,8 @@ export const SOCKET_FAULTS: Recipes<{
 type Body = { readonly [field: string]: unknown }
 
 /** Arms a fault until `matches` selects a socket message on the machine. */
-function atMessage(
-  { cluster, once, waits }: Injection,
+function armOnMessage(
+  { cluster, recordInstant, armFor }: Injection,
   machine: string,
   matches: (message: LocalMessage, body: Body) => 'lost' | 'taken' | undefined,
 ): void {
@@ -71,11 +71,11 @@ function atMessage(
     const outcome = matches(message, decodeCbor((message.bytes ?? EMPTY).subarray(4)) as Body)
     if (outcome === undefined) return false
     localCuts.delete(cut)
-    once()
+    recordInstant()
     return outcome === 'lost'
   }
   localCuts.add(cut)
-  waits(WAIT_MS, () => localCuts.delete(cut))
+  armFor(WAIT_MS, () => localCuts.delete(cut))
 }
 
 function nameOf({ op, event, outcome }: Body): unknown {

@@ -1,5 +1,5 @@
 import type { ReceiverMode } from '../cluster/simulated-receiver.ts'
-import { type Recipes, seconds } from './recipe.ts'
+import { type FaultDefinitions, seconds } from './recipe.ts'
 
 const MODE_DESCRIPTIONS: Readonly<Record<ReceiverMode, string>> = {
   takes: 'responds slowly',
@@ -12,7 +12,7 @@ const MODE_DESCRIPTIONS: Readonly<Record<ReceiverMode, string>> = {
 const FAILURES_MAX = 16
 
 /** Faults of job steps and of the alert receiver. */
-export const STEP_FAULTS: Recipes<{
+export const STEP_FAULTS: FaultDefinitions<{
   receiver: { readonly mode: ReceiverMode; readonly slowMs: number; readonly forMs: number }
   /** The next `times` steps fail, before or after their effect. */
   'failing-step': {
@@ -25,26 +25,26 @@ export const STEP_FAULTS: Recipes<{
     draw: draw => ({
       mode: draw.pick(Object.keys(MODE_DESCRIPTIONS) as ReceiverMode[]),
       slowMs: draw.integer(15_000),
-      forMs: draw.around(20_000),
+      forMs: draw.exponentialMs(20_000),
     }),
     describe: ({ mode, forMs }) => `the alert receiver ${MODE_DESCRIPTIONS[mode]} for ${seconds(forMs)}`,
-    inject({ cluster: { receiver }, lasts }, { mode, slowMs, forMs }) {
+    inject({ cluster: { receiver }, recordLasting }, { mode, slowMs, forMs }) {
       if (receiver === undefined) return
       Object.assign(receiver, { mode, slowMs: mode === 'takes' ? slowMs : 0 })
-      lasts(forMs, () => Object.assign(receiver, { mode: 'takes', slowMs: 0 }))
+      recordLasting(forMs, () => Object.assign(receiver, { mode: 'takes', slowMs: 0 }))
     },
   },
   'failing-step': {
     draw: draw => ({
       point: draw.pick(['engine.before-effect', 'engine.after-effect']),
       times: 1 + draw.integer(FAILURES_MAX),
-      forMs: draw.around(20_000),
+      forMs: draw.exponentialMs(20_000),
     }),
     describe: ({ point, times, forMs }) =>
       `the next ${times} steps fail at ${point}, within ${seconds(forMs)}`,
-    inject({ cluster: { central }, lasts }, { point, times, forMs }) {
+    inject({ cluster: { central }, recordLasting }, { point, times, forMs }) {
       central.failing.set(point, times)
-      lasts(forMs, () => central.failing.delete(point))
+      recordLasting(forMs, () => central.failing.delete(point))
     },
   },
 }

@@ -54,7 +54,7 @@ test.serial(
     const before = { records: [...disk.records], head: disk.head(), blobs: disk.blobs.size }
     const origin = await originAt(journal, disk.records.length)
     t.deepEqual(openJobs(origin), [job])
-    const { open, violations, records, stormAtMs, traceLines } = await continueFrom(origin, 1, 'none')
+    const { open, violations, records, faultPhaseAtMs, traceLines } = await continueFrom(origin, 1, 'none')
     t.deepEqual(violations, [])
     t.like(open, [{ id: job, state: 'succeeded', groups: [{ group: 'web', outcome: 'committed' }] }])
     t.true(records > before.records.length)
@@ -65,7 +65,7 @@ test.serial(
       lines.some(line => line.includes('committed revision 1')),
       'past events were emitted again',
     )
-    t.true(stormAtMs > 0)
+    t.true(faultPhaseAtMs > 0)
     t.deepEqual({ records: disk.records, head: disk.head(), blobs: disk.blobs.size }, before)
   },
 )

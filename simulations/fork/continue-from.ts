@@ -15,14 +15,14 @@ export const FORK_FAULTS = ['none', 'light', 'heavy', 'swarm'] as const
 export type ForkFaults = (typeof FORK_FAULTS)[number]
 
 /** Faults start within this time. A run without faults skips the fault phase. */
-const STORM_MS = 30_000
+const FAULT_PHASE_MS = 30_000
 /** Maximum wait for rollouts, which may be waiting for users or policy timeouts. */
 const SETTLE_TIMEOUT_MS = 2 * 3_600_000
 const LIGHT_KINDS = ['crash', 'pause', 'partition', 'slow-path', 'loss'] as const
 const LIGHT_COUNT = 4
 const HEAVY_COUNT = 30
 
-export interface Continued extends SimulationResult {
+export interface ForkResult extends SimulationResult {
   /** Final state of the jobs that were open at the fork. */
   readonly open: readonly JobView[]
 }
@@ -42,7 +42,7 @@ export function openJobs({ fork }: Origin): readonly string[] {
 }
 
 /** Continues from a journal with a seed's faults until the cluster settles. The result is deterministic. */
-export async function continueFrom(origin: Origin, seed: number, faults: ForkFaults): Promise<Continued> {
+export async function continueFrom(origin: Origin, seed: number, faults: ForkFaults): Promise<ForkResult> {
   const options = optionsOf(seed, faults)
   const result = await simulate(options, planOf(origin, options))
   const open = new Set(openJobs(origin))
@@ -70,7 +70,7 @@ function planOf(origin: Origin, { seed, faults: kinds, faultCount: count }: Simu
   const { topology, nodes } = origin.cluster
   const label = `from ${origin.fork.seq} ${seed}`
   const present = { ...topology, nodes: nodes.filter(({ isAbsent: isAway }) => !isAway) }
-  const withinMs = count === 0 ? 1 : STORM_MS
+  const withinMs = count === 0 ? 1 : FAULT_PHASE_MS
   const random = new SeededRandom(label).fork('faults')
   return {
     label,

@@ -34,7 +34,7 @@ const ABSENT_STATES = /offline|left|gone/
  * reported.
  */
 export function forkedCluster(state: KernelState): ForkedCluster {
-  const born = state.get(CLUSTER)
+  const clusterRecord = state.get(CLUSTER)
   const groups = state
     .list('group')
     .filter(record => !isDone(record))
@@ -43,10 +43,10 @@ export function forkedCluster(state: KernelState): ForkedCluster {
     .list('node')
     .filter(record => !isDone(record) && !actorState(record).includes('lifecycle.left'))
     .map(record => nodeOf(state, contextOf(record), actorState(record)))
-  if (born === undefined || nodes.length === 0)
+  if (clusterRecord === undefined || nodes.length === 0)
     throw new KonorError('KONOR_CLI_USAGE', 'nothing to simulate: no node had joined at that record')
   return {
-    clusterId: contextOf(born).id,
+    clusterId: contextOf(clusterRecord).id,
     topology: { groups: groups.map(group => groupOf(state, group)), nodes },
     nodes,
     groups: new Map(groups.map(group => [group.name, group])),

@@ -1,14 +1,14 @@
 import type { PresetName } from '../../runtime/network/gossip/core/config.ts'
 import { needSystemProgram } from '../kit/system-program.test.kit.ts'
 import type { TeardownContext } from '../kit/teardown-context.test.kit.ts'
-import { fillPack, type KillRound, killOnce } from './kill-rounds.ts'
+import { startMembers, type KillRound, killOnce } from './kill-rounds.ts'
 import { findNamespaces } from './namespaces.ts'
-import { OurPack } from './our-pack.ts'
-import type { Pack } from './pack.ts'
-import { SerfPack } from './serf-pack.ts'
+import { OurCluster } from './our-pack.ts'
+import type { LabCluster } from './pack.ts'
+import { SerfCluster } from './serf-pack.ts'
 import { type Rate, rateBetween, readUsage } from './usage.ts'
 
-export interface DuelOptions {
+export interface ComparisonOptions {
   readonly members: number
   readonly kills: number
   readonly idleMs: number
@@ -16,7 +16,7 @@ export interface DuelOptions {
 }
 
 /** Results of one implementation in a comparison. */
-export interface DuelSide {
+export interface ComparisonSide {
   readonly name: string
   readonly rounds: readonly KillRound[]
   /** Idle usage per member and second. Undefined without a dedicated network namespace. */
@@ -25,10 +25,10 @@ export interface DuelSide {
   readonly minutes: number
 }
 
-export interface Duel {
-  readonly ours: DuelSide
+export interface Comparison {
+  readonly ours: ComparisonSide
   /** Undefined if serf is not installed. */
-  readonly serf: DuelSide | undefined
+  readonly serf: ComparisonSide | undefined
 }
 
 /** Time after convergence for the remaining join gossip to drain. */
@@ -39,38 +39,38 @@ const DRAIN_MS = 15_000
  * same time, then each round kills one member of each simultaneously, so that noise on the machine affects both
  * equally.
  */
-export async function duel(
+export async function compareWithSerf(
   t: TeardownContext,
-  options: DuelOptions,
+  options: ComparisonOptions,
   print: (line: string) => void,
-): Promise<Duel> {
+): Promise<Comparison> {
   const namespaces = await findNamespaces()
   if (namespaces.missing !== undefined) print(namespaces.missing)
   const place = async (): Promise<{ namespace?: string }> =>
     namespaces.make === undefined ? {} : { namespace: await namespaces.make(t) }
   const serf = await needSystemProgram('serf')
   if (serf.missing !== undefined) print(serf.missing)
-  const ours = new OurPack(t, { preset: options.preset, ...(await place()) })
-  const packs: Pack[] = [ours]
-  if (serf.path !== undefined) packs.push(new SerfPack(t, serf.path, (await place()).namespace))
-  for (const pack of packs) await fillPack(pack, options.members)
+  const ours = new OurCluster(t, { preset: options.preset, ...(await place()) })
+  const clusters: LabCluster[] = [ours]
+  if (serf.path !== undefined) clusters.push(new SerfCluster(t, serf.path, (await place()).namespace))
+  for (const cluster of clusters) await startMembers(cluster, options.members)
   await sleep(DRAIN_MS)
   const beganMs = performance.now()
-  const idle = await idleRates(packs, options)
-  const rounds = packs.map((): KillRound[] => [])
+  const idle = await idleRates(clusters, options)
+  const rounds = clusters.map((): KillRound[] => [])
   for (let round = 0; round < options.kills; round++) {
-    const found = await Promise.all(packs.map(pack => killOnce(pack, () => pack.add())))
+    const found = await Promise.all(clusters.map(cluster => killOnce(cluster, () => cluster.add())))
     found.forEach((one, index) => rounds[index]?.push(one))
     print(`${options.members}: ${found.map(({ firstMs }) => (firstMs / 1_000).toFixed(1)).join(' s, ')} s`)
   }
-  for (const { by, of } of ours.sightings.falseDeaths)
+  for (const { by, of } of ours.observations.falseDeaths)
     print(`${by} declared ${of} dead, whose longest stall was ${ours.longestStallMs(of)} ms`)
   const minutes = (performance.now() - beganMs) / 60_000
-  const [our, their] = packs.map((pack, index): DuelSide => {
-    const { falseDeaths } = pack.sightings
+  const [our, their] = clusters.map((cluster, index): ComparisonSide => {
+    const { falseDeaths } = cluster.observations
     const rate = namespaces.make === undefined ? undefined : idle[index]
     return {
-      name: pack.name,
+      name: cluster.name,
       rounds: rounds[index] ?? [],
       idle: rate,
       falseDeaths: falseDeaths.length,
@@ -81,10 +81,13 @@ export async function duel(
   return { ours: our, serf: their }
 }
 
-async function idleRates(packs: readonly Pack[], { idleMs, members }: DuelOptions): Promise<Rate[]> {
-  const before = await Promise.all(packs.map(readUsage))
+async function idleRates(
+  clusters: readonly LabCluster[],
+  { idleMs, members }: ComparisonOptions,
+): Promise<Rate[]> {
+  const before = await Promise.all(clusters.map(readUsage))
   await sleep(idleMs)
-  const after = await Promise.all(packs.map(readUsage))
+  const after = await Promise.all(clusters.map(readUsage))
   return before.flatMap((usage, index) => {
     const later = after[index]
     return later === undefined ? [] : [rateBetween(usage, later, members)]

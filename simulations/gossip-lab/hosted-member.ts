@@ -7,11 +7,11 @@ import { createMemberIdentity } from '../../runtime/network/gossip/wire/member-i
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../runtime/lib/ports/node/node-random.ts'
 import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
-import { INITIAL_KEY, type Report, type SightKind, type SelfEvent } from './member-protocol.ts'
+import { INITIAL_KEY, type Report, type ObservedStatus, type SelfEvent } from './member-protocol.ts'
 
 const CLUSTER_ID = 'c-gossip-lab'
 
-const SIGHTS: Partial<Record<MemberEvent['type'], SightKind>> = {
+const OBSERVED_STATUSES: Partial<Record<MemberEvent['type'], ObservedStatus>> = {
   MEMBER_JOINED: 'up',
   MEMBER_ALIVE: 'up',
   MEMBER_SUSPECT: 'suspect',
@@ -46,7 +46,7 @@ export async function startHostedMember(options: HostedMemberOptions): Promise<U
     createMember: ({ id, address, nowMs, seal }) =>
       createMember({ config, self: { id, epoch: 1, address }, random: nodeRandom, nowMs, seal }),
     onEvent: event => {
-      const sight = SIGHTS[event.type]
+      const sight = OBSERVED_STATUSES[event.type]
       if (sight !== undefined && 'member' in event)
         emit({ type: 'SEEN', by: name, sight, of: event.member.id })
       const what = selfEventOf(event)

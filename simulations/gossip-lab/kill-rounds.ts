@@ -1,5 +1,5 @@
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
-import type { Pack } from './pack.ts'
+import type { LabCluster } from './pack.ts'
 
 /** Timings of one kill and one join, in milliseconds. */
 export interface KillRound {
@@ -14,41 +14,49 @@ export interface KillRound {
 /** Longer than any suspicion timeout, so reaching it indicates a bug. */
 const TIMEOUT_MS = 180_000
 
-export async function untilAgreed(pack: Pack, timeoutMs = TIMEOUT_MS): Promise<void> {
-  await until(pack, 'every member sees every other', () => pack.sightings.agreed, timeoutMs)
+export async function untilAgreed(cluster: LabCluster, timeoutMs = TIMEOUT_MS): Promise<void> {
+  await until(cluster, 'every member sees every other', () => cluster.observations.agreed, timeoutMs)
 }
 
 /** Starts member processes and waits until all of them see each other. */
-export async function fillPack(pack: Pack, members: number): Promise<void> {
-  for (let index = 0; index < members; index++) await pack.add()
-  await untilAgreed(pack)
+export async function startMembers(cluster: LabCluster, members: number): Promise<void> {
+  for (let index = 0; index < members; index++) await cluster.add()
+  await untilAgreed(cluster)
 }
 
 /** Kills the oldest member, waits until all others declare it dead, and starts a new one with `replace`. */
-export async function killOnce(pack: Pack, replace: (victim: string) => Promise<string>): Promise<KillRound> {
-  const victim = pack.members[0] ?? ''
-  const { sightings } = pack
-  const killedAtMs = await pack.kill(victim)
-  await until(pack, `everyone holds ${victim} dead`, () => sightings.isSeenByNone(victim))
-  const deaths = sightings.deathTimesMs(victim)
+export async function killOnce(
+  cluster: LabCluster,
+  replace: (victim: string) => Promise<string>,
+): Promise<KillRound> {
+  const victim = cluster.members[0] ?? ''
+  const { observations } = cluster
+  const killedAtMs = await cluster.kill(victim)
+  await until(cluster, `everyone holds ${victim} dead`, () => observations.isSeenByNone(victim))
+  const deaths = observations.deathTimesMs(victim)
   const [first = Number.NaN] = deaths
   const last = deaths.at(-1) ?? Number.NaN
   const name = await replace(victim)
-  await until(pack, `everyone sees ${name}`, () => sightings.isSeenByAll(name))
-  const seenAtMs = sightings.arrivalTimesMs(name).at(-1) ?? Number.NaN
-  await untilAgreed(pack)
+  await until(cluster, `everyone sees ${name}`, () => observations.isSeenByAll(name))
+  const seenAtMs = observations.arrivalTimesMs(name).at(-1) ?? Number.NaN
+  await untilAgreed(cluster)
   return {
     firstMs: first - killedAtMs,
     agreementMs: last - first,
-    joinMs: seenAtMs - sightings.beganAtMs(name),
+    joinMs: seenAtMs - observations.startedAtMs(name),
   }
 }
 
-async function until(pack: Pack, what: string, holds: () => boolean, timeoutMs = TIMEOUT_MS): Promise<void> {
-  await pollUntil(`${what}, of ${pack.name}`, () => pack.crashes.length > 0 || holds(), {
+async function until(
+  cluster: LabCluster,
+  what: string,
+  holds: () => boolean,
+  timeoutMs = TIMEOUT_MS,
+): Promise<void> {
+  await pollUntil(`${what}, of ${cluster.name}`, () => cluster.crashes.length > 0 || holds(), {
     timeoutMs,
-    onTimeout: () => pack.describe(),
+    onTimeout: () => cluster.describe(),
   })
-  if (pack.crashes.length > 0)
-    throw new Error(`A member exited without being killed: ${pack.crashes.join('\n')}`)
+  if (cluster.crashes.length > 0)
+    throw new Error(`A member exited without being killed: ${cluster.crashes.join('\n')}`)
 }

@@ -39,7 +39,7 @@ export type Command =
 export type Report =
   | { readonly type: 'READY' }
   | { readonly type: 'STARTED'; readonly by: string; readonly id: MemberId; readonly address: MemberAddress }
-  | { readonly type: 'SEEN'; readonly by: string; readonly sight: SightKind; readonly of: MemberId }
+  | { readonly type: 'SEEN'; readonly by: string; readonly sight: ObservedStatus; readonly of: MemberId }
   | { readonly type: 'ROTATION'; readonly by: string; readonly rotation: Rotation }
   | { readonly type: 'STATS'; readonly by: string; readonly stats: HostStats; readonly live: number }
   /** An event about the member itself. */
@@ -57,7 +57,7 @@ export type SelfEvent =
   | 'PROBE_FAILED'
 
 /** The status that one member assigned to another. */
-export type SightKind = 'up' | 'suspect' | 'down' | 'left'
+export type ObservedStatus = 'up' | 'suspect' | 'down' | 'left'
 
 /** Name of the key that every lab process starts with. */
 export const INITIAL_KEY = 'first'

@@ -5,15 +5,15 @@ import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import type { TeardownContext } from '../kit/teardown-context.test.kit.ts'
 import type { Command, ProcessBoot, Report, SelfEvent } from './member-protocol.ts'
 import { insideNamespace } from './namespaces.ts'
-import { nowMs, type Pack, SEEDS, watchForCrash } from './pack.ts'
-import { Sightings } from './sightings.ts'
+import { nowMs, type LabCluster, SEEDS, watchForCrash } from './pack.ts'
+import { MemberViews } from './sightings.ts'
 
 const PROGRAM = fileURLToPath(new URL('member-program.js', import.meta.url))
 const LOOPBACK = '127.0.0.1'
 /** Allows for fifty processes starting on two shared cores. */
 const START_TIMEOUT_MS = 120_000
 
-export interface OurPackOptions {
+export interface OurClusterOptions {
   readonly preset: PresetName
   /** Overrides for the preset. */
   readonly change?: Partial<GossipConfig>
@@ -30,7 +30,7 @@ export interface Place {
   readonly advertise?: string
 }
 
-export type Answer = Extract<Report, { type: 'STATS' | 'ROTATION' }>
+export type QueryResponse = Extract<Report, { type: 'STATS' | 'ROTATION' }>
 
 interface MemberSlot {
   readonly name: string
@@ -40,21 +40,21 @@ interface MemberSlot {
 }
 
 /** A cluster of Konorkestra gossip members in OS processes. */
-export class OurPack implements Pack {
+export class OurCluster implements LabCluster {
   readonly name = 'ours'
-  readonly sightings = new Sightings()
+  readonly observations = new MemberViews()
   readonly crashes: string[] = []
   readonly #t: TeardownContext
-  readonly #options: OurPackOptions
+  readonly #options: OurClusterOptions
   readonly #slots = new Map<string, MemberSlot>()
   readonly #nameOf = new Map<string, string>()
-  readonly #answers: Answer[] = []
+  readonly #responses: QueryResponse[] = []
   readonly #longestStallMs = new Map<string, number>()
   readonly #eventCounts = new Map<string, number>()
   readonly #killed = new Set<ChildProgram>()
   #nextId = 0
 
-  constructor(t: TeardownContext, options: OurPackOptions) {
+  constructor(t: TeardownContext, options: OurClusterOptions) {
     this.#t = t
     this.#options = options
   }
@@ -88,7 +88,7 @@ export class OurPack implements Pack {
 
   async kill(member: string): Promise<number> {
     const { process } = this.#slot(member)
-    this.sightings.ends(member)
+    this.observations.expectExit(member)
     this.#slots.delete(member)
     const atMs = nowMs()
     this.#killed.add(process)
@@ -98,7 +98,7 @@ export class OurPack implements Pack {
 
   /** Starts a graceful leave. */
   leave(member: string): void {
-    this.sightings.ends(member)
+    this.observations.expectExit(member)
     send(this.#slot(member).process, { do: 'leave', name: member })
     this.#slots.delete(member)
   }
@@ -114,17 +114,17 @@ export class OurPack implements Pack {
   }
 
   /** Sends a command and waits for every member's response. */
-  async query(command: Extract<Command, { do: 'stats' | 'rotation' }>): Promise<Answer[]> {
-    this.#answers.length = 0
+  async query(command: Extract<Command, { do: 'stats' | 'rotation' }>): Promise<QueryResponse[]> {
+    this.#responses.length = 0
     this.command(command)
     return pollUntil(`every member answers ${command.do}`, () => {
-      const answered = new Set(this.#answers.map(({ by }) => by))
-      return this.members.every(member => answered.has(member)) && [...this.#answers]
+      const answered = new Set(this.#responses.map(({ by }) => by))
+      return this.members.every(member => answered.has(member)) && [...this.#responses]
     })
   }
 
   describe(): string {
-    return this.sightings.describe()
+    return this.observations.describe()
   }
 
   async #spawn(place: Place): Promise<ChildProgram> {
@@ -147,7 +147,7 @@ export class OurPack implements Pack {
     const seeds = [...this.#slots.values()].slice(0, SEEDS).map(({ address }) => address)
     const slot: MemberSlot = { name, process, id: '', address: '' }
     this.#slots.set(name, slot)
-    this.sightings.began(name, nowMs())
+    this.observations.recordStart(name, nowMs())
     const advertise = place.advertise === undefined ? {} : { advertise: place.advertise }
     send(process, { do: 'start', name, port: place.port ?? 0, seeds, ...advertise })
     await process.waitUntil('the member has begun', () => slot.address !== '')
@@ -162,15 +162,15 @@ export class OurPack implements Pack {
       this.#nameOf.set(report.id, report.by)
     } else if (report.type === 'SEEN') {
       const of = this.#nameOf.get(report.of) ?? report.of
-      this.sightings.add({ by: report.by, sight: report.sight, of, atMs })
+      this.observations.add({ by: report.by, sight: report.sight, of, atMs })
     } else if (report.type === 'TOLD') {
       for (const key of [report.what, `${report.what} ${report.by}`])
         this.#eventCounts.set(key, (this.#eventCounts.get(key) ?? 0) + 1)
-      this.#noteStall(report.by, report.lagMs ?? 0)
-    } else if (report.type !== 'READY') this.#answers.push(report)
+      this.#recordStall(report.by, report.lagMs ?? 0)
+    } else if (report.type !== 'READY') this.#responses.push(report)
   }
 
-  #noteStall(by: string, lagMs: number): void {
+  #recordStall(by: string, lagMs: number): void {
     this.#longestStallMs.set(by, Math.max(lagMs, this.#longestStallMs.get(by) ?? 0))
   }
 

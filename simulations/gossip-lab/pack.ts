@@ -1,10 +1,10 @@
 import type { ChildProgram } from '../kit/child-program.test.kit.ts'
-import type { Sightings } from './sightings.ts'
+import type { MemberViews } from './sightings.ts'
 
 /** A cluster of real gossip processes, either ours or another implementation's. */
-export interface Pack {
+export interface LabCluster {
   readonly name: string
-  readonly sightings: Sightings
+  readonly observations: MemberViews
   /** The live members, oldest first. */
   readonly members: readonly string[]
   /** Process IDs, for measuring CPU usage. */
@@ -21,10 +21,10 @@ export interface Pack {
 
 /** Appends to `crashes` if the process exits while `isExpected` is false. */
 export function watchForCrash(process: ChildProgram, isExpected: () => boolean, crashes: string[]): void {
-  const note = (): void => {
+  const recordCrash = (): void => {
     if (!isExpected()) crashes.push(process.describe())
   }
-  process.exited.then(note, note)
+  process.exited.then(recordCrash, recordCrash)
 }
 
 /** The driver's monotonic clock in milliseconds, used for all timings. */

@@ -1,6 +1,6 @@
 import test from 'ava'
-import { fillPack, killOnce } from './kill-rounds.ts'
-import { OurPack } from './our-pack.ts'
+import { startMembers, killOnce } from './kill-rounds.ts'
+import { OurCluster } from './our-pack.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { rotateKeys } from './rotate-keys.ts'
 
@@ -16,26 +16,26 @@ const STALL_MS = 2_000
 
 test('all processes detect killed members, and none declares a suspended or busy member dead', async t => {
   t.timeout(IS_FULL ? 15 * 60_000 : 3 * 60_000)
-  const pack = new OurPack(t, { preset: 'fast', change: LONG_SUSPICION })
-  await fillPack(pack, MEMBERS)
+  const cluster = new OurCluster(t, { preset: 'fast', change: LONG_SUSPICION })
+  await startMembers(cluster, MEMBERS)
   for (let round = 0; round < KILLS; round++) {
-    const { firstMs, agreementMs, joinMs } = await killOnce(pack, () => pack.add())
+    const { firstMs, agreementMs, joinMs } = await killOnce(cluster, () => cluster.add())
     t.log(
       `dead after ${firstMs.toFixed(0)} ms, all within ${agreementMs.toFixed(0)} ms; joined in ${joinMs.toFixed(0)} ms`,
     )
   }
-  for (const member of pack.members.slice(-STALLS)) {
-    await frozenFor(pack, member, STALL_MS)
-    await untilStallReported(pack, member, () => pack.signal(member, 'SIGCONT'))
-    await untilStallReported(pack, member, () => pack.command({ do: 'block', ms: STALL_MS }, member))
+  for (const member of cluster.members.slice(-STALLS)) {
+    await frozenFor(cluster, member, STALL_MS)
+    await untilStallReported(cluster, member, () => cluster.signal(member, 'SIGCONT'))
+    await untilStallReported(cluster, member, () => cluster.command({ do: 'block', ms: STALL_MS }, member))
   }
-  t.deepEqual(await rotateKeys(pack), { refusedAfterUse: 0, unsealed: 0 })
-  t.true(pack.sightings.agreed, pack.describe())
-  t.deepEqual(pack.sightings.falseDeaths, [])
+  t.deepEqual(await rotateKeys(cluster), { refusedAfterUse: 0, unsealed: 0 })
+  t.true(cluster.observations.agreed, cluster.describe())
+  t.deepEqual(cluster.observations.falseDeaths, [])
 })
 
-async function frozenFor(pack: OurPack, member: string, ms: number): Promise<void> {
-  pack.signal(member, 'SIGSTOP')
+async function frozenFor(cluster: OurCluster, member: string, ms: number): Promise<void> {
+  cluster.signal(member, 'SIGSTOP')
   const stoppedAtMs = performance.now()
   await pollUntil('it was paused for long enough', () => performance.now() - stoppedAtMs >= ms)
 }
@@ -44,8 +44,8 @@ async function frozenFor(pack: OurPack, member: string, ms: number): Promise<voi
  * Runs `act` and waits until the member reports its stall. By then, each member that suspected it has received its
  * refutation or decided.
  */
-async function untilStallReported(pack: OurPack, member: string, act: () => void): Promise<void> {
-  const before = pack.eventCount('SELF_STALLED', member)
+async function untilStallReported(cluster: OurCluster, member: string, act: () => void): Promise<void> {
+  const before = cluster.eventCount('SELF_STALLED', member)
   act()
-  await pollUntil('it detects its pause', () => pack.eventCount('SELF_STALLED', member) > before)
+  await pollUntil('it detects its pause', () => cluster.eventCount('SELF_STALLED', member) > before)
 }

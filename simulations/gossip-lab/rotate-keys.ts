@@ -1,5 +1,5 @@
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
-import type { Answer, OurPack } from './our-pack.ts'
+import type { QueryResponse, OurCluster } from './our-pack.ts'
 import { INITIAL_KEY } from './member-protocol.ts'
 
 /** Long enough for every member to receive a packet from every other: one probe each, plus some slack. */
@@ -17,15 +17,15 @@ export interface RotationOutcome {
  * Runs the install, use and remove steps while every member broadcasts. The next step starts when every member has
  * seen the current one from all the peers that have contacted it since.
  */
-export async function rotateKeys(pack: OurPack): Promise<RotationOutcome> {
-  const before = await countersOf(pack)
-  pack.command({ do: 'load', everyMs: LOAD_EVERY_MS })
-  await step(pack, 'install', 'second', 'sameKeys')
-  const installed = await countersOf(pack)
-  await step(pack, 'use', 'second', 'samePrimary')
-  await step(pack, 'remove', INITIAL_KEY, 'sameKeys')
-  pack.command({ do: 'load', everyMs: 0 })
-  const after = await countersOf(pack)
+export async function rotateKeys(cluster: OurCluster): Promise<RotationOutcome> {
+  const before = await countersOf(cluster)
+  cluster.command({ do: 'load', everyMs: LOAD_EVERY_MS })
+  await step(cluster, 'install', 'second', 'sameKeys')
+  const installed = await countersOf(cluster)
+  await step(cluster, 'use', 'second', 'samePrimary')
+  await step(cluster, 'remove', INITIAL_KEY, 'sameKeys')
+  cluster.command({ do: 'load', everyMs: 0 })
+  const after = await countersOf(cluster)
   return {
     refusedAfterUse: after.unknownKey - installed.unknownKey,
     unsealed: after.unsealed - before.unsealed,
@@ -33,28 +33,28 @@ export async function rotateKeys(pack: OurPack): Promise<RotationOutcome> {
 }
 
 async function step(
-  pack: OurPack,
+  cluster: OurCluster,
   how: 'install' | 'use' | 'remove',
   key: string,
   count: 'sameKeys' | 'samePrimary',
 ): Promise<void> {
-  pack.command({ do: how, key })
+  cluster.command({ do: how, key })
   const beganMs = performance.now()
-  const others = pack.members.length - 1
-  const isComplete = (answer: Answer): boolean =>
+  const others = cluster.members.length - 1
+  const isComplete = (answer: QueryResponse): boolean =>
     answer.type === 'ROTATION' && answer.rotation.peers === others && answer.rotation[count] === others
   await pollUntil(
     `the step ${how} is through everywhere`,
     async () =>
-      (await pack.query({ do: 'rotation', withinMs: performance.now() - beganMs })).every(isComplete),
+      (await cluster.query({ do: 'rotation', withinMs: performance.now() - beganMs })).every(isComplete),
     { timeoutMs: STEP_TIMEOUT_MS },
   )
 }
 
 async function countersOf(
-  pack: OurPack,
+  cluster: OurCluster,
 ): Promise<{ readonly unknownKey: number; readonly unsealed: number }> {
-  const answers = await pack.query({ do: 'stats' })
+  const answers = await cluster.query({ do: 'stats' })
   const refused = answers.flatMap(answer => (answer.type === 'STATS' ? [answer.stats.channel.refused] : []))
   return {
     unknownKey: refused.reduce((sum, each) => sum + each['unknown-key'], 0),

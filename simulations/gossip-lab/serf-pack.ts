@@ -3,12 +3,12 @@ import { ChildProgram } from '../kit/child-program.test.kit.ts'
 import { freePort } from '../kit/free-port.test.kit.ts'
 import type { TeardownContext } from '../kit/teardown-context.test.kit.ts'
 import { labKey } from './hosted-member.ts'
-import { INITIAL_KEY, type SightKind } from './member-protocol.ts'
+import { INITIAL_KEY, type ObservedStatus } from './member-protocol.ts'
 import { insideNamespace } from './namespaces.ts'
-import { nowMs, type Pack, SEEDS, watchForCrash } from './pack.ts'
-import { Sightings } from './sightings.ts'
+import { nowMs, type LabCluster, SEEDS, watchForCrash } from './pack.ts'
+import { MemberViews } from './sightings.ts'
 
-const SIGHTS: Readonly<Record<string, SightKind>> = {
+const OBSERVED_STATUSES: Readonly<Record<string, ObservedStatus>> = {
   EventMemberJoin: 'up',
   EventMemberFailed: 'down',
   EventMemberLeave: 'left',
@@ -24,9 +24,9 @@ interface MemberSlot {
  * A cluster of HashiCorp serf agents from the system package. They use the `lan` profile and, like ours, a 32-byte
  * encryption key. Events are parsed from their logs.
  */
-export class SerfPack implements Pack {
+export class SerfCluster implements LabCluster {
   readonly name = 'serf'
-  readonly sightings = new Sightings()
+  readonly observations = new MemberViews()
   readonly #t: TeardownContext
   readonly #program: string
   readonly #namespace: string | undefined
@@ -62,7 +62,7 @@ export class SerfPack implements Pack {
       ...[...this.#slots.values()].slice(0, SEEDS).map(slot => `-join=${slot.address}`),
     ]
     const [file, commandArgs] = insideNamespace(this.#namespace, this.#program, args)
-    this.sightings.began(name, nowMs())
+    this.observations.recordStart(name, nowMs())
     const process = new ChildProgram(this.#t, file, commandArgs, {
       onLine: line => this.#onLogLine(name, line),
     })
@@ -74,7 +74,7 @@ export class SerfPack implements Pack {
 
   async kill(member: string): Promise<number> {
     const { process } = this.#slot(member)
-    this.sightings.ends(member)
+    this.observations.expectExit(member)
     this.#killed.add(member)
     this.#slots.delete(member)
     const atMs = nowMs()
@@ -87,7 +87,7 @@ export class SerfPack implements Pack {
   }
 
   describe(): string {
-    return this.sightings.describe()
+    return this.observations.describe()
   }
 
   /** All ports are free in a dedicated namespace, and `freePort` would check the wrong namespace. */
@@ -98,8 +98,8 @@ export class SerfPack implements Pack {
 
   #onLogLine(by: string, line: string): void {
     const [, event = '', of = ''] = /serf: (EventMember\w+): (\S+)/.exec(line) ?? []
-    const sight = SIGHTS[event]
-    if (sight !== undefined && of !== by) this.sightings.add({ by, sight, of, atMs: nowMs() })
+    const sight = OBSERVED_STATUSES[event]
+    if (sight !== undefined && of !== by) this.observations.add({ by, sight, of, atMs: nowMs() })
   }
 
   #slot(member: string): MemberSlot {

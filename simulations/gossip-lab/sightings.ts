@@ -1,58 +1,58 @@
-import type { SightKind } from './member-protocol.ts'
+import type { ObservedStatus } from './member-protocol.ts'
 
 /** One member's observation of another, with the time at which the driver received it. */
-export interface Sighting {
+export interface Observation {
   readonly by: string
-  readonly sight: SightKind
+  readonly sight: ObservedStatus
   readonly of: string
   /** Monotonic. */
   readonly atMs: number
 }
 
 /** Tracks each member's view of the others, and false deaths. */
-export class Sightings {
-  readonly #began = new Map<string, number>()
+export class MemberViews {
+  readonly #startedAtMs = new Map<string, number>()
   readonly #views = new Map<string, Set<string>>()
   readonly #expectedDown = new Set<string>()
-  readonly #downs = new Map<string, Sighting[]>()
-  readonly #ups = new Map<string, Sighting[]>()
-  readonly #falseDeaths: Sighting[] = []
+  readonly #downs = new Map<string, Observation[]>()
+  readonly #ups = new Map<string, Observation[]>()
+  readonly #falseDeaths: Observation[] = []
   #suspicions = 0
 
   /** Registers a started or restarted member with an empty view. */
-  began(name: string, atMs: number): void {
+  recordStart(name: string, atMs: number): void {
     this.#expectedDown.delete(name)
     this.#views.set(name, new Set())
-    this.#began.set(name, atMs)
+    this.#startedAtMs.set(name, atMs)
   }
 
-  beganAtMs(name: string): number {
-    return this.#began.get(name) ?? Number.NaN
+  startedAtMs(name: string): number {
+    return this.#startedAtMs.get(name) ?? Number.NaN
   }
 
   /** Marks a member as about to stop. Reports of its death are then expected, and its own reports are ignored. */
-  ends(name: string): void {
+  expectExit(name: string): void {
     this.#expectedDown.add(name)
     this.#views.delete(name)
   }
 
-  add(sighting: Sighting): void {
-    const { by, sight, of } = sighting
+  add(observation: Observation): void {
+    const { by, sight, of } = observation
     const view = this.#views.get(by)
     if (view === undefined) return
     if (sight === 'up') {
       view.add(of)
-      this.#ups.set(of, [...(this.#ups.get(of) ?? []), sighting])
+      this.#ups.set(of, [...(this.#ups.get(of) ?? []), observation])
     }
     if (sight === 'suspect' && !this.#expectedDown.has(of)) this.#suspicions++
     if (sight === 'down' || sight === 'left') view.delete(of)
     if (sight !== 'down') return
-    this.#downs.set(of, [...(this.#downs.get(of) ?? []), sighting])
-    if (!this.#expectedDown.has(of)) this.#falseDeaths.push(sighting)
+    this.#downs.set(of, [...(this.#downs.get(of) ?? []), observation])
+    if (!this.#expectedDown.has(of)) this.#falseDeaths.push(observation)
   }
 
   /** Every declaration of a live member as dead. */
-  get falseDeaths(): readonly Sighting[] {
+  get falseDeaths(): readonly Observation[] {
     return this.#falseDeaths
   }
 

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { processorMs } from '../kit/resources.test.kit.ts'
-import { nowMs, type Pack } from './pack.ts'
+import { nowMs, type LabCluster } from './pack.ts'
 
 /** Cumulative kernel counters for a pack. Subtract two readings to get the usage between them. */
 export interface Usage {
@@ -14,8 +14,8 @@ export interface Usage {
 }
 
 /** Reads the counters. The network counters are meaningful only if the pack has its own namespace. */
-export async function readUsage(pack: Pack): Promise<Usage> {
-  const pids = [...pack.pids]
+export async function readUsage(cluster: LabCluster): Promise<Usage> {
+  const pids = [...cluster.pids]
   const cpuMs = await processorMs(...pids)
   if (Number.isNaN(cpuMs)) throw new Error('a member process has exited')
   const [first = 0] = pids

@@ -34,7 +34,7 @@ export function assemble(members: number, seed: string, config: GossipConfig = P
       return participant
     }
   const join = (number: number) =>
-    world.poke(number, () => participants[number]?.submit(world.nowMs, { kind: 'join', seeds }))
+    world.runOnProcess(number, () => participants[number]?.submit(world.nowMs, { kind: 'join', seeds }))
   for (let number = 0; number < members; number++) {
     world.add(create(number, 1))
     join(number)

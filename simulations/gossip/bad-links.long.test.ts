@@ -16,12 +16,12 @@ test('members with 80% inbound loss do not flap or get healthy members removed',
   const cluster = createCluster(ours('lan'), {
     members,
     seed: 'deaf',
-    onBelief: (observer, belief, subject) => {
+    onViewChange: (observer, viewChange, subject) => {
       if (observer < deaf) return
       const pair = `${observer}/${subject}`
-      if (belief === 'dead' && subject >= deaf) removedHealthy++
-      if (belief === 'dead' ? dead.has(pair) : !(belief === 'alive' && dead.has(pair))) return
-      if (belief === 'dead') dead.add(pair)
+      if (viewChange === 'dead' && subject >= deaf) removedHealthy++
+      if (viewChange === 'dead' ? dead.has(pair) : !(viewChange === 'alive' && dead.has(pair))) return
+      if (viewChange === 'dead') dead.add(pair)
       else dead.delete(pair)
       changes.set(pair, (changes.get(pair) ?? 0) + 1)
     },
@@ -43,8 +43,8 @@ test('wan has no false deaths and detects a real one over slow, lossy links', t 
     members,
     seed: 'wan',
     network: { latencyMs: 90, jitterMs: 60, loss: 0.03 },
-    onBelief: (_, belief, subject) => {
-      if (belief !== 'dead') return
+    onViewChange: (_, viewChange, subject) => {
+      if (viewChange !== 'dead') return
       if (subject === 0) found++
       else falseDeaths++
     },

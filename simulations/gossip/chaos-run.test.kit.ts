@@ -27,7 +27,7 @@ export interface ChaosResult {
 const FAULTS = 14
 const FAULT_EVERY_MS = 5_000
 /** Final quiet period. It allows for suspicion timeouts, digest comparison and several healing attempts. */
-const CALM_MS = 400_000
+const SETTLE_MS = 400_000
 
 /**
  * Runs a few members under loss, duplication, reordering, stalls, crashes, restarts, graceful leaves and partitions,
@@ -36,11 +36,11 @@ const CALM_MS = 400_000
 export function runChaos(options: ChaosOptions): ChaosResult {
   const { members = 7, sealed = true, seed } = options
   const random = new SeededRandom(seed)
-  const dice = random.fork('faults')
+  const faultRandom = random.fork('faults')
   const network = new Network(random.fork('network'), {
-    loss: dice.fraction() * 0.25,
+    loss: faultRandom.fraction() * 0.25,
     duplication: 0.1,
-    jitterMs: dice.fraction() * 60,
+    jitterMs: faultRandom.fraction() * 60,
   })
   const world = new World<OurMessage>(network)
   const invariants = new Invariants(sealed)
@@ -68,7 +68,7 @@ export function runChaos(options: ChaosOptions): ChaosResult {
   }
   const seeds = [addressOf(0), addressOf(1), addressOf(2)]
   const join = (number: number) =>
-    world.poke(number, () => participants[number]?.submit(world.nowMs, { kind: 'join', seeds }))
+    world.runOnProcess(number, () => participants[number]?.submit(world.nowMs, { kind: 'join', seeds }))
   for (let number = 0; number < members; number++) {
     world.add(create(number))
     join(number)
@@ -83,9 +83,9 @@ export function runChaos(options: ChaosOptions): ChaosResult {
   let faults = 0
   world.runUntil(10_000)
   for (let fault = 0; fault < FAULTS; fault++) {
-    const victim = dice.integer(members)
-    const kind = dice.integer(6)
-    const forMs = dice.fraction() * 8_000
+    const victim = faultRandom.integer(members)
+    const kind = faultRandom.integer(6)
+    const forMs = faultRandom.fraction() * 8_000
     if (gone.has(victim)) restart(victim)
     else if (kind === 0) {
       gone.add(victim)
@@ -93,17 +93,17 @@ export function runChaos(options: ChaosOptions): ChaosResult {
     } else if (kind === 1) restart(victim)
     else if (kind === 2) {
       gone.add(victim)
-      world.poke(victim, () => participants[victim]?.submit(world.nowMs, { kind: 'leave' }))
+      world.runOnProcess(victim, () => participants[victim]?.submit(world.nowMs, { kind: 'leave' }))
     } else if (kind === 3) {
       world.pause(victim)
       world.at(world.nowMs + forMs, () => world.resume(victim))
     } else if (kind === 4) {
-      const split = dice.integer(members)
+      const split = faultRandom.integer(members)
       network.isCut = (from, to) => from <= split !== to <= split
       world.at(world.nowMs + 3 * forMs, () => {
         network.isCut = () => false
       })
-    } else world.poke(victim, () => participants[victim]?.submit(world.nowMs, { kind: 'suspended' }))
+    } else world.runOnProcess(victim, () => participants[victim]?.submit(world.nowMs, { kind: 'suspended' }))
     faults++
     world.runUntil(world.nowMs + FAULT_EVERY_MS)
   }
@@ -111,7 +111,7 @@ export function runChaos(options: ChaosOptions): ChaosResult {
   network.loss = 0
   network.isCut = () => false
   for (let number = 0; number < members; number++) world.resume(number)
-  world.runUntil(world.nowMs + CALM_MS)
+  world.runUntil(world.nowMs + SETTLE_MS)
   return {
     eventHash: hash.digest('hex'),
     steps: invariants.steps,

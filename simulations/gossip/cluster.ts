@@ -9,13 +9,13 @@ import { idOf, type OurMessage, OurParticipant, sharedBase, simulatedSeal } from
 import type { TableBase } from '../../runtime/network/gossip/core/member-table.ts'
 
 /** A change in one member's view of another. */
-export type Belief = 'alive' | 'suspect' | 'dead' | 'updated'
+export type ViewChange = 'alive' | 'suspect' | 'dead' | 'updated'
 
 export interface ClusterOptions {
   readonly members: number
   readonly seed: string
   readonly network?: NetworkOptions
-  readonly onBelief: (observer: number, belief: Belief, subject: number, nowMs: number) => void
+  readonly onViewChange: (observer: number, viewChange: ViewChange, subject: number, nowMs: number) => void
 }
 
 /** A common interface to both protocols, so that one experiment runs on either. */
@@ -56,7 +56,7 @@ function baseOf(members: number): TableBase {
 }
 
 function createOurs(config: GossipConfig, options: ClusterOptions): Cluster {
-  const { members, onBelief, seed } = options
+  const { members, onViewChange, seed } = options
   const random = new SeededRandom(seed)
   const network = new Network(random.fork('network'), options.network)
   const world = new World<OurMessage>(network)
@@ -72,9 +72,9 @@ function createOurs(config: GossipConfig, options: ClusterOptions): Cluster {
         seal: simulatedSeal,
         random: random.fork(`member ${number}`),
         onEvent: (observer, event, nowMs) => {
-          const belief = BELIEFS[event.type]
-          if (belief === undefined || !('member' in event)) return
-          onBelief(observer, belief, numberOf.get(event.member.id) ?? -1, nowMs)
+          const viewChange = VIEW_CHANGES[event.type]
+          if (viewChange === undefined || !('member' in event)) return
+          onViewChange(observer, viewChange, numberOf.get(event.member.id) ?? -1, nowMs)
         },
       })
       participants.push(participant)
@@ -87,7 +87,7 @@ function createOurs(config: GossipConfig, options: ClusterOptions): Cluster {
   })
 }
 
-const BELIEFS: Readonly<Record<string, Belief | undefined>> = {
+const VIEW_CHANGES: Readonly<Record<string, ViewChange | undefined>> = {
   MEMBER_ALIVE: 'alive',
   MEMBER_SUSPECT: 'suspect',
   MEMBER_DEAD: 'dead',
@@ -95,7 +95,7 @@ const BELIEFS: Readonly<Record<string, Belief | undefined>> = {
 }
 
 function createMemberlist(config: MemberlistConfig, options: ClusterOptions): Cluster {
-  const { members, onBelief, seed } = options
+  const { members, onViewChange, seed } = options
   const random = new SeededRandom(seed)
   const network = new Network(random.fork('network'), options.network)
   const world = new World<MemberlistMessage>(network)
@@ -108,7 +108,7 @@ function createMemberlist(config: MemberlistConfig, options: ClusterOptions): Cl
         random: own,
         members,
         nowMs: 0,
-        onEvent: onBelief,
+        onEvent: onViewChange,
       })
       participants.push(participant)
       return participant
@@ -129,6 +129,6 @@ function asCluster<M>(world: World<M>, network: Network, update: (number: number
     crash: number => world.crash(number),
     pause: number => world.pause(number),
     resume: number => world.resume(number),
-    update: number => world.poke(number, () => update(number)),
+    update: number => world.runOnProcess(number, () => update(number)),
   }
 }

@@ -121,7 +121,7 @@ export interface CrashRun {
 }
 
 /** Minimum quiet time before the crash. Traffic is measured during it. */
-const CRASH_CALM_MS = 5_000
+const CRASH_WARM_UP_MS = 5_000
 /**
  * Randomizes the crash time over several probe passes in a small cluster. A large cluster is still far from its second
  * pass.
@@ -129,13 +129,13 @@ const CRASH_CALM_MS = 5_000
 const CRASH_JITTER_MS = 40_000
 const CRASH_JITTER_MEMBERS_MAX = 200
 /** The run fails if detection takes longer than this. */
-const CRASH_GIVE_UP_MS = 120_000
+const CRASH_TIMEOUT_MS = 120_000
 
 /** Crashes one member of an idle cluster at a random time. */
 function runCrash(protocol: Protocol, members: number, seed: string, network: NetworkOptions = {}): CrashRun {
   const victim = 0
   const spreadMs = members <= CRASH_JITTER_MEMBERS_MAX ? CRASH_JITTER_MS : 0
-  const calmMs = CRASH_CALM_MS + new SeededRandom(`${seed}/crash`).fraction() * spreadMs
+  const warmUpMs = CRASH_WARM_UP_MS + new SeededRandom(`${seed}/crash`).fraction() * spreadMs
   let firstSuspectMs = NaN
   let firstDeadMs = NaN
   let allDeadMs = NaN
@@ -145,27 +145,27 @@ function runCrash(protocol: Protocol, members: number, seed: string, network: Ne
     members,
     seed,
     network,
-    onBelief: (observer, belief, subject, nowMs) => {
-      if (belief === 'dead' && subject !== victim) falseDeaths++
+    onViewChange: (observer, viewChange, subject, nowMs) => {
+      if (viewChange === 'dead' && subject !== victim) falseDeaths++
       if (subject !== victim || observer === victim) return
-      if (belief === 'suspect' && Number.isNaN(firstSuspectMs)) firstSuspectMs = nowMs
-      if (belief !== 'dead') return
+      if (viewChange === 'suspect' && Number.isNaN(firstSuspectMs)) firstSuspectMs = nowMs
+      if (viewChange !== 'dead') return
       if (convinced.size === 0) firstDeadMs = nowMs
       convinced.add(observer)
       allDeadMs = nowMs
     },
   })
-  cluster.runUntil(calmMs)
+  cluster.runUntil(warmUpMs)
   const { datagrams, bytes } = cluster.traffic
   cluster.crash(victim)
-  cluster.runUntil(calmMs + CRASH_GIVE_UP_MS, () => convinced.size === members - 1)
+  cluster.runUntil(warmUpMs + CRASH_TIMEOUT_MS, () => convinced.size === members - 1)
   return {
-    firstSuspectMs: firstSuspectMs - calmMs,
-    firstDeadMs: firstDeadMs - calmMs,
+    firstSuspectMs: firstSuspectMs - warmUpMs,
+    firstDeadMs: firstDeadMs - warmUpMs,
     allDeadMs: convinced.size === members - 1 ? allDeadMs - firstDeadMs : Infinity,
     falseDeaths,
-    datagramsPerSecond: (datagrams * 1_000) / (members * calmMs),
-    bytesPerSecond: (bytes * 1_000) / (members * calmMs),
+    datagramsPerSecond: (datagrams * 1_000) / (members * warmUpMs),
+    bytesPerSecond: (bytes * 1_000) / (members * warmUpMs),
   }
 }
 
@@ -176,8 +176,8 @@ export interface SpreadRun {
   readonly extraDatagrams: number
 }
 
-const SPREAD_CALM_MS = 3_000
-const SPREAD_GIVE_UP_MS = 60_000
+const SPREAD_WARM_UP_MS = 3_000
+const SPREAD_TIMEOUT_MS = 60_000
 
 /** Changes one member's metadata, and measures the time and the datagrams needed to reach all others. */
 export function runSpread(
@@ -192,21 +192,21 @@ export function runSpread(
     members,
     seed,
     network,
-    onBelief: (observer, belief, subject, nowMs) => {
-      if (belief !== 'updated' || subject !== 0) return
+    onViewChange: (observer, viewChange, subject, nowMs) => {
+      if (viewChange !== 'updated' || subject !== 0) return
       received.add(observer)
       lastMs = nowMs
     },
   })
-  cluster.runUntil(SPREAD_CALM_MS)
-  const steady = cluster.traffic.datagrams / SPREAD_CALM_MS
+  cluster.runUntil(SPREAD_WARM_UP_MS)
+  const steady = cluster.traffic.datagrams / SPREAD_WARM_UP_MS
   cluster.update(0)
   const before = cluster.traffic.datagrams
-  cluster.runUntil(SPREAD_CALM_MS + SPREAD_GIVE_UP_MS, () => received.size === members - 1)
-  const allMs = received.size === members - 1 ? lastMs - SPREAD_CALM_MS : Infinity
+  cluster.runUntil(SPREAD_WARM_UP_MS + SPREAD_TIMEOUT_MS, () => received.size === members - 1)
+  const allMs = received.size === members - 1 ? lastMs - SPREAD_WARM_UP_MS : Infinity
   // Let the queued updates drain.
   const settleMs = cluster.nowMs + 3_000
   cluster.runUntil(settleMs)
-  const extra = cluster.traffic.datagrams - before - steady * (settleMs - SPREAD_CALM_MS)
+  const extra = cluster.traffic.datagrams - before - steady * (settleMs - SPREAD_WARM_UP_MS)
   return { allMs, extraDatagrams: extra / members }
 }

@@ -56,9 +56,9 @@ export function runLossy(
     members,
     seed,
     network: { loss },
-    onBelief: (_, belief) => {
-      if (belief === 'dead') falseDeaths++
-      if (belief === 'suspect') suspicions++
+    onViewChange: (_, viewChange) => {
+      if (viewChange === 'dead') falseDeaths++
+      if (viewChange === 'suspect') suspicions++
     },
   })
   cluster.runUntil(hours * HOUR_MS)

@@ -1,8 +1,8 @@
 import type { Input, MemberEvent, StepResult } from '../../runtime/network/gossip/core/step.ts'
 import type { Member } from '../../runtime/network/gossip/core/member.ts'
 import {
-  compareLives,
-  type Life,
+  compareMemberVersions,
+  type MemberVersion,
   type MemberRecord,
 } from '../../runtime/network/gossip/core/member-record.ts'
 import type { Update } from '../../runtime/network/gossip/core/messages.ts'
@@ -27,7 +27,7 @@ const ROUNDING_MS = 1e-6
 export class Invariants {
   readonly #seen = new Map<Member, Seen>()
   /** Each member's actual epoch and incarnation, and the epochs in which it left gracefully. */
-  readonly #truth = new Map<string, Life>()
+  readonly #truth = new Map<string, MemberVersion>()
   readonly #leaves = new Set<string>()
   /** Whether records are signed. Without signatures, only direct contact may add a member. */
   readonly #sealed: boolean
@@ -43,7 +43,7 @@ export class Invariants {
     const { id } = member.self
     this.#truth.set(id, { epoch: member.self.epoch, incarnation: member.self.incarnation })
     if (input.kind === 'leave') this.#leaves.add(`${id}/${member.self.epoch}`)
-    if (input.kind === 'message') this.#note(seen, input.from.id, updatesOf(input))
+    if (input.kind === 'message') this.#record(seen, input.from.id, updatesOf(input))
     let count = 0
     for (const record of member.records()) {
       count++
@@ -55,7 +55,7 @@ export class Invariants {
     if (result.nextWakeMs < input.nowMs) throw new Error('A wake in the past')
   }
 
-  #note(seen: Seen, from: string, updates: readonly Update[]): void {
+  #record(seen: Seen, from: string, updates: readonly Update[]): void {
     seen.met.add(from)
     for (const { id, state, accusers = [], epoch, incarnation } of updates) {
       if (new Set(accusers).size !== accusers.length) throw new Error(`S6: an accuser of ${id} counts twice`)
@@ -70,12 +70,12 @@ export class Invariants {
     if (record.id === member.self.id && record.status !== 'alive' && record.status !== 'left')
       throw new Error(`S2: it considers itself ${record.status}`)
     const truth = this.#truth.get(record.id)
-    if (truth !== undefined && compareLives(record, truth) > 0)
+    if (truth !== undefined && compareMemberVersions(record, truth) > 0)
       throw new Error(`S3: ${who} knows a later incarnation than its subject`)
     if (record.status === 'left' && !this.#leaves.has(`${record.id}/${record.epoch}`))
       throw new Error(`S3: ${who} reports a leave that did not happen`)
     if (before === undefined || before === record) return
-    const later = compareLives(record, before)
+    const later = compareMemberVersions(record, before)
     if (later < 0) throw new Error(`S1: ${who} regressed from ${before.incarnation} to ${record.incarnation}`)
     if (before.status === 'left' && record.status !== 'left' && record.epoch <= before.epoch)
       throw new Error(`S4: ${who} returned after a graceful leave`)

@@ -101,7 +101,7 @@ export interface StallRun {
   readonly bytes: number
 }
 
-const CALM_MS = 15_000
+const WARM_UP_MS = 15_000
 
 /** Repeatedly stalls and resumes a set of members together for the whole run. */
 export function runStalls(
@@ -115,29 +115,29 @@ export function runStalls(
   let falseDeathsByHealthy = 0
   let firstDeadMs = Infinity
   const anomalous = new Set<number>()
-  const dice = new SeededRandom(`${seed}/stalls`)
-  while (anomalous.size < concurrent) anomalous.add(dice.integer(members))
+  const stallRandom = new SeededRandom(`${seed}/stalls`)
+  while (anomalous.size < concurrent) anomalous.add(stallRandom.integer(members))
   const cluster = createCluster(protocol, {
     members,
     seed,
     network,
-    onBelief: (observer, belief, subject, nowMs) => {
-      if (belief !== 'dead') return
+    onViewChange: (observer, viewChange, subject, nowMs) => {
+      if (viewChange !== 'dead') return
       if (anomalous.has(subject)) {
-        if (!anomalous.has(observer)) firstDeadMs = Math.min(firstDeadMs, nowMs - CALM_MS)
+        if (!anomalous.has(observer)) firstDeadMs = Math.min(firstDeadMs, nowMs - WARM_UP_MS)
         return
       }
       falseDeaths++
       if (!anomalous.has(observer)) falseDeathsByHealthy++
     },
   })
-  cluster.runUntil(CALM_MS)
-  for (let startMs = CALM_MS; startMs < CALM_MS + forMs; startMs += stallMs + intervalMs) {
+  cluster.runUntil(WARM_UP_MS)
+  for (let startMs = WARM_UP_MS; startMs < WARM_UP_MS + forMs; startMs += stallMs + intervalMs) {
     cluster.runUntil(startMs)
     for (const number of anomalous) cluster.pause(number)
     cluster.runUntil(startMs + stallMs)
     for (const number of anomalous) cluster.resume(number)
   }
-  cluster.runUntil(CALM_MS + forMs + 10_000)
+  cluster.runUntil(WARM_UP_MS + forMs + 10_000)
   return { falseDeaths, falseDeathsByHealthy, firstDeadMs, bytes: cluster.traffic.bytes }
 }

@@ -33,8 +33,8 @@ test('when 10% of members die at once, exactly those are detected, at a bounded 
   const cluster = createCluster(ours('lan'), {
     members,
     seed: 'tenth',
-    onBelief: (observer, belief, subject) => {
-      if (belief !== 'dead' || observer < lost) return
+    onViewChange: (observer, viewChange, subject) => {
+      if (viewChange !== 'dead' || observer < lost) return
       if (subject < lost) deaths.set(subject, (deaths.get(subject) ?? 0) + 1)
       else falseDeaths++
     },

@@ -55,7 +55,7 @@ export class Network {
 
   #trip(): number {
     if (this.#jitterMs === 0) return this.#latencyMs
-    return this.#latencyMs + onGrid(this.#random.fraction() * this.#jitterMs)
+    return this.#latencyMs + roundUpToStep(this.#random.fraction() * this.#jitterMs)
   }
 
   #chance(probability: number): boolean {
@@ -70,6 +70,6 @@ const STEPS_PER_MS = 64
  * Rounds up to the next step of virtual time. Real timers also have a granularity. Here it makes a run independent of
  * a member's clock offset.
  */
-export function onGrid(timeMs: number): number {
+export function roundUpToStep(timeMs: number): number {
   return Math.ceil(timeMs * STEPS_PER_MS) / STEPS_PER_MS
 }

@@ -7,11 +7,11 @@ import {
   type MemberAddress,
   type MemberId,
   type Message,
-  type RecordSeal,
+  type RecordSigner,
   type Sender,
 } from '../../runtime/network/gossip/core/messages.ts'
 import { messageSizeBytes } from '../../runtime/network/gossip/core/message-size.ts'
-import { onGrid } from './network.ts'
+import { roundUpToStep } from './network.ts'
 import type { Participant, Wire } from './world.ts'
 
 /** Traffic between simulated members: protocol messages with their sender, and stream probes. */
@@ -26,7 +26,7 @@ const STREAM_PROBE_BYTES = 200
 const PROOF = new Uint8Array(96)
 
 /** A stub seal for simulations without forgers. Its proofs have the size of real ones. */
-export const simulatedSeal: RecordSeal = {
+export const simulatedSeal: RecordSigner = {
   sign: () => PROOF,
   verify: ({ signature }) => signature === PROOF,
 }
@@ -76,7 +76,7 @@ export interface OurOptions {
   readonly nowMs: number
   readonly base?: TableBase
   readonly epoch?: number
-  readonly seal?: RecordSeal
+  readonly seal?: RecordSigner
   /** Offset of this member's local clock. It differs between machines, and no behaviour may depend on it. */
   readonly originMs?: number
   readonly onEvent: (number: number, event: MemberEvent, nowMs: number) => void
@@ -109,7 +109,7 @@ export class OurParticipant implements Participant<OurMessage> {
   }
 
   get nextWakeMs(): number {
-    return onGrid(this.member.nextWakeMs) - this.#originMs
+    return roundUpToStep(this.member.nextWakeMs) - this.#originMs
   }
 
   receive(nowMs: number, from: number, message: OurMessage): void {

@@ -38,8 +38,8 @@ test('a member stalled for 1 to 10 s causes no false deaths, and survives a shor
       const cluster = createCluster(ours('lan'), {
         members: 20,
         seed: `stall ${stallMs} ${seed}`,
-        onBelief: (_, belief, subject) => {
-          if (belief !== 'dead') return
+        onViewChange: (_, viewChange, subject) => {
+          if (viewChange !== 'dead') return
           if (subject === 0) called++
           else wrong++
         },

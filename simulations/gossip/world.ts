@@ -112,7 +112,7 @@ export class World<M> {
   }
 
   /** Runs an external action on a process, such as a join or leave, and reschedules it. */
-  poke(number: number, act: () => void): void {
+  runOnProcess(number: number, act: () => void): void {
     act()
     this.#schedule(number)
   }

@@ -144,11 +144,11 @@ export function fakeCentrals(leaderUrl?: string): Centrals {
   return {
     list: () => [],
     urls: () => [],
-    leads: () => leaderUrl === undefined,
+    isLeader: () => leaderUrl === undefined,
     leaderUrl: () => leaderUrl,
     seal: text => Buffer.from(`secret ${text}`).toString('base64url'),
     refusal: () => undefined,
-    unreachedLeader: () => undefined,
+    whyLeaderUnreachable: () => undefined,
     isAbandoned: () => false,
     staleMs: () => undefined,
     handOver: () => Promise.reject(new Error('not part of this test')),

@@ -1,10 +1,18 @@
 import { writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
-import { jobsOf, seedsOf } from '../commands/simulate/parse-simulate.ts'
+import { parseJobs, parseSeeds } from '../commands/simulate/parse-simulate.ts'
 import { programCommit } from '../commands/simulate/render-run.ts'
 import { judgeAll } from './judge-all.ts'
 import { type Judgement, runBaseline, type Verdict, VERDICTS } from './run-mutants.ts'
-import { allSites, describeSite, drawSites, FOLDERS, type Site, type SiteView, viewOf } from './sites.ts'
+import {
+  allSites,
+  describeSite,
+  drawSites,
+  FOLDERS,
+  type MutationSite,
+  type SiteView,
+  viewOf,
+} from './sites.ts'
 
 // Measures the share of mechanical mutants that the simulator finds. The README of this folder describes the method.
 
@@ -13,7 +21,7 @@ const USAGE =
 
 interface Request {
   readonly seed: number
-  readonly drawn: readonly Site[]
+  readonly drawn: readonly MutationSite[]
   readonly seeds: readonly number[]
   readonly jobs: number
   readonly isList: boolean
@@ -47,10 +55,10 @@ function requestOrExit(): Request {
     })
     const seed = integerOf('--seed', values.seed ?? '1')
     const count = integerOf('--count', values.count ?? '120')
-    const { from, to } = seedsOf({ seeds: values.seeds ?? '1..100' }) ?? { from: 1, to: 1 }
+    const { from, to } = parseSeeds({ seeds: values.seeds ?? '1..100' }) ?? { from: 1, to: 1 }
     const seeds = Array.from({ length: to - from + 1 }, (_, index) => from + index)
     const drawn = values.only?.split(',').map(siteOf) ?? drawSites(sites, seed, count)
-    const jobs = jobsOf({ jobs: values.jobs ?? '1' })
+    const jobs = parseJobs({ jobs: values.jobs ?? '1' })
     return { seed, drawn, seeds, jobs, isList: values.list === true, out: values.out }
   } catch (error) {
     console.error(`${error instanceof Error ? error.message : String(error)}\n${USAGE}`)
@@ -63,7 +71,7 @@ function integerOf(flag: string, text: string): number {
   throw new Error(`${flag}: expected a non-negative integer, got ${JSON.stringify(text)}`)
 }
 
-function siteOf(id: string): Site {
+function siteOf(id: string): MutationSite {
   const site = sites.find(one => one.id === id)
   if (site === undefined) throw new Error(`--only: no site has the ID ${JSON.stringify(id)}`)
   return site
@@ -78,9 +86,9 @@ async function measure({ seed, drawn, seeds, jobs, out }: Request): Promise<void
     console.log(`FAILED without a mutant, and skipped: seed ${one.seed}: ${one.failure}`)
   if (broken.length > 0) process.exitCode = 1
 
-  const judged = new Map<Site, SiteView & Judgement>()
+  const judged = new Map<MutationSite, SiteView & Judgement>()
   const head = { commit: programCommit(), seed, seeds, skippedSeeds: broken.map(one => one.seed) }
-  const report = (site: Site, judgement: Judgement): void => {
+  const report = (site: MutationSite, judgement: Judgement): void => {
     const mutant = { ...viewOf(site), ...judgement }
     const mutants = [...judged.set(site, mutant).values()]
     console.log(`${describeSite(mutant)}  ${describeJudgement(mutant)}`)

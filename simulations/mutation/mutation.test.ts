@@ -3,8 +3,8 @@ import test from 'ava'
 import type { Step } from './mutant-process.ts'
 import { instrumented, mutated, mutationsOf, type Operator } from './operators.ts'
 import { judge } from './run-mutants.ts'
-import type { Ended } from './runner.ts'
-import { drawSites, type Site, sitesOf } from './sites.ts'
+import type { StepResult } from './runner.ts'
+import { drawSites, type MutationSite, sitesOf } from './sites.ts'
 
 function mutantsOf(source: string, operator: Operator): string[] {
   return mutationsOf(source)
@@ -12,7 +12,7 @@ function mutantsOf(source: string, operator: Operator): string[] {
     .map(one => mutated(source, one))
 }
 
-function idsOf(sites: readonly Site[]): string[] {
+function idsOf(sites: readonly MutationSite[]): string[] {
   return sites.map(({ id }) => id)
 }
 
@@ -73,7 +73,8 @@ test('the draw depends on the seed, and a removed site changes only its own plac
 
 test('the verdict follows from the failure and from the hashes', t => {
   const baseline: Step = { seed: 1, reached: [], cpuMs: 0, runHash: 'a', seenHash: 'a' }
-  const verdictOf = (changed: Partial<Ended>): string => judge({ ...baseline, ...changed }, baseline).verdict
+  const verdictOf = (changed: Partial<StepResult>): string =>
+    judge({ ...baseline, ...changed }, baseline).verdict
   t.is(verdictOf({}), 'same')
   t.is(verdictOf({ runHash: 'b' }), 'internal')
   t.is(verdictOf({ runHash: 'b', seenHash: 'b' }), 'differs')

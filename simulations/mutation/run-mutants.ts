@@ -1,8 +1,8 @@
 import { groupBy } from '../../runtime/lib/ports/group-by.ts'
 import type { Step } from './mutant-process.ts'
 import { instrumented, mutated } from './operators.ts'
-import { type Ended, type Runner, withRunners } from './runner.ts'
-import { compiledText, compiledUrl, type Site } from './sites.ts'
+import { type StepResult, type Runner, withRunners } from './runner.ts'
+import { compiledText, compiledUrl, type MutationSite } from './sites.ts'
 
 /** From the strongest effect to the weakest. */
 export const VERDICTS = [
@@ -35,7 +35,7 @@ export function isStronger(one: Verdict, other: Verdict): boolean {
 
 /** Runs the seeds on the unchanged product, and records which of the sites each seed evaluates. */
 export async function runBaseline(
-  sites: readonly Site[],
+  sites: readonly MutationSite[],
   seeds: readonly number[],
   jobs: number,
 ): Promise<Step[]> {
@@ -60,7 +60,7 @@ export async function runBaseline(
   return steps.sort((a, b) => (a.seed ?? 0) - (b.seed ?? 0))
 }
 
-export function reaches({ reached }: Step, sites: readonly Site[]): boolean {
+export function reaches({ reached }: Step, sites: readonly MutationSite[]): boolean {
   return sites.some(({ id }) => reached.includes(id))
 }
 
@@ -70,7 +70,7 @@ export function reaches({ reached }: Step, sites: readonly Site[]): boolean {
  */
 export async function runMutants(
   runner: Runner,
-  sites: readonly Site[],
+  sites: readonly MutationSite[],
   baseline: readonly Step[],
   tolerated: Verdict = 'differs',
 ): Promise<Judgement> {
@@ -90,8 +90,8 @@ export async function runMutants(
 }
 
 function sourcesOf(
-  sites: readonly Site[],
-  change: (text: string, own: readonly Site[]) => string,
+  sites: readonly MutationSite[],
+  change: (text: string, own: readonly MutationSite[]) => string,
 ): Record<string, string> {
   return Object.fromEntries(
     [...groupBy(sites, ({ file }) => file)].map(([file, own]) => [
@@ -101,7 +101,10 @@ function sourcesOf(
   )
 }
 
-export function judge({ seed = 0, failure, isHanging, runHash, seenHash }: Ended, baseline: Step): Judgement {
+export function judge(
+  { seed = 0, failure, isHanging, runHash, seenHash }: StepResult,
+  baseline: Step,
+): Judgement {
   const isSeen = seenHash !== baseline.seenHash
   if (failure !== undefined) {
     const verdict = isHanging === true ? 'found-hanging' : isSeen ? 'found' : 'found-internal'

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { simulateCaught } from '../commands/simulate/catch-uncaught.ts'
+import { simulateCatchingErrors } from '../commands/simulate/catch-uncaught.ts'
 import { optionsOfSeed } from '../run/simulation-options.ts'
 
 export interface Outcome {
@@ -11,12 +11,12 @@ export interface Outcome {
 }
 
 export async function runSeed(seed: number): Promise<Outcome> {
-  const { violations, commits, traceHash, observed, evidence, jobs } = await simulateCaught(
+  const { violations, commits, traceHash, observed, evidence, jobs } = await simulateCatchingErrors(
     optionsOfSeed(seed, {}),
   )
-  const { records, sightings } = observed()
+  const { records, observations } = observed()
   const seen = createHash('sha256').update(
-    JSON.stringify([sightings, jobs, evidence?.answers, evidence?.views]),
+    JSON.stringify([observations, jobs, evidence?.answers, evidence?.views]),
   )
   // The trace hash only samples long messages.
   const run = createHash('sha256').update(traceHash)

@@ -2,7 +2,7 @@ import { type ChildProcess, fork } from 'node:child_process'
 import type { Step, Task } from './mutant-process.ts'
 
 /** A step of a trial. If the process ended during the step, `failure` describes how. */
-export type Ended = Step & { readonly isHanging?: boolean }
+export type StepResult = Step & { readonly isHanging?: boolean }
 
 const LOAD_CPU_MS_MAX = 30_000
 /** Node never frees a module, so a process is replaced after this many loads. */
@@ -13,12 +13,12 @@ export class Runner {
   #child: ChildProcess | undefined
   #loads = 0
 
-  load(sources: Readonly<Record<string, string>>): Promise<Ended> {
+  load(sources: Readonly<Record<string, string>>): Promise<StepResult> {
     if (++this.#loads > LOADS_MAX) this.stop()
     return this.#perform({ sources, cpuMsMax: LOAD_CPU_MS_MAX })
   }
 
-  async run(seed: number, cpuMsMax: number): Promise<Ended> {
+  async run(seed: number, cpuMsMax: number): Promise<StepResult> {
     return { ...(await this.#perform({ seed, cpuMsMax })), seed }
   }
 
@@ -28,7 +28,7 @@ export class Runner {
     this.#loads = 0
   }
 
-  #perform(task: Task): Promise<Ended> {
+  #perform(task: Task): Promise<StepResult> {
     const child = (this.#child ??= fork(new URL('mutant-process.js', import.meta.url)))
     return new Promise(resolve => {
       const onExit = (code: number | null, signal: string | null): void => {

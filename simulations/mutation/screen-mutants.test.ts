@@ -1,10 +1,10 @@
 import test from 'ava'
-import { poolsOf, screen } from './screen-mutants.ts'
+import { poolsOf, screenMutants } from './screen-mutants.ts'
 
 /** Each key of `changes` lists the mutants that together change those seeds. Returns what each did alone. */
 async function foundAlone(changes: Readonly<Record<string, readonly number[]>>): Promise<object> {
   const found: Record<string, number> = {}
-  await screen('abcdef'.split(''), 0, async (pool, from, to = Infinity) => {
+  await screenMutants('abcdef'.split(''), 0, async (pool, from, to = Infinity) => {
     const [first = -1] = Object.entries(changes)
       .flatMap(([names, seeds]) => (names.split('').every(name => pool.includes(name)) ? seeds : []))
       .filter(index => index >= from && index < to)

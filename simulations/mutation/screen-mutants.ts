@@ -11,7 +11,7 @@ export type FirstDifference<Mutant> = (
  * Runs alone each mutant that changes a seed. Many change none, and one run of all seeds shows that for all of them
  * together. A change that needs several mutants counts for none.
  */
-export async function screen<Mutant>(
+export async function screenMutants<Mutant>(
   mutants: readonly Mutant[],
   fromIndex: number,
   firstDifference: FirstDifference<Mutant>,
@@ -29,8 +29,8 @@ export async function screen<Mutant>(
     const culprits = await culpritsIn(pool, index)
     if (culprits.length === 0) {
       // Mutants that interact would do so in later seeds too, so separate them.
-      await screen(pool.slice(0, pool.length >> 1), index, firstDifference)
-      return screen(pool.slice(pool.length >> 1), index, firstDifference)
+      await screenMutants(pool.slice(0, pool.length >> 1), index, firstDifference)
+      return screenMutants(pool.slice(pool.length >> 1), index, firstDifference)
     }
     pool = pool.filter(one => !culprits.includes(one))
   }

@@ -29,7 +29,7 @@ const AUTHORING_FILES: ReadonlySet<string> = new Set([
 const BUILD = new URL('../../', import.meta.url)
 const TEXT_LENGTH_MAX = 100
 
-export interface Site extends Mutation {
+export interface MutationSite extends Mutation {
   /** Does not depend on the position, so it survives changes to other declarations. */
   readonly id: string
   /** Path of the TypeScript source. */
@@ -37,7 +37,7 @@ export interface Site extends Mutation {
   readonly before: string
 }
 
-export function allSites(): Site[] {
+export function allSites(): MutationSite[] {
   return FOLDERS.flatMap(folder =>
     readdirSync(new URL(folder, BUILD), { recursive: true, encoding: 'utf8' })
       .filter(name => name.endsWith('.js'))
@@ -49,7 +49,7 @@ export function allSites(): Site[] {
   )
 }
 
-export function sitesOf(file: string, source: string): Site[] {
+export function sitesOf(file: string, source: string): MutationSite[] {
   const occurrences = new Map<string, number>()
   return mutationsOf(source).map(mutation => {
     const before = oneLine(source.slice(mutation.start, mutation.end))
@@ -61,7 +61,7 @@ export function sitesOf(file: string, source: string): Site[] {
 }
 
 /** Draws uniformly. A site's rank depends only on the seed and its ID, so one new site displaces at most one other. */
-export function drawSites(sites: readonly Site[], seed: number, count: number): Site[] {
+export function drawSites(sites: readonly MutationSite[], seed: number, count: number): MutationSite[] {
   return sites
     .map(site => ({ site, rank: hashOf(`${seed} ${site.id}`) }))
     .toSorted((a, b) => (a.rank < b.rank ? -1 : 1))
@@ -78,11 +78,14 @@ export function compiledText(file: string): string {
 }
 
 /** A site as reports show it. `line` refers to the TypeScript source. */
-export interface SiteView extends Pick<Site, 'id' | 'file' | 'operator' | 'within' | 'before' | 'after'> {
+export interface SiteView extends Pick<
+  MutationSite,
+  'id' | 'file' | 'operator' | 'within' | 'before' | 'after'
+> {
   readonly line: number
 }
 
-export function viewOf({ id, file, operator, within, before, after, start }: Site): SiteView {
+export function viewOf({ id, file, operator, within, before, after, start }: MutationSite): SiteView {
   const lines = compiledText(file).slice(0, start).split('\n')
   const payload = JSON.parse(
     readFileSync(new URL(`${compiledUrl(file).href}.map`), 'utf8'),

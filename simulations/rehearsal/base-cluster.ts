@@ -86,10 +86,10 @@ export async function buildBaseCluster(topology: RehearsalTopology): Promise<Bas
 async function declareAll(leader: RunningLeader, { policies, groups }: RehearsalTopology): Promise<void> {
   await declare(leader, 'policies', placeholderDocuments({ policies, groups: [], paths: [] }, 0))
   for (const group of groups) {
-    const born = { policies: [], groups: [{ ...group, policy: 'eventual' }], paths: group.sets }
-    await declare(leader, group.name, placeholderDocuments(born, 0))
-    const grown = { policies: [], groups: [group], paths: [] }
-    await declare(leader, `${group.name}-policy`, placeholderDocuments(grown, 0))
+    const initial = { policies: [], groups: [{ ...group, policy: 'eventual' }], paths: group.sets }
+    await declare(leader, group.name, placeholderDocuments(initial, 0))
+    const extended = { policies: [], groups: [group], paths: [] }
+    await declare(leader, `${group.name}-policy`, placeholderDocuments(extended, 0))
   }
 }
 
@@ -168,7 +168,7 @@ function keyOf(node: string): string {
  * Returns a node's processes in a group at the start of a rehearsal: the running ones, plus one `gone` entry if any is
  * missing.
  */
-export function programsAtRest(
+export function initialProcesses(
   { groups, missingIn = [] }: NodeShape,
   group: string,
   revision: number | null,
@@ -190,7 +190,7 @@ function firstReport(node: NodeShape, committed: ReadonlyMap<string, Generation>
     if (generation === undefined) return []
     const { revision, digest } = generation
     const progress = { revision, phase: 'applied' as const }
-    const programs = programsAtRest(node, group, revision, 0)
+    const programs = initialProcesses(node, group, revision, 0)
     return [{ group, active: revision, digest, activation: 1, progress, fallback: null, processes, programs }]
   })
   return reportInput({ t: 'report', seq: FIRST_REPORT_SEQ, groups: reports }, name)

@@ -1,6 +1,6 @@
 import { derivedRing } from '../../runtime/lib/sealing/key-ring.ts'
 import { Seals } from '../../runtime/lib/sealing/seals.ts'
-import { kindOf, restOf } from '../../actors/vocabulary/address.ts'
+import { kindOf, pathAfterKind } from '../../actors/vocabulary/address.ts'
 import type { GroupReport } from '../../actors/vocabulary/report.ts'
 import { DesiredStateFeed } from '../../runtime/server/central/link-host/desired-state-feed.ts'
 import { reportInput } from '../../runtime/server/central/link-host/inputs.ts'
@@ -16,7 +16,7 @@ import { LivenessMonitor } from '../../runtime/server/central/link-host/liveness
 import { type ObservedTime, observedTimeFor } from '../../runtime/server/central/link-host/observed-time.ts'
 import { pureSteps } from '../../runtime/core/leader/pure-steps.ts'
 import { createLeader } from '../../runtime/core/leader/create-leader.ts'
-import type { Folded, RunningLeader } from '../../runtime/core/leader/leader.ts'
+import type { FoldedRecord, RunningLeader } from '../../runtime/core/leader/leader.ts'
 import { startStepRunner, type StepExecutor } from '../../runtime/core/leader/step-runner.ts'
 import type { GossipConfig } from '../../runtime/network/gossip/core/config.ts'
 import { Kernel } from '../../runtime/core/kernel/kernel.ts'
@@ -56,18 +56,18 @@ export interface ModelledCentralOptions {
   readonly isFirst: boolean
   /** Shared across restarts, because report numbers increase for the lifetime of a node's key. */
   readonly reportSeqs: Map<string, number>
-  readonly onFolded: (folded: Folded) => void
+  readonly onFolded: (folded: FoldedRecord) => void
 }
 
 /** A rehearsal models only machines and networks and has no metrics, so every health check passes. */
-const PASSED: StepExecutor = {
+const PASSED_CHECK: StepExecutor = {
   class: 'pure',
   perform: () => Promise.resolve(() => ({ event: { type: 'CHECKED', verdict: 'passed', findings: [] } })),
   failed: () => ({ type: 'CHECKED', verdict: 'unknown', findings: [] }),
 }
 
 /** A rehearsal has no date, so every calendar is open. */
-const OPEN: StepExecutor = {
+const OPEN_CALENDAR: StepExecutor = {
   class: 'pure',
   perform: () =>
     Promise.resolve(() => ({ event: { type: 'CALENDAR', open: true, waitMs: 0, reason: null } })),
@@ -114,7 +114,7 @@ export class ModelledCentral {
       onDeposed: cause => logger.error({ err: cause }, 'lost leadership'),
     })
     this.leader = leader
-    const executors = { ...pureSteps, calendar: OPEN, check: PASSED }
+    const executors = { ...pureSteps, calendar: OPEN_CALENDAR, check: PASSED_CHECK }
     startStepRunner({ leader, executors, clock, random, logger, faults })
     this.#time = observedTimeFor(clock, HEARTBEAT_MS)
     this.#feed = new DesiredStateFeed({ leader, proofs: PROOFS, faults, logger, sendGroups: () => true })
@@ -127,12 +127,12 @@ export class ModelledCentral {
       links: () => this.#links.values(),
       linkOf: node => this.#links.get(node),
       isReturning: () => false,
-      accusesAfterMs: boundMs,
+      livenessGraceMs: boundMs,
     })
     this.gossip = new ModelledGossip({
       ...gossip,
       program,
-      onSighted: (node, seen) => this.#liveness.gossipUpdated(node, seen),
+      onObserved: (node, seen) => this.#liveness.gossipUpdated(node, seen),
     })
     leader.onFolded(folded => this.#folded(folded))
   }
@@ -188,7 +188,7 @@ export class ModelledCentral {
     const isInTransit = this.#unreported.has(node.name)
     this.#unreported.set(node.name, node.reports())
     if (isInTransit) return
-    link.carry(() => {
+    link.deliver(() => {
       const groups = this.#unreported.get(node.name) ?? []
       this.#unreported.delete(node.name)
       this.#send(node, link, groups)
@@ -234,10 +234,10 @@ export class ModelledCentral {
     return link
   }
 
-  #folded(folded: Folded): void {
-    this.#feed.note(folded.changed)
+  #folded(folded: FoldedRecord): void {
+    this.#feed.markChanged(folded.changed)
     for (const address of folded.changed)
-      if (kindOf(address) === 'node') this.#liveness.nodeChanged(restOf(address))
+      if (kindOf(address) === 'node') this.#liveness.nodeChanged(pathAfterKind(address))
     this.#options.onFolded(folded)
   }
 

@@ -1,6 +1,6 @@
 import type { MemberOfNode } from '../../runtime/server/central/membership/link-membership.ts'
 import {
-  confirmationsAmong,
+  requiredConfirmations,
   type GossipConfig,
   suspicionMinMs,
 } from '../../runtime/network/gossip/core/config.ts'
@@ -14,7 +14,7 @@ export interface ModelledGossipOptions {
   readonly config: GossipConfig
   /** Number of nodes, plus central. */
   readonly members: number
-  readonly onSighted: (node: string, sighting: MemberOfNode) => void
+  readonly onObserved: (node: string, observation: MemberOfNode) => void
 }
 
 /**
@@ -45,7 +45,7 @@ export class ModelledGossip {
     if (this.#silent.has(node)) return
     const { program, config } = this.#options
     // Each member probes one peer per period, so each is probed once per period on average.
-    const probedMs = program.machine.world.around(program.random, config.probeIntervalMs)
+    const probedMs = program.machine.world.exponentialDelayMs(program.random, config.probeIntervalMs)
     const tailMs = config.probeTail * config.probeIntervalMs
     // After a refused connection, a probe waits only one direct timeout, plus one for its helpers.
     const failedMs = isRefusing ? Math.min(tailMs, 2 * config.directTimeoutMinMs) : tailMs
@@ -64,7 +64,7 @@ export class ModelledGossip {
     const { config, members } = this.#options
     const minMs = suspicionMinMs(config, members)
     const maxMs = minMs * config.suspicionMaxFactor
-    const confirmationsWanted = confirmationsAmong(config, members)
+    const confirmationsWanted = requiredConfirmations(config, members)
     const suspicion = new Suspicion({ startedAtMs: 0, minMs, maxMs, confirmationsWanted })
     const accusers = Math.min(members - this.#silent.size, confirmationsWanted + 1)
     for (let accuser = 0; accuser < accusers; accuser++) suspicion.accuse(String(accuser))
@@ -72,6 +72,6 @@ export class ModelledGossip {
   }
 
   #emit(node: string, status: MemberOfNode['status']): void {
-    this.#options.onSighted(node, { status, epoch: 1 })
+    this.#options.onObserved(node, { status, epoch: 1 })
   }
 }

@@ -26,11 +26,11 @@ export class ModelledLink implements DesiredStateReceiver, MonitoredLink {
   readonly link: Link
   pongs = 0
   readonly #options: ModelledLinkOptions
-  readonly #underWay: (() => void)[] = []
+  readonly #inFlight: (() => void)[] = []
   /** Messages that are held by a partition. */
   readonly #held: (() => void)[] = []
   #cutAtMs: number | undefined
-  #isOver = false
+  #isClosed = false
   /** Arrival time of the last message in either direction, which preserves order. */
   #lastAtMs = 0
 
@@ -53,7 +53,7 @@ export class ModelledLink implements DesiredStateReceiver, MonitoredLink {
   }
 
   get isOver(): boolean {
-    return this.#isOver
+    return this.#isClosed
   }
 
   get lastSeenAtMs(): number {
@@ -81,18 +81,18 @@ export class ModelledLink implements DesiredStateReceiver, MonitoredLink {
     this.#cutAtMs = undefined
     const held = this.#held.splice(0)
     // Held messages precede those sent since.
-    this.#underWay.unshift(...held)
+    this.#inFlight.unshift(...held)
     for (const _ of held) this.#expectArrival()
   }
 
   end(): void {
-    this.#isOver = true
+    this.#isClosed = true
     this.#held.length = 0
   }
 
   /** Runs `work` at the other end, after all earlier messages. */
-  carry(work: () => void): void {
-    this.#underWay.push(work)
+  deliver(work: () => void): void {
+    this.#inFlight.push(work)
     this.#expectArrival()
   }
 
@@ -104,14 +104,14 @@ export class ModelledLink implements DesiredStateReceiver, MonitoredLink {
   }
 
   #arrive(): void {
-    const work = this.#underWay.shift()
-    if (this.#isOver || work === undefined) return
+    const work = this.#inFlight.shift()
+    if (this.#isClosed || work === undefined) return
     if (this.#cutAtMs === undefined) work()
     else this.#held.push(work)
   }
 
   #send(message: Uint8Array): boolean {
-    this.carry(() => {
+    this.deliver(() => {
       const decoded = decodeCentralMessage(message)
       if (decoded?.t === 'desire') this.#options.node.desired(decoded.desire)
     })

@@ -2,8 +2,8 @@ import type { DesiredState } from '../../actors/vocabulary/desired-state.ts'
 import type { GroupReport } from '../../actors/vocabulary/report.ts'
 import type { Generation } from '../../actors/vocabulary/revision.ts'
 import { CENTRAL_BACKOFF } from '../../agent/central-link/central-link.ts'
-import { REPORT_DETAILS_MS, REPORT_PASSING_MS } from '../../agent/central-link/reporter.ts'
-import { GroupCell } from '../../agent/groups/group-cell.ts'
+import { REPORT_DETAILS_MS, REPORT_TRANSIENT_MS } from '../../agent/central-link/reporter.ts'
+import { GroupRuntime } from '../../agent/groups/group-cell.ts'
 import type { GroupAction } from '../../agent/groups/group-input.ts'
 import { reportOfGroup, type UpdateKind, updateKindOf } from '../../agent/groups/group-views.ts'
 import { emptyRecord, type GroupRecord } from '../../agent/store/group-record.ts'
@@ -12,7 +12,7 @@ import type { CancelTimer } from '../../runtime/lib/ports/clock.ts'
 import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { World } from '../world/world.ts'
 import { ModelledProcess, nextAttemptMs, type ProcessModel } from './modelled-process.ts'
-import { programsAtRest } from './base-cluster.ts'
+import { initialProcesses } from './base-cluster.ts'
 
 /** Mean time to fetch a generation, and mean time to persist a record. */
 const FETCH_MEAN_MS = 4
@@ -38,7 +38,7 @@ export class ModelledNode {
   readonly #options: NodeOptions
   readonly #random: SeededRandom
   readonly #records = new Map<string, GroupRecord>()
-  readonly #cells = new Map<string, GroupCell>()
+  readonly #cells = new Map<string, GroupRuntime>()
   readonly #processes: ModelledProcess[] = []
   readonly #deferredReports = new Map<UpdateKind, CancelTimer>()
   #hasCrashed = false
@@ -54,7 +54,7 @@ export class ModelledNode {
     for (const group of Object.keys(shape.groups)) {
       const record = this.#settled(group)
       this.#records.set(group, record)
-      const cell = (): GroupCell | undefined => this.#cells.get(group)
+      const cell = (): GroupRuntime | undefined => this.#cells.get(group)
       const known = committed.get(group)?.digest
       const shared = {
         world,
@@ -80,7 +80,7 @@ export class ModelledNode {
     return this.#cells.size > 0
   }
 
-  get cells(): ReadonlyMap<string, GroupCell> {
+  get cells(): ReadonlyMap<string, GroupRuntime> {
     return this.#cells
   }
 
@@ -138,14 +138,14 @@ export class ModelledNode {
     return [...this.#cells.values()].map(cell => reportOfGroup(cell.state))
   }
 
-  #open(record: GroupRecord): GroupCell {
+  #open(record: GroupRecord): GroupRuntime {
     const { world } = this.#options
-    const cell = new GroupCell(record, world.clock, (of, action) => this.#perform(of, action))
+    const cell = new GroupRuntime(record, world.clock, (of, action) => this.#perform(of, action))
     this.#cells.set(record.group, cell)
     return cell
   }
 
-  #perform(cell: GroupCell, action: GroupAction): void {
+  #perform(cell: GroupRuntime, action: GroupAction): void {
     if (this.#cells.get(cell.group) !== cell) return
     switch (action.do) {
       case 'obtain': {
@@ -173,7 +173,7 @@ export class ModelledNode {
       return onReport(this)
     }
     if (this.#deferredReports.has(kind)) return
-    const delayMs = kind === 'detail' ? REPORT_DETAILS_MS : REPORT_PASSING_MS
+    const delayMs = kind === 'detail' ? REPORT_DETAILS_MS : REPORT_TRANSIENT_MS
     const cancel = world.clock.startTimer(delayMs, () => this.#report('turn'))
     this.#deferredReports.set(kind, cancel)
   }
@@ -183,7 +183,7 @@ export class ModelledNode {
     this.#deferredReports.clear()
   }
 
-  #persisted(cell: GroupCell, record: GroupRecord): void {
+  #persisted(cell: GroupRuntime, record: GroupRecord): void {
     const before = this.#records.get(record.group)?.active
     this.#records.set(record.group, record)
     const { active } = record
@@ -192,7 +192,7 @@ export class ModelledNode {
     cell.dispatch({ type: 'PERSISTED' })
   }
 
-  #later(meanMs: number, cell: GroupCell, work: () => void): void {
+  #later(meanMs: number, cell: GroupRuntime, work: () => void): void {
     const delayMs = this.#random.exponential(meanMs) * this.slowness
     this.#options.world.after(delayMs, () => {
       if (this.#cells.get(cell.group) === cell) work()
@@ -203,7 +203,7 @@ export class ModelledNode {
   #settled(group: string): GroupRecord {
     const { world, shape, committed } = this.#options
     const generation = committed.get(group)
-    const programs = programsAtRest(shape, group, generation?.revision ?? null, world.clock.wallMs())
+    const programs = initialProcesses(shape, group, generation?.revision ?? null, world.clock.wallMs())
     const record = { ...emptyRecord(group, 1), programs }
     if (generation === undefined) return record
     const held = { ...generation, timeline: 1 }

@@ -1,6 +1,6 @@
 import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
 import type { Registration, ServedState } from '../../agent/groups/group-service.ts'
-import type { GroupCell } from '../../agent/groups/group-cell.ts'
+import type { GroupRuntime } from '../../agent/groups/group-cell.ts'
 import { ClientCore } from '../../agent/sdk/client-core.ts'
 import { SETTLE_MS } from '../../agent/sdk/connect.ts'
 import { RECONNECTS } from '../../agent/sdk/group-feed.ts'
@@ -12,7 +12,7 @@ import { type Backoff, backoffMs } from '../../runtime/lib/ports/backoff.ts'
 
 /** The 99th percentile of an exponential distribution, in multiples of its mean. */
 const MEANS_AT_P99 = Math.log(100)
-const REFUSAL = 'rejected in rehearsal'
+const REJECTION_REASON = 'rejected in rehearsal'
 const UNHEALTHY_REASON = 'injected in rehearsal'
 
 /** How processes react to a change. */
@@ -30,7 +30,7 @@ export interface ProcessOptions {
   readonly node: string
   readonly group: string
   /** Returns the process's group in the agent, or undefined while the agent is down. */
-  readonly cell: () => GroupCell | undefined
+  readonly cell: () => GroupRuntime | undefined
   readonly name: string
   readonly model: ProcessModel
   /** Content that the process has run before and always accepts. */
@@ -40,10 +40,10 @@ export interface ProcessOptions {
 }
 
 /** One instance, from its start to its crash. */
-interface Life {
+interface Lifetime {
   readonly registration: Registration
   readonly core: ClientCore
-  cell: GroupCell | undefined
+  cell: GroupRuntime | undefined
   /** When the instance lost its agent. */
   disconnectedSinceMs: number
   /** The `unhealthy` faults in effect. Each loaded revision gets a new set. */
@@ -57,14 +57,14 @@ interface Life {
 export class ModelledProcess {
   readonly #options: ProcessOptions
   #instances = 0
-  #life: Life | undefined
+  #lifetime: Lifetime | undefined
 
   constructor(options: ProcessOptions) {
     this.#options = options
   }
 
   start(): void {
-    if (this.#life !== undefined) return
+    if (this.#lifetime !== undefined) return
     const { world, group, name } = this.#options
     const registration = {
       group,
@@ -78,23 +78,23 @@ export class ModelledProcess {
       clock: world.clock,
       settleMs: SETTLE_MS,
       acknowledge: acknowledgement =>
-        life.cell?.dispatch({ type: 'ACKNOWLEDGED', registration, acknowledgement }),
+        lifetime.cell?.dispatch({ type: 'ACKNOWLEDGED', registration, acknowledgement }),
       warn: () => {},
     })
     core.onChange(({ next }) => {
-      this.#loop(life, next)
-      this.#scheduleHealth(life, next)
+      this.#loop(lifetime, next)
+      this.#scheduleHealth(lifetime, next)
       return this.#apply(next)
     })
-    const life: Life = {
+    const lifetime: Lifetime = {
       registration,
       core,
       cell: undefined,
       disconnectedSinceMs: world.nowMs,
       healthFaults: new Set(),
     }
-    this.#life = life
-    this.#connect(life)
+    this.#lifetime = lifetime
+    this.#connect(lifetime)
   }
 
   crash(): void {
@@ -102,21 +102,21 @@ export class ModelledProcess {
   }
 
   #end(type: 'DISCONNECTED' | 'BYE'): void {
-    if (this.#life === undefined) return
-    const { core, cell, registration } = this.#life
-    this.#life = undefined
+    if (this.#lifetime === undefined) return
+    const { core, cell, registration } = this.#lifetime
+    this.#lifetime = undefined
     core.close()
     cell?.unlisten(registration)
     cell?.dispatch({ type, registration })
   }
 
   /** Stops this instance some time after the change, unless a rollback comes first. */
-  #loop(life: Life, { digest }: Pick<Snapshot, 'digest'>): void {
+  #loop(lifetime: Lifetime, { digest }: Pick<Snapshot, 'digest'>): void {
     const { world, model, known, node, name } = this.#options
     const loop = model.injected.find(isLoop)
     if (loop === undefined || digest === known) return
     world.after(loop.atMs, () => {
-      if (this.#life !== life || life.core.snapshot.digest !== digest) return
+      if (this.#lifetime !== lifetime || lifetime.core.snapshot.digest !== digest) return
       const isCrash = loop.kind === 'crash-loop'
       world.record('fault', `${name} on ${node} ${isCrash ? 'crashes' : 'is stopped by its supervisor'}`)
       this.#end(isCrash ? 'DISCONNECTED' : 'BYE')
@@ -125,18 +125,18 @@ export class ModelledProcess {
   }
 
   /** Ends the `unhealthy` faults of the previous revision, and schedules them if this revision is the change. */
-  #scheduleHealth(life: Life, { digest }: Pick<Snapshot, 'digest'>): void {
+  #scheduleHealth(lifetime: Lifetime, { digest }: Pick<Snapshot, 'digest'>): void {
     const { world, model, known, node, name } = this.#options
-    const wasUnhealthy = life.healthFaults.size > 0
+    const wasUnhealthy = lifetime.healthFaults.size > 0
     const active = new Set<InjectedFault>()
-    life.healthFaults = active
-    if (wasUnhealthy) this.#sendHealth(life)
+    lifetime.healthFaults = active
+    if (wasUnhealthy) this.#sendHealth(lifetime)
     if (digest === known) return
     const after = (delayMs: number, update: () => void): void =>
       void world.after(delayMs, () => {
-        if (this.#life !== life || life.healthFaults !== active) return
+        if (this.#lifetime !== lifetime || lifetime.healthFaults !== active) return
         update()
-        this.#sendHealth(life)
+        this.#sendHealth(lifetime)
       })
     for (const fault of model.injected.filter(({ kind }) => kind === 'unhealthy'))
       after(fault.atMs, () => {
@@ -146,31 +146,31 @@ export class ModelledProcess {
       })
   }
 
-  #sendHealth({ cell, registration, healthFaults }: Life): void {
+  #sendHealth({ cell, registration, healthFaults }: Lifetime): void {
     const unhealthy = healthFaults.size > 0 ? UNHEALTHY_REASON : undefined
     cell?.dispatch({ type: 'STATUS', registration, status: { state: 'running', said: undefined, unhealthy } })
   }
 
   agentGone(): void {
-    if (this.#life?.cell === undefined) return
-    this.#life.cell = undefined
-    this.#life.disconnectedSinceMs = this.#options.world.nowMs
+    if (this.#lifetime?.cell === undefined) return
+    this.#lifetime.cell = undefined
+    this.#lifetime.disconnectedSinceMs = this.#options.world.nowMs
   }
 
   agentRestarted(): void {
-    const life = this.#life
-    if (life === undefined) return
+    const lifetime = this.#lifetime
+    if (lifetime === undefined) return
     const { world, random } = this.#options
-    world.after(nextAttemptMs(RECONNECTS, world.nowMs - life.disconnectedSinceMs, random), () =>
-      this.#connect(life),
+    world.after(nextAttemptMs(RECONNECTS, world.nowMs - lifetime.disconnectedSinceMs, random), () =>
+      this.#connect(lifetime),
     )
   }
 
-  #connect(life: Life): void {
+  #connect(lifetime: Lifetime): void {
     const cell = this.#options.cell()
-    if (cell === undefined || this.#life !== life || life.cell !== undefined) return
-    life.cell = cell
-    const { core, registration } = life
+    if (cell === undefined || this.#lifetime !== lifetime || lifetime.cell !== undefined) return
+    lifetime.cell = cell
+    const { core, registration } = lifetime
     cell.listen(registration, event => event.event === 'change' && core.change(this.#snapshotOf(event.state)))
     const isNew = core.snapshot.activation === 0
     cell.dispatch({
@@ -178,7 +178,7 @@ export class ModelledProcess {
       registration,
       heldActivation: isNew ? undefined : core.snapshot.activation,
     })
-    if (life.healthFaults.size > 0) this.#sendHealth(life)
+    if (lifetime.healthFaults.size > 0) this.#sendHealth(lifetime)
     const { active } = cell.state.record
     if (active === null) return
     // The first instance acknowledged its revision long before the rehearsal.
@@ -186,19 +186,19 @@ export class ModelledProcess {
       const acknowledgement = { activation: active.activation, phase: 'applied', outcome: 'ok' } as const
       cell.dispatch({ type: 'ACKNOWLEDGED', registration, acknowledgement })
     }
-    core.handleHello(this.#snapshotOf(active), cell.owedBy(registration).owesAck, isNew)
+    core.handleHello(this.#snapshotOf(active), cell.pendingAckOf(registration).owesAck, isNew)
     if (!isNew) return
-    this.#loop(life, active)
-    this.#scheduleHealth(life, active)
-    if (this.#rejects(active.digest)) core.refuse(REFUSAL)
+    this.#loop(lifetime, active)
+    this.#scheduleHealth(lifetime, active)
+    if (this.#rejects(active.digest)) core.refuse(REJECTION_REASON)
   }
 
   async #apply({ digest }: Snapshot): Promise<{ readonly reject: string } | undefined> {
     const { world, random, model, slowness } = this.#options
     const rejects = this.#rejects(digest)
-    const delayMs = world.around(random, (model.slowP99Ms * slowness()) / MEANS_AT_P99)
+    const delayMs = world.exponentialDelayMs(random, (model.slowP99Ms * slowness()) / MEANS_AT_P99)
     await new Promise<void>(resolve => void world.after(delayMs, resolve))
-    return rejects ? { reject: REFUSAL } : undefined
+    return rejects ? { reject: REJECTION_REASON } : undefined
   }
 
   #rejects(digest: string): boolean {

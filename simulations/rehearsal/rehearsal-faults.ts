@@ -114,11 +114,11 @@ function draw(
   const kind = random.pick(kinds)
   const atMs = Math.floor(AT_MS_MAX ** random.fraction())
   const node = random.pick(nodes)
-  const forMs = around(random, FOR_MS, FOR_MS * 20)
+  const forMs = exponentialMs(random, FOR_MS, FOR_MS * 20)
   switch (kind) {
     case 'agent-restart':
     case 'process-crash':
-      return { kind, atMs, node, forMs: around(random, 1_000, 30_000) }
+      return { kind, atMs, node, forMs: exponentialMs(random, 1_000, 30_000) }
     case 'node-lost':
       return { kind, atMs, node, forMs }
     case 'slow-node':
@@ -130,12 +130,12 @@ function draw(
       return { kind, atMs, nodes: some.length === 0 ? [node] : some, forMs }
     }
     case 'central-crash':
-      return { kind, atMs, forMs: around(random, CENTRAL_DOWN_MS, CENTRAL_DOWN_MS * 10) }
+      return { kind, atMs, forMs: exponentialMs(random, CENTRAL_DOWN_MS, CENTRAL_DOWN_MS * 10) }
   }
 }
 
 /** Returns whole milliseconds, exponentially distributed with this mean, from 1 to `mostMs`. */
-export function around(random: SeededRandom, meanMs: number, mostMs: number): number {
+export function exponentialMs(random: SeededRandom, meanMs: number, mostMs: number): number {
   return Math.min(mostMs, 1 + Math.floor(random.exponential(meanMs)))
 }
 

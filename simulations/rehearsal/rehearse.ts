@@ -1,7 +1,7 @@
-import { type Address, hasKind, restOf } from '../../actors/vocabulary/address.ts'
+import { type Address, hasKind, pathAfterKind } from '../../actors/vocabulary/address.ts'
 import { waveText } from '../../runtime/core/contract/wave-text.ts'
 import { awaitsPromotion } from '../../runtime/core/leader/awaits-user.ts'
-import type { Folded } from '../../runtime/core/leader/leader.ts'
+import type { FoldedRecord } from '../../runtime/core/leader/leader.ts'
 import { prepareApply } from '../../runtime/core/leader/prepare-apply.ts'
 import { PRESETS } from '../../runtime/network/gossip/core/config.ts'
 import { ForkedDisk } from '../../runtime/core/replay/forked-journal.ts'
@@ -20,14 +20,14 @@ import {
   rehearsalFaultsOf,
 } from './rehearsal-faults.ts'
 import { ModelledNode } from './modelled-node.ts'
-import { laggards, RolloutWatch } from './rollout-watch.ts'
+import { describeLaggingNodes, RolloutWatch } from './rollout-watch.ts'
 import { durationMs } from '../../actors/vocabulary/duration.ts'
 
 const JOB = 'rehearsed'
 const ADMIN = { principal: 'key/admin', scopes: ['admin'] }
 /** Interval for polling whether the cluster has settled, and the maximum wait after a commit. */
 const POLL_MS = 1_000
-const REST_MS_MAX = 15 * 60_000
+const SETTLE_MS_MAX = 15 * 60_000
 const START_MS_MAX = 60_000
 /** Delay before the simulated user promotes a rollout. */
 const PROMOTE_AFTER_MS = 1_000
@@ -52,9 +52,9 @@ class Rehearsal {
   readonly #machine: Machine
   readonly #nodes: readonly ModelledNode[]
   /** Number of active partitions and power losses per node. */
-  readonly #cuts = new Map<string, number>()
+  readonly #outageCounts = new Map<string, number>()
   /** Nodes whose agent died while central still considers their link open. */
-  readonly #severed = new Set<string>()
+  readonly #halfOpenLinks = new Set<string>()
   readonly #absent: ReadonlySet<string>
   readonly #reportSeqs = new Map<string, number>()
   readonly #watch: RolloutWatch
@@ -113,7 +113,7 @@ class Rehearsal {
     for (const fault of planned) this.#world.after(fault.atMs, () => this.#inject(fault, disk))
     await this.#world.run(this.#spec.horizonMs + soaksMs(this.#spec), () => this.#watch.verdict !== undefined)
     const endMs = this.#world.nowMs - this.#appliedAtMs
-    await this.#rest()
+    await this.#awaitSettled()
     const { verdict } = this.#watch
     if (verdict !== undefined)
       return this.#outcome(verdict.end, verdict.reason, verdict.because, verdict.atMs)
@@ -161,7 +161,7 @@ class Rehearsal {
     return pending
   }
 
-  #folded(folded: Folded, central: ModelledCentral): void {
+  #folded(folded: FoldedRecord, central: ModelledCentral): void {
     for (const { type, data } of folded.outputs) {
       const line = traceLine(type, data)
       if (line !== undefined) this.#world.record('central', line)
@@ -180,7 +180,7 @@ class Rehearsal {
     const again = (): void => void this.#world.after(PROMOTE_AFTER_MS, () => this.#promote(address))
     if (this.#central === undefined) return again()
     if (!this.#awaitsPromotion(address)) return
-    const [group = ''] = restOf(address).split('/')
+    const [group = ''] = pathAfterKind(address).split('/')
     this.#world.record('admin', `promotes ${group}`)
     const body = { group, action: 'promote', idempotency: null }
     const input = { route: 'control', by: ADMIN.principal, scopes: ADMIN.scopes, body }
@@ -223,16 +223,16 @@ class Rehearsal {
   }
 
   #cutOff(node: ModelledNode, forMs: number, losesPower: boolean): void {
-    this.#cuts.set(node.name, (this.#cuts.get(node.name) ?? 0) + 1)
+    this.#outageCounts.set(node.name, (this.#outageCounts.get(node.name) ?? 0) + 1)
     this.#central?.linkOf(node.name)?.cut()
     if (losesPower) {
       node.crashAgent()
       node.crashProcesses()
-      this.#severed.add(node.name)
+      this.#halfOpenLinks.add(node.name)
     }
     this.#updateGossip(node)
     this.#world.after(forMs, () => {
-      this.#cuts.set(node.name, (this.#cuts.get(node.name) ?? 1) - 1)
+      this.#outageCounts.set(node.name, (this.#outageCounts.get(node.name) ?? 1) - 1)
       if (losesPower) {
         node.startAgent()
         node.startProcesses()
@@ -240,7 +240,7 @@ class Rehearsal {
       if (!this.#isReachable(node)) return
       this.#updateGossip(node)
       const link = this.#central?.linkOf(node.name)
-      if (link !== undefined && !this.#severed.delete(node.name)) link.heal()
+      if (link !== undefined && !this.#halfOpenLinks.delete(node.name)) link.heal()
       else this.#connect(node)
     })
   }
@@ -284,32 +284,34 @@ class Rehearsal {
   }
 
   #isReachable({ name }: ModelledNode): boolean {
-    return !this.#absent.has(name) && (this.#cuts.get(name) ?? 0) === 0
+    return !this.#absent.has(name) && (this.#outageCounts.get(name) ?? 0) === 0
   }
 
   /** Waits until every live node has applied the commit, because a rejection can still roll it back. */
-  async #rest(): Promise<void> {
-    for (let passedMs = 0; passedMs < REST_MS_MAX; passedMs += POLL_MS) {
+  async #awaitSettled(): Promise<void> {
+    for (let passedMs = 0; passedMs < SETTLE_MS_MAX; passedMs += POLL_MS) {
       const { end } = this.#watch.verdict ?? {}
-      if (end === undefined || end === 'paused' || end === 'failed' || this.#isAtRest()) return
+      if (end === undefined || end === 'paused' || end === 'failed' || this.#isSettled()) return
       await this.#world.run(POLL_MS)
     }
   }
 
-  #isAtRest(): boolean {
+  #isSettled(): boolean {
     if (this.#central === undefined) return false
     const rolling = this.#central.leader.view.list('group').some(({ snapshot }) => isRolling(snapshot.value))
     if (rolling) return false
     return this.#nodes.every(
       node =>
-        !this.#isReachable(node) || node.reports().every(({ progress }) => !isUnderWay(progress?.phase)),
+        !this.#isReachable(node) || node.reports().every(({ progress }) => !isInProgress(progress?.phase)),
     )
   }
 
   #waitsFor(): string | null {
     const { view } = this.#central?.leader ?? {}
     if (view === undefined) return 'central is unreachable'
-    const waiting = this.#base.topology.groups.flatMap(({ name }) => laggards(view, name, undefined) ?? [])
+    const waiting = this.#base.topology.groups.flatMap(
+      ({ name }) => describeLaggingNodes(view, name, undefined) ?? [],
+    )
     return waiting[0] ?? null
   }
 
@@ -353,7 +355,7 @@ function isRolling(value: unknown): boolean {
   return value === 'rolling' || (typeof value === 'object' && value !== null && 'rolling' in value)
 }
 
-function isUnderWay(phase: string | undefined): boolean {
+function isInProgress(phase: string | undefined): boolean {
   return phase === 'staging' || phase === 'staged' || phase === 'activated'
 }
 

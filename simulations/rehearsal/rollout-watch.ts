@@ -1,4 +1,4 @@
-import type { Folded } from '../../runtime/core/leader/leader.ts'
+import type { FoldedRecord } from '../../runtime/core/leader/leader.ts'
 import { groupNamed } from '../../runtime/core/leader/state-queries.ts'
 import { contextOf } from '../../runtime/core/kernel/actor-record.ts'
 import type { StateView } from '../../runtime/core/kernel/kernel-state.ts'
@@ -6,7 +6,7 @@ import type { RehearsalEnd, Rejection } from '../../runtime/core/rehearsals/rehe
 import { namesOf } from './rehearsal-faults.ts'
 
 /** Maximum number of rejections per revision whose node and reason are retained. */
-const REFUSALS_MAX = 3
+const REJECTIONS_MAX = 3
 
 interface Verdict {
   readonly end: RehearsalEnd
@@ -27,9 +27,9 @@ export class RolloutWatch {
    * Returns whether the revision predates the change. A rejection of such a revision does not count against the
    * change.
    */
-  readonly #wasThere: (group: string, revision: number) => boolean
+  readonly #predatesChange: (group: string, revision: number) => boolean
   readonly #activated = new Map<string, Set<string>>()
-  readonly #refusals = new Map<string, string[]>()
+  readonly #rejections = new Map<string, string[]>()
   /** The nodes that rejected the change, by group. */
   readonly #rejecting = new Map<string, Set<string>>()
   readonly #undone = new Set<string>()
@@ -43,11 +43,11 @@ export class RolloutWatch {
   constructor(
     job: string,
     membersOf: (group: string) => number,
-    wasThere: (group: string, revision: number) => boolean,
+    predatesChange: (group: string, revision: number) => boolean,
   ) {
     this.#job = job
     this.#membersOf = membersOf
-    this.#wasThere = wasThere
+    this.#predatesChange = predatesChange
   }
 
   /** The current verdict. A commit may still be rolled back. */
@@ -70,7 +70,7 @@ export class RolloutWatch {
     return this.#activated.get(`${group} ${revision}`)?.size ?? 0
   }
 
-  folded({ outputs }: Pick<Folded, 'outputs'>, view: StateView, nowMs: number): void {
+  folded({ outputs }: Pick<FoldedRecord, 'outputs'>, view: StateView, nowMs: number): void {
     for (const { type, data } of outputs) {
       const { group, revision } = data as { group?: string; revision?: number }
       const key = `${group} ${revision}`
@@ -79,11 +79,11 @@ export class RolloutWatch {
         this.#rejected(group, revision, text(data['node']))
       if (type === 'rollout.undone' && group !== undefined && revision !== undefined) {
         this.#undone.add(key)
-        this.#end('rolled-back', data['reason'], this.#because(view, group, revision), nowMs)
+        this.#end('rolled-back', data['reason'], this.#causeOf(view, group, revision), nowMs)
       }
       if (type === 'rollout.paused' && group !== undefined) {
         this.#paused.add(`${group} ${groupNamed(view, group)?.candidate?.revision}`)
-        this.#end('paused', data['reason'], laggards(view, group, undefined), nowMs)
+        this.#end('paused', data['reason'], describeLaggingNodes(view, group, undefined), nowMs)
       }
       if (type === 'rollout.stalled' && data['job'] === this.#job)
         this.#end('paused', `${text(group)} waits, because no upstream process runs the change`, null, nowMs)
@@ -116,7 +116,7 @@ export class RolloutWatch {
   }
 
   #rejected(group: string, revision: number, node: string): void {
-    if (this.#wasThere(group, revision)) return
+    if (this.#predatesChange(group, revision)) return
     const nodes = this.#rejecting.get(group) ?? new Set()
     this.#rejecting.set(group, nodes.add(node))
   }
@@ -137,14 +137,14 @@ export class RolloutWatch {
   }
 
   #refused(key: string, { node, reason }: Readonly<Record<string, unknown>>): void {
-    const known = this.#refusals.get(key) ?? []
-    this.#refusals.set(key, known)
-    if (known.length < REFUSALS_MAX) known.push(`${text(node)}: ${text(reason)}`)
+    const known = this.#rejections.get(key) ?? []
+    this.#rejections.set(key, known)
+    if (known.length < REJECTIONS_MAX) known.push(`${text(node)}: ${text(reason)}`)
   }
 
-  #because(view: StateView, group: string, revision: number): string | null {
-    const refusals = this.#refusals.get(`${group} ${revision}`)
-    return refusals === undefined ? laggards(view, group, revision) : refusals.join('; ')
+  #causeOf(view: StateView, group: string, revision: number): string | null {
+    const rejections = this.#rejections.get(`${group} ${revision}`)
+    return rejections === undefined ? describeLaggingNodes(view, group, revision) : rejections.join('; ')
   }
 
   /**
@@ -162,7 +162,11 @@ export class RolloutWatch {
  * Describes the nodes that a rollout waits for. In order of priority: offline nodes, nodes whose process restarted or
  * is missing, and slow nodes.
  */
-export function laggards(view: StateView, group: string, revision: number | undefined): string | null {
+export function describeLaggingNodes(
+  view: StateView,
+  group: string,
+  revision: number | undefined,
+): string | null {
   const subscriptions = view.listBelow(`sub/${group}/`).map(record => contextOf(record))
   const wanted = revision ?? Math.max(0, ...subscriptions.map(({ progress }) => progress?.revision ?? 0))
   const behind = subscriptions.filter(

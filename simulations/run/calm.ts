@@ -5,16 +5,16 @@ import type { Cluster } from '../cluster/cluster.ts'
 import { decidingJob } from '../checkers/accepted-jobs-end.ts'
 import { forgottenNodes, type Violation } from '../checkers/evidence.ts'
 import type { MemberRecord } from '../../runtime/network/gossip/core/member-record.ts'
-import type { MemberLife } from '../cluster/gossip-log.ts'
+import type { MemberLifetime } from '../cluster/gossip-log.ts'
 import { groupNamed } from '../../runtime/core/leader/state-queries.ts'
 import { bundleFor } from '../../actors/vocabulary/layering.ts'
-import { boundTo } from '../../runtime/core/leader/commands/machine-rights.ts'
+import { tokenLabelsOf } from '../../runtime/core/leader/commands/machine-rights.ts'
 
 /**
  * Time for the cluster to converge after all faults end, counted from the last job that ended. A job may wait for a
  * lost node until its policy times out, and jobs that share a lock do so in sequence.
  */
-export const CALM_MS_MAX = 180_000
+export const CONVERGENCE_MS_MAX = 180_000
 /** The cluster counts as settled after this long without activity. */
 const IDLE_MS = 3_000
 
@@ -23,17 +23,17 @@ const PAGE = { limit: 1_000 }
 const GONE = new Set(['offline', 'left'])
 const ENDED = new Set(['succeeded', 'failed', 'cancelled', 'paused'])
 
-interface CalmOptions {
+interface ConvergenceOptions {
   readonly timeoutMs?: number | undefined
   /** True if no user acts, so that a job which needs one has settled. */
   readonly isUnattended?: boolean
 }
 
 /** Runs until the cluster has settled. Anything that blocks progress for `timeoutMs` violates guarantee 5. */
-export async function awaitCalm(
+export async function awaitConvergence(
   cluster: Cluster,
   gone: ReadonlySet<string>,
-  { timeoutMs = CALM_MS_MAX, isUnattended = false }: CalmOptions = {},
+  { timeoutMs = CONVERGENCE_MS_MAX, isUnattended = false }: ConvergenceOptions = {},
 ): Promise<Violation[]> {
   const { world } = cluster
   // A node that joined after the restored backup counts as lost until it rejoins.
@@ -117,15 +117,15 @@ function unsettledNode(
   const { revision } = group.committed
   const view = cluster.central.composed?.leader.view
   const committed = view && groupNamed(view, group.name)?.committed
-  const { digest } = committed ? bundleFor(committed, boundTo(view, node.node)) : group.committed
-  const isThere = node.active === revision && node.digest === digest
+  const { digest } = committed ? bundleFor(committed, tokenLabelsOf(view, node.node)) : group.committed
+  const runsCommitted = node.active === revision && node.digest === digest
   const hasReason = node.progress?.reason !== undefined || node.fallback !== undefined
   const served = agent?.running?.link === 'up' ? agent.running.groups.state(group.name) : undefined
-  if (served !== undefined && served.stale === isThere)
+  if (served !== undefined && served.stale === runsCommitted)
     return [
-      `${at} reports revision ${served.revision} as ${isThere ? 'stale' : 'fresh'}, but ${revision} is committed`,
+      `${at} reports revision ${served.revision} as ${runsCommitted ? 'stale' : 'fresh'}, but ${revision} is committed`,
     ]
-  return isThere || hasReason
+  return runsCommitted || hasReason
     ? []
     : [`${at} runs ${node.active} instead of the committed ${revision} and reports no reason`]
 }
@@ -141,8 +141,8 @@ function hasSuccessor(cluster: Cluster, name: string): boolean {
 function unsettledProcesses(cluster: Cluster, lost: ReadonlySet<string>, group: string): string[] {
   return [...cluster.processes].flatMap(([name, process]) => {
     const agent = cluster.agents.get(process.machine.name)
-    const isApart = lost.has(process.machine.name) || agent?.running?.link !== 'up'
-    if (process.options.group !== group || isApart || process.program === undefined) return []
+    const isDisconnected = lost.has(process.machine.name) || agent?.running?.link !== 'up'
+    if (process.options.group !== group || isDisconnected || process.program === undefined) return []
     const served = agent.running.groups.state(group)
     const read = process.snapshot
     if (served === undefined || read === undefined) return []
@@ -158,15 +158,15 @@ function unsettledProcesses(cluster: Cluster, lost: ReadonlySet<string>, group: 
 
 /** Lists the gossip views that differ from the actual membership. Empty once they have converged. */
 function gossipDisagreements({ gossip, topology }: Cluster): string[] {
-  return topology.gossip === undefined ? [] : disagreements(gossip.lives, id => gossip.nameOf(id))
+  return topology.gossip === undefined ? [] : disagreements(gossip.lifetimes, id => gossip.nameOf(id))
 }
 
 /** Like `gossipDisagreements`, for members without a cluster. */
 export function disagreements(
-  lives: readonly MemberLife[],
+  lifetimes: readonly MemberLifetime[],
   nameOf: (id: string) => string = id => id,
 ): string[] {
-  const present = lives.filter(
+  const present = lifetimes.filter(
     ({ program, silentSinceMs }) => program.end === undefined && silentSinceMs === undefined,
   )
   const ids = new Set(present.map(({ id }) => id))
@@ -178,13 +178,13 @@ export function disagreements(
     const stale = present
       .filter(({ id, member }) => held.get(id)?.status === 'alive' && !matchesSelf(held.get(id), member.self))
       .map(({ machine }) => `${observer.machine} has an outdated record of ${machine}`)
-    const ghosts = [...held.values()]
+    const unknownMembers = [...held.values()]
       .filter(({ id, status }) => !ids.has(id) && (status === 'alive' || status === 'suspect'))
       .map(({ id, status }) => `${observer.machine} sees ${nameOf(id)} as ${status}, but it is gone`)
-    return [...missed, ...stale, ...ghosts]
+    return [...missed, ...stale, ...unknownMembers]
   })
 }
 
-function matchesSelf(held: MemberRecord | undefined, self: MemberLife['member']['self']): boolean {
+function matchesSelf(held: MemberRecord | undefined, self: MemberLifetime['member']['self']): boolean {
   return held?.epoch === self.epoch && held.address === self.address && held.metaHash === self.metaHash
 }

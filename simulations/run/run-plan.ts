@@ -13,7 +13,7 @@ import { drawTopology } from './draw-topology.ts'
 import type { SimulationOptions } from './simulation-options.ts'
 
 /** Idle time before planned events, because a central that has just started delays its timers. */
-export const REST_MS = 30_000
+export const IDLE_MS = 30_000
 
 /** One job may pass three groups, each with several checked waves. */
 const PIPELINE_MS_MAX = 600_000
@@ -36,13 +36,13 @@ export interface RunPlan {
   /** An engineer watches the groups, and acts on each rollout that waits for a person. */
   readonly hasOnCall?: boolean
   /** Disables timing jitter, for readable traces. */
-  readonly isSteady?: boolean
+  readonly hasNoJitter?: boolean
   /**
    * Whether the cluster only has to settle at the end, or also has to roll out a final change to every group and
    * settle again.
    */
   readonly finale: 'settle' | 'one-more-change'
-  /** Timeout for settling. Defaults to `CALM_MS_MAX`. */
+  /** Timeout for settling. Defaults to `CONVERGENCE_MS_MAX`. */
   readonly settleTimeoutMs?: number
 }
 
@@ -75,7 +75,7 @@ export function drawPlan(options: SimulationOptions): RunPlan {
     ]
       .filter(isIn)
       .toSorted((a, b) => a.atMs - b.atMs),
-    ...(options.releaseCount > 0 && { restMs: REST_MS, hasOnCall: true, settleTimeoutMs: PIPELINE_MS_MAX }),
+    ...(options.releaseCount > 0 && { restMs: IDLE_MS, hasOnCall: true, settleTimeoutMs: PIPELINE_MS_MAX }),
     stormMs,
     lost: topology.nodes.slice(0, options.lost).map(({ name }) => name),
     finale: 'one-more-change',

@@ -24,13 +24,13 @@ test('shrinking finds the events that jointly violate a guarantee, within its ru
     }
   }
   const phases = new Set<string>()
-  const { result, runs, isCut, simpler } = await shrink(await run(whole.options), {
+  const { result, runs, reachedLimit, simpler } = await shrink(await run(whole.options), {
     run,
     onRun: phase => phases.add(phase),
   })
   t.deepEqual(result.options.only, [first?.id, third?.id, last?.id])
   t.true(runs < 150)
-  t.false(isCut)
+  t.false(reachedLimit)
   // The planted bug depends on no option.
   t.like(simpler, { nodes: 1, groups: 1, processes: 0 })
   t.deepEqual([...phases], ['kinds', 'the tail', 'faults', 'operations', 'nodes and options'])
@@ -40,7 +40,7 @@ test('shrinking stops at its time limit and returns the best result so far', asy
   const whole = await simulate(optionsOfSeed(11, { deedCount: 6, faultCount: 6 }))
   const violations = [{ promise: 4, what: 'as planted' }]
   let nowMs = 0
-  const { runs, isCut } = await shrink(
+  const { runs, reachedLimit } = await shrink(
     { ...whole, violations },
     {
       nowMs: () => nowMs,
@@ -51,5 +51,5 @@ test('shrinking stops at its time limit and returns the best result so far', asy
     },
   )
   t.is(runs, 2)
-  t.true(isCut)
+  t.true(reachedLimit)
 })

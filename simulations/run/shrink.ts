@@ -6,12 +6,12 @@ const SHRINK_RUNS_MAX = 400
 /** Time limit for shrinking. After it, the smallest run so far is the result. */
 export const SHRINK_MS_MAX = 300_000
 
-export interface Shrunk {
+export interface ShrinkResult {
   readonly result: SimulationResult
   /** Number of runs used. */
   readonly runs: number
   /** Whether a limit stopped the search, so a smaller run may exist. */
-  readonly isCut: boolean
+  readonly reachedLimit: boolean
   /** The options that were simplified, other than `only`. */
   readonly simpler: Partial<SimulationOptions>
 }
@@ -34,15 +34,15 @@ export interface ShrinkOptions {
  * 2002), and finally nodes, processes and other options. A removal does not affect the remaining events, because each
  * has its own random stream.
  */
-export async function shrink(failed: SimulationResult, options: ShrinkOptions = {}): Promise<Shrunk> {
+export async function shrink(failed: SimulationResult, options: ShrinkOptions = {}): Promise<ShrinkResult> {
   const shrinker = new Shrinker(failed, options)
   await shrinker.leaveOutKinds()
   await shrinker.cutTail()
   await shrinker.minimise('faults')
   await shrinker.minimise('operations')
   await shrinker.simplify()
-  const { best, runs, isCut, simpler } = shrinker
-  return { result: best, runs, isCut, simpler }
+  const { best, runs, reachedLimit, simpler } = shrinker
+  return { result: best, runs, reachedLimit, simpler }
 }
 
 type Planned = SimulationResult['faults'][number] | SimulationResult['operations'][number]
@@ -50,7 +50,7 @@ type Planned = SimulationResult['faults'][number] | SimulationResult['operations
 class Shrinker {
   best: SimulationResult
   runs = 0
-  isCut = false
+  reachedLimit = false
   simpler: Partial<SimulationOptions> = {}
   readonly #guarantees: ReadonlySet<number>
   readonly #options: ShrinkOptions
@@ -131,8 +131,8 @@ class Shrinker {
     option: Partial<SimulationOptions> = {},
   ): Promise<boolean> {
     const { onRun, nowMs, run = simulate } = this.#options
-    if (this.runs >= SHRINK_RUNS_MAX || (nowMs?.() ?? 0) > this.#untilMs) this.isCut = true
-    if (this.isCut) return false
+    if (this.runs >= SHRINK_RUNS_MAX || (nowMs?.() ?? 0) > this.#untilMs) this.reachedLimit = true
+    if (this.reachedLimit) return false
     this.runs++
     onRun?.(phase, planned.length, this.runs)
     const only = planned.map(({ id }) => id)

@@ -29,5 +29,5 @@ for (let first = 1; first <= SEEDS; first += SEEDS_EACH) {
 // Covering every fault and operation kind takes many seeds.
 if (isFull)
   test.serial('every fault kind was injected, and every operation kind was accepted at least once', t => {
-    t.deepEqual(sweep.holes(), [])
+    t.deepEqual(sweep.coverageGaps(), [])
   })

@@ -32,7 +32,7 @@ import type { TraceLine } from '../world/trace-log.ts'
 import { LivelockError } from '../world/event-budget.ts'
 import { World } from '../world/world.ts'
 import { isSupervisedLoop } from '../workload/draw-operations.ts'
-import { awaitCalm } from './calm.ts'
+import { awaitConvergence } from './calm.ts'
 import { drawPlan, type RunPlan } from './run-plan.ts'
 import type { SimulationOptions } from './simulation-options.ts'
 
@@ -64,11 +64,11 @@ export interface SimulationResult {
   readonly traceHash: string
   readonly traceMarks: readonly string[]
   /** Start of the fault phase, in true time. */
-  readonly stormAtMs: number
+  readonly faultPhaseAtMs: number
   /** Builds the run's trace on demand. */
   readonly traceLines: () => readonly TraceLine[]
   /** Returns every record that was ever durable, and every snapshot that a process saw. */
-  readonly observed: () => Pick<Evidence, 'records' | 'sightings'>
+  readonly observed: () => Pick<Evidence, 'records' | 'observations'>
   /** What the checkers examined. Undefined if the run ended before they ran. */
   readonly evidence: Evidence | undefined
   readonly events: number
@@ -109,14 +109,14 @@ class Simulation {
   /** Violations that were observed during the run. */
   readonly #seen: Violation[] = []
   readonly #plan: RunPlan
-  #stormAtMs = 0
+  #faultPhaseAtMs = 0
   #evidence: Evidence | undefined
 
   constructor(options: SimulationOptions, plan: RunPlan) {
     this.#options = options
     this.#plan = plan
     const eventsPerSecondMax = EVENTS_PER_SECOND + EVENTS_PER_NODE_SECOND * plan.topology.nodes.length
-    this.#world = new World(plan.label, { isSteady: plan.isSteady === true, eventsPerSecondMax })
+    this.#world = new World(plan.label, { hasNoJitter: plan.hasNoJitter === true, eventsPerSecondMax })
     this.#wire = recordWire(this.#world)
     this.#cluster = new Cluster(this.#world, plan.topology)
     this.#injector = new Injector(this.#cluster)
@@ -139,11 +139,11 @@ class Simulation {
       operations: this.#plan.operations,
       traceHash: this.#world.trace.hash,
       traceMarks: this.#world.trace.marks,
-      stormAtMs: this.#stormAtMs,
+      faultPhaseAtMs: this.#faultPhaseAtMs,
       traceLines: () => this.#buildTrace(),
       observed: () => ({
         records: [...readRecords(this.#cluster), ...readRestores(this.#cluster).flatMap(({ lost }) => lost)],
-        sightings: this.#cluster.sightings,
+        observations: this.#cluster.observations,
       }),
       evidence: this.#evidence,
       events: this.#world.events,
@@ -152,7 +152,7 @@ class Simulation {
       commits: commits.length,
       jobs: this.#cluster.central.control?.jobs({ limit: 1_000 }).items ?? [],
       struck: this.#injector.injected,
-      done: countOperations(this.#admins.answers),
+      done: countOperations(this.#admins.results),
     }
   }
 
@@ -160,7 +160,7 @@ class Simulation {
   async #execute(): Promise<Violation[]> {
     this.#watchGrowth(Infinity)
     try {
-      return (await this.#begin()) ?? (await this.#runStorm())
+      return (await this.#begin()) ?? (await this.#runFaultPhase())
     } catch (thrown) {
       if (thrown instanceof LivelockError) return [{ promise: 12, what: thrown.message }]
       return [{ promise: 0, what: `uncaught ${thrown instanceof Error ? thrown.stack : String(thrown)}` }]
@@ -185,13 +185,13 @@ class Simulation {
     const beginning = starting.then(() => (begun = true))
     beginning.catch(() => this.#world.stop())
     if (await this.#world.run(START_MS_MAX, () => begun)) return undefined
-    return [{ promise: 1, what: `the cluster did not start: ${String(await settledOrNot(beginning))}` }]
+    return [{ promise: 1, what: `the cluster did not start: ${String(await resultOrTimeout(beginning))}` }]
   }
 
-  async #runStorm(): Promise<Violation[]> {
+  async #runFaultPhase(): Promise<Violation[]> {
     const { stormMs, faults, operations, restMs = 0 } = this.#plan
     await this.#world.run(restMs)
-    this.#stormAtMs = this.#world.nowMs
+    this.#faultPhaseAtMs = this.#world.nowMs
     this.#injector.schedule(faults)
     this.#admins.schedule(operations)
     this.#watch()
@@ -215,31 +215,31 @@ class Simulation {
     const unanswered = this.#admins.underWay
     if (unanswered > 0)
       return [{ promise: 1, what: `${unanswered} admins never got a response` }, ...this.#check()]
-    const stuck = await this.#calm(lost)
+    const stuck = await this.#runRecoveryPhase(lost)
     return [...stuck, ...this.#check()]
   }
 
   /** Waits for the cluster to settle, applies one more change to every group, and waits again. */
-  async #calm(lost: ReadonlySet<string>): Promise<Violation[]> {
-    await this.#untilAnswered(this.#request('thaw', control => control.thaw(this.#operator)))
+  async #runRecoveryPhase(lost: ReadonlySet<string>): Promise<Violation[]> {
+    await this.#untilResponse(this.#request('thaw', control => control.thaw(this.#operator)))
     // A run from a journal must show which jobs wait for a user, so do not resume them.
     if (this.#plan.origin === undefined) {
-      await this.#untilAnswered(this.#resumeAll(() => true))
+      await this.#untilResponse(this.#resumeAll(() => true))
       this.#resumeLater()
     }
     this.#abortTimedOutLater(lost)
     const options = { timeoutMs: this.#plan.settleTimeoutMs, isUnattended: this.#plan.origin !== undefined }
-    const first = await awaitCalm(this.#cluster, lost, options)
+    const first = await awaitConvergence(this.#cluster, lost, options)
     if (first.length > 0 || this.#plan.finale === 'settle') return first
     this.#seen.push(...(await misreportedValues(this.#cluster)))
     this.#world.record('world', 'final change to every group', 'turn')
     const paths = new Set(this.#cluster.topology.groups.flatMap(({ sets }) => sets))
     for (const path of paths) {
       const change = { path, set: { left: 'last', right: 'last', behave: 'accept' }, remove: [] }
-      await this.#untilAnswered(this.#request(path, control => control.changeEntries(change, this.#operator)))
+      await this.#untilResponse(this.#request(path, control => control.changeEntries(change, this.#operator)))
     }
     if (this.#options.restartsInCalm) await this.#restartCentral()
-    return awaitCalm(this.#cluster, lost, options)
+    return awaitConvergence(this.#cluster, lost, options)
   }
 
   /** Restarts central, to check that a new leader fires the timeouts of rollouts that wait for a lost machine. */
@@ -318,16 +318,16 @@ class Simulation {
       .catch((error: unknown) => this.#world.record('admin', `${what} was rejected: ${String(error)}`))
   }
 
-  async #untilAnswered(pending: Promise<void>): Promise<void> {
+  async #untilResponse(pending: Promise<void>): Promise<void> {
     let isAnswered = false
     void pending.then(() => (isAnswered = true))
     await this.#world.run(RESPONSES_MS_MAX, () => isAnswered)
   }
 
   #buildTrace(): readonly TraceLine[] {
-    const { topology, reactions, sightings } = this.#cluster
+    const { topology, reactions, observations } = this.#cluster
     const written = { records: readRecords(this.#cluster), restores: readRestores(this.#cluster) }
-    const seen = { topology, ...written, reactions, sightings }
+    const seen = { topology, ...written, reactions, observations }
     const { origin } = this.#plan
     return runTrace(
       this.#world.traceLog.lines,
@@ -338,10 +338,10 @@ class Simulation {
   #check(): Violation[] {
     const { composed } = this.#cluster.central
     this.#sampleStates()
-    const { answers, operations, repetitions } = this.#admins
+    const { results, operations, repetitions } = this.#admins
     const { origin } = this.#plan
     const gathered = gatherEvidence(this.#cluster, {
-      answers,
+      answers: results,
       operations,
       repetitions,
       wire: this.#wire,
@@ -354,9 +354,11 @@ class Simulation {
     })
     const { evidence, violations } = checkGuarantees(gathered)
     this.#evidence = evidence
-    const strange = answers.filter(({ refusal }) => refusal?.startsWith('an unexpected exception') === true)
+    const unexpected = results.filter(
+      ({ refusal }) => refusal?.startsWith('an unexpected exception') === true,
+    )
     return [
-      ...strange.map(({ operation, refusal }) => ({
+      ...unexpected.map(({ operation, refusal }) => ({
         promise: 1,
         what: `${operation.id} was ${refusal ?? ''}`,
       })),
@@ -372,6 +374,6 @@ function isBlocked({ state, needsPerson, supersededBy }: JobView): boolean {
 }
 
 /** Returns the value or error of a settled promise, or `'timed out'` if it is pending. */
-function settledOrNot(pending: Promise<unknown>): Promise<unknown> {
+function resultOrTimeout(pending: Promise<unknown>): Promise<unknown> {
   return Promise.race([pending.catch((error: unknown) => error), Promise.resolve('timed out')])
 }

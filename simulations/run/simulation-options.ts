@@ -80,7 +80,7 @@ const CONTENTIONS_END = 6
 const RECEIVERS_END = 3
 const CORRECTIONS_ONE_IN = 3
 const CORRECTIONS_MAX = 3
-const HASTE_MAX = 6
+const TIMEOUT_DIVISOR_MAX = 6
 const FAULTS_MAX = 80
 const LARGE_CHOICES = [200, 200, 200, 3]
 /** Minimum cluster size for losing a node permanently. */
@@ -126,7 +126,7 @@ export function optionsOfSeed(seed: number, given: Partial<SimulationOptions> = 
     checkpointRecords: random.pick(CHECKPOINT_CHOICES),
     largeOneIn: random.pick(LARGE_CHOICES),
     receivers: random.integer(RECEIVERS_END),
-    haste: random.fraction() < 0.5 ? 1 : 2 + random.integer(HASTE_MAX - 1),
+    haste: random.fraction() < 0.5 ? 1 : 2 + random.integer(TIMEOUT_DIVISOR_MAX - 1),
     restartsInCalm: random.fraction() < 0.5,
     correctionCount: 0,
     releaseCount: 0,
@@ -134,18 +134,18 @@ export function optionsOfSeed(seed: number, given: Partial<SimulationOptions> = 
     only: null,
   }
   const corrections = drawCorrectionOptions(new SeededRandom(`corrections ${seed}`))
-  const storm = { ...mostlySmall(drawn, random), ...corrections }
-  return { ...storm, ...drawReleaseOptions(new SeededRandom(`releases ${seed}`), storm), ...given }
+  const base = { ...mostlySmall(drawn, random), ...corrections }
+  return { ...base, ...drawReleaseOptions(new SeededRandom(`releases ${seed}`), base), ...given }
 }
 
 /**
  * Turns some runs into a series of releases. Most of those have no faults and no unrelated operations, because only an
  * undisturbed rollout has to meet its deadlines.
  */
-function drawReleaseOptions(random: SeededRandom, storm: SimulationOptions): Partial<SimulationOptions> {
+function drawReleaseOptions(random: SeededRandom, base: SimulationOptions): Partial<SimulationOptions> {
   if (random.fraction() >= RELEASES_SHARE) return {}
   const quiet = { faultCount: 0, deedCount: 0, contentionCount: 0, correctionCount: 0, lost: 0 }
-  const { faultCount, deedCount, correctionCount } = storm
+  const { faultCount, deedCount, correctionCount } = base
   const noise = random.pick([
     {},
     {},

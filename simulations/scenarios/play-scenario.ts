@@ -34,7 +34,7 @@ export async function playScenario(scenario: Scenario): Promise<SimulationResult
 /** Formats a scenario's description, cluster and trace. Times are shown to a tenth of a second. */
 export function formatScenario(
   scenario: Scenario,
-  result: Pick<SimulationResult, 'traceLines' | 'stormAtMs'>,
+  result: Pick<SimulationResult, 'traceLines' | 'faultPhaseAtMs'>,
 ): string {
   const { name, shows, about, topology } = scenario
   const groups = topology.groups
@@ -55,18 +55,18 @@ export function formatScenario(
       `Setup: central and the nodes ${nodes}, each with a process \`app\`. ${groups.join(' ')} Job 1 declared them.`,
     ),
     '',
-    renderTrace(linesSinceStorm(result), { digits: 1 }).replaceAll(ID, '…').replaceAll(DIGEST, '$1…'),
+    renderTrace(linesSinceFaultPhase(result), { digits: 1 }).replaceAll(ID, '…').replaceAll(DIGEST, '$1…'),
   ].join('\n')
 }
 
 /** Omits cluster startup, which the setup paragraph covers. Time 0 is when the cluster has settled. */
-export function linesSinceStorm({
+export function linesSinceFaultPhase({
   traceLines,
-  stormAtMs,
-}: Pick<SimulationResult, 'traceLines' | 'stormAtMs'>): TraceLine[] {
+  faultPhaseAtMs,
+}: Pick<SimulationResult, 'traceLines' | 'faultPhaseAtMs'>): TraceLine[] {
   return traceLines()
-    .filter(({ atMs }) => atMs >= stormAtMs)
-    .map(line => ({ ...line, atMs: line.atMs - stormAtMs }))
+    .filter(({ atMs }) => atMs >= faultPhaseAtMs)
+    .map(line => ({ ...line, atMs: line.atMs - faultPhaseAtMs }))
 }
 
 function wrapped(text: string): string[] {

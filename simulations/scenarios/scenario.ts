@@ -1,6 +1,6 @@
 import type { GroupPlan, NodePlan, Topology } from '../cluster/topology.ts'
 import type { Fault, FaultDetail } from '../faults/fault.ts'
-import { REST_MS, type RunPlan } from '../run/run-plan.ts'
+import { IDLE_MS, type RunPlan } from '../run/run-plan.ts'
 import type { AdminOperation, OperationDetail } from '../workload/admin-operation.ts'
 
 /** A scenario event, timed in seconds after cluster startup. */
@@ -42,9 +42,9 @@ export function planOf({ name, topology, events, lastsS }: Scenario): RunPlan {
     topology,
     faults,
     operations,
-    restMs: REST_MS,
+    restMs: IDLE_MS,
     stormMs: lastsS * 1_000,
-    isSteady: true,
+    hasNoJitter: true,
     lost: [],
     finale: 'settle',
   }

@@ -71,10 +71,10 @@ const RULES: readonly SourceRule[] = [
 
 /** Returns every violation of the source rules, as `FILE:LINE MATCH: ADVICE`. */
 export function checkSources(files: readonly SourceFile[]): string[] {
-  return files.flatMap(file => [...sizes(file), ...RULES.flatMap(rule => breaches(file, rule))])
+  return files.flatMap(file => [...sizes(file), ...RULES.flatMap(rule => violationsOf(file, rule))])
 }
 
-function breaches(file: SourceFile, rule: SourceRule): string[] {
+function violationsOf(file: SourceFile, rule: SourceRule): string[] {
   if (!rule.appliesTo(file.path)) return []
   return [...file[rule.within].matchAll(rule.pattern)].map(
     match => `${file.path}:${lineAt(file.text, match.index)} ${match[0].trim()}: ${rule.advice}`,

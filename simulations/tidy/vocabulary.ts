@@ -30,7 +30,9 @@ export function checkVocabulary(files: readonly ProjectFile[]): string[] {
   return files
     .filter(({ path }) => /\.(md|tsx?)$/.test(path) && !EXEMPT.test(path))
     .flatMap(file => {
-      const [prose, text] = file.path.endsWith('.md') ? ['', withoutCodeSpans(file.text)] : partsOf(file)
+      const [prose, text] = file.path.endsWith('.md')
+        ? ['', withoutCodeSpans(file.text)]
+        : splitProseAndStrings(file)
       return Object.entries(RETIRED).flatMap(([term, words]) =>
         [
           ...prose.matchAll(new RegExp(String.raw`\b(?:${words})\b`, 'gi')),
@@ -44,19 +46,19 @@ export function checkVocabulary(files: readonly ProjectFile[]): string[] {
 }
 
 /** Returns a source file's comments and test titles, and its product strings. Line numbers are preserved. */
-function partsOf(file: ProjectFile): [prose: string, strings: string] {
+function splitProseAndStrings(file: ProjectFile): [prose: string, strings: string] {
   const { path, text, code, uncommented } = asSource(file)
   const isTest = path.includes('.test.')
   const isInTitle = new Uint8Array(text.length)
   for (const { index, 0: title } of isTest ? uncommented.matchAll(TITLE) : [])
     isInTitle.fill(1, index + 1, index + title.length - 1)
   const isProse = (at: number) => uncommented[at] === ' ' || (isInTitle[at] === 1 && code[at] === ' ')
-  const strings = isTest || OLD_STRINGS.test(path) ? '' : only(uncommented, at => code[at] === ' ')
-  return [withoutCodeSpans(only(text, isProse)), strings]
+  const strings = isTest || OLD_STRINGS.test(path) ? '' : maskExcept(uncommented, at => code[at] === ' ')
+  return [withoutCodeSpans(maskExcept(text, isProse)), strings]
 }
 
 /** Masks every other character, so that words from separate places do not form a phrase. */
-function only(text: string, isKept: (at: number) => boolean): string {
+function maskExcept(text: string, isKept: (at: number) => boolean): string {
   return text.replaceAll(/\S/g, (letter, at: number) => (isKept(at) ? letter : '#'))
 }
 

@@ -81,12 +81,16 @@ export const ADAPTERS: Readonly<Record<string, string>> = {
 
 /** Returns every direct I/O access in core code, as `FILE:LINE uses GLOBAL: use INSTEAD`. */
 export function checkWorldAccess(files: readonly SourceFile[]): string[] {
-  return files.filter(file => !isTestOnly(file.path) && adapterOf(file.path) === undefined).flatMap(touchesOf)
+  return files
+    .filter(file => !isTestOnly(file.path) && adapterOf(file.path) === undefined)
+    .flatMap(directAccessesIn)
 }
 
 /** Returns the adapter entries that no file needs. The list should only shrink. */
 export function findUnusedAdapters(files: readonly SourceFile[]): string[] {
-  const needed = new Set(files.filter(file => touchesOf(file).length > 0).map(file => adapterOf(file.path)))
+  const needed = new Set(
+    files.filter(file => directAccessesIn(file).length > 0).map(file => adapterOf(file.path)),
+  )
   return Object.keys(ADAPTERS).filter(
     adapter => files.some(file => isInside(file.path, adapter)) && !needed.has(adapter),
   )
@@ -96,7 +100,7 @@ function adapterOf(path: string): string | undefined {
   return Object.keys(ADAPTERS).find(adapter => isInside(path, adapter))
 }
 
-function touchesOf(file: SourceFile): string[] {
+function directAccessesIn(file: SourceFile): string[] {
   const globals = FORBIDDEN_GLOBALS.flatMap(({ pattern, instead }) =>
     [...file.code.matchAll(pattern)].map(
       match => `${file.path}:${lineAt(file.text, match.index)} uses ${match[0]}: use ${instead}`,

@@ -1,5 +1,5 @@
 import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { type Evidence, journalAges, type ReadRecord } from '../checkers/evidence.ts'
+import { type Evidence, journalPeriods, type ReadRecord } from '../checkers/evidence.ts'
 import type { GroupPlan } from '../cluster/topology.ts'
 import type { TraceLine } from '../world/trace-log.ts'
 
@@ -13,7 +13,7 @@ const REASON_CHARS_MAX = 140
 const BRIEF_PHASE_MS = 250
 
 /** Journal events that no other line covers. */
-const PLAIN: Readonly<Record<string, (data: Data) => readonly [string, string]>> = {
+const OTHER_EVENTS: Readonly<Record<string, (data: Data) => readonly [string, string]>> = {
   'node.draining': ({ node }) => [text(node), 'is draining'],
   'node.removed': ({ node }) => [text(node), 'was removed from the cluster'],
   'node.liveness': ({ node, liveness }) => ['central', `marked ${text(node)} as ${text(liveness)}`],
@@ -51,9 +51,9 @@ const PLAIN: Readonly<Record<string, (data: Data) => readonly [string, string]>>
  * Builds trace lines from the journal's inputs and outputs: accepted changes, each node's progress, policy decisions
  * with their basis, and job outcomes.
  */
-export function journalLines({ topology, afterSeq = 0, ...written }: Journaled): TraceLine[] {
+export function journalLines({ topology, afterSeq = 0, ...written }: JournalEvidence): TraceLine[] {
   // Records that a restore discarded appear until that restore. After it, the journal continues from the backup.
-  return journalAges(written).flatMap(({ fromMs, untilMs, records }) => {
+  return journalPeriods(written).flatMap(({ fromMs, untilMs, records }) => {
     const tracer = new JournalTracer(topology.groups)
     for (const record of records) {
       tracer.add(record)
@@ -63,7 +63,7 @@ export function journalLines({ topology, afterSeq = 0, ...written }: Journaled):
   })
 }
 
-type Journaled = Pick<Evidence, 'records' | 'restores' | 'topology'> & { readonly afterSeq?: number }
+type JournalEvidence = Pick<Evidence, 'records' | 'restores' | 'topology'> & { readonly afterSeq?: number }
 
 class JournalTracer {
   readonly lines: TraceLine[] = []
@@ -131,7 +131,7 @@ class JournalTracer {
   #output(type: string, data: Data, together: readonly Output[]): void {
     const { group, revision, node, reason } = data
     this.#count(type, data)
-    const plain = PLAIN[type]?.(data)
+    const plain = OTHER_EVENTS[type]?.(data)
     if (plain !== undefined) return this.#addLine(...plain)
     if (type === 'node.joined') return void this.lines.push(joined(this.#atMs, data))
     switch (type) {
@@ -150,7 +150,7 @@ class JournalTracer {
       case 'rollout.undone':
         return this.#addLine(
           text(group),
-          `rolled back revision ${text(revision)}: ${short(reason)}${this.#laggards(data)}`,
+          `rolled back revision ${text(revision)}: ${short(reason)}${this.#laggingNodes(data)}`,
         )
       case 'group.committed':
         return this.#addLine(text(group), this.#commit(data))
@@ -163,7 +163,7 @@ class JournalTracer {
               `counts as rejecting revision ${text(revision)} of ${text(group)}: ${short(reason)}`,
             )
       case 'job.ended':
-        return this.#addLine(jobName(data), ending(data))
+        return this.#addLine(jobName(data), describeJobEnd(data))
       default:
     }
   }
@@ -200,7 +200,7 @@ class JournalTracer {
   }
 
   /** Lists the nodes that blocked a rollout, if its reason names none. */
-  #laggards({ group, revision, reason }: Data): string {
+  #laggingNodes({ group, revision, reason }: Data): string {
     if (text(reason).startsWith('rejected')) return ''
     const phases = this.#phasesOf(text(group), revision)
     const missing = [...this.#membersOf(text(group))].filter(node => !phases.has(node)).toSorted()
@@ -237,7 +237,7 @@ function contents(together: readonly Output[]): string {
   return sets.length === 0 ? '' : `: ${sets.join(', ')}`
 }
 
-function ending({ state, reason, groups }: Data): string {
+function describeJobEnd({ state, reason, groups }: Data): string {
   const outcomes = ((groups ?? []) as unknown as readonly Data[]).map(
     ({ group, outcome, revision }) =>
       `${text(group)} ${text(outcome)}${revision === null ? '' : ` at revision ${text(revision)}`}`,

@@ -1,4 +1,4 @@
-import { everWritten, type Evidence, type ReadRecord } from '../checkers/evidence.ts'
+import { allRecordsEverWritten, type Evidence, type ReadRecord } from '../checkers/evidence.ts'
 import type { Reaction } from '../cluster/simulated-process.ts'
 import type { TraceLine } from '../world/trace-log.ts'
 import { journalLines } from './journal-lines.ts'
@@ -15,7 +15,10 @@ const REACTION_VERBS: Readonly<Partial<Record<Reaction['behaviour'], string>>> =
 }
 
 /** The inputs of a run's trace. */
-export type TraceSources = Pick<Evidence, 'records' | 'restores' | 'topology' | 'sightings' | 'reactions'> & {
+export type TraceSources = Pick<
+  Evidence,
+  'records' | 'restores' | 'topology' | 'observations' | 'reactions'
+> & {
   /** Omits records up to this sequence number, which the reader already knows. Jobs then retain their IDs. */
   readonly afterSeq?: number
 }
@@ -29,12 +32,15 @@ export function runTrace(world: readonly TraceLine[], sources: TraceSources): re
     (a, b) => a.atMs - b.atMs,
   )
   if (sources.afterSeq !== undefined) return lines
-  const rename = nameJobs(everWritten(sources))
+  const rename = nameJobs(allRecordsEverWritten(sources))
   return lines.map(line => ({ ...line, who: rename(line.who), what: rename(line.what) }))
 }
 
-function processLines({ reactions, sightings }: Pick<TraceSources, 'reactions' | 'sightings'>): TraceLine[] {
-  const stale = sightings
+function processLines({
+  reactions,
+  observations,
+}: Pick<TraceSources, 'reactions' | 'observations'>): TraceLine[] {
+  const stale = observations
     .filter(({ snapshot }) => snapshot.stale)
     .map(({ atMs, node, process, snapshot: { revision, group } }) => {
       return {
@@ -43,13 +49,13 @@ function processLines({ reactions, sightings }: Pick<TraceSources, 'reactions' |
         what: `read revision ${revision} of ${group}, which may be stale`,
       }
     })
-  const behaved = reactions.flatMap(reaction => {
+  const reactionLines = reactions.flatMap(reaction => {
     const { atMs, node, process, group, revision, behaviour, phase } = reaction
     const verb = REACTION_VERBS[behaviour]
     if (verb === undefined || phase !== 'change') return []
     return [{ atMs, who: `${node}/${process}`, what: `${verb} revision ${revision} of ${group}` }]
   })
-  return [...stale, ...behaved]
+  return [...stale, ...reactionLines]
 }
 
 const JOB_ID = /(?:job[ /])?\b([0-9a-hjkmnp-tv-z]{26})\b/g

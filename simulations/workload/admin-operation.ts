@@ -144,10 +144,10 @@ export interface OperationCount {
 
 /** Counts completed and rejected operations by kind. */
 export function countOperations(
-  answers: readonly OperationResult[],
+  results: readonly OperationResult[],
 ): ReadonlyMap<OperationKind, OperationCount> {
   const counts = new Map<OperationKind, OperationCount>()
-  for (const { operation, refusal } of answers) {
+  for (const { operation, refusal } of results) {
     const { done, refused } = counts.get(operation.kind) ?? { done: 0, refused: 0 }
     const isDone = refusal === undefined
     counts.set(operation.kind, { done: done + (isDone ? 1 : 0), refused: refused + (isDone ? 0 : 1) })

@@ -4,8 +4,8 @@ import type { Caller } from '../../runtime/core/contract/caller.ts'
 import type { JobView } from '../../runtime/core/contract/views.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import { type AdminRequest, requestOf } from './request-of.ts'
-import { growLarge } from './bulk.ts'
-import { contend, raiseAlarm, writeFromOldState } from './contend.ts'
+import { writeLargeValue } from './bulk.ts'
+import { contend, raiseAlert, writeFromOldState } from './contend.ts'
 import type { AdminOperation, OperationOf } from './admin-operation.ts'
 import { describeOperation } from './describe-operation.ts'
 import { performRelease } from './releases.ts'
@@ -49,26 +49,26 @@ export interface OperationResult {
 /** Sends a request with the operation's retry behaviour. `part` distinguishes the operation's requests. */
 export type RetryingRequest = <Answer>(
   operation: AdminOperation,
-  ask: AdminRequest<Answer>,
+  sendWithRetry: AdminRequest<Answer>,
   part?: string,
 ) => Promise<Answer>
 
 /** Runs a plan's operations concurrently, each at its scheduled time. */
 export class Admins {
-  readonly answers: OperationResult[] = []
+  readonly results: OperationResult[] = []
   readonly repetitions: Repetition[] = []
   readonly #cluster: Cluster
   readonly #races: RegisterRaces
   readonly #context: AdminContext
   readonly #tokens: string[] = []
-  #underWay = 0
-  #isOver = false
+  #inProgress = 0
+  #isStopped = false
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster
-    const ask: RetryingRequest = (operation, work, part) => this.#request(operation, work, part)
-    this.#races = new RegisterRaces(cluster, ask)
-    this.#context = { cluster, ask, wait: ms => cluster.admin.wait(ms) }
+    const sendWithRetry: RetryingRequest = (operation, work, part) => this.#request(operation, work, part)
+    this.#races = new RegisterRaces(cluster, sendWithRetry)
+    this.#context = { cluster, sendWithRetry, wait: ms => cluster.admin.wait(ms) }
   }
 
   /** The history of reads and swaps on the raced keys. */
@@ -78,43 +78,43 @@ export class Admins {
 
   /** Number of operations in progress. */
   get underWay(): number {
-    return this.#underWay
+    return this.#inProgress
   }
 
   schedule(operations: readonly AdminOperation[]): void {
     for (const operation of operations)
       this.#cluster.world.after(operation.atMs, () => {
-        if (!this.#isOver) void this.run(operation)
+        if (!this.#isStopped) void this.run(operation)
       })
   }
 
   /** Prevents further operations from starting. */
   stop(): void {
-    this.#isOver = true
+    this.#isStopped = true
   }
 
   /** Runs one operation now, even after `stop`. */
   async run(operation: AdminOperation): Promise<void> {
     const { world } = this.#cluster
-    const askedAtMs = world.nowMs
+    const requestedAtMs = world.nowMs
     const who = operation.by ?? 'admin'
     world.record(who, describeOperation(operation), 'turn')
-    this.#underWay++
+    this.#inProgress++
     const outcome = await this.#outcome(operation)
-    this.#underWay--
-    this.answers.push({ operation, period: { fromMs: askedAtMs, toMs: world.nowMs }, ...outcome })
-    this.#traceResponse(who, operation, askedAtMs, outcome)
+    this.#inProgress--
+    this.results.push({ operation, period: { fromMs: requestedAtMs, toMs: world.nowMs }, ...outcome })
+    this.#traceResponse(who, operation, requestedAtMs, outcome)
   }
 
   /** Traces a rejected or slow response. The journal's lines already cover jobs that were accepted promptly. */
-  #traceResponse(who: string, { id, kind }: AdminOperation, askedAtMs: number, outcome: Outcome): void {
+  #traceResponse(who: string, { id, kind }: AdminOperation, requestedAtMs: number, outcome: Outcome): void {
     const { world } = this.#cluster
     const { job, refusal, warnings = [] } = outcome
     for (const warning of warnings) world.record(who, `${id} got a warning: ${warning}`)
     if (refusal !== undefined) world.record(who, `${id} was rejected: ${refusal}`)
-    else if (kind !== 'outage' && kind !== 'silence' && world.nowMs - askedAtMs > SOON_MS)
+    else if (kind !== 'outage' && kind !== 'silence' && world.nowMs - requestedAtMs > SOON_MS)
       world.record(who, `${id} was accepted${job === undefined ? '' : `: job ${job}`}`)
-    else world.trace.note(world.nowMs, `${id} ${job ?? ''}`, who)
+    else world.trace.record(world.nowMs, `${id} ${job ?? ''}`, who)
   }
 
   async #outcome(operation: AdminOperation): Promise<Outcome> {
@@ -168,13 +168,13 @@ export class Admins {
       case 'delete-group':
         return redeclare(this.#context, operation)
       case 'bulk':
-        return growLarge(this.#context, operation)
+        return writeLargeValue(this.#context, operation)
       case 'contend':
         return contend(this.#context, operation)
       case 'old-write':
         return writeFromOldState(this.#context, operation)
       case 'alarm':
-        return raiseAlarm(this.#context, operation)
+        return raiseAlert(this.#context, operation)
       case 'control':
       case 'cancel':
       case 'retry-job':
@@ -186,7 +186,11 @@ export class Admins {
     }
   }
 
-  async #request<Answer>(operation: AdminOperation, ask: AdminRequest<Answer>, part = ''): Promise<Answer> {
+  async #request<Answer>(
+    operation: AdminOperation,
+    sendWithRetry: AdminRequest<Answer>,
+    part = '',
+  ): Promise<Answer> {
     const key = operation.id + part
     const caller: Caller = {
       principal: `key/${operation.by ?? 'admin'}`,
@@ -196,7 +200,9 @@ export class Admins {
     }
     for (let tries = 1; ; tries++) {
       try {
-        return await this.#cluster.central.request(this.#cluster.admin, control => ask(control, caller))
+        return await this.#cluster.central.request(this.#cluster.admin, control =>
+          sendWithRetry(control, caller),
+        )
       } catch (error) {
         const mayWork = isKonorError(error) && error.spec.retryable
         if (!mayWork || operation.retryMode === 'once' || tries >= TRIES_MAX) throw error
@@ -252,7 +258,7 @@ export class Admins {
   }
 
   #jobOf(operationId: string): string {
-    return this.answers.find(({ operation }) => operation.id === operationId)?.job ?? 'none'
+    return this.results.find(({ operation }) => operation.id === operationId)?.job ?? 'none'
   }
 
   async #revoke(operation: OperationOf<'revoke-token'>): Promise<void> {

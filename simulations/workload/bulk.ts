@@ -32,9 +32,12 @@ export function drawBulk(random: SeededRandom, { groups }: Topology): readonly B
   return [{ ...at, kind: 'bulk', path, sizeBytes }]
 }
 
-export async function growLarge({ ask }: AdminContext, operation: OperationOf<'bulk'>): Promise<void> {
+export async function writeLargeValue(
+  { sendWithRetry }: AdminContext,
+  operation: OperationOf<'bulk'>,
+): Promise<void> {
   const set = { ballast: 'x'.repeat(operation.sizeBytes) }
-  await ask(operation, (control, caller) =>
+  await sendWithRetry(operation, (control, caller) =>
     control.changeEntries({ path: operation.path, set, remove: [] }, caller),
   )
 }

@@ -14,30 +14,37 @@ const RETRY_AFTER_MS = 100
 /** How long a group includes another group's ConfigSets. */
 const RELAYERED_MS = 2_500
 /** A caller without scopes. Central denies all of its changes. */
-export const STRANGER = 'key/stranger'
+export const UNAUTHORIZED_CALLER = 'key/stranger'
 
 /** Runs concurrent changes with a cancellation, a freeze and a retry. Rejections are expected. */
 export async function contend(context: AdminContext, operation: OperationOf<'contend'>): Promise<void> {
-  const { ask, wait } = context
+  const { sendWithRetry, wait } = context
   const freeze = async (): Promise<void> => {
     const { freezeAfterMs, freezeForMs, retry } = operation
     await wait(freezeAfterMs)
     if (freezeForMs === 0) return
-    await ask(operation, (control, caller) => control.freeze(caller), 'freeze')
+    await sendWithRetry(operation, (control, caller) => control.freeze(caller), 'freeze')
     await wait(RETRY_AFTER_MS)
-    await ask(operation, (control, caller) => control.rollout(retry, 'retry', caller), 'retry').catch(
-      () => {},
-    )
+    await sendWithRetry(
+      operation,
+      (control, caller) => control.rollout(retry, 'retry', caller),
+      'retry',
+    ).catch(() => {})
     await wait(freezeForMs)
-    await ask(operation, (control, caller) => control.thaw(caller), 'thaw')
+    await sendWithRetry(operation, (control, caller) => control.thaw(caller), 'thaw')
   }
-  const wishes = operation.wishes.map((wish, index) => change(context, operation, wish, index))
-  await Promise.allSettled([...wishes, freeze(), relayer(context, operation), writeUnauthorized(context)])
+  const changes = operation.changes.map((contended, index) => change(context, operation, contended, index))
+  await Promise.allSettled([
+    ...changes,
+    freeze(),
+    changeLayers(context, operation),
+    writeUnauthorized(context),
+  ])
 }
 
 /** Adds another group's ConfigSets to a group while earlier jobs are queued, and later restores its own list. */
-async function relayer(
-  { cluster, ask, wait }: AdminContext,
+async function changeLayers(
+  { cluster, sendWithRetry, wait }: AdminContext,
   operation: OperationOf<'contend'>,
 ): Promise<void> {
   const { relayers, relayersAfterMs } = operation
@@ -51,7 +58,7 @@ async function relayer(
       { name: one.name },
       { sets, policy: `p-${one.name}`, after: one.after },
     )
-    return ask(
+    return sendWithRetry(
       operation,
       (control, caller) => control.apply([{ file: operation.id, text }], {}, caller),
       part,
@@ -67,23 +74,23 @@ async function relayer(
 async function writeUnauthorized({ cluster }: AdminContext): Promise<void> {
   // With several centrals, an extra request would shift which central receives later ones.
   if (cluster.central.all.length > 1) return
-  const stranger: Caller = { principal: STRANGER, scopes: [] }
-  const change = { path: OLD_PATH, set: { by: STRANGER }, remove: [] }
+  const stranger: Caller = { principal: UNAUTHORIZED_CALLER, scopes: [] }
+  const change = { path: OLD_PATH, set: { by: UNAUTHORIZED_CALLER }, remove: [] }
   await cluster.central.request(cluster.admin, control => control.changeEntries(change, stranger))
 }
 
 async function change(
-  { ask, wait }: AdminContext,
+  { sendWithRetry, wait }: AdminContext,
   operation: OperationOf<'contend'>,
-  wish: ContendedChange,
+  contended: ContendedChange,
   index: number,
 ): Promise<void> {
-  await wait(wish.waitMs)
-  const sources = [{ file: operation.id, text: manifestOf(wish) }]
-  const { id } = await ask(
+  await wait(contended.waitMs)
+  const sources = [{ file: operation.id, text: manifestOf(contended) }]
+  const { id } = await sendWithRetry(
     operation,
     async (control, caller) => {
-      const planned = wish.isPlanned ? (await control.preview(sources, caller)).plan : undefined
+      const planned = contended.isPlanned ? (await control.preview(sources, caller)).plan : undefined
       const options = planned === undefined ? {} : { planDigest: planned.digest }
       return control.apply(sources, options, caller)
     },
@@ -91,7 +98,11 @@ async function change(
   )
   if (index !== operation.cancels) return
   await wait(operation.cancelMs)
-  await ask(operation, (control, caller) => control.cancelJob(id, 'abort-and-observe', caller), 'cancel')
+  await sendWithRetry(
+    operation,
+    (control, caller) => control.cancelJob(id, 'abort-and-observe', caller),
+    'cancel',
+  )
 }
 
 function manifestOf({ paths, value, behave }: ContendedChange): string {
@@ -109,7 +120,7 @@ export async function writeFromOldState(
 ): Promise<void> {
   const { cluster, wait } = context
   const made: Prepared[] = []
-  const leading = () => cluster.central.composed?.leader
+  const currentLeader = () => cluster.central.composed?.leader
   const asAdmin = (work: () => Promise<unknown>): Promise<unknown> =>
     cluster.central.request(cluster.admin, work).catch(() => undefined)
   for (let index = 0; index < operation.writers; index++) {
@@ -118,7 +129,7 @@ export async function writeFromOldState(
     const request = { id, caller, action: 'config.change', options: {} }
     const change = { path: OLD_PATH, set: { by: id }, remove: [] }
     await asAdmin(async () =>
-      leading()?.submit(preparation => {
+      currentLeader()?.submit(preparation => {
         made.push(prepareEntries(preparation, request, change))
         throw new InputCaptured()
       }),
@@ -126,13 +137,13 @@ export async function writeFromOldState(
   }
   const submitLater = async (prepared: Prepared, index: number): Promise<void> => {
     await wait((operation.gapMs * index) / operation.writers)
-    await asAdmin(async () => leading()?.submit(() => prepared))
+    await asAdmin(async () => currentLeader()?.submit(() => prepared))
   }
   await Promise.all(made.map(submitLater))
 }
 
 /** Raises an alert as central's node health monitor would. Central clears it soon afterwards. */
-export async function raiseAlarm({ cluster }: AdminContext, { node }: OperationOf<'alarm'>): Promise<void> {
+export async function raiseAlert({ cluster }: AdminContext, { node }: OperationOf<'alarm'>): Promise<void> {
   const { central, admin, topology } = cluster
   const body = {
     change: 'raise',

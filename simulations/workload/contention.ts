@@ -9,7 +9,7 @@ export type ContentionDetail =
   /** Concurrent changes that queue for each other's locks. One may be cancelled while it waits. */
   | {
       readonly kind: 'contend'
-      readonly wishes: readonly ContendedChange[]
+      readonly changes: readonly ContendedChange[]
       /** Index of the change to cancel, `cancelMs` after its acceptance. An index past the end cancels none. */
       readonly cancels: number
       readonly cancelMs: number
@@ -74,14 +74,14 @@ export function drawContentions(
     }
     if (share < 0.55 && receivers > 0)
       return { ...at, kind: 'alarm', node: nodes[own.integer(nodes.length)]?.name ?? '' }
-    const wishes = Array.from({ length: 3 + own.integer(3) }, () =>
+    const changes = Array.from({ length: 3 + own.integer(3) }, () =>
       drawContendedChange(own, paths, centrals === 1),
     )
     return {
       ...at,
       kind: 'contend',
-      wishes,
-      cancels: own.integer(wishes.length + 1),
+      changes,
+      cancels: own.integer(changes.length + 1),
       cancelMs: own.integer(300),
       freezeAfterMs: own.integer(2_500),
       freezeForMs: own.fraction() < 0.5 ? 0 : 500 + own.integer(4_000),

@@ -1,8 +1,8 @@
 import type { AdminOperation, OperationKind, OperationOf } from './admin-operation.ts'
 
-type Sentence<Kind extends OperationKind> = (operation: OperationOf<Kind>) => string
+type Describer<Kind extends OperationKind> = (operation: OperationOf<Kind>) => string
 
-const SENTENCES: { readonly [Kind in OperationKind]?: Sentence<Kind> } = {
+const DESCRIBERS: { readonly [Kind in OperationKind]?: Describer<Kind> } = {
   change: ({ path, value, behave, sizeBytes }) =>
     `changes ${path} to value ${value}${behaviourClause(behave)}${sizeBytes > 1_000 ? `, ${sizeBytes} bytes` : ''}`,
   apply: ({ paths, value, allOrNothing }) =>
@@ -31,8 +31,8 @@ const SENTENCES: { readonly [Kind in OperationKind]?: Sentence<Kind> } = {
   'delete-path': ({ path }) => `deletes ${path}`,
   'delete-group': ({ group }) => `deletes ${group}, and declares it again`,
   bulk: ({ path, sizeBytes }) => `grows ${path} to ${sizeBytes} bytes`,
-  contend: ({ wishes, freezeForMs }) =>
-    `and other admins concurrently set ${wishes.map(({ paths, value }) => `${paths.join(' and ')} to value ${value}`).join(', ')}` +
+  contend: ({ changes, freezeForMs }) =>
+    `and other admins concurrently set ${changes.map(({ paths, value }) => `${paths.join(' and ')} to value ${value}`).join(', ')}` +
     (freezeForMs > 0 ? ', and the cluster is frozen meanwhile' : ''),
   'old-write': ({ writers }) =>
     `and other admins (${writers} in total) write based on the same outdated state`,
@@ -80,8 +80,8 @@ const BEHAVIOUR_PHRASES: Readonly<Record<string, string>> = {
 /** Describes an operation for the trace. */
 export function describeOperation(operation: AdminOperation): string {
   const { id, atMs: _, retryMode: __, by: ___, kind, ...detail } = operation
-  const sentence = SENTENCES[kind] as ((operation: AdminOperation) => string) | undefined
-  if (sentence !== undefined) return `${id}: ${sentence(operation)}`
+  const describe = DESCRIBERS[kind] as ((operation: AdminOperation) => string) | undefined
+  if (describe !== undefined) return `${id}: ${describe(operation)}`
   const fields = Object.entries(detail).map(
     ([name, value]) => `${name} ${typeof value === 'object' ? JSON.stringify(value) : String(value)}`,
   )

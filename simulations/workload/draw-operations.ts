@@ -42,8 +42,8 @@ const WEIGHTS: Readonly<Record<DrawnOperationKind, number>> = {
 }
 
 /** Kinds that grow the cluster, and kinds that shrink it. Each phase of a run may favour one set. */
-const GROWS: ReadonlySet<DrawnOperationKind> = new Set(['change', 'apply', 'join-node', 'rejoin'])
-const SHRINKS: ReadonlySet<DrawnOperationKind> = new Set([
+const GROWING_KINDS: ReadonlySet<DrawnOperationKind> = new Set(['change', 'apply', 'join-node', 'rejoin'])
+const SHRINKING_KINDS: ReadonlySet<DrawnOperationKind> = new Set([
   'remove-key',
   'drain',
   'remove-node',
@@ -52,7 +52,7 @@ const SHRINKS: ReadonlySet<DrawnOperationKind> = new Set([
   'delete-group',
   'stop-process',
 ])
-const FAVOUR = 4
+const FAVOURED_WEIGHT = 4
 const PHASES_MAX = 4
 
 /** One in this many values is large enough to be sent in chunks. */
@@ -64,16 +64,19 @@ const HUGE_BYTES_MAX = 15 * 1024 * 1024
 /** Number of keys that admins race for. It is small so that they collide. */
 const RACE_KEYS = 3
 /** One in this many values makes processes misbehave. */
-const POISON_ONE_IN = 3
+const BAD_VALUE_ONE_IN = 3
 /** One in this many otherwise harmless values makes processes crash repeatedly. */
-const FRAIL_ONE_IN = 6
+const CRASHING_ONE_IN = 6
 /** One in this many admins acts without checking that the operation applies. */
-const BLIND_ONE_IN = 4
-const FRAIL: readonly Behaviour[] = ['crash-later', 'crash-later', 'crash-loop']
-const SUPERVISED: readonly Behaviour[] = ['crash-slowly', 'fail-probe']
+const UNCHECKED_ONE_IN = 4
+const CRASHING_BEHAVIOURS: readonly Behaviour[] = ['crash-later', 'crash-later', 'crash-loop']
+const SUPERVISED_BEHAVIOURS: readonly Behaviour[] = ['crash-slowly', 'fail-probe']
 
 export function isSupervisedLoop(operation: AdminOperation): boolean {
-  return operation.kind === 'change' && SUPERVISED.some(behaviour => operation.behave.startsWith(behaviour))
+  return (
+    operation.kind === 'change' &&
+    SUPERVISED_BEHAVIOURS.some(behaviour => operation.behave.startsWith(behaviour))
+  )
 }
 
 /** Draws the operations of one run, sorted by time. Each uses its own random stream, so none affects another. */
@@ -99,8 +102,13 @@ export function drawOperations(
     const atMs = own.integer(withinMs)
     const kind = own.pick(phases[Math.floor((atMs * phases.length) / withinMs)] ?? kinds)
     const retryMode = own.fraction() < 0.7 ? 'retries' : 'once'
-    const frail = mayCrashLater(own.fork('frail'), drawDetail(own, kind, topology, index), topology, FRAIL)
-    const drawn = mayCrashLater(own.fork('supervised'), frail, topology, SUPERVISED)
+    const crashing = mayCrashLater(
+      own.fork('frail'),
+      drawDetail(own, kind, topology, index),
+      topology,
+      CRASHING_BEHAVIOURS,
+    )
+    const drawn = mayCrashLater(own.fork('supervised'), crashing, topology, SUPERVISED_BEHAVIOURS)
     const detail = mayAddSafeguards(own.fork('care'), drawn, topology)
     const sizeBytes = detail.kind === 'change' ? sizeOf(index) : undefined
     return { id: `d${index + 1}`, atMs, retryMode, ...detail, ...(sizeBytes && { sizeBytes }) }
@@ -114,9 +122,9 @@ function drawPhases(
   kinds: readonly DrawnOperationKind[],
 ): readonly (readonly DrawnOperationKind[])[] {
   return Array.from({ length: 1 + random.integer(PHASES_MAX) }, () => {
-    const favoured = random.pick([GROWS, SHRINKS, new Set<DrawnOperationKind>()])
+    const favoured = random.pick([GROWING_KINDS, SHRINKING_KINDS, new Set<DrawnOperationKind>()])
     return kinds.flatMap(kind =>
-      Array.from({ length: WEIGHTS[kind] * (favoured.has(kind) ? FAVOUR : 1) }, () => kind),
+      Array.from({ length: WEIGHTS[kind] * (favoured.has(kind) ? FAVOURED_WEIGHT : 1) }, () => kind),
     )
   })
 }
@@ -217,7 +225,7 @@ function drawEdgeOperation(
 }
 
 function behave(random: SeededRandom, topology: Topology): string {
-  if (random.integer(POISON_ONE_IN) > 0) return 'accept'
+  if (random.integer(BAD_VALUE_ONE_IN) > 0) return 'accept'
   return scopeBehaviour(random, random.pick(BEHAVIOURS), topology)
 }
 
@@ -234,7 +242,7 @@ function mayCrashLater(
   topology: Topology,
   behaviours: readonly Behaviour[],
 ): OperationDetail {
-  if (detail.kind !== 'change' || detail.behave !== 'accept' || random.integer(FRAIL_ONE_IN) > 0)
+  if (detail.kind !== 'change' || detail.behave !== 'accept' || random.integer(CRASHING_ONE_IN) > 0)
     return detail
   return { ...detail, behave: scopeBehaviour(random, random.pick(behaviours), topology) }
 }
@@ -252,7 +260,7 @@ function mayAddSafeguards(
     case 'cancel':
     case 'retry-job': {
       // No policy that a run draws waits for a promotion, so there is no target to find and central rejects it.
-      if (random.integer(BLIND_ONE_IN) === 0 || isPromotion(detail)) return detail
+      if (random.integer(UNCHECKED_ONE_IN) === 0 || isPromotion(detail)) return detail
       const look = { pausesForMs: 500 + random.integer(6_000) }
       // Turn a resume into a pause. That admin resumes afterwards, and there is rarely another paused rollout.
       if (detail.kind === 'control' && detail.action === 'resume') return { ...detail, action: 'pause', look }

@@ -18,13 +18,13 @@ const ABSENCES_MS = [3_000, 25_000, 50_000]
 /** Choices with the feature that each needs. Repeated entries have more weight. */
 type Choices<Choice> = readonly (readonly [Feature | undefined, ...Choice[]])[]
 
-const HARMS: Choices<Behaviour> = [
+const HARMFUL_BEHAVIOURS: Choices<Behaviour> = [
   [undefined, 'accept', 'accept', 'accept', 'accept', 'accept', 'accept', 'reject', 'reject'],
   ['bad-values', 'reject', 'refuse-to-prepare', 'refuse-to-prepare', 'crash', 'crash-loop', 'crash-later'],
   ['unhealthy', 'unhealthy', 'unhealthy'],
   ['checks', 'errors', 'errors', 'mute', 'mute'],
 ]
-const WAYS: Choices<OperationOf<'release'>['how']> = [
+const WRITE_METHODS: Choices<OperationOf<'release'>['how']> = [
   [undefined, 'set', 'set', 'set', 'set', 'set', 'set'],
   ['hidden-keys', 'remove'],
   ['sealed-values', 'seal'],
@@ -85,13 +85,13 @@ type Write = Extract<OperationDetail, { readonly kind: 'release' }> & { readonly
 function drawWrite(series: Series, id: string, earlier?: Write): Write {
   const { random, topology, has, group } = series
   const path = earlier?.path ?? random.pick([SHARED_PATH, random.pick(layersOf(group))])
-  const how = choose(series, WAYS)
-  const harm = choose(series, HARMS)
+  const how = choose(series, WRITE_METHODS)
+  const behaviour = choose(series, HARMFUL_BEHAVIOURS)
   const all = topology.nodes.map(({ name }) => name)
-  const share = ['errors', 'mute'].includes(harm) ? 1 : random.pick([0.3, 0.6, 1])
-  const harmed = all.filter(() => random.fraction() < share)
+  const share = ['errors', 'mute'].includes(behaviour) ? 1 : random.pick([0.3, 0.6, 1])
+  const affected = all.filter(() => random.fraction() < share)
   const plain = how === 'seal' ? id + SECRET_MARK : id
-  const value = harm === 'accept' ? plain : harmfulValue(plain, harm, harmed)
+  const value = behaviour === 'accept' ? plain : harmfulValue(plain, behaviour, affected)
   const isMap = has('deep-merge') && how !== 'seal' && random.integer(2) === 0
   const own = `${has('hidden-keys') ? 'key' : path.slice(1)}-${random.pick(['x', 'y'])}`
   const place = isMap ? { key: 'db', field: random.pick(['host', 'port']) } : { key: own }

@@ -6,7 +6,7 @@ import type { OperationOf } from './admin-operation.ts'
 
 export interface AdminContext {
   readonly cluster: Cluster
-  readonly ask: RetryingRequest
+  readonly sendWithRetry: RetryingRequest
   wait(ms: number): Promise<void>
 }
 
@@ -15,11 +15,11 @@ const TOKEN_MS = 1_000
 
 /** Adds a node with an expired token, which central must reject. */
 export async function joinWithExpiredToken(
-  { cluster, ask, wait }: AdminContext,
+  { cluster, sendWithRetry, wait }: AdminContext,
   operation: OperationOf<'late-token'>,
 ): Promise<void> {
   const { node, group, forMs } = operation
-  const { token } = await ask(operation, (control, caller) =>
+  const { token } = await sendWithRetry(operation, (control, caller) =>
     control.createToken(group, { uses: 1, expiresInMs: TOKEN_MS }, caller),
   )
   await wait(TOKEN_MS + forMs)
@@ -28,27 +28,29 @@ export async function joinWithExpiredToken(
 
 /** Adds a machine that claims another node's name. */
 export async function joinWithTakenName(
-  { cluster, ask }: AdminContext,
+  { cluster, sendWithRetry }: AdminContext,
   operation: OperationOf<'join-again'>,
 ): Promise<void> {
   const { node, group } = operation
-  const { token } = await ask(operation, (control, caller) => control.createToken(group, { uses: 1 }, caller))
+  const { token } = await sendWithRetry(operation, (control, caller) =>
+    control.createToken(group, { uses: 1 }, caller),
+  )
   cluster.addNode({ name: node, groups: [group], processes: [] }, [token], `twin-${operation.id}`)
 }
 
 /** Removes a node and reinstalls its machine with an empty disk and new tokens. */
 export async function rejoin(
-  { cluster, ask, wait }: AdminContext,
+  { cluster, sendWithRetry, wait }: AdminContext,
   operation: OperationOf<'rejoin'>,
 ): Promise<void> {
   const plan = cluster.topology.nodes.find(({ name }) => name === operation.node)
   if (plan === undefined) return
-  await ask(operation, (control, caller) => control.removeNode(operation.node, caller), 'remove')
+  await sendWithRetry(operation, (control, caller) => control.removeNode(operation.node, caller), 'remove')
   cluster.losePower(operation.node)
   await wait(operation.forMs)
   const tokens: string[] = []
   for (const group of plan.groups) {
-    const made = await ask(
+    const made = await sendWithRetry(
       operation,
       (control, caller) => control.createToken(group, tokenRequestOf(plan), caller),
       group,
@@ -60,20 +62,20 @@ export async function rejoin(
 
 /** Deletes a group, declares it again with its initial spec, and rejoins one of its nodes. */
 export async function redeclare(
-  { cluster, ask, wait }: AdminContext,
+  { cluster, sendWithRetry, wait }: AdminContext,
   operation: OperationOf<'delete-group'>,
 ): Promise<void> {
   const plan = cluster.topology.groups.find(({ name }) => name === operation.group)
   if (plan === undefined) return
   const force = { force: true }
-  await ask(
+  await sendWithRetry(
     operation,
     (control, caller) => control.remove('group', operation.group, undefined, caller, force),
     'delete',
   )
   await wait(operation.forMs)
   const { name } = plan
-  await ask(
+  await sendWithRetry(
     operation,
     (control, caller) => control.apply([{ file: operation.id, text: groupDocument(plan) }], {}, caller),
     'again',
@@ -81,7 +83,7 @@ export async function redeclare(
   const member = cluster.topology.nodes.find(({ groups }) => groups.includes(name))
   const agent = cluster.agents.get(member?.name ?? '')
   if (agent === undefined) return
-  const { token } = await ask(
+  const { token } = await sendWithRetry(
     operation,
     (control, caller) => control.createToken(name, { uses: 1 }, caller),
     'token',
@@ -100,20 +102,20 @@ export interface Repetition {
 }
 
 export async function requestTwice(
-  { ask, wait }: AdminContext,
+  { sendWithRetry, wait }: AdminContext,
   operation: OperationOf<'twice'>,
 ): Promise<Repetition> {
   const change = (value: number) => ({ path: operation.path, set: { left: value, right: value }, remove: [] })
   const refusals: (string | undefined)[] = []
   const once = async (delayMs: number): Promise<string | undefined> => {
     await wait(delayMs)
-    const answer = await ask(operation, (control, caller) =>
+    const answer = await sendWithRetry(operation, (control, caller) =>
       control.changeEntries(change(operation.value), caller),
     ).catch((error: unknown) => void refusals.push((error as { readonly code?: string }).code))
     return answer?.id
   }
   const jobs = await Promise.all([once(0), once(operation.gapMs)])
-  const other = await ask(operation, (control, caller) =>
+  const other = await sendWithRetry(operation, (control, caller) =>
     control.changeEntries(change(-1), { ...caller, requestDigest: OTHER_DIGEST }),
   ).then(
     () => undefined,

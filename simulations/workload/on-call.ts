@@ -17,7 +17,7 @@ const POLL_MS = 2_000
 const POLLS_BEFORE_ACTION = 3
 const INTERFERES_ONE_IN = 8
 /** Repeated entries have more weight. */
-const UNASKED_ACTIONS = ['pause', 'pause', 'promote', 'abort'] as const
+const UNPROMPTED_ACTIONS = ['pause', 'pause', 'promote', 'abort'] as const
 const PAUSED_ACTIONS = ['resume', 'resume', 'resume', 'abort'] as const
 const WAITING_ACTIONS = [
   'promote',
@@ -50,7 +50,7 @@ export class OnCall {
   watch(): void {
     const { world } = this.#cluster
     world.after(POLL_MS, () => {
-      for (const group of this.#sample()?.groups ?? []) this.#attend(group)
+      for (const group of this.#sample()?.groups ?? []) this.#handleGroup(group)
       this.watch()
     })
   }
@@ -70,7 +70,7 @@ export class OnCall {
     return this.samples.at(-1)
   }
 
-  #attend(view: GroupView): void {
+  #handleGroup(view: GroupView): void {
     const needsPerson =
       view.frozen === undefined && (view.rollout?.needsPerson ?? view.waiting?.needsPerson) === true
     const polls = needsPerson ? (this.#polls.get(view.name) ?? 0) + 1 : 0
@@ -78,7 +78,7 @@ export class OnCall {
     const random = this.#cluster.world.random(`on call ${view.name} ${this.#cluster.world.nowMs}`)
     const interferes = this.interferes && view.state === 'rolling' && random.integer(INTERFERES_ONE_IN) === 0
     if (polls < POLLS_BEFORE_ACTION && !interferes) return
-    const action = interferes ? control(view, random.pick(UNASKED_ACTIONS)) : actionFor(view, random)
+    const action = interferes ? control(view, random.pick(UNPROMPTED_ACTIONS)) : actionFor(view, random)
     void this.#admins.run({ id: `o${++this.#actions}`, atMs: 0, retryMode: 'retries', ...action })
   }
 }

@@ -24,9 +24,9 @@ export class RegisterRaces {
   readonly #request: RetryingRequest
   #instant = 0
 
-  constructor(cluster: Cluster, ask: RetryingRequest) {
+  constructor(cluster: Cluster, sendWithRetry: RetryingRequest) {
     this.#cluster = cluster
-    this.#request = ask
+    this.#request = sendWithRetry
   }
 
   async race(operation: OperationOf<'race'>): Promise<void> {
@@ -94,17 +94,17 @@ export class RegisterRaces {
     const [startedAt, fromMs] = [++this.#instant, world.nowMs]
     const change = { path: RACE_PATH, set: { [key]: value }, remove: [], ifMatch: { version, key } }
     const did = { kind: 'swap', expected, value } as const
-    const note = (isDone: boolean | undefined): void => {
+    const recordOutcome = (isDone: boolean | undefined): void => {
       world.record(racer(operation, `${index}`), OUTCOMES[`${isDone}`](key))
       const endedAt = isDone === undefined ? Infinity : ++this.#instant
       this.operations.push({ key, startedAt, endedAt, did: { ...did, isDone }, fromMs, toMs: world.nowMs })
     }
     try {
       await this.#request(operation, (control, caller) => control.changeEntries(change, caller), `${index}w`)
-      note(true)
+      recordOutcome(true)
     } catch (error) {
-      if (isKonorError(error, 'KONOR_ENGINE_VERSION_MOVED')) note(false)
-      else note(undefined)
+      if (isKonorError(error, 'KONOR_ENGINE_VERSION_MOVED')) recordOutcome(false)
+      else recordOutcome(undefined)
     }
   }
 }

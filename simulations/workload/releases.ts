@@ -57,7 +57,7 @@ export async function performRelease(
   operation: ReleaseOperation,
   jobOf: (operation: string) => string,
 ): Promise<unknown> {
-  const { ask } = context
+  const { sendWithRetry } = context
   switch (operation.kind) {
     case 'release':
       return operation.how === 'request' || operation.how === 'self-approved'
@@ -66,14 +66,16 @@ export async function performRelease(
     case 'recover':
       return recover(context, operation, jobOf(operation.of))
     case 'cancel-job':
-      return ask(operation, (control, caller) =>
+      return sendWithRetry(operation, (control, caller) =>
         control.cancelJob(jobOf(operation.of), operation.mode, caller),
       )
     case 'rollback-soak':
       if (!(await awaitSoak(context, operation.duringSoakOf))) return undefined
-      return ask(operation, (control, caller) => control.rollback(operation.group, undefined, caller))
+      return sendWithRetry(operation, (control, caller) =>
+        control.rollback(operation.group, undefined, caller),
+      )
     case 'relayer':
-      return relayer(context, operation)
+      return changeLayers(context, operation)
     case 'relabel':
       return relabel(context, operation)
     case 'silence':
@@ -87,60 +89,80 @@ function changeOf({ path, key, field, value, how }: OperationOf<'release'>) {
   return { path, set, remove: [], ...(how === 'seal' && { seal: [key] }) }
 }
 
-async function write({ ask }: AdminContext, operation: OperationOf<'release'>): Promise<JobView> {
+async function write({ sendWithRetry }: AdminContext, operation: OperationOf<'release'>): Promise<JobView> {
   const { id, path, how } = operation
   const change = changeOf(operation)
   if (how === 'urgent')
-    return ask(operation, (control, caller) =>
+    return sendWithRetry(operation, (control, caller) =>
       control.changeEntries({ ...change, urgent: true }, { ...caller, message: 'an incident' }),
     )
   if (how !== 'apply' && how !== 'all-or-nothing')
-    return ask(operation, (control, caller) => control.changeEntries(change, caller))
-  const { entries } = await ask(operation, control => control.path(path), 'read')
+    return sendWithRetry(operation, (control, caller) => control.changeEntries(change, caller))
+  const { entries } = await sendWithRetry(operation, control => control.path(path), 'read')
   const text = manifestDocument('ConfigSet', { path }, { entries: { ...entries, ...change.set } })
   const onFailure = how === 'apply' ? 'keep' : 'rollback-all'
-  return ask(operation, (control, caller) => control.apply([{ file: id, text }], { onFailure }, caller))
+  return sendWithRetry(operation, (control, caller) =>
+    control.apply([{ file: id, text }], { onFailure }, caller),
+  )
 }
 
 /** Opens a change request, and has it approved and published. */
-async function request({ ask }: AdminContext, operation: OperationOf<'release'>): Promise<JobView> {
+async function request({ sendWithRetry }: AdminContext, operation: OperationOf<'release'>): Promise<JobView> {
   const content = { title: operation.id, changes: [changeOf(operation)], sources: [] }
   const publisher = { ...operation, by: USERS.publisher.name }
-  const { id } = await ask(operation, (control, caller) => control.createRequest(content, caller), 'create')
-  await ask(operation, (control, caller) => control.stepRequest(id, 'submit', {}, caller), 'submit')
-  // A self-approval must fail, and so must the publication that follows it.
-  await ask(publisher, (control, caller) => control.stepRequest(id, 'approve', {}, caller), 'approve').catch(
-    () => {},
+  const { id } = await sendWithRetry(
+    operation,
+    (control, caller) => control.createRequest(content, caller),
+    'create',
   )
-  const { job = '' } = await ask(publisher, (control, caller) => control.publishRequest(id, {}, caller))
-  return ask(publisher, async control => control.job(job), 'read')
+  await sendWithRetry(operation, (control, caller) => control.stepRequest(id, 'submit', {}, caller), 'submit')
+  // A self-approval must fail, and so must the publication that follows it.
+  await sendWithRetry(
+    publisher,
+    (control, caller) => control.stepRequest(id, 'approve', {}, caller),
+    'approve',
+  ).catch(() => {})
+  const { job = '' } = await sendWithRetry(publisher, (control, caller) =>
+    control.publishRequest(id, {}, caller),
+  )
+  return sendWithRetry(publisher, async control => control.job(job), 'read')
 }
 
-async function recover({ cluster, ask, wait }: AdminContext, operation: OperationOf<'recover'>, job: string) {
+async function recover(
+  { cluster, sendWithRetry, wait }: AdminContext,
+  operation: OperationOf<'recover'>,
+  job: string,
+) {
   const { group, how } = operation
   const isOpen = (): boolean =>
     cluster.central.control?.jobs({ limit: 20 }).items.some(one => one.id === job && !one.finishedAt) !==
     false
   for (let polls = 0; polls < POLLS_MAX && isOpen(); polls++) await wait(POLL_MS)
-  return ask(operation, (control: Control, caller: Caller) => {
+  return sendWithRetry(operation, (control: Control, caller: Caller) => {
     if (how === 'undo') return control.undoJob(job, caller)
     return how === 'keep' ? control.keepRunning(group, caller) : control.rollout(group, 'retry', caller)
   })
 }
 
-async function relayer({ cluster, ask }: AdminContext, operation: OperationOf<'relayer'>): Promise<unknown> {
+async function changeLayers(
+  { cluster, sendWithRetry }: AdminContext,
+  operation: OperationOf<'relayer'>,
+): Promise<unknown> {
   const plan = cluster.topology.groups.find(({ name }) => name === operation.group)
   if (plan?.spareSet === undefined) return undefined
-  const now = await ask(operation, async control => control.group(plan.name), 'read')
+  const now = await sendWithRetry(operation, async control => control.group(plan.name), 'read')
   const sets = now.sets.includes(plan.spareSet) ? plan.sets : [...plan.sets, plan.spareSet]
   const files = [{ file: operation.id, text: groupDocument({ ...plan, sets }) }]
-  return ask(operation, (control, caller) => control.apply(files, {}, caller))
+  return sendWithRetry(operation, (control, caller) => control.apply(files, {}, caller))
 }
 
-async function relabel({ cluster, ask }: AdminContext, operation: OperationOf<'relabel'>): Promise<void> {
+async function relabel(
+  { cluster, sendWithRetry }: AdminContext,
+  operation: OperationOf<'relabel'>,
+): Promise<void> {
   const { laterLabels: labels = {} } =
     cluster.topology.nodes.find(({ name }) => name === operation.node) ?? {}
-  const { token } = await ask(operation, (control, caller) =>
+  const { token } = await sendWithRetry(operation, (control, caller) =>
     control.createToken(undefined, { uses: 1, binds: { labels } }, caller),
   )
   await cluster.agents.get(operation.node)?.restartWithToken(token)

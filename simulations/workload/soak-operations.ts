@@ -81,20 +81,20 @@ export async function awaitSoak({ cluster, wait }: AdminContext, group: string):
 }
 
 export async function declareGroup(
-  { cluster, ask }: AdminContext,
+  { cluster, sendWithRetry }: AdminContext,
   operation: OperationOf<'declare-group'>,
 ): Promise<unknown> {
   const plans = cluster.topology.groups.filter(({ name }) => name === operation.group)
   const files = plans.map(plan => ({ file: operation.id, text: groupDocument(plan) }))
-  return ask(operation, (control, caller) => control.apply(files, {}, caller))
+  return sendWithRetry(operation, (control, caller) => control.apply(files, {}, caller))
 }
 
 export async function traceJob(
-  { cluster, ask }: AdminContext,
+  { cluster, sendWithRetry }: AdminContext,
   operation: OperationOf<'get-job'>,
   id: string,
 ): Promise<void> {
-  const { state, needsPerson, reason } = await ask(operation, async control => control.job(id))
+  const { state, needsPerson, reason } = await sendWithRetry(operation, async control => control.job(id))
   const status = `job ${id} is ${state}${needsPerson === true ? ' and needs a user' : ''}`
   cluster.world.record(
     operation.by ?? 'admin',

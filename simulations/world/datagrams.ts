@@ -13,13 +13,13 @@ export interface DatagramConditions {
   /** If set, replays every datagram once within this delay. */
   readonly echoMs?: number
   /** Fraction of datagrams that are replayed with one bit flipped. */
-  readonly garbled?: number
+  readonly corruptShare?: number
 }
 
-export const GOOD_DATAGRAMS: DatagramConditions = { loss: 0, copies: 0, spreadMs: 0 }
+export const HEALTHY_DATAGRAMS: DatagramConditions = { loss: 0, copies: 0, spreadMs: 0 }
 
 /** Maximum delay of a corrupted copy. */
-const ODD_MS = 50
+const CORRUPT_COPY_DELAY_MS = 50
 
 export type DatagramHandler = (datagram: Uint8Array, from: string) => void
 
@@ -60,12 +60,12 @@ export class Datagrams {
     const far = this.#network.machineAt(toAddress)?.name
     if (far === undefined || !from.isAlive) return
     const { conditions, random } = this.#path(near, far)
-    const { loss, copies, spreadMs, echoMs = 0, garbled = 0 } = conditions
-    const again = (copy: Uint8Array, delayMs: number): void =>
+    const { loss, copies, spreadMs, echoMs = 0, corruptShare = 0 } = conditions
+    const sendCopy = (copy: Uint8Array, delayMs: number): void =>
       void this.#network.world.after(delayMs, () => this.#arrive(toAddress, copy, fromAddress))
-    if (echoMs > 0) again(datagram.slice(), random.fraction() * echoMs)
-    if (garbled > 0 && random.fraction() < garbled)
-      again(garble(datagram, random), random.fraction() * ODD_MS)
+    if (echoMs > 0) sendCopy(datagram.slice(), random.fraction() * echoMs)
+    if (corruptShare > 0 && random.fraction() < corruptShare)
+      sendCopy(corrupt(datagram, random), random.fraction() * CORRUPT_COPY_DELAY_MS)
     if (loss > 0 && random.fraction() < loss)
       return void this.dropped.set(`${near}>${far}`, (this.dropped.get(`${near}>${far}`) ?? 0) + 1)
     const times = copies > 0 && random.fraction() < copies ? 2 : 1
@@ -83,7 +83,7 @@ export class Datagrams {
     const { world } = this.#network
     const bound = this.#bound.get(to)
     if (bound === undefined) return
-    world.trace.note(world.nowMs, 'datagram', to, datagram)
+    world.trace.record(world.nowMs, 'datagram', to, datagram)
     bound.program.enter(() => bound.handle(datagram, from))
   }
 
@@ -91,14 +91,14 @@ export class Datagrams {
     const key = `${from}>${to}`
     let path = this.#paths.get(key)
     if (path === undefined) {
-      path = { conditions: GOOD_DATAGRAMS, random: this.#network.world.random(`datagrams ${key}`) }
+      path = { conditions: HEALTHY_DATAGRAMS, random: this.#network.world.random(`datagrams ${key}`) }
       this.#paths.set(key, path)
     }
     return path
   }
 }
 
-function garble(datagram: Uint8Array, random: SeededRandom): Uint8Array {
+function corrupt(datagram: Uint8Array, random: SeededRandom): Uint8Array {
   const copy = datagram.slice()
   const at = random.integer(Math.max(1, copy.length))
   copy[at] = (copy[at] ?? 0) ^ (1 << random.integer(8))

@@ -1,12 +1,12 @@
 import test from 'ava'
 import { createMemberIdentity } from '../../runtime/network/gossip/wire/member-identity.ts'
-import { KnownProofs } from './known-proofs.ts'
+import { ProofCache } from './known-proofs.ts'
 
 const bytesOf = (text: string): Uint8Array => Buffer.from(text)
 const seedOf = (byte: number): Uint8Array => new Uint8Array(32).fill(byte)
 
 test("a member's signatures verify repeatedly, and all others fail", t => {
-  const proofs = new KnownProofs()
+  const proofs = new ProofCache()
   const [ann, bob] = [1, 2].map(byte => proofs.remember(createMemberIdentity(seedOf(byte))))
   if (ann === undefined || bob === undefined) return t.fail()
   for (let number = 0; number < 10; number++) {
@@ -24,7 +24,7 @@ test("a member's signatures verify repeatedly, and all others fail", t => {
 })
 
 test('detects a member that cannot sign', t => {
-  const proofs = new KnownProofs()
+  const proofs = new ProofCache()
   const honest = createMemberIdentity(seedOf(1))
   const mute = proofs.remember({ ...honest, prove: () => new Uint8Array(96) })
   t.false(mute.verify(mute.prove(bytesOf('hello')), mute.id, bytesOf('hello')))

@@ -7,7 +7,7 @@ const VERIFIED_FIRST = 4
  * Caches the proofs that were signed or verified in one world, so that members do not each verify the same signature.
  * Unknown proofs get real verification, so forged and corrupted ones still fail.
  */
-export class KnownProofs {
+export class ProofCache {
   /** Maps each proof to its identity and statement. */
   readonly #statements = new Map<string, string>()
 
@@ -18,11 +18,11 @@ export class KnownProofs {
       id: own,
       prove: statement => {
         const proof = prove(statement)
-        if (++proofs > VERIFIED_FIRST) this.#statements.set(textOf(proof), own + textOf(statement))
+        if (++proofs > VERIFIED_FIRST) this.#statements.set(toLatin1(proof), own + toLatin1(statement))
         return proof
       },
       verify: (proof, id, statement) => {
-        const [name, signed] = [textOf(proof), id + textOf(statement)]
+        const [name, signed] = [toLatin1(proof), id + toLatin1(statement)]
         if (this.#statements.get(name) === signed) return true
         const isGood = verify(proof, id, statement)
         if (isGood) this.#statements.set(name, signed)
@@ -32,6 +32,6 @@ export class KnownProofs {
   }
 }
 
-function textOf(bytes: Uint8Array): string {
+function toLatin1(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1')
 }

@@ -57,11 +57,11 @@ export class Machine {
     this.#wallOffMs += ms
   }
 
-  began(program: Program): void {
+  addProgram(program: Program): void {
     this.#programs.add(program)
   }
 
-  ended(program: Program): void {
+  removeProgram(program: Program): void {
     this.#programs.delete(program)
   }
 

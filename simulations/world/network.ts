@@ -2,7 +2,7 @@ import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { Machine } from './machine.ts'
 import type { Pipe } from './pipe.ts'
 import { Datagrams } from './datagrams.ts'
-import { KnownProofs } from './known-proofs.ts'
+import { ProofCache } from './known-proofs.ts'
 import type { LinkListener } from './link-listener.ts'
 import type { StreamListener } from './simulated-gossip.ts'
 import type { SimulatedRelay } from './simulated-relay.ts'
@@ -18,7 +18,7 @@ export interface PathConditions {
   readonly loss: number
 }
 
-export const GOOD_PATH: PathConditions = { latencyMs: 0.2, jitterMs: 0.1, loss: 0 }
+export const HEALTHY_PATH: PathConditions = { latencyMs: 0.2, jitterMs: 0.1, loss: 0 }
 
 /** Initial retransmission timeout of a link. It doubles on each loss. */
 const RETRANSMIT_MS = 200
@@ -43,11 +43,11 @@ export class Network {
   /** The link ports of centrals that share a log, by address. */
   readonly relays = new Map<string, SimulatedRelay>()
   /** Machines whose link connections are redirected, with the target address. */
-  readonly detours = new Map<string, string>()
+  readonly redirects = new Map<string, string>()
   /** UDP, which only gossip uses. `streamListeners` holds gossip's TCP listeners by `IP:PORT`. */
   readonly datagrams = new Datagrams(this)
   readonly streamListeners = new Map<string, StreamListener>()
-  readonly proofs = new KnownProofs()
+  readonly proofs = new ProofCache()
   readonly linkFaults = new LinkFaults()
   readonly #ips = new Map<Machine, string>()
   /** Host names that resolve to several machines. */
@@ -122,7 +122,7 @@ export class Network {
   /** Returns a link packet's delay, including retransmissions. */
   linkDelayMs(from: string, to: string): number {
     const { random, conditions } = this.#path(from, to)
-    let delayMs = conditions.latencyMs + this.world.around(random, conditions.jitterMs)
+    let delayMs = conditions.latencyMs + this.world.exponentialDelayMs(random, conditions.jitterMs)
     if (conditions.loss > 0)
       for (let lost = 0; lost < RETRANSMITS_MAX && random.fraction() < conditions.loss; lost++)
         delayMs += RETRANSMIT_MS * 2 ** lost
@@ -133,14 +133,14 @@ export class Network {
   datagramDelayMs(from: string, to: string): number | undefined {
     const { random, conditions, blocks } = this.#path(from, to)
     if (blocks > 0 || (conditions.loss > 0 && random.fraction() < conditions.loss)) return undefined
-    return conditions.latencyMs + this.world.around(random, conditions.jitterMs)
+    return conditions.latencyMs + this.world.exponentialDelayMs(random, conditions.jitterMs)
   }
 
   #path(from: string, to: string): Path {
     const known = this.#paths.get(from)?.get(to)
     if (known !== undefined) return known
     const random = this.world.random(`path ${from}>${to}`)
-    const path: Path = { random, conditions: GOOD_PATH, blocks: 0, held: new Set() }
+    const path: Path = { random, conditions: HEALTHY_PATH, blocks: 0, held: new Set() }
     const outgoing = this.#paths.get(from) ?? new Map<string, Path>()
     this.#paths.set(from, outgoing.set(to, path))
     return path
@@ -152,7 +152,7 @@ class LinkFaults {
   /** Links opened before `sinceMs` have almost full buffers, as if their peer did not read. */
   readonly #jams = new Map<string, { readonly sinceMs: number; readonly waiting: (() => void)[] }>()
   /** Per machine, a function that corrupts each incoming message. */
-  readonly spoils = new Map<string, (message: Uint8Array) => void>()
+  readonly corrupters = new Map<string, (message: Uint8Array) => void>()
 
   /** Makes a machine's links accept only small messages. Returns a function that ends the fault. */
   jam(machine: string, nowMs: number): () => void {
@@ -170,7 +170,7 @@ class LinkFaults {
   }
 
   /** Resolves when the machine's link buffers have space again. */
-  async passed(machine: string): Promise<void> {
+  async untilUnjammed(machine: string): Promise<void> {
     const jam = this.#jams.get(machine)
     if (jam !== undefined) await new Promise<void>(resolve => jam.waiting.push(resolve))
   }

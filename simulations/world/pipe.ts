@@ -11,7 +11,7 @@ export class Pipe {
   readonly #to: Program
   readonly #onPeerGone: () => void
   /** Packets in order. The first `#due` are due, but a partition holds them. */
-  readonly #queue: { readonly arrive: () => void; readonly wantsAnswer: boolean }[] = []
+  readonly #queue: { readonly arrive: () => void; readonly expectsResponse: boolean }[] = []
   #due = 0
   #lastArrivalMs = 0
 
@@ -27,9 +27,9 @@ export class Pipe {
    * Runs `arrive` at the other end after all earlier packets. A packet that closes the connection sets `wantsAnswer`
    * to false.
    */
-  send(arrive: () => void, wantsAnswer = true): void {
+  send(arrive: () => void, expectsResponse = true): void {
     const { world } = this.#network
-    this.#queue.push({ arrive, wantsAnswer })
+    this.#queue.push({ arrive, expectsResponse })
     const delayMs = this.#network.linkDelayMs(this.#from.machine.name, this.#to.machine.name)
     this.#lastArrivalMs = Math.max(this.#lastArrivalMs, world.nowMs + delayMs)
     world.after(this.#lastArrivalMs - world.nowMs, () => {
@@ -53,7 +53,7 @@ export class Pipe {
       const packet = this.#queue.shift()
       if (packet === undefined) return
       if (this.#to.isAlive) this.#to.enter(packet.arrive)
-      else if (this.#to.machine.isUp && packet.wantsAnswer) this.#onPeerGone()
+      else if (this.#to.machine.isUp && packet.expectsResponse) this.#onPeerGone()
     }
   }
 }

@@ -23,19 +23,19 @@ export class Program {
   readonly random: SeededRandom
   readonly logger: Logger
   readonly faults: Faults
-  readonly life: ProgramLife
+  readonly lifetime: ProgramLifetime
   readonly #onEnd: ((end: EndOfProgram) => void)[] = []
   readonly #backlog: (() => void)[] = []
   #state: 'running' | 'paused' | 'ended' = 'running'
 
   /** `life` distinguishes the runs of one program. */
-  constructor(machine: Machine, name: string, life: number) {
+  constructor(machine: Machine, name: string, lifetime: number) {
     const { world } = machine
     this.name = name
     this.machine = machine
     // A rebuilt machine must generate different keys than its predecessor.
     const build = machine.build === 1 ? '' : ` of build ${machine.build}`
-    this.random = world.random(`program ${name} ${life}${build}`)
+    this.random = world.random(`program ${name} ${lifetime}${build}`)
     this.logger = createTraceLogger(this)
     this.faults = { hit: point => this.isAlive && world.onPoint(this, point) }
     this.clock = {
@@ -44,9 +44,9 @@ export class Program {
       startTimer: (delayMs, fire) => this.#startTimer(Math.max(0, delayMs), fire),
     }
     const fromMs = world.nowMs
-    this.life = { name, machine: machine.name, fromMs, toMs: undefined, end: undefined, suspensions: [] }
-    world.lives.push(this.life)
-    machine.began(this)
+    this.lifetime = { name, machine: machine.name, fromMs, toMs: undefined, end: undefined, suspensions: [] }
+    world.lifetimes.push(this.lifetime)
+    machine.addProgram(this)
   }
 
   get isAlive(): boolean {
@@ -108,14 +108,14 @@ export class Program {
   pause(): void {
     if (this.#state !== 'running') return
     this.#state = 'paused'
-    this.life.suspensions.push({ fromMs: this.machine.world.nowMs, toMs: undefined })
+    this.lifetime.suspensions.push({ fromMs: this.machine.world.nowMs, toMs: undefined })
     this.machine.world.record(this.name, 'was suspended')
   }
 
   resume(): void {
     if (this.#state !== 'paused') return
     this.#state = 'running'
-    const suspension = this.life.suspensions.at(-1)
+    const suspension = this.lifetime.suspensions.at(-1)
     if (suspension !== undefined) suspension.toMs = this.machine.world.nowMs
     this.machine.world.record(this.name, 'resumed')
     for (const work of this.#backlog.splice(0)) this.enter(work)
@@ -127,19 +127,19 @@ export class Program {
    */
   onEnd(listener: (end: EndOfProgram) => void): void {
     if (this.isAlive) this.#onEnd.push(listener)
-    else listener(this.life.end ?? 'crash')
+    else listener(this.lifetime.end ?? 'crash')
   }
 
   kill(end: EndOfProgram): void {
     if (!this.isAlive) return
     this.#state = 'ended'
-    this.life.toMs = this.machine.world.nowMs
-    this.life.end = end
+    this.lifetime.toMs = this.machine.world.nowMs
+    this.lifetime.end = end
     this.#backlog.length = 0
-    this.machine.ended(this)
+    this.machine.removeProgram(this)
     const { world } = this.machine
     // The machine's power loss line already covers its programs.
-    if (end === 'power') world.trace.note(world.nowMs, 'cut off', this.name)
+    if (end === 'power') world.trace.record(world.nowMs, 'cut off', this.name)
     else world.record(this.name, end === 'exit' ? 'exited' : 'crashed')
     for (const listener of this.#onEnd.splice(0)) listener(end)
   }
@@ -158,7 +158,7 @@ export class Program {
 }
 
 /** A program's run and suspension intervals in true time, for the checkers. Open intervals have no `toMs`. */
-export interface ProgramLife {
+export interface ProgramLifetime {
   readonly name: string
   readonly machine: string
   readonly fromMs: number

@@ -10,8 +10,8 @@ const NEW = new Uint8Array(20_000).fill(2)
 async function machineWith(seed: string) {
   const world = new World(seed)
   const machine = new Machine(world, 'm')
-  let lives = 0
-  const disk = () => createDisk(machine.files.asSeenBy(new Program(machine, 'p', ++lives)))
+  let lifetimes = 0
+  const disk = () => createDisk(machine.files.asSeenBy(new Program(machine, 'p', ++lifetimes)))
   const done = async <T>(pending: Promise<T>): Promise<T> => {
     await world.run(60_000)
     return pending
@@ -117,7 +117,7 @@ test('a disk that fakes syncs loses acknowledged data', async t => {
   let lost = 0
   for (let seed = 0; seed < 30; seed++) {
     const { machine, disk, done } = await machineWith(`lies ${seed}`)
-    machine.files.conditions.lies = true
+    machine.files.conditions.fakesSync = true
     await done(disk().writeFileAtomic('/data/file', NEW, 0o600))
     machine.powerOff()
     machine.powerOn()
@@ -132,7 +132,7 @@ test('a full disk returns ENOSPC, and bit rot goes undetected at this layer', as
   await t.throwsAsync(done(disk().writeFileAtomic('/data/file', NEW, 0o600)), { code: 'ENOSPC' })
   t.deepEqual(await done(disk().readFile('/data/file', 1e6)), OLD)
   t.is(
-    machine.files.rot(path => path.endsWith('file')),
+    machine.files.flipRandomBit(path => path.endsWith('file')),
     '/data/file',
   )
   const rotten = await done(disk().readFile('/data/file', 1e6))

@@ -33,10 +33,10 @@ export interface DiskConditions {
   /** Error code of every write and sync (`ENOSPC`, `EIO`). Undefined if the disk works. */
   failsWith: string | undefined
   /** Reports syncs as successful without persisting anything. */
-  lies: boolean
+  fakesSync: boolean
 }
 
-export const GOOD_DISK: Readonly<DiskConditions> = { syncMs: 1, failsWith: undefined, lies: false }
+export const HEALTHY_DISK: Readonly<DiskConditions> = { syncMs: 1, failsWith: undefined, fakesSync: false }
 
 /**
  * A machine's file system, with a page cache. `sync` persists a file's bytes, and `syncDir` persists a directory's
@@ -44,14 +44,14 @@ export const GOOD_DISK: Readonly<DiskConditions> = { syncMs: 1, failsWith: undef
  * in every way that the syncs allow.
  */
 export class SimulatedFiles {
-  readonly conditions: DiskConditions = { ...GOOD_DISK }
+  readonly conditions: DiskConditions = { ...HEALTHY_DISK }
   /** Only Linux has `writeThrough`. */
   isLinux: boolean
   readonly #world: World
   readonly #machine: string
   readonly #directories = new Map<string, Directory>()
   /** Directories whose entry in their parent is not yet synced. */
-  readonly #unnamed = new Set<string>()
+  readonly #unsyncedDirectories = new Set<string>()
   readonly #random: SeededRandom
   /** Called at each step: after a write or rename reaches the cache, and before a sync persists anything. */
   onStep: (step: DiskStep) => void = () => {}
@@ -60,7 +60,7 @@ export class SimulatedFiles {
     this.#world = world
     this.#machine = machine
     this.#random = world.random(`disk ${machine}`)
-    this.isLinux = world.within(world.random(`platform ${machine}`), 1) < LINUX_SHARE
+    this.isLinux = world.uniformDelayMs(world.random(`platform ${machine}`), 1) < LINUX_SHARE
   }
 
   /** Returns a program's view of the file system. No operation starts or completes after the program ends. */
@@ -71,7 +71,7 @@ export class SimulatedFiles {
         this.onStep(step)
         if (!program.isAlive) return
         this.#mayFail()
-        if (!this.conditions.lies) work()
+        if (!this.conditions.fakesSync) work()
       })
     const open = (node: Node): OpenFile => ({
       size: () => at(() => node.cached.length),
@@ -102,7 +102,8 @@ export class SimulatedFiles {
         synced('sync-dir', () => {
           const directory = this.#directories.get(path)
           if (directory !== undefined) directory.durable = new Map(directory.cached)
-          for (const below of this.#unnamed) if (dirname(below) === path) this.#unnamed.delete(below)
+          for (const below of this.#unsyncedDirectories)
+            if (dirname(below) === path) this.#unsyncedDirectories.delete(below)
         }),
     }
   }
@@ -124,11 +125,11 @@ export class SimulatedFiles {
 
   /** Randomly discards unsynced data. */
   losePower(): void {
-    for (const lost of this.#unnamed)
+    for (const lost of this.#unsyncedDirectories)
       if (this.#random.fraction() < 0.5)
         for (const path of this.#directories.keys())
           if (path === lost || path.startsWith(`${lost}/`)) this.#directories.delete(path)
-    this.#unnamed.clear()
+    this.#unsyncedDirectories.clear()
     for (const directory of this.#directories.values()) {
       for (const path of new Set([...directory.cached.keys(), ...directory.durable.keys()])) {
         const [cached, durable] = [directory.cached.get(path), directory.durable.get(path)]
@@ -147,7 +148,7 @@ export class SimulatedFiles {
   }
 
   /** Flips one bit in a random stored file, like a bad sector. Returns the file's path. */
-  rot(isVictim: (path: string) => boolean): string | undefined {
+  flipRandomBit(isVictim: (path: string) => boolean): string | undefined {
     const files = this.#stored(isVictim)
     const [path, node] = files[this.#random.integer(Math.max(1, files.length))] ?? []
     return this.#rot(path, node)
@@ -184,7 +185,7 @@ export class SimulatedFiles {
   }
 
   #syncDelayMs(): number {
-    return 0.05 + this.#world.around(this.#random, this.conditions.syncMs)
+    return 0.05 + this.#world.exponentialDelayMs(this.#random, this.conditions.syncMs)
   }
 
   #mayFail(): void {
@@ -200,7 +201,7 @@ export class SimulatedFiles {
     node.cached = overwritten(node.cached, bytes.subarray(0, pages * PAGE_BYTES))
     this.#mayFail()
     this.onStep('write')
-    this.#world.trace.note(this.#world.nowMs, 'disk', this.#machine, bytes)
+    this.#world.trace.record(this.#world.nowMs, 'disk', this.#machine, bytes)
   }
 
   #afterPowerLoss({ cached, durable = new Uint8Array(0) }: Node): Uint8Array {
@@ -251,7 +252,7 @@ export class SimulatedFiles {
     let first = path
     for (let at = path; at !== dirname(at) && !this.#directories.has(at); at = dirname(at)) {
       this.#directories.set(at, { cached: new Map(), durable: new Map() })
-      this.#unnamed.add(at)
+      this.#unsyncedDirectories.add(at)
       first = at
     }
     return first

@@ -25,7 +25,7 @@ export function drawAppendMs(random: SeededRandom, meanMs: number): number {
   return Math.min(APPEND_MS_MAX, random.exponential(meanMs))
 }
 
-const GOOD_JOURNAL: JournalConditions = {
+const HEALTHY_JOURNAL: JournalConditions = {
   appendMs: USUAL_APPEND_MS,
   isFull: false,
   ambiguous: 0,
@@ -45,7 +45,7 @@ export interface LostRecords {
 /** The journal's storage, which survives restarts of central. */
 export class JournalStore {
   readonly disk = new MemoryDisk()
-  readonly conditions: JournalConditions = { ...GOOD_JOURNAL }
+  readonly conditions: JournalConditions = { ...HEALTHY_JOURNAL }
   readonly random: SeededRandom
   /** Returns a new journal timeline ID greater than `above`. A restore derives it from its own clock. */
   nameTimeline: (above: number) => number = above => above + 1
@@ -88,14 +88,14 @@ export class JournalStore {
     })
     const blobs = [...this.disk.blobs.keys()].slice(this.#blobCounts[kept - 1] ?? 0)
     for (const digest of blobs) this.disk.blobs.delete(digest)
-    this.#forgetAfter(kept)
+    this.#truncateAfter(kept)
     // Also discard the timeline of any previous restore, which the backup does not contain.
     this.disk.timeline = this.disk.records.at(-1)?.timeline ?? 1
     this.disk.beginTimeline(this.nameTimeline(this.disk.head().timeline))
     return kept
   }
 
-  #forgetAfter(keptSeq: number): void {
+  #truncateAfter(keptSeq: number): void {
     for (const { id } of this.disk.records.splice(keptSeq)) this.disk.seqById.delete(id)
     this.writtenAtMs.length = this.disk.records.length
     this.#blobCounts.length = this.disk.records.length
@@ -123,22 +123,23 @@ export function openSimulatedJournal(store: JournalStore, program: Program): Jou
   return withAppend(inner, async request => {
     store.onAppendRequested(request, program)
     pending.add(request)
-    await program.wait(FIRST_TRY_MS + program.machine.world.around(random, conditions.appendMs))
+    await program.wait(FIRST_TRY_MS + program.machine.world.exponentialDelayMs(random, conditions.appendMs))
     pending.delete(request)
     if (conditions.isFull) throw new KonorError('KONOR_JOURNAL_FULL', "the journal's disk is full")
-    const isUnclear = conditions.ambiguous > 0 && random.fraction() < conditions.ambiguous
-    if (isUnclear && random.fraction() < 0.5) throw unclear()
+    const isAmbiguous = conditions.ambiguous > 0 && random.fraction() < conditions.ambiguous
+    if (isAmbiguous && random.fraction() < 0.5) throw ambiguousAppendError()
     const head = await inner.append(request)
     const { world } = program.machine
     store.appended(world.nowMs)
-    for (const { payload } of request.records) world.trace.note(world.nowMs, 'append', program.name, payload)
-    if (isUnclear) throw unclear()
+    for (const { payload } of request.records)
+      world.trace.record(world.nowMs, 'append', program.name, payload)
+    if (isAmbiguous) throw ambiguousAppendError()
     return head
   })
 }
 
 /** Returns the error for an append with an unknown outcome. */
-export function unclear(): KonorError {
+export function ambiguousAppendError(): KonorError {
   return new KonorError('KONOR_JOURNAL_AMBIGUOUS', 'no response to the append, so its outcome is unknown')
 }
 

@@ -90,7 +90,7 @@ export class SimulatedLink implements Link {
     this.#unreadBytes += message.length
     // Copy the bytes, as a real transport does, so that the ends share no memory.
     const copy = message.slice()
-    this.#network.linkFaults.spoils.get(peer.#owner.machine.name)?.(copy)
+    this.#network.linkFaults.corrupters.get(peer.#owner.machine.name)?.(copy)
     if (this.#observe(true, this, peer, copy)) this.#break()
     else this.#out?.send(() => peer.#take(copy))
     return true
@@ -98,7 +98,7 @@ export class SimulatedLink implements Link {
 
   async drained(): Promise<void> {
     const jammed = this.#jammed
-    if (jammed !== undefined) await this.#network.linkFaults.passed(jammed)
+    if (jammed !== undefined) await this.#network.linkFaults.untilUnjammed(jammed)
     if (this.#isClosing || this.#unreadBytes === 0) return
     await new Promise<void>(resolve => this.#waiting.push(resolve))
   }
@@ -143,7 +143,7 @@ export class SimulatedLink implements Link {
   #take(message: Uint8Array): void {
     if (this.#isClosing) return
     const { world } = this.#network
-    world.trace.note(world.nowMs, 'link', this.#owner.name, message)
+    world.trace.record(world.nowMs, 'link', this.#owner.name, message)
     this.#inbox.push(message)
     this.#handleInbox()
   }

@@ -24,7 +24,7 @@ export class SimulatedRelay {
   }
 
   /** Wraps a transport so that its listener borrows the port, which closes the relayed links. */
-  lending(transport: LinkTransport): LinkTransport {
+  wrapTransport(transport: LinkTransport): LinkTransport {
     return {
       dial: options => transport.dial(options),
       listen: options => {
@@ -44,8 +44,8 @@ export class SimulatedRelay {
       second.send(onClosed, false)
     })
     return {
-      send: (arrive, wantsAnswer) =>
-        first.send(() => isOpen && second.send(arrive, wantsAnswer), wantsAnswer),
+      send: (arrive, expectsResponse) =>
+        first.send(() => isOpen && second.send(arrive, expectsResponse), expectsResponse),
     }
   }
 

@@ -9,7 +9,7 @@ import type { Machine } from './machine.ts'
 import type { Network } from './network.ts'
 import type { Program } from './program.ts'
 import { SimulatedLog } from './log-service/simulated-log.ts'
-import { drawAppendMs, FIRST_TRY_MS, type JournalStore, unclear } from './simulated-journal.ts'
+import { drawAppendMs, FIRST_TRY_MS, type JournalStore, ambiguousAppendError } from './simulated-journal.ts'
 import { LogConnection } from './log-service/log-connection.ts'
 
 /** Timeout for a response from the log. */
@@ -122,18 +122,18 @@ class SharedLogClient implements SharedJournal {
     this.#log.store.onAppendRequested(request, this.#program)
     const { conditions, random } = this.#log.store
     return this.#request(async () => {
-      await this.#laterThere(FIRST_TRY_MS + drawAppendMs(random, conditions.appendMs))
+      await this.#sleepOnLogMachine(FIRST_TRY_MS + drawAppendMs(random, conditions.appendMs))
       if (conditions.isFull) throw new KonorError('KONOR_JOURNAL_FULL', "the log's disk is full")
-      const isUnclear = conditions.ambiguous > 0 && random.fraction() < conditions.ambiguous
-      if (isUnclear && random.fraction() < 0.5) throw unclear()
+      const isAmbiguous = conditions.ambiguous > 0 && random.fraction() < conditions.ambiguous
+      if (isAmbiguous && random.fraction() < 0.5) throw ambiguousAppendError()
       const after = await this.#inner.append(request)
       this.#log.appended()
       const { world } = this.#log.machine
       for (const { payload } of request.records)
-        world.trace.note(world.nowMs, 'append', this.#program.name, payload)
-      if (isUnclear) throw unclear()
+        world.trace.record(world.nowMs, 'append', this.#program.name, payload)
+      if (isAmbiguous) throw ambiguousAppendError()
       return after
-    }, unclear)
+    }, ambiguousAppendError)
   }
 
   async *read(fromSeq: number, toSeq?: number): AsyncGenerator<JournalRecord> {
@@ -166,7 +166,7 @@ class SharedLogClient implements SharedJournal {
     return () => subscription.close()
   }
 
-  beat(epoch: number, lastSeq?: number): Promise<void> {
+  sendHeartbeat(epoch: number, lastSeq?: number): Promise<void> {
     return this.#request(async () => this.#log.beat(epoch, lastSeq))
   }
 
@@ -193,7 +193,7 @@ class SharedLogClient implements SharedJournal {
     await this.#inner.close()
   }
 
-  #laterThere(delayMs: number): Promise<void> {
+  #sleepOnLogMachine(delayMs: number): Promise<void> {
     return new Promise(resolve => this.#log.machine.world.after(delayMs, resolve))
   }
 
@@ -229,8 +229,8 @@ class Subscription {
   readonly #program: Program
   readonly #follower: JournalFollower
   #nextSeq: number
-  #isUnderWay = false
-  #isOver = false
+  #isInFlight = false
+  #isStopped = false
 
   constructor(log: SharedLog, program: Program, fromSeq: number, follower: JournalFollower) {
     this.#log = log
@@ -243,29 +243,31 @@ class Subscription {
   }
 
   close(): void {
-    this.#isOver = true
+    this.#isStopped = true
     this.#log.subscriptions.delete(this)
   }
 
   /** Sends the pending records, unless a batch is already in flight. */
   pump(): void {
     const { records } = this.#log.store.disk
-    if (this.#isOver || this.#isUnderWay || this.#nextSeq > records.length) return
-    this.#isUnderWay = true
+    if (this.#isStopped || this.#isInFlight || this.#nextSeq > records.length) return
+    this.#isInFlight = true
     const batch = records.slice(this.#nextSeq - 1)
     this.#log.machine.world.after(this.#delayMs(), () => {
-      this.#isUnderWay = false
-      if (this.#isOver) return
+      this.#isInFlight = false
+      if (this.#isStopped) return
       if (this.#isCut()) return void this.#log.machine.world.after(RETRY_MS, () => this.pump())
       this.#nextSeq += batch.length
-      for (const record of batch) this.#program.enter(() => this.#isOver || this.#follower.onRecord(record))
+      for (const record of batch)
+        this.#program.enter(() => this.#isStopped || this.#follower.onRecord(record))
       this.pump()
     })
   }
 
   beat(epoch: number, lastSeq: number | undefined): void {
     this.#log.machine.world.after(this.#delayMs(), () => {
-      if (!this.#isCut()) this.#program.enter(() => this.#isOver || this.#follower.onBeat(epoch, lastSeq))
+      if (!this.#isCut())
+        this.#program.enter(() => this.#isStopped || this.#follower.onHeartbeat(epoch, lastSeq))
     })
   }
 

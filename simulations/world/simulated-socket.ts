@@ -126,7 +126,7 @@ export class SimulatedSocket implements ByteStream {
   #take(bytes: Buffer): void {
     if (this.#isClosed) return
     const { world } = this.#network
-    world.trace.note(world.nowMs, 'stream', this.#owner.name, bytes)
+    world.trace.record(world.nowMs, 'stream', this.#owner.name, bytes)
     this.#inbox.push(bytes)
     this.#read()
   }

@@ -139,11 +139,11 @@ export class SimulatedStream implements LocalStream {
       listener(argument)
     }
     this.on(event, first)
-    this.#onces.set(listener, first)
+    this.#onceWrappers.set(listener, first)
   }
 
   off(event: StreamEvent, listener: Listener): void {
-    const wrapped = this.#onces.get(listener) ?? listener
+    const wrapped = this.#onceWrappers.get(listener) ?? listener
     const listeners = this.#listeners.get(event)
     if (listeners !== undefined)
       this.#listeners.set(
@@ -152,12 +152,12 @@ export class SimulatedStream implements LocalStream {
       )
   }
 
-  readonly #onces = new Map<Listener, Listener>()
+  readonly #onceWrappers = new Map<Listener, Listener>()
 
   /** Runs `act` at the peer, in order with earlier writes. */
   #arrive(act: () => void): void {
     const { world } = this.#owner.machine
-    const delayMs = HOP_MS_MIN + world.within(this.#random, HOP_MS_SPREAD)
+    const delayMs = HOP_MS_MIN + world.uniformDelayMs(this.#random, HOP_MS_SPREAD)
     this.#lastArrivalMs = Math.max(this.#lastArrivalMs, world.nowMs + delayMs)
     const peer = this.#peer
     if (peer !== undefined) world.after(this.#lastArrivalMs - world.nowMs, () => peer.#owner.enter(act))
@@ -179,10 +179,10 @@ export class SimulatedStream implements LocalStream {
   #take(bytes: Uint8Array): void {
     if (this.#isClosed) return
     const { world } = this.#owner.machine
-    world.trace.note(world.nowMs, 'socket', this.#owner.name, bytes)
+    world.trace.record(world.nowMs, 'socket', this.#owner.name, bytes)
     this.#inbox.push(bytes)
     // A slightly late reader gets the accumulated data as one chunk.
-    if (world.within(this.#random, 1) < PROMPT_SHARE) this.#read()
+    if (world.uniformDelayMs(this.#random, 1) < PROMPT_SHARE) this.#read()
     else world.after(HOP_MS_SPREAD, () => this.#owner.enter(() => this.#read()))
   }
 

@@ -36,7 +36,7 @@ export function createSimulatedTransport(
       return new LinkListener(network, program, free(), options)
     },
     dial: options => {
-      const address = network.detours.get(program.machine.name) ?? options.address
+      const address = network.redirects.get(program.machine.name) ?? options.address
       return new Promise(
         (resolve, reject) => new Dial(network, program, { asKey, ...options, address }, { resolve, reject }),
       )
@@ -56,7 +56,7 @@ class Dial {
   readonly #program: Program
   readonly #options: DialAs
   readonly #settle: Settle
-  #isOver = false
+  #isSettled = false
 
   constructor(network: Network, program: Program, options: DialAs, settle: Settle) {
     this.#network = network
@@ -82,7 +82,7 @@ class Dial {
 
   /** Connects to the first machine that accepts the connection. */
   #tryEach([far, ...others]: readonly Machine[]): void {
-    if (this.#isOver || !this.#program.isAlive) return
+    if (this.#isSettled || !this.#program.isAlive) return
     if (far === undefined)
       return this.#program.enter(() =>
         this.#refuse('KONOR_LINK_UNREACHABLE', 'connection refused at every address'),
@@ -93,7 +93,7 @@ class Dial {
     const delayMs = this.#network.linkDelayMs(near, far.name)
     if (delayMs > NEXT_ADDRESS_MS) return void world.after(NEXT_ADDRESS_MS, next)
     world.after(delayMs, () => {
-      if (this.#isOver || !this.#program.isAlive) return
+      if (this.#isSettled || !this.#program.isAlive) return
       if (!this.#network.canConnect(near, far)) return void world.after(NEXT_ADDRESS_MS, next)
       const { address } = this.#options
       const there = `${far.name}${address.slice(address.lastIndexOf(':'))}`
@@ -107,7 +107,7 @@ class Dial {
     const near = this.#program.machine.name
     const delayMs = this.#network.linkDelayMs(near, far.name)
     this.#network.world.after(delayMs, () => {
-      if (this.#isOver || !this.#program.isAlive) return
+      if (this.#isSettled || !this.#program.isAlive) return
       if (!this.#network.canConnect(near, far))
         return void this.#network.world.after(DIAL_RETRY_MS, () => this.#attempt(far))
       this.#arrive(far, this.#options.address)
@@ -115,14 +115,14 @@ class Dial {
   }
 
   /** Continues the connection from a relay to its target. */
-  #passOn(relay: SimulatedRelay, close: () => void): void {
+  #forwardFromRelay(relay: SimulatedRelay, close: () => void): void {
     const { machine } = relay.program
     const address = relay.target()
     const far = address === undefined ? undefined : this.#network.machineAt(address)
     if (address === undefined || far === undefined) return close()
     if (!this.#network.canConnect(machine.name, far)) return void relay.program.later(RELAY_TIMEOUT_MS, close)
     relay.program.later(this.#network.linkDelayMs(machine.name, far.name), () => {
-      if (this.#isOver || !this.#program.isAlive) return
+      if (this.#isSettled || !this.#program.isAlive) return
       if (this.#network.listeners.has(address)) this.#arrive(far, address, relay)
       else close()
     })
@@ -135,7 +135,7 @@ class Dial {
     const answer = (act: () => void): void => void this.#program.later(backMs, act)
     const relay = listener === undefined ? this.#network.relays.get(address) : undefined
     const close = (): void => answer(() => this.#refuse('KONOR_LINK_UNREACHABLE', 'connection closed'))
-    if (relay !== undefined) return relay.program.enter(() => this.#passOn(relay, close))
+    if (relay !== undefined) return relay.program.enter(() => this.#forwardFromRelay(relay, close))
     if (listener === undefined)
       return answer(() => this.#refuse('KONOR_LINK_UNREACHABLE', 'connection refused'))
     if (listener.isFull) return answer(() => this.#refuse('KONOR_LINK_REFUSED', 'connection limit reached'))
@@ -149,8 +149,8 @@ class Dial {
       via,
     )
     farEnd.announce(() => {
-      if (this.#isOver) return near.close()
-      this.#isOver = true
+      if (this.#isSettled) return near.close()
+      this.#isSettled = true
       near.open(handler)
       this.#settle.resolve(near)
     })
@@ -161,8 +161,8 @@ class Dial {
     code: 'KONOR_LINK_UNREACHABLE' | 'KONOR_LINK_REFUSED' | 'KONOR_LINK_WRONG_PEER',
     why: string,
   ): void {
-    if (this.#isOver) return
-    this.#isOver = true
+    if (this.#isSettled) return
+    this.#isSettled = true
     this.#settle.reject(new KonorError(code, `${this.#options.address}: ${why}`))
   }
 }

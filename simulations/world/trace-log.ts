@@ -31,7 +31,7 @@ export class TraceLog {
 export function createTraceLogger(program: Pick<Program, 'name' | 'machine' | 'isAlive'>): Logger {
   const { world } = program.machine
   const logAt = (level: string) => (fields: object, message: string) => {
-    if (program.isAlive) world.record(program.name, `${level}: ${message}${textOf(fields)}`, 'log')
+    if (program.isAlive) world.record(program.name, `${level}: ${message}${formatFields(fields)}`, 'log')
   }
   const logger: Logger = {
     debug() {},
@@ -43,7 +43,7 @@ export function createTraceLogger(program: Pick<Program, 'name' | 'machine' | 'i
   return logger
 }
 
-function textOf(fields: object): string {
+function formatFields(fields: object): string {
   const texts = Object.entries(fields)
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => `${name}=${valueText(value)}`)

@@ -29,7 +29,7 @@ export class Trace {
   }
 
   /** Records an event's time, type, source and payload. */
-  note(atMs: number, what: string, who: string, carried?: Uint8Array): void {
+  record(atMs: number, what: string, who: string, carried?: Uint8Array): void {
     this.#float[0] = atMs
     this.#mix(this.#words[0] ?? 0)
     this.#mix(this.#words[1] ?? 0)

@@ -3,7 +3,7 @@ import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
 import { createDrain } from './drain-microtasks.ts'
 import { EventBudget } from './event-budget.ts'
-import type { Program, ProgramLife } from './program.ts'
+import type { Program, ProgramLifetime } from './program.ts'
 import { TraceLog, type TraceLine } from './trace-log.ts'
 import { Trace } from './trace.ts'
 
@@ -34,7 +34,7 @@ export interface LocalMessage {
 
 export interface WorldOptions {
   /** Uses the mean for every random delay. Defaults to false. */
-  readonly isSteady?: boolean
+  readonly hasNoJitter?: boolean
   /** Maximum number of events per second of virtual time before the run fails as a livelock. Defaults to no limit. */
   readonly eventsPerSecondMax?: number
 }
@@ -53,7 +53,7 @@ export class World {
   readonly trace = new Trace()
   readonly traceLog = new TraceLog()
   /** Every program that ever ran. */
-  readonly lives: ProgramLife[] = []
+  readonly lifetimes: ProgramLifetime[] = []
   readonly #random: SeededRandom
   readonly #drain = createDrain()
   readonly #builds = new Map<string, number>()
@@ -71,19 +71,19 @@ export class World {
   readonly localCuts = new Set<(message: LocalMessage) => boolean>()
 
   /** Uses the mean for every random delay, for readable traces. */
-  readonly #isSteady: boolean
+  readonly #hasNoJitter: boolean
 
-  constructor(seed: string, { isSteady = false, eventsPerSecondMax = Infinity }: WorldOptions = {}) {
+  constructor(seed: string, { hasNoJitter = false, eventsPerSecondMax = Infinity }: WorldOptions = {}) {
     this.#random = new SeededRandom(seed)
-    this.#isSteady = isSteady
+    this.#hasNoJitter = hasNoJitter
     this.#budget = new EventBudget(eventsPerSecondMax)
   }
 
   /**
    * Returns an exponentially distributed delay. A mean of 0 consumes no randomness, so it does not shift other draws.
    */
-  around(random: SeededRandom, meanMs: number): number {
-    if (meanMs === 0 || this.#isSteady) return meanMs
+  exponentialDelayMs(random: SeededRandom, meanMs: number): number {
+    if (meanMs === 0 || this.#hasNoJitter) return meanMs
     return random.exponential(meanMs)
   }
 
@@ -114,14 +114,14 @@ export class World {
   }
 
   /** Returns a uniformly distributed delay below `spreadMs`. */
-  within(random: SeededRandom, spreadMs: number): number {
-    return (this.#isSteady ? 0.5 : random.fraction()) * spreadMs
+  uniformDelayMs(random: SeededRandom, spreadMs: number): number {
+    return (this.#hasNoJitter ? 0.5 : random.fraction()) * spreadMs
   }
 
   /** Adds a line to the trace and to its hash. */
   record(who: string, what: string, kind?: TraceLine['kind']): void {
     this.traceLog.add({ atMs: this.nowMs, who, what, ...(kind && { kind }) })
-    this.trace.note(this.nowMs, what, who)
+    this.trace.record(this.nowMs, what, who)
   }
 
   /** Stops `run` after the current event. */

@@ -3,18 +3,25 @@ import { existsSync } from 'node:fs'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { basename, join, relative } from 'node:path'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
-import { type Program, readIfThere } from '../engine-process.ts'
+import { type Program, readIfExists } from '../engine-process.ts'
 import {
   type Engine,
   EngineFailure,
   type EngineFactory,
   type EnginePlan,
-  jsonIn,
+  tryParseJson,
   type Output,
-  type Workplace,
+  type EngineContext,
 } from '../engine.ts'
 import { CALLBACK } from './callback.ts'
-import { callbackEventsIn, diagnosticsIn, logLineOf, openTasks, planIn, warningsIn } from './read-run.ts'
+import {
+  parseCallbackEvents,
+  parseDiagnostics,
+  logLineOf,
+  openTasks,
+  parsePlan,
+  parseWarnings,
+} from './read-run.ts'
 
 /** Shells use exit codes from this value up for programs killed by a signal. */
 const SIGNALLED = 128
@@ -42,7 +49,7 @@ const FIXED_ENV = {
  * Since ansible-core 2.19, `!unsafe "007"` is a number and `!unsafe "no"` is false. This pattern matches every string
  * that YAML could read as another type. Such a string cannot contain template delimiters, so it needs no tag.
  */
-const INERT = /^[\w\s.:+~<=!&*-]*$/
+const SAFE_WITHOUT_TAG = /^[\w\s.:+~<=!&*-]*$/
 
 /**
  * A plan may await approval for days, so this script repeats the check and aborts on any unapproved destructive
@@ -72,63 +79,64 @@ interface Result {
   readonly mayLackOutputs?: true
 }
 
-export const ansibleOn: EngineFactory = ({ need }) => ansibleEngine(need('ansible-playbook'))
+export const ansibleFactory: EngineFactory = ({ requireProgram }) =>
+  ansibleEngine(requireProgram('ansible-playbook'))
 
 /** Runs a folder with the playbooks `apply.yml` and `destroy.yml`. See docs/guides/platform/pulumi-and-ansible.md. */
 export function ansibleEngine(file: string): Engine {
   return {
-    plan: (place, isDestroy) => plan(file, place, isDestroy),
-    applying(place, isDestroy) {
-      const run = playbookCommand(file, place, isDestroy, place.stateFile)
+    plan: (engineContext, isDestroy) => plan(file, engineContext, isDestroy),
+    applyCommand(engineContext, isDestroy) {
+      const run = playbookCommand(file, engineContext, isDestroy, engineContext.stateFile)
       if (isDestroy) return run
       return {
         ...run,
         file: '/bin/sh',
-        args: ['-c', CHECK_THEN_APPLY, 'sh', place.scratch, file, ...run.args],
+        args: ['-c', CHECK_THEN_APPLY, 'sh', engineContext.scratch, file, ...run.args],
       }
     },
     readLine: logLineOf,
     isCleanExit(code, lines) {
-      const events = callbackEventsIn(lines)
+      const events = parseCallbackEvents(lines)
       const hasEnded = events.some(({ is }) => is === 'ended')
       return hasEnded || (code < SIGNALLED && openTasks(lines, []).length === 0)
     },
-    diagnostics: ({ module }, lines, code) => diagnosticsIn(module, lines, code),
-    unknownAfter: async (_, lines, { changes }) => openTasks(lines, changes),
-    outputs: async ({ stateFile }) => (await resultIn(stateFile))?.outputs ?? {},
+    diagnostics: ({ module }, lines, code) => parseDiagnostics(module, lines, code),
+    changesWithUnknownOutcome: async (_, lines, { changes }) => openTasks(lines, changes),
+    outputs: async ({ stateFile }) => (await readResult(stateFile))?.outputs ?? {},
     // A failed apply leaves no outputs, but the preceding check may have computed them.
-    secrets: async ({ scratch }) => secretsIn(await resultIn(join(scratch, 'result'))),
-    keeps: name => name !== CALLBACK_FILE,
-    isCompleteState: state => jsonIn(Buffer.from(state).toString()) !== undefined,
+    secrets: async ({ scratch }) => secretsIn(await readResult(join(scratch, 'result'))),
+    retainsFile: name => name !== CALLBACK_FILE,
+    isCompleteState: state => tryParseJson(Buffer.from(state).toString()) !== undefined,
   }
 }
 
-async function plan(file: string, place: Workplace, isDestroy: boolean): Promise<EnginePlan> {
-  const { module, scratch, path } = place
+async function plan(file: string, engineContext: EngineContext, isDestroy: boolean): Promise<EnginePlan> {
+  const { module, scratch, path } = engineContext
   const missing = ['apply', 'destroy'].filter(name => playbookOf(module, name) === undefined)
   if (missing.length > 0) {
     const names = missing.map(name => `${name}.yml`).join(' and ')
     throw new EngineFailure([{ summary: `the offer's folder is missing ${names}` }])
   }
-  const order = await digestOfOrder(place, place.offered)
+  const order = await digestOfOperation(engineContext, engineContext.offered)
   await mkdir(join(module, 'callback_plugins'), { recursive: true })
   await writeFile(join(module, 'callback_plugins', CALLBACK_FILE), CALLBACK)
-  await writeFile(join(scratch, 'variables.yml'), plainVariables(place))
+  await writeFile(join(scratch, 'variables.yml'), encodeExtraVariables(engineContext))
   await writeFile(join(scratch, 'order.json'), JSON.stringify({ order }))
   await writeFile(join(scratch, 'losses'), '')
-  const run = playbookCommand(file, place, isDestroy, join(scratch, 'result'))
-  const { code, stdout, stderr } = await place.run({
+  const run = playbookCommand(file, engineContext, isDestroy, join(scratch, 'result'))
+  const { code, stdout, stderr } = await engineContext.run({
     ...run,
     args: [...run.args, '--check', '--diff'],
     env: { ...run.env, KONOR_LOSSES: join(scratch, 'losses') },
   })
   const lines = `${stdout}\n${stderr}`.split('\n')
-  const checked = await resultIn(join(scratch, 'result'))
-  if (code !== 0 || checked === undefined) throw new EngineFailure(diagnosticsIn(module, lines, code))
-  const applied = await resultIn(place.stateFile)
-  const isAsApplied = !isDestroy && (await isApplied(place, applied, order))
+  const checked = await readResult(join(scratch, 'result'))
+  if (code !== 0 || checked === undefined) throw new EngineFailure(parseDiagnostics(module, lines, code))
+  const applied = await readResult(engineContext.stateFile)
+  const isAsApplied = !isDestroy && (await isApplied(engineContext, applied, order))
   const action = isDestroy ? 'destroy' : applied === undefined ? 'add' : 'change'
-  const { changes, notes, risks, ...shown } = planIn(lines, {
+  const { changes, notes, risks, ...shown } = parsePlan(lines, {
     action,
     isAsApplied,
     approved: applied?.approved ?? [],
@@ -143,7 +151,7 @@ async function plan(file: string, place: Workplace, isDestroy: boolean): Promise
   return {
     changes: isDestroy && changes.length === 0 ? [whole] : changes,
     ...shown,
-    notes: [...notes, ...warningsIn(module, stderr)],
+    notes: [...notes, ...parseWarnings(module, stderr)],
     ...(!isDestroy && after?.mayLackOutputs !== true && { outputNames: Object.keys(after?.outputs ?? {}) }),
     secrets: secretsIn(checked),
     makesSecrets: true,
@@ -152,7 +160,7 @@ async function plan(file: string, place: Workplace, isDestroy: boolean): Promise
 
 function playbookCommand(
   file: string,
-  { module, scratch }: Workplace,
+  { module, scratch }: EngineContext,
   isDestroy: boolean,
   result: string,
 ): Program {
@@ -178,7 +186,10 @@ function playbookOf(module: string, name: string): string | undefined {
 }
 
 /** Excludes files that runs wrote. Otherwise, a generated password would change the digest of an applied operation. */
-async function digestOfOrder({ module, values }: Workplace, files: readonly string[]): Promise<string> {
+async function digestOfOperation(
+  { module, values }: EngineContext,
+  files: readonly string[],
+): Promise<string> {
   const hash = createHash('sha256').update(digestOf(values))
   for (const name of files.map(file => relative(module, file)).sort()) {
     const bytes = await readFile(join(module, name))
@@ -188,14 +199,18 @@ async function digestOfOrder({ module, values }: Workplace, files: readonly stri
 }
 
 /** An older agent recorded no approvals, and its digest covers only the module's own folder. */
-async function isApplied(place: Workplace, applied: Result | undefined, order: string): Promise<boolean> {
+async function isApplied(
+  engineContext: EngineContext,
+  applied: Result | undefined,
+  order: string,
+): Promise<boolean> {
   if (applied === undefined || applied.approved !== undefined) return applied?.order === order
-  const inModule = place.offered.filter(file => file.startsWith(join(place.module, '/')))
-  return applied.order === (await digestOfOrder(place, inModule))
+  const inModule = engineContext.offered.filter(file => file.startsWith(join(engineContext.module, '/')))
+  return applied.order === (await digestOfOperation(engineContext, inModule))
 }
 
-async function resultIn(file: string): Promise<Result | undefined> {
-  return jsonIn((await readIfThere(file))?.toString() ?? '') as Result | undefined
+async function readResult(file: string): Promise<Result | undefined> {
+  return tryParseJson((await readIfExists(file))?.toString() ?? '') as Result | undefined
 }
 
 function secretsIn(result: Result | undefined): readonly unknown[] {
@@ -209,19 +224,21 @@ function secretsIn(result: Result | undefined): readonly unknown[] {
  * nested under one name, and a field `ansible_host` cannot redirect a connection. Strings are tagged `!unsafe`, so
  * Ansible never evaluates them as templates.
  */
-function plainVariables({ path, values }: Pick<Workplace, 'path' | 'values'>): string {
+function encodeExtraVariables({ path, values }: Pick<EngineContext, 'path' | 'values'>): string {
   const variables = { konor_path: path, konor_name: basename(path), konor_with: values }
   return Object.entries(variables)
-    .map(([name, value]) => `${name}: ${plain(value)}\n`)
+    .map(([name, value]) => `${name}: ${encodeYamlValue(value)}\n`)
     .join('')
 }
 
-function plain(value: unknown): string {
+function encodeYamlValue(value: unknown): string {
   if (typeof value === 'string')
-    return `${INERT.test(value) ? '' : '!unsafe '}"${value.replaceAll(/[^ !#-[\]-~]/gu, escaped)}"`
-  if (Array.isArray(value)) return `[${value.map(plain).join(', ')}]`
+    return `${SAFE_WITHOUT_TAG.test(value) ? '' : '!unsafe '}"${value.replaceAll(/[^ !#-[\]-~]/gu, escaped)}"`
+  if (Array.isArray(value)) return `[${value.map(encodeYamlValue).join(', ')}]`
   if (typeof value === 'object' && value !== null) {
-    const fields = Object.entries(value).map(([name, inner]) => `? ${plain(name)} : ${plain(inner)}`)
+    const fields = Object.entries(value).map(
+      ([name, inner]) => `? ${encodeYamlValue(name)} : ${encodeYamlValue(inner)}`,
+    )
     return `{${fields.join(', ')}}`
   }
   // YAML 1.1 would read 1e-7 as a string.

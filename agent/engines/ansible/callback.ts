@@ -1,4 +1,4 @@
-import { jsonIn } from '../engine.ts'
+import { tryParseJson } from '../engine.ts'
 import { TASK_RULES } from './task-rules.ts'
 
 /** One task on one host. */
@@ -43,7 +43,7 @@ export type CallbackEvent =
   | { readonly is: 'ended' }
 
 export function parseCallbackEvent(line: string): CallbackEvent | undefined {
-  return line.startsWith('{"is":') ? (jsonIn(line) as CallbackEvent | undefined) : undefined
+  return line.startsWith('{"is":') ? (tryParseJson(line) as CallbackEvent | undefined) : undefined
 }
 
 /**

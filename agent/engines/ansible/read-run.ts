@@ -13,7 +13,7 @@ const NO_SAVED_PLAN =
   'Ansible has no saved plans. The apply runs the playbook again and may change more than check mode found.'
 
 /** The context of a check run. */
-export interface Checked {
+export interface CheckRunContext {
   /** The action of a changed task that is not marked as destructive. */
   readonly action: Exclude<ChangeAction, 'replace'>
   /** Whether the last apply used exactly this playbook and these values. */
@@ -32,8 +32,11 @@ export interface CheckedPlan extends Required<Pick<EnginePlan, 'changes' | 'text
  * would always drift. It counts as a change only if the module or values changed. An unchecked destructive task counts
  * whenever the playbook will run.
  */
-export function planIn(lines: readonly string[], { action, isAsApplied, approved }: Checked): CheckedPlan {
-  const all = callbackEventsIn(lines)
+export function parsePlan(
+  lines: readonly string[],
+  { action, isAsApplied, approved }: CheckRunContext,
+): CheckedPlan {
+  const all = parseCallbackEvents(lines)
   const isEmpty = isAsApplied && !all.some(({ is }) => is === 'changed')
   const changes: ResourceChange[] = []
   const text: string[] = []
@@ -70,7 +73,7 @@ function noteOf({ address, risk, error }: PlannedTask, needsApproval: boolean): 
 }
 
 /** Joins warnings that Ansible wraps over several lines. Omits the quoted source lines, which may hold a secret. */
-export function warningsIn(module: string, stderr: string): readonly PlanNote[] {
+export function parseWarnings(module: string, stderr: string): readonly PlanNote[] {
   const found = stderr.matchAll(/^\[(?:DEPRECATION )?WARNING\]: ?(.*(?:\n(?!\[[A-Z ]+\]:|Origin: ).+)*)/gm)
   const texts = [...found].map(([, text = '']) =>
     oneLine(text.replaceAll(`${module}/`, '')).replace(/ ?Deprecation warnings can be disabled .*/, ''),
@@ -92,8 +95,12 @@ export function logLineOf(line: string): LogLine | undefined {
 }
 
 /** Returns the last failure first, because earlier ones may have been rescued. */
-export function diagnosticsIn(module: string, lines: readonly string[], code: number): readonly Diagnostic[] {
-  const failures = callbackEventsIn(lines).flatMap((event): Diagnostic[] => {
+export function parseDiagnostics(
+  module: string,
+  lines: readonly string[],
+  code: number,
+): readonly Diagnostic[] {
+  const failures = parseCallbackEvents(lines).flatMap((event): Diagnostic[] => {
     if (event.is !== 'failed') return []
     const [, file, line] = /^(.+):(\d+)$/.exec(event.at ?? '') ?? []
     return [
@@ -125,7 +132,7 @@ export function openTasks(
   changes: readonly ResourceChange[],
 ): readonly ResourceChange[] {
   const open = new Map<string, string>()
-  for (const event of callbackEventsIn(lines))
+  for (const event of parseCallbackEvents(lines))
     if (event.is === 'begun') open.set(event.id, event.address)
     else if ('id' in event && event.id !== undefined) open.delete(event.id)
   return [...open.values()].map(address => ({
@@ -134,6 +141,6 @@ export function openTasks(
   }))
 }
 
-export function callbackEventsIn(lines: readonly string[]): readonly CallbackEvent[] {
+export function parseCallbackEvents(lines: readonly string[]): readonly CallbackEvent[] {
   return lines.flatMap(line => parseCallbackEvent(line) ?? [])
 }

@@ -4,7 +4,7 @@ import type { ArgoOptions, ArgoStatus } from '../../../actors/vocabulary/deliver
 import { PATH_ANNOTATION } from '../kubernetes/kubernetes.ts'
 import { type KubeObject, listText, type Names } from '../kubernetes/objects.ts'
 import type { Wait } from '../kubernetes/readiness.ts'
-import { type DeliveryLocation, short } from './work.ts'
+import { type DeliveryLocation, shortCommit } from './work.ts'
 
 export const ARGO_NAMESPACE_DEFAULT = 'argocd'
 /** Argo CD removes this annotation after it has refreshed the Application. */
@@ -98,7 +98,7 @@ export function applicationOf(
 }
 
 /** Pins the Application to a commit, so that a later push cannot bypass the approval gate. */
-export function pinnedTo(application: KubeObject, commit: string): KubeObject {
+export function pinToCommit(application: KubeObject, commit: string): KubeObject {
   const { spec } = application
   return {
     ...application,
@@ -149,7 +149,7 @@ export function isSameResource(one: Resource, other: Resource): boolean {
   )
 }
 
-export interface Unsynced extends Omit<Wait, 'address'> {
+export interface UnsyncedReason extends Omit<Wait, 'address'> {
   /** Set if the Application is synced and only its pods are changing, which also happens in normal operation. */
   readonly isTransient?: boolean
   /** Set if an object differs from its manifest. */
@@ -157,12 +157,12 @@ export interface Unsynced extends Omit<Wait, 'address'> {
 }
 
 /** Returns why the Application is not synced to the commit and healthy, or `undefined` if it is. */
-export function unsynced(application: Application, commit: string): Unsynced | undefined {
-  return unfinishedSync(application, commit) ?? difference(application, commit) ?? unhealthy(application)
+export function whyUnsynced(application: Application, commit: string): UnsyncedReason | undefined {
+  return unfinishedSync(application, commit) ?? whyOutOfSync(application, commit) ?? whyUnhealthy(application)
 }
 
 /** Returns why no sync of the commit has succeeded. The result does not depend on a refresh. */
-export function unfinishedSync(application: Application, commit: string): Unsynced | undefined {
+export function unfinishedSync(application: Application, commit: string): UnsyncedReason | undefined {
   const { operation, metadata, status = {} } = application
   const { operationState: last = {}, history = [] } = status
   if (metadata.deletionTimestamp !== undefined) return { why: deletionText(application) }
@@ -186,25 +186,25 @@ export function unfinishedSync(application: Application, commit: string): Unsync
   const isComplete = isOfCommit && last.phase === 'Succeeded' && !dryRun && resources.length === 0
   return isComplete || history.at(-1)?.revision === commit
     ? undefined
-    : withErrors(application, `Argo CD has not synced ${short(commit)}`)
+    : withErrors(application, `Argo CD has not synced ${shortCommit(commit)}`)
 }
 
 /** Returns why the status shows nothing about the cluster, as during an outage of the repo server. */
-export function failedComparison(application: Application): Unsynced | undefined {
+export function failedComparison(application: Application): UnsyncedReason | undefined {
   const { status = 'Unknown' } = application.status?.sync ?? {}
   return status === 'Unknown'
     ? withErrors(application, 'Argo CD cannot compare it with the cluster')
     : undefined
 }
 
-function difference(application: Application, commit: string): Unsynced | undefined {
+function whyOutOfSync(application: Application, commit: string): UnsyncedReason | undefined {
   const { sync = {}, resources = [], conditions = [], operationState } = application.status ?? {}
   const failed = failedComparison(application)
   if (failed !== undefined) return failed
   if (sync.revision !== commit)
     return withErrors(
       application,
-      `Argo CD reports ${sync.revision ? short(sync.revision) : 'no commit'} instead of ${short(commit)}`,
+      `Argo CD reports ${sync.revision ? shortCommit(sync.revision) : 'no commit'} instead of ${shortCommit(commit)}`,
     )
   const excluded = conditions.flatMap(one =>
     one.type === 'ExcludedResourceWarning' ? (one.message ?? '') : [],
@@ -224,7 +224,7 @@ function difference(application: Application, commit: string): Unsynced | undefi
   return { ...withErrors(application, `it is ${sync.status}`, resourcesText(drifted)), hasDifference }
 }
 
-function unhealthy(application: Application): Unsynced | undefined {
+function whyUnhealthy(application: Application): UnsyncedReason | undefined {
   const { expiredJobs = [], status: { health = {}, resources = [] } = {} } = application
   if (health.status === 'Healthy' || application.isSuspendedAsOrdered) return undefined
   const unhealthyResources =
@@ -260,9 +260,13 @@ function unprocessedText(application: Application): string | undefined {
 }
 
 /** The time is that of Argo CD's last comparison, because a stopped controller leaves its status in place. */
-export function seenOf(application: Application, commit: string | undefined, nowMs: number): ArgoStatus {
+export function observedStatusOf(
+  application: Application,
+  commit: string | undefined,
+  nowMs: number,
+): ArgoStatus {
   const { metadata, status } = application
-  const message = commit && unsynced(application, commit)?.why
+  const message = commit && whyUnsynced(application, commit)?.why
   return {
     application: `${metadata.namespace}/${metadata.name}`,
     sync: status?.sync?.status ?? 'Unknown',
@@ -283,7 +287,7 @@ export function isKeptByArgo({ kind, metadata: { annotations = {} } }: KubeObjec
   )
 }
 
-function withErrors(application: Application, ...parts: readonly (string | undefined)[]): Unsynced {
+function withErrors(application: Application, ...parts: readonly (string | undefined)[]): UnsyncedReason {
   return { why: [...new Set([...parts, ...errorsOf(application)])].filter(Boolean).join(': ') }
 }
 

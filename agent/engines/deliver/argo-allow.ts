@@ -1,4 +1,4 @@
-import { argoOf, type Deliver } from '../../../actors/vocabulary/delivery.ts'
+import { argoOf, type DeliveryOptions } from '../../../actors/vocabulary/delivery.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { failure } from '../kubernetes/objects.ts'
 import { ARGO_NAMESPACE_DEFAULT, OWN_CLUSTER, PROJECT_DEFAULT } from './application.ts'
@@ -37,7 +37,7 @@ export function parseArgoRule(text: string): ArgoRule {
 export function refuseDisallowed(
   rules: readonly ArgoRule[],
   path: string,
-  deliver: Deliver | undefined,
+  deliver: DeliveryOptions | undefined,
 ): void {
   if (rules.length === 0) return
   // The runner may create Applications, so a plain offer could contain one for any project.

@@ -11,7 +11,7 @@ import { recordingPlans } from '../plans.test.kit.ts'
 import type { Application } from './application.ts'
 import { APPLICATIONS, type ArgoCluster, LONG } from './argo.test.kit.ts'
 import { errorOf } from './deliver.test.kit.ts'
-import { delivering } from './delivering.ts'
+import { withGitOpsDelivery } from './delivering.ts'
 import { renderFolder } from './render.ts'
 import { teamRepository } from './repository.test.kit.ts'
 
@@ -33,7 +33,7 @@ export function startArgoRunner(t: ExecutionContext, argo: ArgoCluster, home: st
   const { path, name } = namesOf(`/${home}`)
   const repository = teamRepository(t)
   const kubectl = findOnPath('kubectl') ?? ''
-  const plans = recordingPlans(delivering(kubernetesEngine(kubectl), kubectl, renderFolder))
+  const plans = recordingPlans(withGitOpsDelivery(kubernetesEngine(kubectl), kubectl, renderFolder))
   const runner = runnerOf(t, 'kubernetes', plans.engine)
   const plan = (objects: readonly object[], ordered: Ordered = {}) => {
     const { timeout = '3m', argocd = options ?? true, isDestroy = false, ...target } = ordered

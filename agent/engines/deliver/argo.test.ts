@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import test from 'ava'
 import type { ArgoOptions } from '../../../actors/vocabulary/delivery.ts'
 import { BranchFolder } from '../../../runtime/lib/git/branch-folder.ts'
-import { enginesNamed } from '../../engines-named.ts'
+import { createEngines } from '../../engines-named.ts'
 import { runnerOf } from '../conformance.test.kit.ts'
 import { Cluster } from '../kubernetes/cluster.ts'
 import { kubernetesEngine } from '../kubernetes/kubernetes.ts'
@@ -10,13 +10,13 @@ import type { KubeObject } from '../kubernetes/objects.ts'
 import { parseArgoRule, refuseDisallowed } from './argo-allow.ts'
 import { annotatedForArgo, EARLIER_ANNOTATORS } from './argo-annotations.ts'
 import { errorOf, NAMES, startDelivering } from './deliver.test.kit.ts'
-import { delivering } from './delivering.ts'
+import { withGitOpsDelivery } from './delivering.ts'
 import { withHealthDetails } from './health.ts'
 import { syncNotesOf } from './hooks.ts'
 import { planFiles } from './plan-files.ts'
 import { readPermitted } from './preflight.ts'
 import { filesOf, renderFolder } from './render.ts'
-import { readJson, type State } from './work.ts'
+import { readJson, type DeliveryState } from './work.ts'
 
 const OPTIONS = 'argocd.argoproj.io/sync-options'
 
@@ -53,9 +53,9 @@ test("a runner's rule restricts project, namespace, destination and path, includ
 
 test('a runner with rules has no other way to create an Application', async t => {
   const rules = [parseArgoRule('project=shop')]
-  const engine = delivering(kubernetesEngine('/nowhere'), '/nowhere', renderFolder, rules)
+  const engine = withGitOpsDelivery(kubernetesEngine('/nowhere'), '/nowhere', renderFolder, rules)
   t.regex(errorOf(await runnerOf(t, 'kubernetes', engine).plan()), /accepts only offers with deliver/)
-  t.throws(() => enginesNamed(['script'], ['project=shop']), { message: /bypass --argocd-allow/ })
+  t.throws(() => createEngines(['script'], ['project=shop']), { message: /bypass --argocd-allow/ })
 })
 
 test('an expired Job in another cluster leaves the health of a workload unknown', async t => {
@@ -128,7 +128,7 @@ test('files delivered without the annotations are not drift, and a retry adds th
   const size = 'x'.repeat(250_000)
   await plan(size)
   await apply()
-  const noted = await readJson<State>(join(site(), 'state'))
+  const noted = await readJson<DeliveryState>(join(site(), 'state'))
   const state = noted && { ...noted, home: { ...noted.home, argoNamespace: 'argocd' } }
   const objects = [{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: NAMES.name }, data: { size } }]
   const delivery = { source: 'team', url, branch: 'main', folder: `apps/${NAMES.name}` }

@@ -1,15 +1,15 @@
 import { isoTime } from '../../../runtime/lib/ports/iso-time.ts'
-import { type Cluster, refusalOf } from '../kubernetes/cluster.ts'
+import { type Cluster, commandFailure } from '../kubernetes/cluster.ts'
 import { conflictsOf, type Owner, owns, refuseForeign } from '../kubernetes/compare.ts'
 import { addressOf, failure, type KubeObject, refOf } from '../kubernetes/objects.ts'
 import { conflictsText } from '../kubernetes/api-errors.ts'
-import type { Waiting } from '../kubernetes/waiting.ts'
+import type { ApplyProgress } from '../kubernetes/waiting.ts'
 import {
   type Application,
   FINALIZER,
   isBlockedByWindow,
   isRefreshPending,
-  pinnedTo,
+  pinToCommit,
   REFRESH_ANNOTATION,
   REFRESH_TIME_ANNOTATION,
   syncOf,
@@ -19,7 +19,7 @@ import { type FieldPath, patchWithout } from './foreign-fields.ts'
 import { withHealthDetails } from './health.ts'
 import type { ArgoWork } from './work.ts'
 
-const WITHDRAWN = 'Konorkestra withdrew the sync, which a sync window had blocked'
+const SYNC_WITHDRAWN_MESSAGE = 'Konorkestra withdrew the sync, which a sync window had blocked'
 
 /** Controls one Application through the Kubernetes API only, with the same writes as Argo CD's server. */
 export class Argo {
@@ -50,7 +50,7 @@ export class Argo {
     if (fields.length > 0 && (await this.get()) !== undefined) await this.#patch(patchWithout(fields))
   }
 
-  async pointAt(commit: string, isForced: boolean): Promise<void> {
+  async pinToCommit(commit: string, isForced: boolean): Promise<void> {
     refuseForeign(this.#owner, (await this.#cluster.get([this.#application])).values())
     const args = [
       'apply',
@@ -58,11 +58,11 @@ export class Argo {
       `--field-manager=${this.#owner.manager}`,
       `--force-conflicts=${isForced}`,
     ]
-    const ran = await this.#cluster.exec(args, [pinnedTo(this.#application, commit)])
+    const ran = await this.#cluster.exec(args, [pinToCommit(this.#application, commit)])
     const edits = conflictsOf(this.#owner, ran)
     if (edits.length > 0)
       throw failure({ address: this.address, summary: `conflict: ${conflictsText(edits)}`, isConflict: true })
-    if (ran.code !== 0) throw refusalOf('kubectl apply', ran, this.address)
+    if (ran.code !== 0) throw commandFailure('kubectl apply', ran, this.address)
   }
 
   /** Clears the previous sync's result, so that it cannot be mistaken for this one's. */
@@ -81,7 +81,11 @@ export class Argo {
     const { phase, syncResult } = seen.status?.operationState ?? {}
     if (phase !== 'Running' && phase !== 'Terminating') await this.#patch({ operation: null }, seen)
     else if (isBlockedByWindow(seen) && (syncResult?.resources ?? []).length === 0) {
-      const operationState = { phase: 'Failed', message: WITHDRAWN, finishedAt: isoTime(Date.now()) }
+      const operationState = {
+        phase: 'Failed',
+        message: SYNC_WITHDRAWN_MESSAGE,
+        finishedAt: isoTime(Date.now()),
+      }
       await this.#patch({ operation: null, status: { operationState } }, seen)
     } else if (phase === 'Running')
       await this.#patch({ status: { operationState: { phase: 'Terminating' } } }, seen)
@@ -93,7 +97,7 @@ export class Argo {
   }
 
   /** Returns the Application after a new comparison with the cluster. Throws if the controller makes none in time. */
-  async refreshed(waiting: Waiting): Promise<Application | undefined> {
+  async awaitRefresh(waiting: ApplyProgress): Promise<Application | undefined> {
     const why = 'Argo CD has not refreshed it: check that its application controller runs'
     let live: Application | undefined
     await this.refresh(Date.now())
@@ -132,6 +136,6 @@ export class Argo {
       `--patch=${JSON.stringify({ ...change, metadata })}`,
     ])
     if (ran.code === 0 || ran.stderr.includes('(Conflict)')) return ran.code === 0
-    throw refusalOf('kubectl patch', ran, this.address)
+    throw commandFailure('kubectl patch', ran, this.address)
   }
 }

@@ -1,8 +1,8 @@
 import { resolve } from 'node:path'
 import process from 'node:process'
 import { applyProcess } from '../kubernetes/apply-process.ts'
-import { Deliver } from './deliver.ts'
-import { mapPaths, type Work } from './work.ts'
+import { DeliveryRun } from './deliver.ts'
+import { mapPaths, type SavedDelivery } from './work.ts'
 
 // Executes a saved delivery: `node deliver-main.js FILE`. It runs as a separate process, so that it survives an agent
 // crash.
@@ -12,5 +12,5 @@ const author = {
   name: process.env['GIT_AUTHOR_NAME'] || 'Konorkestra',
   email: process.env['GIT_AUTHOR_EMAIL'] || 'konorkestra@localhost',
 }
-const work = mapPaths(saved as Work, resolve)
-process.exitCode = (await new Deliver(work, { ...around, author }).run()) ? 0 : 1
+const work = mapPaths(saved as SavedDelivery, resolve)
+process.exitCode = (await new DeliveryRun(work, { ...around, author }).run()) ? 0 : 1

@@ -5,7 +5,7 @@ import { runnerOf } from '../conformance.test.kit.ts'
 import { kubernetesEngine } from '../kubernetes/kubernetes.ts'
 import { namesOf } from '../kubernetes/objects.ts'
 import type { Report } from '../task-work.ts'
-import { delivering } from './delivering.ts'
+import { withGitOpsDelivery } from './delivering.ts'
 import { renderFolder } from './render.ts'
 import { teamRepository } from './repository.test.kit.ts'
 
@@ -15,7 +15,7 @@ export const FILE = `apps/${NAMES.name}/configmap_${NAMES.name}.yaml`
 /** Without Argo CD or outputs, no cluster is contacted, so kubectl is not needed. */
 export function startDelivering(t: ExecutionContext) {
   const repository = teamRepository(t)
-  const engine = delivering(kubernetesEngine('/nowhere'), '/nowhere', renderFolder)
+  const engine = withGitOpsDelivery(kubernetesEngine('/nowhere'), '/nowhere', renderFolder)
   const files = { 'map/map.yaml': 'apiVersion: v1\nkind: ConfigMap\ndata: { size: { $with: size } }\n' }
   const runner = runnerOf(t, 'kubernetes', engine, files)
   const plan = (size: string, more: Partial<Task> = {}, isRepair = false) =>

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { documentsIn } from '../kubernetes/objects.ts'
+import { parseDocuments } from '../kubernetes/objects.ts'
 import { FILE, NAMES, startDelivering } from './deliver.test.kit.ts'
 import { filesOf } from './render.ts'
 
@@ -49,6 +49,6 @@ test('object names cannot escape the folder or collide, and strings stay strings
   t.is(files.size, objects.length)
   for (const [name, { text }] of files) {
     t.regex(name, /^\w[\w.-]*$/)
-    t.like(documentsIn(text, name), [{ data }, undefined])
+    t.like(parseDocuments(text, name), [{ data }, undefined])
   }
 })

@@ -13,7 +13,7 @@ import { Cluster } from '../kubernetes/cluster.ts'
 import { owns, refuseForeign } from '../kubernetes/compare.ts'
 import { addressOf, failure } from '../kubernetes/objects.ts'
 import type { Wait } from '../kubernetes/readiness.ts'
-import { Waiting } from '../kubernetes/waiting.ts'
+import { ApplyProgress } from '../kubernetes/waiting.ts'
 import { inspectCluster } from '../kubernetes/work.ts'
 import {
   type Application,
@@ -21,10 +21,10 @@ import {
   isBlockedByWindow,
   isRefreshPending,
   resourcesText,
-  seenOf,
+  observedStatusOf,
   stepOf,
   unfinishedSync,
-  unsynced,
+  whyUnsynced,
 } from './application.ts'
 import { Argo } from './argo.ts'
 import { readPermitted } from './preflight.ts'
@@ -32,13 +32,13 @@ import {
   type ArgoWork,
   recordObserved,
   readJson,
-  short,
-  type State,
-  type Work,
+  shortCommit,
+  type DeliveryState,
+  type SavedDelivery,
   writeJson,
   branchOf,
   conflictAt,
-  editText,
+  describeEdit,
 } from './work.ts'
 
 /**
@@ -65,20 +65,20 @@ interface PushOptions {
 }
 
 /** Executes exactly one saved delivery. It is crash-safe: the next plan can detect any partial progress. */
-export class Deliver {
-  readonly #work: Work
+export class DeliveryRun {
+  readonly #work: SavedDelivery
   readonly #context: DeliverContext
   readonly #cluster: Cluster
-  readonly #waiting: Waiting
+  readonly #waiting: ApplyProgress
   #commit: string | undefined
   /** A failed Job expires too, which makes the Application healthy again. */
   #wasDegraded = false
 
-  constructor(work: Work, context: DeliverContext) {
+  constructor(work: SavedDelivery, context: DeliverContext) {
     this.#work = work
     this.#context = context
     this.#cluster = new Cluster(work.kubectl, context.runUntil(context.stop))
-    this.#waiting = new Waiting(work.timeoutMs, context.stop, context.print)
+    this.#waiting = new ApplyProgress(work.timeoutMs, context.stop, context.print)
   }
 
   /** Returns false on failure. */
@@ -99,7 +99,7 @@ export class Deliver {
     if (conflicts.length > 0) throw failure(...conflicts)
     // The plan may have awaited approval for days.
     refuseForeign(owner, (await readPermitted(this.#cluster, argo?.claimed ?? [])).found)
-    const before = await readJson<State>(stateFile)
+    const before = await readJson<DeliveryState>(stateFile)
     this.#commit = before?.commit
     const application = argo && new Argo(this.#cluster, owner, argo)
     // Argo CD may need the files to delete the objects.
@@ -112,11 +112,11 @@ export class Deliver {
       this.#waiting.secrets.add(secrets)
       return waits
     })
-    const staying = Object.entries(noted).filter(([, { ids }]) => ids[0] !== null)
-    await writeJson(stateFile, { home, commit, files: Object.fromEntries(staying) } satisfies State)
+    const retained = Object.entries(noted).filter(([, { ids }]) => ids[0] !== null)
+    await writeJson(stateFile, { home, commit, files: Object.fromEntries(retained) } satisfies DeliveryState)
   }
 
-  async #push(before: State | undefined): Promise<void> {
+  async #push(before: DeliveryState | undefined): Promise<void> {
     const { stateFile, home, noted, files, commit, argo } = this.#work
     const progress =
       argo?.isSyncNeeded === true || before?.isUnfinished ? ({ isUnfinished: true } as const) : {}
@@ -130,10 +130,15 @@ export class Deliver {
         commit: before?.commit,
         files: Object.fromEntries(both),
         ...progress,
-      } satisfies State)
+      } satisfies DeliveryState)
       this.#commit = await pushFiles(this.#work, { ...this.#context, log: text => this.#waiting.log(text) })
     } else this.#commit = commit ?? this.#commit
-    await writeJson(stateFile, { home, commit: this.#commit, files: noted, ...progress } satisfies State)
+    await writeJson(stateFile, {
+      home,
+      commit: this.#commit,
+      files: noted,
+      ...progress,
+    } satisfies DeliveryState)
     if (this.#commit !== before?.commit || this.#work.isDestroy)
       await recordObserved(this.#work, this.#commit)
   }
@@ -145,19 +150,21 @@ export class Deliver {
   ): Promise<void> {
     const gone = { why: 'it was deleted outside Konorkestra', isFinal: true }
     if (isSyncNeeded) {
-      await this.#until(argo, live => (live?.metadata.deletionTimestamp ? unsynced(live, commit) : undefined))
+      await this.#until(argo, live =>
+        live?.metadata.deletionTimestamp ? whyUnsynced(live, commit) : undefined,
+      )
       await argo.removeFields(foreignFields)
-      await argo.pointAt(commit, isForced)
+      await argo.pinToCommit(commit, isForced)
       await this.#until(argo, async live => (live ? this.#startSync(argo, live, commit) : gone))
-      await this.#until(argo, live => (live?.operation ? unsynced(live, commit) : undefined))
+      await this.#until(argo, live => (live?.operation ? whyUnsynced(live, commit) : undefined))
       // The current health status may predate the sync.
       await argo.refresh(Date.now())
     }
     await this.#until(argo, live => (live ? this.#whyUnready(live, commit) : gone))
-    this.#waiting.log(`${argo.address} is Synced at ${short(commit)} and ready`)
+    this.#waiting.log(`${argo.address} is Synced at ${shortCommit(commit)} and ready`)
   }
 
-  #whyUnready(live: Application, commit: string): Found {
+  #whyUnready(live: Application, commit: string): WaitReason {
     const { expiredJobs = [], status } = live
     if (isRefreshPending(live))
       return unfinishedSync(live, commit) ?? { why: 'Argo CD has not refreshed it yet' }
@@ -169,7 +176,7 @@ export class Deliver {
     this.#wasDegraded =
       status?.health?.status === 'Degraded' &&
       (this.#work.argo?.health?.expiringJobs ?? []).length > expiredJobs.length
-    const wait = unsynced(live, commit)
+    const wait = whyUnsynced(live, commit)
     // The health `Missing` of an expired Job hides that of a workload which is still progressing.
     if (wait === undefined && live.hasUnknownHealth === true)
       return {
@@ -221,9 +228,9 @@ export class Deliver {
     if (planned === undefined || isDestroy) return []
     const late = AbortSignal.timeout(STOPPING_MS)
     const argo = new Argo(new Cluster(kubectl, this.#context.runUntil(late)), owner, planned)
-    const waiting = new Waiting(STOPPING_MS, late, this.#context.print)
+    const waiting = new ApplyProgress(STOPPING_MS, late, this.#context.print)
     let summary: string | undefined
-    const ended = async (live: Application | undefined): Promise<Found> => {
+    const ended = async (live: Application | undefined): Promise<WaitReason> => {
       if (live === undefined || stepOf(live.operation) !== this.#step()) return undefined
       const isBlocked = isBlockedByWindow(live)
       summary = isBlocked
@@ -244,12 +251,12 @@ export class Deliver {
 
   #until(
     argo: Argo,
-    waitOf: (live: Application | undefined) => Found | Promise<Found>,
+    waitOf: (live: Application | undefined) => WaitReason | Promise<WaitReason>,
     waiting = this.#waiting,
   ): Promise<void> {
     return waiting.until(async () => {
       const live = await argo.get()
-      await recordObserved(this.#work, this.#commit, live && seenOf(live, this.#commit, Date.now()))
+      await recordObserved(this.#work, this.#commit, live && observedStatusOf(live, this.#commit, Date.now()))
       const wait = await waitOf(live)
       return wait === undefined ? [] : [{ address: argo.address, ...wait }]
     })
@@ -260,10 +267,13 @@ export class Deliver {
   }
 }
 
-type Found = Omit<Wait, 'address'> | undefined
+type WaitReason = Omit<Wait, 'address'> | undefined
 
 /** Commits the planned files in one commit and returns it. Detects an earlier push whose response was lost. */
-async function pushFiles(work: Work, { stop, author, log }: PushOptions): Promise<string | undefined> {
+async function pushFiles(
+  work: SavedDelivery,
+  { stop, author, log }: PushOptions,
+): Promise<string | undefined> {
   const branch = branchOf(work, stop)
   const { source, folder } = work.delivery
   const lost: { readonly head: FolderSnapshot['head']; readonly thrown: unknown }[] = []
@@ -274,10 +284,10 @@ async function pushFiles(work: Work, { stop, author, log }: PushOptions): Promis
     const onThisHead = lost.filter(({ head }) => head === at.head)
     if (onThisHead.length >= PUSHES_ON_ONE_HEAD_MAX || lost.length >= PUSHES_MAX) throw lost.at(-1)?.thrown
     if (lost.length > 0 && onThisHead.length === 0 && at.head !== undefined)
-      log(`the branch moved to ${short(at.head)}: retrying`)
+      log(`the branch moved to ${shortCommit(at.head)}: retrying`)
     try {
       const commit = await branch.push(at, texts, work.message, author)
-      log(`committed ${short(commit)} to ${folder} of ${source}`)
+      log(`committed ${shortCommit(commit)} to ${folder} of ${source}`)
       return commit
     } catch (thrown) {
       lost.push({ head: at.head, thrown })
@@ -287,7 +297,7 @@ async function pushFiles(work: Work, { stop, author, log }: PushOptions): Promis
 }
 
 /** A plan may have awaited approval for days. Any change to the folder since then is a conflict. */
-async function textsToWrite(work: Work, branch: BranchFolder, at: FolderSnapshot) {
+async function textsToWrite(work: SavedDelivery, branch: BranchFolder, at: FolderSnapshot) {
   const texts = new Map<string, string | null>()
   const edited: string[] = []
   for (const name of new Set([...Object.keys(work.files), ...(work.isDestroy ? [] : at.files.keys())])) {
@@ -300,6 +310,6 @@ async function textsToWrite(work: Work, branch: BranchFolder, at: FolderSnapshot
   if (edited.length === 0) return texts
   await branch.deepen(at)
   const conflicts = []
-  for (const name of edited) conflicts.push(conflictAt(work, name, await editText(branch, at, name)))
+  for (const name of edited) conflicts.push(conflictAt(work, name, await describeEdit(branch, at, name)))
   throw failure(...conflicts)
 }

@@ -2,19 +2,19 @@ import process from 'node:process'
 import { fileURLToPath } from 'node:url'
 import type { Delivery } from '../../../actors/vocabulary/delivery.ts'
 import type { Engine } from '../engine.ts'
-import { runIn } from '../kubernetes/cluster-engine.ts'
+import { commandRunnerFor } from '../kubernetes/cluster-engine.ts'
 import { Cluster } from '../kubernetes/cluster.ts'
 import { failure } from '../kubernetes/objects.ts'
 import { inspectCluster } from '../kubernetes/work.ts'
 import { type ArgoRule, refuseDisallowed } from './argo-allow.ts'
 import { planDelivery } from './plan.ts'
 import type { Render } from './render.ts'
-import { readJson, seenFileOf, type Work, workFileOf } from './work.ts'
+import { readJson, observedFileOf, type SavedDelivery, workFileOf } from './work.ts'
 
 const PROGRAM = fileURLToPath(new URL('./deliver-main.js', import.meta.url))
 
 /** Wraps a Kubernetes engine, so that it commits the rendered manifests to Git if the offer has `deliver`. */
-export function delivering(
+export function withGitOpsDelivery(
   plain: Engine,
   kubectl: string,
   render: Render,
@@ -22,31 +22,34 @@ export function delivering(
 ): Engine {
   return {
     ...plain,
-    async plan(place, isDestroy) {
-      const { deliver } = place.options
-      if (!isDestroy) refuseDisallowed(rules, place.path, deliver)
-      const flag = (['replace', 'adopt'] as const).find(name => (place.flags[name]?.length ?? 0) > 0)
+    async plan(engineContext, isDestroy) {
+      const { deliver } = engineContext.options
+      if (!isDestroy) refuseDisallowed(rules, engineContext.path, deliver)
+      const flag = (['replace', 'adopt'] as const).find(name => (engineContext.flags[name]?.length ?? 0) > 0)
       if (deliver && flag)
         throw failure({ summary: `--${flag} does not work with deliver, which only commits files` })
       return deliver
-        ? planDelivery(place, deliver, isDestroy, { kubectl, render })
-        : plain.plan(place, isDestroy)
+        ? planDelivery(engineContext, deliver, isDestroy, { kubectl, render })
+        : plain.plan(engineContext, isDestroy)
     },
-    applying: (place, isDestroy) =>
-      place.options.deliver
-        ? { file: process.execPath, args: [PROGRAM, workFileOf(place)], cwd: place.module }
-        : plain.applying(place, isDestroy),
-    async outputs(place) {
-      if (place.options.deliver === undefined) return plain.outputs(place)
-      const work = await readJson<Work>(workFileOf(place))
+    applyCommand: (engineContext, isDestroy) =>
+      engineContext.options.deliver
+        ? { file: process.execPath, args: [PROGRAM, workFileOf(engineContext)], cwd: engineContext.module }
+        : plain.applyCommand(engineContext, isDestroy),
+    async outputs(engineContext) {
+      if (engineContext.options.deliver === undefined) return plain.outputs(engineContext)
+      const work = await readJson<SavedDelivery>(workFileOf(engineContext))
       if (work === undefined) throw failure({ summary: 'cannot read outputs without a plan' })
-      const { outputs, lacking } = await inspectCluster(new Cluster(kubectl, runIn(place)), {
-        ...work,
-        awaited: [],
-      })
+      const { outputs, lacking } = await inspectCluster(
+        new Cluster(kubectl, commandRunnerFor(engineContext)),
+        {
+          ...work,
+          awaited: [],
+        },
+      )
       if (lacking.length > 0) throw failure(...lacking.map(({ address, why }) => ({ address, summary: why })))
       return outputs
     },
-    delivery: place => readJson<Delivery>(seenFileOf(place)),
+    delivery: engineContext => readJson<Delivery>(observedFileOf(engineContext)),
   }
 }

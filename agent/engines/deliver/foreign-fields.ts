@@ -20,7 +20,7 @@ export function foreignFieldsOf(
 ): readonly FieldPath[] {
   const isSkipped = /^(1|t|true)$/i.test(applied?.metadata.annotations?.[SKIP_ANNOTATION] ?? '')
   return [
-    ...addedTo(applied?.spec, wanted?.spec, ['spec']),
+    ...addedFieldPaths(applied?.spec, wanted?.spec, ['spec']),
     ...(isSkipped ? [['metadata', 'annotations', SKIP_ANNOTATION]] : []),
   ]
 }
@@ -34,14 +34,16 @@ export function patchWithout(fields: readonly FieldPath[]): Readonly<Record<stri
   return Object.fromEntries(entries)
 }
 
-function addedTo(found: unknown, wanted: unknown, at: FieldPath): readonly FieldPath[] {
+function addedFieldPaths(found: unknown, wanted: unknown, at: FieldPath): readonly FieldPath[] {
   if (wanted === undefined) {
     // An empty `automated` enables automated sync. Argo CD itself writes other empty fields.
     const hasEffect = at.at(-1) === 'automated' ? Object(found).enabled !== false : !isEmpty(found)
     return hasEffect && found !== null && !HARMLESS.has(at.join('.')) ? [at] : []
   }
   if (typeof found !== 'object' || found === null || Array.isArray(found)) return []
-  return Object.entries(found).flatMap(([name, inner]) => addedTo(inner, Object(wanted)[name], [...at, name]))
+  return Object.entries(found).flatMap(([name, inner]) =>
+    addedFieldPaths(inner, Object(wanted)[name], [...at, name]),
+  )
 }
 
 function isEmpty(value: unknown): boolean {

@@ -30,7 +30,7 @@ export function syncNotesOf(
   exists: (object: KubeObject) => boolean,
 ): readonly PlanNote[] {
   return objects.flatMap((object): PlanNote[] => {
-    const effect = effectOf(object)
+    const effect = describeHookEffect(object)
     const address = addressOf(object, home)
     if (effect === undefined)
       return ttlOf(object) !== undefined && !isHook(object) && exists(object)
@@ -55,8 +55,8 @@ export function whyNotDeleted(object: KubeObject): string | undefined {
   if (hasKeepPolicy(object)) return 'its resource policy is keep'
   if (hasSyncOption(object, 'Delete=false')) return 'it has Delete=false'
   const has = (name: string, inArgo: string, inHelm: string): boolean =>
-    listOf(object, `argocd.argoproj.io/${name}`).includes(inArgo) ||
-    listOf(object, `helm.sh/${name}`).includes(inHelm)
+    annotationValues(object, `argocd.argoproj.io/${name}`).includes(inArgo) ||
+    annotationValues(object, `helm.sh/${name}`).includes(inHelm)
   return has('hook', 'PostDelete', 'post-delete') &&
     !has('hook-delete-policy', 'HookSucceeded', 'hook-succeeded')
     ? 'Argo CD runs this hook after the deletion'
@@ -64,28 +64,28 @@ export function whyNotDeleted(object: KubeObject): string | undefined {
 }
 
 export function hasKeepPolicy(object: KubeObject): boolean {
-  return listOf(object, 'helm.sh/resource-policy').includes('keep')
+  return annotationValues(object, 'helm.sh/resource-policy').includes('keep')
 }
 
 export function hasSyncOption(object: KubeObject, option: string): boolean {
-  return listOf(object, SYNC_OPTIONS_ANNOTATION).includes(option)
+  return annotationValues(object, SYNC_OPTIONS_ANNOTATION).includes(option)
 }
 
 function isHook(object: KubeObject): boolean {
-  const own = listOf(object, 'argocd.argoproj.io/hook')
-  return (own.length > 0 ? own : listOf(object, 'helm.sh/hook')).some(
+  const own = annotationValues(object, 'argocd.argoproj.io/hook')
+  return (own.length > 0 ? own : annotationValues(object, 'helm.sh/hook')).some(
     one => one !== 'Skip' && one !== 'crd-install',
   )
 }
 
 function mayLoseData(object: KubeObject): boolean {
-  return effectOf(object) !== undefined && !STATELESS.test(`${groupOf(object)}/${object.kind}`)
+  return describeHookEffect(object) !== undefined && !STATELESS.test(`${groupOf(object)}/${object.kind}`)
 }
 
-function effectOf(object: KubeObject): string | undefined {
-  const own = listOf(object, 'argocd.argoproj.io/hook')
+function describeHookEffect(object: KubeObject): string | undefined {
+  const own = annotationValues(object, 'argocd.argoproj.io/hook')
   // Argo CD ignores Helm's hook annotation on an object that has an Argo CD one.
-  const helm = own.length > 0 ? [] : listOf(object, 'helm.sh/hook')
+  const helm = own.length > 0 ? [] : annotationValues(object, 'helm.sh/hook')
   const phases = new Set([
     ...own.filter(one => ARGO_PHASES.has(one)),
     ...helm.flatMap(one => HELM_PHASES[one] ?? []),
@@ -94,7 +94,9 @@ function effectOf(object: KubeObject): string | undefined {
     const isRecreated = hasSyncOption(object, 'Replace=true') && hasSyncOption(object, 'Force=true')
     return isRecreated ? 'is deleted and created again at every sync (Replace=true, Force=true)' : undefined
   }
-  const given = ['argocd.argoproj.io', 'helm.sh'].flatMap(of => listOf(object, `${of}/hook-delete-policy`))
+  const given = ['argocd.argoproj.io', 'helm.sh'].flatMap(of =>
+    annotationValues(object, `${of}/hook-delete-policy`),
+  )
   const policies = DELETE_POLICIES.filter(([argo, inHelm]) => given.includes(argo) || given.includes(inHelm))
   const deletions = (policies.length > 0 ? policies : [DELETE_POLICIES[0]]).map(([, , what]) => what)
   const isInstallOnly = helm.length > 0 && !helm.some(one => one.endsWith('-upgrade'))
@@ -102,7 +104,7 @@ function effectOf(object: KubeObject): string | undefined {
   return `is a ${[...phases].join(' and ')} hook: Argo CD runs it ${when}, and ${deletions.join(', and ')}`
 }
 
-function listOf({ metadata }: KubeObject, annotation: string): readonly string[] {
+function annotationValues({ metadata }: KubeObject, annotation: string): readonly string[] {
   // A rendered annotation has not been validated as a string.
   const value: unknown = metadata.annotations?.[annotation]
   return (typeof value === 'string' ? value : '').match(/[^,\s]+/g) ?? []

@@ -3,7 +3,7 @@ import test from 'ava'
 import fc from 'fast-check'
 import { findProgram } from '../../../simulations/kit/system-program.test.kit.ts'
 import { testWithout } from '../../../simulations/kit/test-with.test.kit.ts'
-import { documentsIn } from '../kubernetes/objects.ts'
+import { parseDocuments } from '../kubernetes/objects.ts'
 import { manifestText } from './manifest-text.ts'
 
 const MARKER = '+argocd:skip-file-rendering'
@@ -31,6 +31,6 @@ withKubectl('Kubernetes reads every string unchanged, and Argo CD finds no marke
     env: { KUBECONFIG: '/dev/null' },
   })
   t.deepEqual(JSON.parse(read), object)
-  t.deepEqual(documentsIn(input, ''), [object])
+  t.deepEqual(parseDocuments(input, ''), [object])
   t.false(input.includes(MARKER))
 })

@@ -1,12 +1,18 @@
 import type { Diagnostic, PlanNote } from '../../../actors/vocabulary/engine-plan.ts'
 import type { ShownChange } from '../kubernetes/cluster-engine.ts'
-import { type Cluster, printed, refusalOf } from '../kubernetes/cluster.ts'
+import { type Cluster, parseObjects, commandFailure } from '../kubernetes/cluster.ts'
 import { changedFields, conflictsOf, type Owner, owns, refuseForeign } from '../kubernetes/compare.ts'
 import { addressOf, failure, groupOf, type KubeObject } from '../kubernetes/objects.ts'
 import { conflictsText } from '../kubernetes/api-errors.ts'
-import { noteOn } from '../kubernetes/plan-steps.ts'
-import { Waiting } from '../kubernetes/waiting.ts'
-import { type Application, failedComparison, pinnedTo, unfinishedSync, unsynced } from './application.ts'
+import { planNote } from '../kubernetes/plan-steps.ts'
+import { ApplyProgress } from '../kubernetes/waiting.ts'
+import {
+  type Application,
+  failedComparison,
+  pinToCommit,
+  unfinishedSync,
+  whyUnsynced,
+} from './application.ts'
 import { Argo } from './argo.ts'
 import { foreignFieldsOf } from './foreign-fields.ts'
 import type { ArgoWork, HealthBasis } from './work.ts'
@@ -47,18 +53,18 @@ export async function planApplication(planning: ArgoPlanning): Promise<ArgoPlan>
       summary: "Argo CD is not installed in the runner's cluster: kind Application of argoproj.io not found",
     })
   refuseForeign(owner, live ? [live] : [])
-  const wanted = [pinnedTo(application, commit ?? PLACEHOLDER_COMMIT)]
+  const wanted = [pinToCommit(application, commit ?? PLACEHOLDER_COMMIT)]
   const first = await cluster.dryRun(wanted, owner.manager)
   const edits = conflictsOf(owner, first)
   const ran = edits.length > 0 ? await cluster.dryRun(wanted, owner.manager, true) : first
-  if (ran.code !== 0) throw refusalOf('kubectl apply', ran, address)
+  if (ran.code !== 0) throw commandFailure('kubectl apply', ran, address)
   const plan = { application, isSyncNeeded: true, isForced: false, changes: [], conflicts: [], waits: [] }
   if (live === undefined) {
     const { project, destination } = application.spec ?? {}
     const shown = changedFields({}, { project, destination }, true, '.spec')
     return { ...plan, changes: [{ address, action: 'add', fields: shown }] }
   }
-  const [applied] = printed(ran)
+  const [applied] = parseObjects(ran)
   const foreignFields = foreignFieldsOf(applied, wanted[0])
   const fields = changedFields(live.spec, applied?.spec, true, '.spec').filter(
     field => !field.includes(PLACEHOLDER_COMMIT),
@@ -84,8 +90,8 @@ export async function planApplication(planning: ArgoPlanning): Promise<ArgoPlan>
   }
   if (fields.length > 0) return { ...plan, changes: [{ address, action: 'change', fields }] }
   if (commit === undefined) return plan
-  const current = unfinishedSync(live, commit) ? live : await compareNow(planning, plan)
-  const { why, isTransient } = unsynced(current, commit) ?? {}
+  const current = unfinishedSync(live, commit) ? live : await refreshApplication(planning, plan)
+  const { why, isTransient } = whyUnsynced(current, commit) ?? {}
   if (why !== undefined && (isRepair || isTransient !== true))
     return { ...plan, current, changes: [{ address, action: 'change', why }] }
   return {
@@ -97,10 +103,12 @@ export async function planApplication(planning: ArgoPlanning): Promise<ArgoPlan>
 }
 
 /** A stored status can have any age. Without a new comparison, drift is unknown and the plan fails. */
-async function compareNow(planning: ArgoPlanning, work: ArgoWork): Promise<Application> {
+async function refreshApplication(planning: ArgoPlanning, work: ArgoWork): Promise<Application> {
   const { cluster, owner, health, timeoutMs, stop } = planning
   const argo = new Argo(cluster, owner, { ...work, health })
-  const live = await argo.refreshed(new Waiting(Math.min(timeoutMs, REFRESH_MS_MAX), stop, () => undefined))
+  const live = await argo.awaitRefresh(
+    new ApplyProgress(Math.min(timeoutMs, REFRESH_MS_MAX), stop, () => undefined),
+  )
   if (live === undefined) throw failure({ address: argo.address, summary: 'it was deleted during the plan' })
   const failed = failedComparison(live)
   if (failed !== undefined) throw failure({ address: argo.address, summary: failed.why })
@@ -115,6 +123,6 @@ export function planRemoval({ owner, application, live }: ArgoPlanning): ArgoPla
     'left the offer earlier. Argo CD now deletes it, unless it has Delete=false or the resource policy keep.'
   const notes = (live?.status?.resources ?? [])
     .filter(one => changes.length > 0 && one.requiresPruning === true && one.status === 'OutOfSync')
-    .map(({ kind, name }) => noteOn('warning', `${kind}/${name}`, warning))
+    .map(({ kind, name }) => planNote('warning', `${kind}/${name}`, warning))
   return { application, isSyncNeeded: false, isForced: false, changes, notes, conflicts: [], waits: [] }
 }

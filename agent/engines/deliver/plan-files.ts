@@ -1,35 +1,35 @@
 import type { Diagnostic, PlanNote } from '../../../actors/vocabulary/engine-plan.ts'
 import { type BranchFolder, type FolderSnapshot, idOfText } from '../../../runtime/lib/git/branch-folder.ts'
-import { writtenFor } from '../../../runtime/lib/git/delivered-file.ts'
+import { deploymentPathInHeader } from '../../../runtime/lib/git/delivered-file.ts'
 import type { ShownChange } from '../kubernetes/cluster-engine.ts'
 import { changedFields } from '../kubernetes/compare.ts'
 import {
   addressOf,
-  documentsIn,
+  parseDocuments,
   failure,
   idOf,
   type KubeObject,
   type Names,
   refOf,
 } from '../kubernetes/objects.ts'
-import { noteOn } from '../kubernetes/plan-steps.ts'
+import { planNote } from '../kubernetes/plan-steps.ts'
 import { isKeptByArgo } from './application.ts'
 import { whyNotDeleted, whyNotPruned } from './hooks.ts'
 import type { ManifestFile } from './render.ts'
 import {
   conflictAt,
-  editText,
+  describeEdit,
   type FileWork,
   type DeliveryLocation,
   type RecordedFile,
-  type State,
+  type DeliveryState,
 } from './work.ts'
 
 export interface FilePlanning {
   readonly location: DeliveryLocation
   readonly branch: BranchFolder
   readonly names: Names
-  readonly state: State | undefined
+  readonly state: DeliveryState | undefined
   readonly wanted: ReadonlyMap<string, ManifestFile>
   /** The same files with fewer annotations for Argo CD, as older agents delivered them. */
   readonly earlier: readonly ReadonlyMap<string, ManifestFile>[]
@@ -44,11 +44,11 @@ export interface FilePlan extends FileWork {
   readonly notes: readonly PlanNote[]
   readonly conflicts: readonly Diagnostic[]
   /** Whether the state records exactly these files and their commit. */
-  readonly isNoted: boolean
+  readonly isRecorded: boolean
 }
 
 /** One file name with three blob IDs: current, wanted, and last written by the deployment. */
-interface Compared {
+interface FileComparison {
   readonly name: string
   readonly now: string | null
   readonly want: string | null
@@ -65,33 +65,33 @@ export async function planFiles(given: FilePlanning): Promise<FilePlan> {
     wanted: given.earlier.find(files => wasDeliveredAs(files, given, at)) ?? given.wanted,
   }
   const { location, branch, state, wanted, isDestroy, isRepair } = planning
-  const all = await compared(planning, at)
+  const all = await compareFiles(planning, at)
   const isSame = all.every(({ now, want }) => now === want)
-  const isNoted = state?.commit !== undefined && all.every(({ own, want }) => own.every(id => id === want))
+  const isRecorded = state?.commit !== undefined && all.every(({ own, want }) => own.every(id => id === want))
   const edited = all.filter(({ now, want, own }) => now !== want && !own.includes(now))
-  if (edited.length > 0 || (isSame && (!isNoted || isRepair))) await branch.deepen(at)
+  if (edited.length > 0 || (isSame && (!isRecorded || isRepair))) await branch.deepen(at)
   const edits = new Map<string, string>()
-  for (const { name } of edited) edits.set(name, await editText(branch, at, name))
+  for (const { name } of edited) edits.set(name, await describeEdit(branch, at, name))
   // A deletion needs approval anyway, and a retry needs it for each overwritten edit.
   const conflicts =
     isRepair || isDestroy ? [] : [...edits].map(([name, by]) => conflictAt(location, name, by))
   // If the wanted files are unchanged since the last delivery, the edits are drift and the plan shows them.
-  if (conflicts.length > 0 && !isNoted) throw failure(...conflicts)
+  if (conflicts.length > 0 && !isRecorded) throw failure(...conflicts)
   const commitOf = async (): Promise<string | undefined> => {
-    const known = isNoted ? state.commit : undefined
-    const isThere = known !== undefined && (!isRepair || (await branch.follows(at, known)))
-    return isThere ? known : (await branch.lastChange(at))?.commit
+    const known = isRecorded ? state.commit : undefined
+    const isOnBranch = known !== undefined && (!isRepair || (await branch.follows(at, known)))
+    return isOnBranch ? known : (await branch.lastChange(at))?.commit
   }
   return {
     files: Object.fromEntries(
       all.map(({ name, now }) => [name, { seen: now, text: wanted.get(name)?.text ?? null }]),
     ),
     commit: isSame && all.length > 0 ? await commitOf() : undefined,
-    noted: Object.fromEntries(all.flatMap(one => notedOf(planning, one))),
+    noted: Object.fromEntries(all.flatMap(one => recordedFilesOf(planning, one))),
     changes: all.flatMap(one => changeOf(planning, one, edits.get(one.name)) ?? []),
     notes: all.flatMap(one => keptNoteOf(planning, one) ?? []),
     conflicts,
-    isNoted,
+    isRecorded,
   }
 }
 
@@ -101,45 +101,52 @@ function wasDeliveredAs(
   { state, isRepair }: FilePlanning,
   at: FolderSnapshot,
 ): boolean {
-  const noted = state?.files ?? {}
+  const recorded = state?.files ?? {}
   return (
     !isRepair &&
     state?.home.argoNamespace !== undefined &&
-    Object.keys(noted).length === files.size &&
-    [...files].every(([name, { text }]) => noted[name]?.ids.join() === idOfText(at, text))
+    Object.keys(recorded).length === files.size &&
+    [...files].every(([name, { text }]) => recorded[name]?.ids.join() === idOfText(at, text))
   )
 }
 
-async function compared(planning: FilePlanning, at: FolderSnapshot): Promise<readonly Compared[]> {
+async function compareFiles(planning: FilePlanning, at: FolderSnapshot): Promise<readonly FileComparison[]> {
   const { location, branch, names, state, wanted, isDestroy } = planning
-  const all: Compared[] = []
+  const all: FileComparison[] = []
   for (const name of new Set([...wanted.keys(), ...Object.keys(state?.files ?? {}), ...at.files.keys()])) {
-    const [file, noted] = [wanted.get(name), state?.files[name]]
+    const [file, recorded] = [wanted.get(name), state?.files[name]]
     const [now, want] = [at.files.get(name)?.id ?? null, file ? idOfText(at, file.text) : null]
     const text = now === want ? '' : await branch.text(at, name)
-    const writer = writtenFor(text)
-    const isOthers = writer !== undefined && writer !== names.path
+    const writer = deploymentPathInHeader(text)
+    const hasOtherWriter = writer !== undefined && writer !== names.path
     // Do not name the file's owner. The reader may be on a team that must not know it.
-    if (isOthers && !isDestroy)
+    if (hasOtherWriter && !isDestroy)
       throw failure({
         file: `${location.delivery.folder}/${name}`,
         summary:
           'it belongs to another deployment and is never overwritten: remove it, or deploy at a different path',
       })
-    const isSkipped = isDestroy && (isOthers || (noted === undefined && writer === undefined))
-    if (!isSkipped) all.push({ name, now, want, own: noted?.ids ?? [null], text })
+    const isSkipped = isDestroy && (hasOtherWriter || (recorded === undefined && writer === undefined))
+    if (!isSkipped) all.push({ name, now, want, own: recorded?.ids ?? [null], text })
   }
   return all
 }
 
-function notedOf({ wanted, state }: FilePlanning, { name, want }: Compared): [string, RecordedFile][] {
+function recordedFilesOf(
+  { wanted, state }: FilePlanning,
+  { name, want }: FileComparison,
+): [string, RecordedFile][] {
   const [object, before] = [wanted.get(name)?.object, state?.files[name]]
   if (object !== undefined)
     return [[name, { ids: [want], object: refOf(object), isKept: isKeptByArgo(object) }]]
   return before === undefined ? [] : [[name, { ...before, ids: [null] }]]
 }
 
-function changeOf(planning: FilePlanning, one: Compared, edit: string | undefined): ShownChange | undefined {
+function changeOf(
+  planning: FilePlanning,
+  one: FileComparison,
+  edit: string | undefined,
+): ShownChange | undefined {
   const { location, names, state, wanted, isDestroy, isRepair } = planning
   const { name, now, want, text } = one
   const object = wanted.get(name)?.object ?? state?.files[name]?.object
@@ -160,7 +167,7 @@ function changeOf(planning: FilePlanning, one: Compared, edit: string | undefine
 }
 
 /** Argo CD follows the annotations of the live object. The file's may differ, so the note needs approval. */
-function keptNoteOf(planning: FilePlanning, { name, want, text }: Compared): PlanNote | undefined {
+function keptNoteOf(planning: FilePlanning, { name, want, text }: FileComparison): PlanNote | undefined {
   const { state, leaving, names, isDestroy } = planning
   const ref = state?.files[name]?.object
   if (want !== null || ref === undefined || state?.home.argoNamespace === undefined) return undefined
@@ -170,12 +177,12 @@ function keptNoteOf(planning: FilePlanning, { name, want, text }: Compared): Pla
   }
   const why = isDestroy ? whyNotDeleted(object) : whyNotPruned(object)
   if (why === undefined) return undefined
-  return { ...noteOn('forget', addressOf(ref, names.namespace), `is kept: ${why}.`), needsApproval: true }
+  return { ...planNote('forget', addressOf(ref, names.namespace), `is kept: ${why}.`), needsApproval: true }
 }
 
 function objectIn(text: string): unknown {
   try {
-    return documentsIn(text, '')[0]
+    return parseDocuments(text, '')[0]
   } catch {
     // The file is not valid YAML, so all fields show as new.
     return undefined

@@ -1,11 +1,11 @@
 import { join, relative } from 'node:path'
-import { argoOf, type Deliver } from '../../../actors/vocabulary/delivery.ts'
+import { argoOf, type DeliveryOptions } from '../../../actors/vocabulary/delivery.ts'
 import { durationMs } from '../../../actors/vocabulary/duration.ts'
 import type { PlanNote } from '../../../actors/vocabulary/engine-plan.ts'
-import { partsOf } from '../../../runtime/lib/git/commit-files.ts'
+import { pathSegments } from '../../../runtime/lib/git/commit-files.ts'
 import type { Target } from '../../../runtime/network/links/runner-protocol.ts'
-import type { EnginePlan, Workplace } from '../engine.ts'
-import { changeLines, runIn, type ShownChange } from '../kubernetes/cluster-engine.ts'
+import type { EnginePlan, EngineContext } from '../engine.ts'
+import { changeLines, commandRunnerFor, type ShownChange } from '../kubernetes/cluster-engine.ts'
 import { Cluster } from '../kubernetes/cluster.ts'
 import { type Owner, owns, refuseForeign } from '../kubernetes/compare.ts'
 import { PATH_ANNOTATION } from '../kubernetes/kubernetes.ts'
@@ -20,9 +20,9 @@ import {
   ttlOf,
 } from '../kubernetes/objects.ts'
 import { sourcesOf } from '../kubernetes/outputs.ts'
-import { awaitedOf } from '../kubernetes/readiness.ts'
+import { resolveAwaitedObjects } from '../kubernetes/readiness.ts'
 import { inspectCluster } from '../kubernetes/work.ts'
-import { type Application, applicationOf, ARGO_NAMESPACE_DEFAULT, seenOf } from './application.ts'
+import { type Application, applicationOf, ARGO_NAMESPACE_DEFAULT, observedStatusOf } from './application.ts'
 import { annotatedForArgo, EARLIER_ANNOTATORS } from './argo-annotations.ts'
 import { isSuspended, withHealthDetails } from './health.ts'
 import { syncNotesOf } from './hooks.ts'
@@ -37,9 +37,9 @@ import {
   recordObserved,
   readJson,
   mapPaths,
-  seenFileOf,
-  type State,
-  type Work,
+  observedFileOf,
+  type DeliveryState,
+  type SavedDelivery,
   workFileOf,
   writeJson,
 } from './work.ts'
@@ -53,31 +53,36 @@ export interface Tools {
 }
 
 /** Plans a delivery and saves it for the apply process. */
-export async function planDelivery(place: Workplace, deliver: Deliver, isDestroy: boolean, tools: Tools) {
-  const { path, target, options, stateFile } = place
+export async function planDelivery(
+  engineContext: EngineContext,
+  deliver: DeliveryOptions,
+  isDestroy: boolean,
+  tools: Tools,
+) {
+  const { path, target, options, stateFile } = engineContext
   if (target === undefined)
     throw failure({
       summary: `source ${deliver.git} no longer exists: declare it again`,
     })
-  const state = await readJson<State>(stateFile)
-  const home = homeOf(place, deliver, target, isDestroy, state)
+  const state = await readJson<DeliveryState>(stateFile)
+  const home = resolveDeliveryLocation(engineContext, deliver, target, isDestroy, state)
   const names = namesOf(path, home.namespace)
   const location: DeliveryLocation = {
     delivery: { source: deliver.git, url: target.url, branch: target.branch, folder: home.folder },
-    copyFolder: join(place.cache, 'copy.git'),
-    seenFile: seenFileOf(place),
+    copyFolder: join(engineContext.cache, 'copy.git'),
+    seenFile: observedFileOf(engineContext),
   }
-  const cluster = new Cluster(tools.kubectl, runIn(place))
+  const cluster = new Cluster(tools.kubectl, commandRunnerFor(engineContext))
   const annotations = { [PATH_ANNOTATION]: path }
   const owner = { home: names.namespace, manager: `konor-${names.name}`, annotations, labels: {} }
-  const rendered = isDestroy ? undefined : await tools.render(place, names)
+  const rendered = isDestroy ? undefined : await tools.render(engineContext, names)
   const filesFor = (annotate?: typeof annotatedForArgo): ReadonlyMap<string, ManifestFile> =>
     rendered === undefined ? new Map() : filesOf(rendered, names, annotate)
   const wanted = filesFor(argoOf(deliver) && annotatedForArgo)
   const objects = [...wanted.values()].map(({ object }) => object)
   const { job } = target
-  const isRepair = target.isRepair || place.flags.forceConflicts === true
-  const branch = branchOf(location, place.stop)
+  const isRepair = target.isRepair || engineContext.flags.forceConflicts === true
+  const branch = branchOf(location, engineContext.stop)
   const unwanted = Object.entries(state?.files ?? {}).flatMap(([name, { object }]) =>
     wanted.has(name) ? [] : object,
   )
@@ -99,16 +104,18 @@ export async function planDelivery(place: Workplace, deliver: Deliver, isDestroy
     argo,
     live,
     notes: argoNotes,
-  } = await planInArgo({ ...context, timeoutMs, stop: place.stop }, deliver, inGit.commit)
+  } = await planInArgo({ ...context, timeoutMs, stop: engineContext.stop }, deliver, inGit.commit)
   await recordObserved(
     location,
     commit,
-    live && owns(owner, live) ? seenOf(live, commit, Date.now()) : undefined,
+    live && owns(owner, live) ? observedStatusOf(live, commit, Date.now()) : undefined,
   )
-  const work: Work = {
+  const work: SavedDelivery = {
     ...location,
     ...inGit,
-    ...(isDestroy ? { awaited: [], sources: [] } : await resolveAwaited(cluster, place, objects, names)),
+    ...(isDestroy
+      ? { awaited: [], sources: [] }
+      : await resolveAwaited(cluster, engineContext, objects, names)),
     kubectl: tools.kubectl,
     timeoutMs,
     message: messageOf(`${isDestroy ? 'Remove' : 'Deliver'} ${path}`, inGit.changes, job),
@@ -121,14 +128,14 @@ export async function planDelivery(place: Workplace, deliver: Deliver, isDestroy
     argo: argo && { ...argo, isAutomated: target.isAutomatic === true },
   }
   await writeJson(
-    workFileOf(place),
-    mapPaths(work, file => relative(place.module, file)),
+    workFileOf(engineContext),
+    mapPaths(work, file => relative(engineContext.module, file)),
   )
   const changes = [...inGit.changes, ...(argo?.changes ?? [])]
-  const shown = await shownPlan(cluster, work, changes, argo?.waits ?? [])
+  const shown = await toEnginePlan(cluster, work, changes, argo?.waits ?? [])
   // A kill may have occurred between the push and its record in the state.
   const isEmpty =
-    shown.isEmpty && inGit.isNoted && commit === state?.commit && !state?.isUnfinished && !isDestroy
+    shown.isEmpty && inGit.isRecorded && commit === state?.commit && !state?.isUnfinished && !isDestroy
   const notes = [...keptNotes, ...argoNotes]
   return { ...shown, isEmpty, notes, ...(!isDestroy && { outputNames: Object.keys(options.outputs ?? {}) }) }
 }
@@ -138,8 +145,8 @@ interface ArgoContext {
   readonly owner: Owner
   readonly location: DeliveryLocation
   readonly names: Names
-  readonly home: State['home']
-  readonly state: State | undefined
+  readonly home: DeliveryState['home']
+  readonly state: DeliveryState | undefined
   readonly objects: readonly KubeObject[]
   readonly isDestroy: boolean
   readonly isRepair: boolean
@@ -155,7 +162,7 @@ interface PlannedInArgo {
 
 async function planInArgo(
   context: ArgoContext,
-  deliver: Deliver,
+  deliver: DeliveryOptions,
   commit: string | undefined,
 ): Promise<PlannedInArgo> {
   const { cluster, owner, location, names, home, state, objects, isDestroy } = context
@@ -200,18 +207,18 @@ async function planInArgo(
  * Resolves where a deployment is delivered. A deletion uses the location in the state, even if the offer or source has
  * changed since.
  */
-function homeOf(
-  { path, options }: Workplace,
-  deliver: Deliver,
+function resolveDeliveryLocation(
+  { path, options }: EngineContext,
+  deliver: DeliveryOptions,
   target: Target,
   isDestroy: boolean,
-  state: State | undefined,
-): State['home'] {
+  state: DeliveryState | undefined,
+): DeliveryState['home'] {
   const { name, namespace } = namesOf(path, options.namespace)
   const own = deliver.path.replaceAll('{name}', name).replaceAll('{namespace}', namespace)
   const argo = argoOf(deliver)
-  const home: State['home'] = {
-    folder: [...partsOf(target.path), own].join('/'),
+  const home: DeliveryState['home'] = {
+    folder: [...pathSegments(target.path), own].join('/'),
     namespace,
     ...(argo && {
       argoNamespace: argo.namespace ?? ARGO_NAMESPACE_DEFAULT,
@@ -239,7 +246,7 @@ function homeOf(
 /** Resolves the offer's `ready` and `outputs`. Without them, no cluster is contacted. */
 async function resolveAwaited(
   cluster: Cluster,
-  { options }: Workplace,
+  { options }: EngineContext,
   all: readonly KubeObject[],
   names: Names,
 ) {
@@ -250,16 +257,18 @@ async function resolveAwaited(
     objects.push(isNamespaced ? one : { ...one, metadata: { name: one.metadata.name } })
   }
   // Argo CD assesses the health of all other objects.
-  const named = awaitedOf(objects, ready, names.name).filter(({ conditions }) => conditions.length > 0)
+  const named = resolveAwaitedObjects(objects, ready, names.name).filter(
+    ({ conditions }) => conditions.length > 0,
+  )
   return {
     awaited: named.map(one => ({ ...one, object: refOf(one.object) })),
     sources: await sourcesOf(cluster, outputs, objects, names),
   }
 }
 
-async function shownPlan(
+async function toEnginePlan(
   cluster: Cluster,
-  work: Work,
+  work: SavedDelivery,
   changes: readonly ShownChange[],
   transientWaits: readonly string[],
 ) {

@@ -2,7 +2,7 @@
 
 import type { PlanNote } from '../../../actors/vocabulary/engine-plan.ts'
 import { unknownFieldsIn } from '../kubernetes/api-errors.ts'
-import { type Cluster, printed, refusalOf } from '../kubernetes/cluster.ts'
+import { type Cluster, parseObjects, commandFailure } from '../kubernetes/cluster.ts'
 import type { Owner } from '../kubernetes/compare.ts'
 import { addressOf, failure, groupOf, idOf, type KubeObject, listText } from '../kubernetes/objects.ts'
 import { hasSyncOption } from './hooks.ts'
@@ -21,8 +21,8 @@ export async function readPermitted(cluster: Cluster, objects: readonly KubeObje
   const ran = await cluster.exec(['get', '--ignore-not-found', '--output=json'], refs)
   const errors = ran.stderr.match(/^(error|unable)\b.*/gim) ?? []
   if (ran.code !== 0 && (errors.length === 0 || errors.some(line => !line.includes('(Forbidden)'))))
-    throw refusalOf('kubectl get', ran)
-  const found = printed(ran)
+    throw commandFailure('kubectl get', ran)
+  const found = parseObjects(ran)
   const ids = new Set(found.map(idOf))
   const denied = refs.filter(
     one => !ids.has(idOf(one)) && ran.stderr.includes(`"${one.metadata.name}" is forbidden`),

@@ -1,9 +1,9 @@
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { FOLDER_FILES_MAX } from '../../../runtime/lib/git/branch-folder.ts'
 import { deliveredText } from '../../../runtime/lib/git/delivered-file.ts'
-import type { Workplace } from '../engine.ts'
-import { runIn } from '../kubernetes/cluster-engine.ts'
-import { refusalOf } from '../kubernetes/cluster.ts'
+import type { EngineContext } from '../engine.ts'
+import { commandRunnerFor } from '../kubernetes/cluster-engine.ts'
+import { commandFailure } from '../kubernetes/cluster.ts'
 import { objectsOf } from '../kubernetes/helm-release.ts'
 import { PATH_ANNOTATION } from '../kubernetes/kubernetes.ts'
 import { filesIn, manifestsOf } from '../kubernetes/manifests.ts'
@@ -19,7 +19,7 @@ const WITHOUT_NAMESPACE =
   /^(Namespace|PersistentVolume|ClusterRole(Binding)?|CustomResourceDefinition|APIService|(Storage|Priority|Ingress|Runtime)Class|(Mutating|Validating)WebhookConfiguration)$/
 
 /** Renders a deployment's objects without a cluster. */
-export type Render = (place: Workplace, names: Names) => Promise<readonly KubeObject[]>
+export type Render = (engineContext: EngineContext, names: Names) => Promise<readonly KubeObject[]>
 
 export interface ManifestFile {
   readonly object: KubeObject
@@ -30,15 +30,20 @@ export const renderFolder: Render = async ({ module, values }, names) =>
   manifestsOf(await filesIn(module), names, values)
 
 export function renderChart(helm: string): Render {
-  return async (place, { name, namespace }) => {
-    const args = [name, place.module, `--namespace=${namespace}`, `--values=${place.valuesFile}`]
+  return async (engineContext, { name, namespace }) => {
+    const args = [
+      name,
+      engineContext.module,
+      `--namespace=${namespace}`,
+      `--values=${engineContext.valuesFile}`,
+    ]
     const render = async (): Promise<readonly KubeObject[]> => {
-      const ran = await runIn(place)(helm, ['template', ...args, '--skip-tests'])
-      if (ran.code !== 0) throw refusalOf('helm', ran)
+      const ran = await commandRunnerFor(engineContext)(helm, ['template', ...args, '--skip-tests'])
+      if (ran.code !== 0) throw commandFailure('helm', ran)
       return objectsOf({ manifest: ran.stdout })
     }
     const [first, second] = [await render(), await render()]
-    for (const one of first) refuseUnfit(one, namespace)
+    for (const one of first) refuseUndeliverable(one, namespace)
     const nondeterministic = first.find((one, at) => JSON.stringify(one) !== JSON.stringify(second[at]))
     if (nondeterministic === undefined) return first
     throw failure({
@@ -59,7 +64,7 @@ export function filesOf(
     throw failure({ summary: `the offer has ${objects.length} objects: expected 1 to ${FOLDER_FILES_MAX}` })
   const files = new Map<string, ManifestFile>()
   for (const one of objects) {
-    refuseUnfit(one, names.namespace)
+    refuseUndeliverable(one, names.namespace)
     const { apiVersion, kind, metadata: given, ...rest } = one
     const metadata = {
       ...given,
@@ -76,7 +81,7 @@ export function filesOf(
   return files
 }
 
-function refuseUnfit(object: KubeObject, home: string): void {
+function refuseUndeliverable(object: KubeObject, home: string): void {
   const address = addressOf(object, home)
   if (isSecret(object) && Object.keys({ ...object.data, ...object.stringData }).length > 0)
     throw failure({

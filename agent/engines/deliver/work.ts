@@ -3,14 +3,14 @@ import type { ArgoStatus, Delivery } from '../../../actors/vocabulary/delivery.t
 import type { Diagnostic } from '../../../actors/vocabulary/engine-plan.ts'
 import { BranchFolder, type FolderSnapshot } from '../../../runtime/lib/git/branch-folder.ts'
 import { nodeDisk } from '../../../runtime/lib/ports/node/node-disk.ts'
-import { readIfThere } from '../engine-process.ts'
-import type { Workplace } from '../engine.ts'
+import { readIfExists } from '../engine-process.ts'
+import type { EngineContext } from '../engine.ts'
 import type { KubeObject } from '../kubernetes/objects.ts'
-import type { Work as ClusterWork } from '../kubernetes/work.ts'
+import type { SavedApply as ClusterWork } from '../kubernetes/work.ts'
 import type { FieldPath } from './foreign-fields.ts'
 
 /** The state that outlives a runner. Git and the cluster hold the rest, so a kill leaves nothing unknown. */
-export interface State {
+export interface DeliveryState {
   /** These must not change, or existing resources would be orphaned. */
   readonly home: {
     readonly folder: string
@@ -47,7 +47,7 @@ export interface FileWork {
   /** A commit that already has the wanted files. If set, nothing is pushed. */
   readonly commit?: string | undefined
   /** The files to record in the state after the push. */
-  readonly noted: State['files']
+  readonly noted: DeliveryState['files']
 }
 
 /** Information from the manifests that is used to assess health. */
@@ -77,14 +77,14 @@ export interface ArgoWork {
 }
 
 /** A plan as saved for the apply process. */
-export interface Work
+export interface SavedDelivery
   extends
     DeliveryLocation,
     FileWork,
     Pick<ClusterWork, 'kubectl' | 'stateFile' | 'timeoutMs' | 'owner' | 'awaited' | 'sources'> {
   readonly job: string
   readonly isDestroy: boolean
-  readonly home: State['home']
+  readonly home: DeliveryState['home']
   readonly message: string
   /** Conflicts that fail the apply before it changes anything. */
   readonly conflicts: readonly Diagnostic[]
@@ -92,21 +92,21 @@ export interface Work
 }
 
 /** A saved plan has paths relative to the module, because the data directory may move while it awaits approval. */
-export function mapPaths(work: Work, map: (path: string) => string): Work {
+export function mapPaths(work: SavedDelivery, map: (path: string) => string): SavedDelivery {
   const { copyFolder, seenFile, stateFile } = work
   return { ...work, copyFolder: map(copyFolder), seenFile: map(seenFile), stateFile: map(stateFile) }
 }
 
-export function workFileOf({ scratch }: Workplace): string {
+export function workFileOf({ scratch }: EngineContext): string {
   return join(scratch, 'delivery.json')
 }
 
-export function seenFileOf({ scratch }: Workplace): string {
+export function observedFileOf({ scratch }: EngineContext): string {
   return join(scratch, 'seen.json')
 }
 
 export async function readJson<Value>(file: string): Promise<Value | undefined> {
-  const bytes = await readIfThere(file)
+  const bytes = await readIfExists(file)
   return bytes && (JSON.parse(bytes.toString()) as Value)
 }
 
@@ -134,20 +134,20 @@ export function branchOf({ copyFolder, delivery }: DeliveryLocation, stop: Abort
 }
 
 /** Describes who changed a file. The history must already be fetched. */
-export async function editText(branch: BranchFolder, at: FolderSnapshot, name: string): Promise<string> {
+export async function describeEdit(branch: BranchFolder, at: FolderSnapshot, name: string): Promise<string> {
   const last = await branch.lastChange(at, name)
-  const did = at.files.has(name) ? 'changed' : 'removed'
+  const verb = at.files.has(name) ? 'changed' : 'removed'
   if (at.head === undefined) return 'the repository is empty'
-  if (last === undefined) return `it is missing at commit ${short(at.head)}`
+  if (last === undefined) return `it is missing at commit ${shortCommit(at.head)}`
   return last.isOldest
-    ? `it was ${did} in commit ${short(last.commit)} or earlier`
-    : `${last.author} ${did} it in commit ${short(last.commit)}`
+    ? `it was ${verb} in commit ${shortCommit(last.commit)} or earlier`
+    : `${last.author} ${verb} it in commit ${shortCommit(last.commit)}`
 }
 
 export function conflictAt({ delivery }: DeliveryLocation, name: string, edit: string): Diagnostic {
   return { file: `${delivery.folder}/${name}`, summary: `conflict: ${edit}`, isConflict: true }
 }
 
-export function short(commit: string): string {
+export function shortCommit(commit: string): string {
   return commit.slice(0, 12)
 }

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { constants } from 'node:os'
 import process from 'node:process'
 import type { ApplyLine } from './cluster-engine.ts'
-import type { Run } from './cluster.ts'
+import type { RunCommand } from './cluster.ts'
 
 const OUTPUT_BYTES_MAX = 256 * 1024 * 1024
 
@@ -13,7 +13,7 @@ export interface ApplyProcess {
   readonly saved: unknown
   readonly stop: AbortSignal
   /** Returns a `Run` whose commands are killed when the signal aborts. */
-  readonly runUntil: (stop: AbortSignal) => Run
+  readonly runUntil: (stop: AbortSignal) => RunCommand
   readonly print: (line: ApplyLine) => void
 }
 
@@ -28,7 +28,7 @@ export function applyProcess(): ApplyProcess {
   }
 }
 
-function runUntil(stop: AbortSignal): Run {
+function runUntil(stop: AbortSignal): RunCommand {
   return (file, args, input) =>
     new Promise(resolve => {
       stop.throwIfAborted()

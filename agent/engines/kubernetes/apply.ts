@@ -1,14 +1,27 @@
 import type { ApplyLine } from './cluster-engine.ts'
-import { Cluster, MANAGED_FIELDS, refusalOf, type Run } from './cluster.ts'
+import { Cluster, MANAGED_FIELDS, commandFailure, type RunCommand } from './cluster.ts'
 import { conflictsOf, refuseForeign, type Step } from './compare.ts'
-import { blockingConflicts, claimSharedFields, type Contested, releaseFields } from './field-managers.ts'
+import {
+  blockingConflicts,
+  claimSharedFields,
+  type ContestedObject,
+  releaseFields,
+} from './field-managers.ts'
 import { HelmApply } from './helm-apply.ts'
 import { addressOf, failure, idOf, type KubeObject, refOf } from './objects.ts'
-import { type Awaited, notReadyReason, type Wait } from './readiness.ts'
+import { type AwaitedObject, notReadyReason, type Wait } from './readiness.ts'
 import { type Conflict, conflictsIn, conflictsText } from './api-errors.ts'
 import { expansionPatch } from './volume-claims.ts'
-import { Waiting } from './waiting.ts'
-import { type HelmWork, inspectCluster, readState, STALE, stepsOf, type Work, writeState } from './work.ts'
+import { ApplyProgress } from './waiting.ts'
+import {
+  type HelmWork,
+  inspectCluster,
+  readState,
+  STALE,
+  stepsOf,
+  type SavedApply,
+  writeState,
+} from './work.ts'
 
 /** Fields of an object that the apply takes from other field managers. */
 interface Takeover {
@@ -17,20 +30,20 @@ interface Takeover {
 }
 
 /** Executes exactly one saved plan. It is crash-safe: the next plan can detect any partial progress. */
-export class Apply {
-  readonly #work: Work
-  readonly #run: Run
+export class ApplyRun {
+  readonly #work: SavedApply
+  readonly #run: RunCommand
   readonly #cluster: Cluster
-  readonly #waiting: Waiting
+  readonly #waiting: ApplyProgress
   /** As in the plan, but with the actual names of objects whose names Helm generates. */
-  #awaited: readonly Awaited[]
+  #awaited: readonly AwaitedObject[]
 
-  constructor(work: Work, run: Run, stop: AbortSignal, print: (line: ApplyLine) => void) {
+  constructor(work: SavedApply, run: RunCommand, stop: AbortSignal, print: (line: ApplyLine) => void) {
     this.#work = work
     this.#run = run
     this.#awaited = work.awaited
     this.#cluster = new Cluster(work.kubectl, run)
-    this.#waiting = new Waiting(work.timeoutMs, stop, print)
+    this.#waiting = new ApplyProgress(work.timeoutMs, stop, print)
   }
 
   /** Returns false on failure. */
@@ -58,7 +71,7 @@ export class Apply {
     else await release?.run()
     await this.#claimFields()
     // Wait until replacements are ready before deleting the old objects.
-    await this.#waiting.until(() => this.#waits())
+    await this.#waiting.until(() => this.#pendingWaits())
     await this.#remove(stepsOf(work, 'destroy'))
     await writeState(work, { ...record, objects: this.#objects() })
   }
@@ -71,7 +84,7 @@ export class Apply {
       waiting: this.#waiting,
       apply: object => this.#apply(object),
       remove: steps => this.#remove(steps),
-      waits: () => this.#waits(),
+      waits: () => this.#pendingWaits(),
       expect: awaited => {
         this.#awaited = awaited
         return this.#recordObjects()
@@ -116,7 +129,7 @@ export class Apply {
   async #refuseConflicts(): Promise<readonly Takeover[]> {
     const { steps, owner } = this.#work
     // A plan that an older version saved has no `contested`.
-    const contested: readonly Contested[] =
+    const contested: readonly ContestedObject[] =
       this.#work.contested ??
       steps.filter(one => 'hasConflicts' in one).map(({ object }) => ({ object, forced: [] }))
     const takeovers: Takeover[] = []
@@ -161,7 +174,7 @@ export class Apply {
       const address = this.#address(expansion.claim)
       this.#waiting.log(`expand ${address} to ${expansion.storage}`)
       const ran = await this.#cluster.patch(expansion.claim, expansionPatch(expansion))
-      if (ran.code !== 0) throw refusalOf('kubectl patch', ran, address)
+      if (ran.code !== 0) throw commandFailure('kubectl patch', ran, address)
     }
   }
 
@@ -170,7 +183,7 @@ export class Apply {
     const { home } = this.#work.owner
     this.#waiting.log(`add Namespace/${home}`)
     const ran = await this.#cluster.exec(['create', 'namespace', home])
-    if (ran.code !== 0 && !ran.stderr.includes('(AlreadyExists)')) throw refusalOf('kubectl create', ran)
+    if (ran.code !== 0 && !ran.stderr.includes('(AlreadyExists)')) throw commandFailure('kubectl create', ran)
   }
 
   async #applyStep(step: Step): Promise<void> {
@@ -193,33 +206,33 @@ export class Apply {
     this.#failOn(object, conflictsOf(owner, ran))
     // The server treats Helm's client-side updates as a different manager, although the name is the same.
     if (conflictsIn(ran.stderr).length > 0) ran = await this.#cluster.apply([object], owner.manager, true)
-    if (ran.code !== 0) throw refusalOf('kubectl apply', ran, this.#address(object))
+    if (ran.code !== 0) throw commandFailure('kubectl apply', ran, this.#address(object))
   }
 
   /** Uses foreground deletion, so an object disappears only after its dependents. */
   async #remove(steps: readonly Step[]): Promise<void> {
-    const left = async (): Promise<readonly KubeObject[]> => {
+    const remainingObjects = async (): Promise<readonly KubeObject[]> => {
       const live = await this.#cluster.get(steps.map(({ object }) => object))
       return [...live.values()].filter(one => steps.some(({ uid }) => uid === one.metadata.uid))
     }
     for (const { object } of steps) this.#waiting.log(`destroy ${this.#address(object)}`)
-    const there = await left()
-    if (there.length === 0) return
+    const remaining = await remainingObjects()
+    if (remaining.length === 0) return
     const orphaning = new Set(steps.filter(one => one.keepsDependents).map(({ uid }) => uid))
     for (const cascade of ['orphan', 'foreground']) {
-      const some = there.filter(one => orphaning.has(one.metadata.uid) === (cascade === 'orphan'))
+      const some = remaining.filter(one => orphaning.has(one.metadata.uid) === (cascade === 'orphan'))
       const args = ['delete', `--cascade=${cascade}`, '--wait=false', '--ignore-not-found']
       if (some.length > 0) await this.#cluster.execOrThrow(args, some.map(refOf))
     }
     await this.#waiting.until(async () =>
-      (await left()).map(one => ({
+      (await remainingObjects()).map(one => ({
         address: this.#address(one),
         why: `it still exists${one.metadata.finalizers ? `, blocked by the finalizers ${one.metadata.finalizers.join(', ')}` : ''}`,
       })),
     )
   }
 
-  async #waits(): Promise<readonly Wait[]> {
+  async #pendingWaits(): Promise<readonly Wait[]> {
     const { waits, secrets } = await inspectCluster(this.#cluster, { ...this.#work, awaited: this.#awaited })
     this.#waiting.secrets.add(secrets)
     return waits

@@ -5,10 +5,10 @@ import process from 'node:process'
 import { fileURLToPath } from 'node:url'
 import { durationMs } from '../../../actors/vocabulary/duration.ts'
 import type { Diagnostic, PlanNote, ResourceChange } from '../../../actors/vocabulary/engine-plan.ts'
-import { readIfThere } from '../engine-process.ts'
-import { type Engine, EngineFailure, type EnginePlan, tailDiagnostic, type Workplace } from '../engine.ts'
+import { readIfExists } from '../engine-process.ts'
+import { type Engine, EngineFailure, type EnginePlan, tailDiagnostic, type EngineContext } from '../engine.ts'
 import { Secrets } from '../secrets.ts'
-import { Cluster, type Run } from './cluster.ts'
+import { Cluster, type RunCommand } from './cluster.ts'
 import {
   addressOf,
   failure,
@@ -20,7 +20,7 @@ import {
   secretsIn,
 } from './objects.ts'
 import { checkSources, sourcesOf } from './outputs.ts'
-import { inspectCluster, readState, type State, type Work } from './work.ts'
+import { inspectCluster, readState, type ClusterState, type SavedApply } from './work.ts'
 
 const APPLY_PROGRAM = fileURLToPath(new URL('./apply-main.js', import.meta.url))
 
@@ -35,18 +35,18 @@ const FIELDS_SHOWN_MAX = 40
 
 /** The inputs of an engine's plan. */
 export interface Planning {
-  readonly place: Workplace
+  readonly engineContext: EngineContext
   readonly isDestroy: boolean
   readonly cluster: Cluster
-  readonly run: Run
+  readonly run: RunCommand
   readonly names: Names
-  readonly state: State
+  readonly state: ClusterState
   /** Call this with objects as soon as they are known, because an error may quote their secrets. */
-  readonly seen: (objects: Iterable<KubeObject>) => void
+  readonly recordSecretsOf: (objects: Iterable<KubeObject>) => void
 }
 
 export interface Planned extends Pick<
-  Work,
+  SavedApply,
   'owner' | 'steps' | 'contested' | 'expansions' | 'reapplied' | 'record' | 'awaited' | 'helm'
 > {
   /** Changes to anything other than Kubernetes objects. */
@@ -72,45 +72,54 @@ export function clusterEngine(
   timeout: string,
   plan: (on: Planning) => Promise<Planned>,
 ): Engine {
-  const workFile = ({ scratch }: Workplace): string => join(scratch, 'work.json')
-  const clusterOf = (place: Workplace): Cluster => new Cluster(kubectl, runIn(place))
+  const workFile = ({ scratch }: EngineContext): string => join(scratch, 'work.json')
+  const clusterOf = (engineContext: EngineContext): Cluster =>
+    new Cluster(kubectl, commandRunnerFor(engineContext))
   return {
-    async plan(place, isDestroy) {
-      const { options, stateFile } = place
-      const [cluster, names] = [clusterOf(place), namesOf(place.path, options.namespace)]
+    async plan(engineContext, isDestroy) {
+      const { options, stateFile } = engineContext
+      const [cluster, names] = [clusterOf(engineContext), namesOf(engineContext.path, options.namespace)]
       const known: KubeObject[] = []
-      const seen = (objects: Iterable<KubeObject>): void => void known.push(...objects)
+      const recordSecretsOf = (objects: Iterable<KubeObject>): void => void known.push(...objects)
       try {
         const state = await readState(stateFile)
-        const planned = await plan({ place, isDestroy, cluster, run: runIn(place), names, state, seen })
+        const planned = await plan({
+          engineContext,
+          isDestroy,
+          cluster,
+          run: commandRunnerFor(engineContext),
+          names,
+          state,
+          recordSecretsOf,
+        })
         const { hooks: _hooks, outputs = options.outputs ?? {}, ...saved } = planned
         const objects = planned.awaited.map(({ object }) => object)
         const isHomeNeeded =
           planned.helm?.upgrade || objects.some(one => one.metadata.namespace === names.namespace)
-        const isHomeMade = objects.some(
+        const createsOwnNamespace = objects.some(
           one => one.kind === 'Namespace' && one.metadata.name === names.namespace,
         )
-        const work: Work = {
+        const work: SavedApply = {
           ...saved,
           kubectl,
-          stateFile: relative(place.module, stateFile),
+          stateFile: relative(engineContext.module, stateFile),
           timeoutMs: durationMs(options.timeout ?? timeout),
           isNamespaceNew:
-            Boolean(isHomeNeeded) && !isHomeMade && !(await cluster.hasNamespace(names.namespace)),
+            Boolean(isHomeNeeded) && !createsOwnNamespace && !(await cluster.hasNamespace(names.namespace)),
           awaited: planned.awaited.map(one => ({ ...one, object: refOf(one.object) })),
           sources: isDestroy ? [] : await sourcesOf(cluster, outputs, objects, names),
         }
-        await writeFile(workFile(place), JSON.stringify(work), { mode: 0o600 })
-        const made = await shown(cluster, work, planned, secretsIn(known))
+        await writeFile(workFile(engineContext), JSON.stringify(work), { mode: 0o600 })
+        const made = await toEnginePlan(cluster, work, planned, secretsIn(known))
         return { ...made, isEmpty: made.isEmpty && (isDestroy || isRecorded(work, state)) }
       } catch (thrown) {
         throw thrown instanceof EngineFailure ? redactFailure(thrown, secretsIn(known)) : thrown
       }
     },
-    applying: place => ({
+    applyCommand: engineContext => ({
       file: process.execPath,
-      args: [APPLY_PROGRAM, workFile(place)],
-      cwd: place.module,
+      args: [APPLY_PROGRAM, workFile(engineContext)],
+      cwd: engineContext.module,
       env: FIXED_ENV,
     }),
     readLine(line) {
@@ -124,12 +133,12 @@ export function clusterEngine(
         ? found
         : [tailDiagnostic(`the apply exited with code ${code}`, lines.join('\n'))]
     },
-    unknownAfter: async () => [],
-    async outputs(place) {
-      const saved = await readIfThere(workFile(place))
+    changesWithUnknownOutcome: async () => [],
+    async outputs(engineContext) {
+      const saved = await readIfExists(workFile(engineContext))
       if (saved === undefined) throw failure({ summary: 'cannot read outputs without a plan' })
-      const work = JSON.parse(saved.toString()) as Work
-      const { outputs, lacking } = await inspectCluster(clusterOf(place), { ...work, awaited: [] })
+      const work = JSON.parse(saved.toString()) as SavedApply
+      const { outputs, lacking } = await inspectCluster(clusterOf(engineContext), { ...work, awaited: [] })
       if (lacking.length > 0) throw failure(...lacking.map(({ address, why }) => ({ address, summary: why })))
       return outputs
     },
@@ -140,11 +149,11 @@ export function clusterEngine(
 }
 
 /** The runner skips the apply of an empty plan, so a plan counts as non-empty while the state is incomplete. */
-function isRecorded({ awaited, record, helm }: Work, state: State): boolean {
+function isRecorded({ awaited, record, helm }: SavedApply, state: ClusterState): boolean {
   // After a restore, the objects may exist without the state. A deletion would then find nothing.
-  const noted = new Set(state.objects.map(idOf))
+  const recorded = new Set(state.objects.map(idOf))
   return (
-    awaited.every(({ object }) => noted.has(idOf(object))) &&
+    awaited.every(({ object }) => recorded.has(idOf(object))) &&
     record?.inputs === state.inputs &&
     helm?.adoption === undefined &&
     (state.unfinishedJobs ?? []).length === 0
@@ -164,7 +173,12 @@ export function changeLines({ action, address, why, fields = [] }: ShownChange):
 }
 
 /** A plan without changes is still non-empty while an object is not ready, so that its apply waits for it. */
-async function shown(cluster: Cluster, work: Work, planned: Planned, secrets: readonly string[]) {
+async function toEnginePlan(
+  cluster: Cluster,
+  work: SavedApply,
+  planned: Planned,
+  secrets: readonly string[],
+) {
   const { home } = work.owner
   const changes: ShownChange[] = [
     ...(work.isNamespaceNew ? [{ address: `Namespace/${home}`, action: 'add' } as const] : []),
@@ -206,13 +220,13 @@ async function shown(cluster: Cluster, work: Work, planned: Planned, secrets: re
   } satisfies EnginePlan
 }
 
-export function runIn(place: Workplace): Run {
+export function commandRunnerFor(engineContext: EngineContext): RunCommand {
   return async (file, args, text) => {
-    const program = { file, args, cwd: place.module, env: FIXED_ENV }
-    if (text === undefined) return place.run(program)
-    const input = join(place.scratch, 'input.json')
+    const program = { file, args, cwd: engineContext.module, env: FIXED_ENV }
+    if (text === undefined) return engineContext.run(program)
+    const input = join(engineContext.scratch, 'input.json')
     await writeFile(input, text, { mode: 0o600 })
-    return place.run({ ...program, input })
+    return engineContext.run({ ...program, input })
   }
 }
 

@@ -13,10 +13,10 @@ export interface CommandOutput {
 }
 
 /** Runs a command to completion. Objects are passed on stdin, because command lines are visible to all users. */
-export type Run = (file: string, args: readonly string[], input?: string) => Promise<CommandOutput>
+export type RunCommand = (file: string, args: readonly string[], input?: string) => Promise<CommandOutput>
 
 /** Live objects in the cluster, keyed by `idOf`. */
-export type Live = ReadonlyMap<string, KubeObject>
+export type LiveObjects = ReadonlyMap<string, KubeObject>
 
 export interface ApiKind {
   readonly apiVersion: string
@@ -31,10 +31,10 @@ export class Cluster {
   /** API server warnings from dry runs, such as those about deprecated fields. */
   readonly warnings = new Set<string>()
   readonly #kubectl: string
-  readonly #run: Run
+  readonly #run: RunCommand
   #discovered: CommandOutput | undefined
 
-  constructor(kubectl: string, run: Run) {
+  constructor(kubectl: string, run: RunCommand) {
     this.#kubectl = kubectl
     this.#run = run
   }
@@ -51,8 +51,8 @@ export class Cluster {
     objects?: readonly KubeObject[],
   ): Promise<readonly KubeObject[]> {
     const ran = await this.exec(args, objects)
-    if (ran.code !== 0) throw refusalOf(`kubectl ${args[0]}`, ran)
-    return args.includes('--output=json') ? printed(ran) : []
+    if (ran.code !== 0) throw commandFailure(`kubectl ${args[0]}`, ran)
+    return args.includes('--output=json') ? parseObjects(ran) : []
   }
 
   /** Without a group, returns the first match, which is the core group if it has the kind. */
@@ -66,7 +66,7 @@ export class Cluster {
     // One broken API extension fails the whole listing, but only its own kinds are then uncertain.
     if (ran.code === 0 || (ran.stdout !== '' && !ran.stderr.includes(group ?? ''))) return undefined
     this.forgetKinds()
-    throw refusalOf('kubectl api-resources', ran)
+    throw commandFailure('kubectl api-resources', ran)
   }
 
   forgetKinds(): void {
@@ -84,7 +84,7 @@ export class Cluster {
   }
 
   /** Returns the objects that exist. */
-  async get(objects: readonly KubeObject[], flags: readonly string[] = []): Promise<Live> {
+  async get(objects: readonly KubeObject[], flags: readonly string[] = []): Promise<LiveObjects> {
     const known = new Set((await this.served(objects)).map(idOf))
     const refs = objects.filter(one => known.has(idOf(one))).map(refOf)
     const found =
@@ -98,7 +98,7 @@ export class Cluster {
   async hasNamespace(name: string): Promise<boolean> {
     const ran = await this.exec(['get', 'namespace', name, '--ignore-not-found', '--output=name'])
     if (ran.code === 0 || ran.stderr.includes('(Forbidden)')) return ran.code !== 0 || ran.stdout !== ''
-    throw refusalOf('kubectl get', ran)
+    throw commandFailure('kubectl get', ran)
   }
 
   apply(objects: readonly KubeObject[], manager: string, isForced = false): Promise<CommandOutput> {
@@ -132,13 +132,17 @@ export class Cluster {
   }
 }
 
-export function printed({ stdout }: CommandOutput): readonly KubeObject[] {
+export function parseObjects({ stdout }: CommandOutput): readonly KubeObject[] {
   if (stdout.trim() === '') return []
   const parsed = JSON.parse(stdout) as KubeObject & { readonly items?: readonly KubeObject[] }
   return parsed.kind === 'List' ? (parsed.items ?? []) : [parsed]
 }
 
-export function refusalOf(program: string, { code, stderr }: CommandOutput, address?: string): EngineFailure {
+export function commandFailure(
+  program: string,
+  { code, stderr }: CommandOutput,
+  address?: string,
+): EngineFailure {
   const output = withoutSecretData(stderr).replaceAll(/^(Warning: |[EWI]\d{4} |level=(WARN|INFO) ).*\n/gm, '')
   return failure({
     ...tailDiagnostic(`${program} exited with code ${code}`, output),

@@ -1,5 +1,11 @@
 import type { ChangeAction } from '../../../actors/vocabulary/engine-plan.ts'
-import { type Cluster, type Live, printed, type CommandOutput, refusalOf } from './cluster.ts'
+import {
+  type Cluster,
+  type LiveObjects,
+  parseObjects,
+  type CommandOutput,
+  commandFailure,
+} from './cluster.ts'
 import { addressOf, distinct, failure, groupOf, idOf, isSecret, type KubeObject, refOf } from './objects.ts'
 import { type Conflict, conflictsIn, immutableFieldsIn } from './api-errors.ts'
 import { deletesClaims } from './volume-claims.ts'
@@ -72,7 +78,7 @@ export function conflictsOf({ manager }: Owner, { stderr }: CommandOutput): read
 }
 
 /** Returns the objects as they will be sent, with their namespace and ownership metadata. */
-export async function placed(cluster: Cluster, owner: Owner, objects: readonly KubeObject[]) {
+export async function withNamespaceAndOwner(cluster: Cluster, owner: Owner, objects: readonly KubeObject[]) {
   const all = new Map<string, KubeObject>()
   for (const one of objects) {
     const address = addressOf(one, owner.home)
@@ -97,21 +103,23 @@ export async function placed(cluster: Cluster, owner: Owner, objects: readonly K
 }
 
 /** Computes the steps from `live` to `wanted`, using a server-side dry run. */
-export async function stepsTo(
+export async function diffSteps(
   cluster: Cluster,
   owner: Owner,
   wanted: readonly KubeObject[],
-  live: Live,
+  live: LiveObjects,
 ): Promise<Differences> {
-  const lacking = new Set<string | undefined>()
+  const missingNamespaces = new Set<string | undefined>()
   const absent = wanted.filter(one => !live.has(idOf(one)))
   for (const name of new Set(absent.flatMap(({ metadata }) => metadata.namespace ?? [])))
-    if (!(await cluster.hasNamespace(name))) lacking.add(name)
+    if (!(await cluster.hasNamespace(name))) missingNamespaces.add(name)
   const served = new Set((await cluster.served(wanted)).map(idOf))
-  const dryRunnable = wanted.filter(one => served.has(idOf(one)) && !lacking.has(one.metadata.namespace))
+  const dryRunnable = wanted.filter(
+    one => served.has(idOf(one)) && !missingNamespaces.has(one.metadata.namespace),
+  )
   // Usually all objects pass, so try a single call first.
   const together = dryRunnable.length > 0 ? await cluster.dryRun(dryRunnable, owner.manager) : undefined
-  const results = new Map((together?.code === 0 ? printed(together) : []).map(one => [idOf(one), one]))
+  const results = new Map((together?.code === 0 ? parseObjects(together) : []).map(one => [idOf(one), one]))
   const steps: Step[] = []
   const conflicts = new Map<string, readonly Conflict[]>()
   const planIndividually = async (
@@ -121,7 +129,7 @@ export async function stepsTo(
     const first = await cluster.dryRun([object], owner.manager)
     const isContested = conflictsIn(first.stderr).length > 0
     if (conflictsOf(owner, first).length > 0) conflicts.set(idOf(object), conflictsOf(owner, first))
-    return stepAfter(
+    return stepFromDryRun(
       isContested ? await cluster.dryRun([object], owner.manager, true) : first,
       owner,
       object,
@@ -137,23 +145,27 @@ export async function stepsTo(
     // A controller's write between the read and the dry run must not count as a planned change.
     const hasMoved =
       after !== undefined && after.metadata.resourceVersion !== before?.metadata.resourceVersion
-    const sure =
+    const confirmedStep =
       step?.action === 'change' && hasMoved
         ? await planIndividually(object, (await cluster.get([object])).get(idOf(object)))
         : step
-    if (sure !== undefined) steps.push(sure)
+    if (confirmedStep !== undefined) steps.push(confirmedStep)
   }
   return { steps, conflicts }
 }
 
 /** Returns live objects that the deployment created and no longer wants, in reverse creation order. */
-export async function leftOver(cluster: Cluster, had: readonly KubeObject[], wanted: readonly KubeObject[]) {
-  const staying = new Set(wanted.map(idOf))
-  const leaving = distinct(had).filter(one => !staying.has(idOf(one)))
+export async function findObsoleteObjects(
+  cluster: Cluster,
+  previous: readonly KubeObject[],
+  wanted: readonly KubeObject[],
+) {
+  const wantedIds = new Set(wanted.map(idOf))
+  const leaving = distinct(previous).filter(one => !wantedIds.has(idOf(one)))
   return [...(await cluster.get(await cluster.served(leaving))).values()].toReversed()
 }
 
-export function destroying(live: KubeObject, why: string): Step {
+export function destroyStep(live: KubeObject, why: string): Step {
   return { action: 'destroy', object: refOf(live), uid: live.metadata.uid, why: why + dependentsText(live) }
 }
 
@@ -163,16 +175,16 @@ export function dependentsText(live: KubeObject): string {
 }
 
 /** Derives a step from the dry run of one object. */
-function stepAfter(
+function stepFromDryRun(
   ran: CommandOutput,
   owner: Owner,
   object: KubeObject,
   before: KubeObject | undefined,
 ): Step | undefined {
-  if (ran.code === 0) return stepOf(object, before, printed(ran)[0])
+  if (ran.code === 0) return stepOf(object, before, parseObjects(ran)[0])
   const fixed = immutableFieldsIn(ran.stderr)
   if (before === undefined || fixed.length === 0)
-    throw refusalOf('kubectl apply', ran, addressOf(object, owner.home))
+    throw commandFailure('kubectl apply', ran, addressOf(object, owner.home))
   const why = `${fixed.join(', ')} cannot be changed in place${dependentsText(before)}`
   return { action: 'replace', object, uid: before.metadata.uid, why }
 }

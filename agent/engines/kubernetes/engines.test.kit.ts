@@ -60,7 +60,7 @@ async function startRunner(
   let lastPlan: EnginePlan | undefined
   const engine: Engine = {
     ...ENGINES[name],
-    plan: async (place, isDestroy) => (lastPlan = await ENGINES[name].plan(place, isDestroy)),
+    plan: async (engineContext, isDestroy) => (lastPlan = await ENGINES[name].plan(engineContext, isDestroy)),
   }
   const runner = runnerOf(t, name, engine, { [`${folder}/more.yaml`]: more.join('\n---\n') }, world)
   const logged = (what: RegExp) =>

@@ -1,10 +1,10 @@
-import { type Cluster, printed, refusalOf } from './cluster.ts'
+import { type Cluster, parseObjects, commandFailure } from './cluster.ts'
 import { conflictsOf, type Owner } from './compare.ts'
 import { addressOf, type FieldSet, type KubeObject, type ManagedFields } from './objects.ts'
 import type { Conflict } from './api-errors.ts'
 
 /** An object with fields that both the deployment and another field manager set. */
-export interface Contested {
+export interface ContestedObject {
   readonly object: KubeObject
   /** The object as the previous operation applied it. */
   readonly previous?: KubeObject | undefined
@@ -19,7 +19,7 @@ export interface Contested {
 export async function blockingConflicts(
   cluster: Cluster,
   owner: Owner,
-  { previous, forced }: Contested,
+  { previous, forced }: ContestedObject,
   conflicts: readonly Conflict[],
 ): Promise<readonly Conflict[]> {
   const unchanged = previous && conflicts.length > 0 ? await unchangedFields(cluster, owner, previous) : []
@@ -34,7 +34,7 @@ async function unchangedFields(cluster: Cluster, owner: Owner, previous: KubeObj
   const plain = await cluster.dryRun([previous], owner.manager)
   const changed = new Set(conflictsOf(owner, plain).flatMap(({ fields }) => fields))
   const ran = plain.code === 0 ? plain : await cluster.dryRun([previous], owner.manager, true)
-  const [result] = ran.code === 0 ? printed(ran) : []
+  const [result] = ran.code === 0 ? parseObjects(ran) : []
   return result === undefined ? [] : appliedFields(result, owner).filter(field => !changed.has(field))
 }
 
@@ -62,7 +62,7 @@ export async function releaseFields(
   })
   if (patch.length === 0) return
   const ran = await cluster.patch(live, patch)
-  if (ran.code !== 0) throw refusalOf('kubectl patch', ran, addressOf(live, owner.home))
+  if (ran.code !== 0) throw commandFailure('kubectl patch', ran, addressOf(live, owner.home))
 }
 
 /**

@@ -4,7 +4,7 @@ import type { Planning } from './cluster-engine.ts'
 import { hooksOf } from './helm-hooks.ts'
 import { DEPLOYMENT_LABEL, objectsOf, type Release, type Revision } from './helm-release.ts'
 import { failure } from './objects.ts'
-import { noteOn } from './plan-steps.ts'
+import { planNote } from './plan-steps.ts'
 import { isMap } from '../../../actors/vocabulary/is-map.ts'
 
 /** Helm's own naming rule. It also prevents the name from being parsed as a flag or a label selector. */
@@ -18,8 +18,8 @@ export interface ReleaseChoice {
   readonly isAdopting: boolean
 }
 
-export function chooseRelease({ place, names, state, isDestroy }: Planning): ReleaseChoice {
-  const adopt = isDestroy ? undefined : place.flags.adopt
+export function chooseRelease({ engineContext, names, state, isDestroy }: Planning): ReleaseChoice {
+  const adopt = isDestroy ? undefined : engineContext.flags.adopt
   const known = state.release ?? names.name
   if (adopt !== undefined && !RELEASE_NAME.test(adopt))
     throw failure({ summary: `--adopt ${adopt}: not a valid Helm release name` })
@@ -85,12 +85,12 @@ export function isSameRelease(stored: Release, next: Release, hasSubcharts: bool
   return (
     agree(({ chart }) => [chart?.metadata, chart?.lock?.digest]) &&
     agree(filesOf) &&
-    agree(({ chart, config }) => merged(chart?.values ?? {}, config ?? {}))
+    agree(({ chart, config }) => mergeValues(chart?.values ?? {}, config ?? {}))
   )
 }
 
 export function adoptionNote({ release, home }: ReleaseChoice, stored: Release, next: Release): PlanNote {
-  const note = noteOn('import', `release/${release}`, `in the namespace ${home} is adopted`)
+  const note = planNote('import', `release/${release}`, `in the namespace ${home} is adopted`)
   const [before, after] = [stored, next].map(({ chart }) => chart?.metadata?.name)
   if (after === undefined || before === after) return note
   return {
@@ -101,8 +101,8 @@ export function adoptionNote({ release, home }: ReleaseChoice, stored: Release, 
 }
 
 /** Merges values over defaults as Helm does: maps merge by key, and any other value replaces the default. */
-function merged(defaults: unknown, values: unknown): unknown {
+function mergeValues(defaults: unknown, values: unknown): unknown {
   if (!isMap(defaults) || !isMap(values)) return values
-  const entries = Object.entries(values).map(([key, value]) => [key, merged(defaults[key], value)])
+  const entries = Object.entries(values).map(([key, value]) => [key, mergeValues(defaults[key], value)])
   return { ...defaults, ...Object.fromEntries(entries) }
 }

@@ -1,6 +1,6 @@
 import { setTimeout } from 'node:timers/promises'
-import { type Cluster, type CommandOutput, refusalOf, type Run } from './cluster.ts'
-import { placed, type Step } from './compare.ts'
+import { type Cluster, type CommandOutput, commandFailure, type RunCommand } from './cluster.ts'
+import { withNamespaceAndOwner, type Step } from './compare.ts'
 import { managerOf } from './helm-adoption.ts'
 import { matchRenamed } from './helm-names.ts'
 import {
@@ -18,31 +18,31 @@ import {
   unlock,
 } from './helm-release.ts'
 import { addressOf, failure, idOf, type KubeObject, listText, refOf, secretsIn } from './objects.ts'
-import type { Awaited, Wait } from './readiness.ts'
-import { POLL_MS_MAX, POLL_MS_MIN, type Waiting } from './waiting.ts'
-import { type HelmWork, STALE, stepsOf, type Work } from './work.ts'
+import type { AwaitedObject, Wait } from './readiness.ts'
+import { POLL_MS_MAX, POLL_MS_MIN, type ApplyProgress } from './waiting.ts'
+import { type HelmWork, STALE, stepsOf, type SavedApply } from './work.ts'
 
 /** The parts of the generic apply that `HelmApply` depends on. */
 export interface ApplyContext {
-  readonly work: Work
-  readonly run: Run
+  readonly work: SavedApply
+  readonly run: RunCommand
   readonly cluster: Cluster
-  readonly waiting: Waiting
+  readonly waiting: ApplyProgress
   apply(object: KubeObject): Promise<void>
   remove(steps: readonly Step[]): Promise<void>
   waits(): Promise<readonly Wait[]>
   /** Replaces the awaited objects, and records them in the state. */
-  expect(awaited: readonly Awaited[]): Promise<void>
+  expect(awaited: readonly AwaitedObject[]): Promise<void>
 }
 
 /** The Helm-specific part of an apply. */
 export class HelmApply {
   readonly #helm: HelmWork
   readonly #host: ApplyContext
-  readonly #work: Work
-  readonly #run: Run
+  readonly #work: SavedApply
+  readonly #run: RunCommand
   readonly #cluster: Cluster
-  readonly #waiting: Waiting
+  readonly #waiting: ApplyProgress
 
   constructor(helm: HelmWork, host: ApplyContext) {
     this.#helm = helm
@@ -60,9 +60,9 @@ export class HelmApply {
     const revisions = await revisionsOf(this.#cluster, release, home)
     if (revisionText(revisions[0]) !== seen || (adoption && managerOf(revisions) !== adoption.manager))
       throw failure({ address: `release/${release}`, summary: STALE })
-    const staying = new Set(kept.map(idOf))
+    const keptIds = new Set(kept.map(idOf))
     for (const live of (await this.#cluster.get([...kept, ...unprotected])).values())
-      if (isKept(live, first === 'uninstall') !== staying.has(idOf(live)))
+      if (isKept(live, first === 'uninstall') !== keptIds.has(idOf(live)))
         throw failure({
           address: addressOf(live, home),
           summary: STALE,
@@ -92,7 +92,11 @@ export class HelmApply {
     if (first === 'uninstall') await this.#host.remove(stepsOf(this.#work, 'replace'))
     // Helm renders the chart again, and a chart that queries the cluster may now produce different objects.
     await this.#matchPlan(
-      await placed(this.#cluster, owner, objectsOf(await renderUpgrade(this.#run, file, upgrade))),
+      await withNamespaceAndOwner(
+        this.#cluster,
+        owner,
+        objectsOf(await renderUpgrade(this.#run, file, upgrade)),
+      ),
     )
     if (first !== 'uninstall') await this.#host.remove(stepsOf(this.#work, 'replace'))
     const { wait } = await flagsOf(this.#run, file)
@@ -106,21 +110,21 @@ export class HelmApply {
   async #uninstall(newest: Revision): Promise<void> {
     const { file, release } = this.#helm
     const { owner } = this.#work
-    const doomed = [...stepsOf(this.#work, 'destroy'), ...stepsOf(this.#work, 'replace')].map(({ object }) =>
-      idOf(object),
+    const idsToDelete = [...stepsOf(this.#work, 'destroy'), ...stepsOf(this.#work, 'replace')].map(
+      ({ object }) => idOf(object),
     )
-    await keepOtherObjects(this.#cluster, owner, newest, new Set(doomed))
+    await keepOtherObjects(this.#cluster, owner, newest, new Set(idsToDelete))
     this.#waiting.log(`helm uninstall ${release}`)
     const flags = [`--namespace=${owner.home}`, '--cascade=foreground', this.#timeLeft()]
     const ran = await this.#run(file, ['uninstall', release, ...flags])
-    if (ran.code !== 0) throw refusalOf('helm uninstall', ran, `release/${release}`)
+    if (ran.code !== 0) throw commandFailure('helm uninstall', ran, `release/${release}`)
   }
 
   /**
    * Returns the awaited objects under their names in this rendering. Throws if the rendered objects differ from the
    * plan.
    */
-  async #matchPlan(objects: readonly KubeObject[]): Promise<readonly Awaited[]> {
+  async #matchPlan(objects: readonly KubeObject[]): Promise<readonly AwaitedObject[]> {
     const { awaited } = this.#work
     const planned = awaited.map(({ object }) => object)
     const { names, unmatched } = matchRenamed(
@@ -168,7 +172,7 @@ export class HelmApply {
     }
     if (ran.code !== 0) {
       const reasons = (await waits()).filter(({ isAbsent }) => isAbsent !== true)
-      const { diagnostics } = refusalOf('helm upgrade', ran, `release/${this.#helm.release}`)
+      const { diagnostics } = commandFailure('helm upgrade', ran, `release/${this.#helm.release}`)
       throw failure(...diagnostics, ...reasons.map(({ address, why }) => ({ address, summary: why })))
     }
     await followRevision()

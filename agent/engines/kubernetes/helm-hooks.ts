@@ -2,8 +2,8 @@ import type { PlanNote } from '../../../actors/vocabulary/engine-plan.ts'
 import type { Planning } from './cluster-engine.ts'
 import type { Owner } from './compare.ts'
 import { HOOK_ANNOTATION, type Release } from './helm-release.ts'
-import { addressOf, documentsIn, groupOf, idOf, type KubeObject, objectsIn } from './objects.ts'
-import { noteOn } from './plan-steps.ts'
+import { addressOf, parseDocuments, groupOf, idOf, type KubeObject, objectsIn } from './objects.ts'
+import { planNote } from './plan-steps.ts'
 
 /** Helm can delete and recreate a hook of these kinds without losing data. */
 const STATELESS_KINDS = new Set([
@@ -25,7 +25,7 @@ export type Operation = 'install' | 'upgrade' | 'delete'
 /** Returns the objects of a release's hooks. An object with only a `generateName` is named `PREFIX*`. */
 export function hooksOf({ hooks }: Release): readonly KubeObject[] {
   return (hooks ?? [])
-    .flatMap(({ manifest = '' }) => documentsIn(manifest, 'a hook of the chart'))
+    .flatMap(({ manifest = '' }) => parseDocuments(manifest, 'a hook of the chart'))
     .flatMap(document => {
       const { metadata = {} } = Object(document)
       const name: unknown = metadata.name ?? `${metadata.generateName}*`
@@ -41,7 +41,7 @@ export function eventsOf({ metadata }: KubeObject, operation: Operation): readon
 
 /** Returns a note for each hook that the operation runs, and for each hook object that an uninstall leaves behind. */
 export async function hookNotes(
-  { cluster, seen, isDestroy }: Planning,
+  { cluster, recordSecretsOf, isDestroy }: Planning,
   { home }: Owner,
   release: Release,
   operation: Operation,
@@ -53,16 +53,16 @@ export async function hookNotes(
     if (isDestroy || eventsOf(hook, operation).length > 0)
       hooks.push({ ...hook, metadata: { ...hook.metadata, namespace } })
   }
-  seen(hooks)
+  recordSecretsOf(hooks)
   const live = await cluster.get(
     hooks.filter(({ kind, metadata }) => !STATELESS_KINDS.has(kind) && !metadata.name.endsWith('*')),
   )
-  seen(live.values())
+  recordSecretsOf(live.values())
   return hooks.flatMap((hook): PlanNote[] => {
     const [address, events] = [addressOf(hook, home), eventsOf(hook, operation)]
     const exists = live.has(idOf(hook))
     if (events.length === 0)
-      return exists ? [noteOn('forget', address, 'is kept: Helm does not delete hook objects')] : []
+      return exists ? [planNote('forget', address, 'is kept: Helm does not delete hook objects')] : []
     const text = `Helm runs the hook ${address} (${events.join(', ')})`
     if (!exists) return [{ kind: 'hook', address, text }]
     const loss = `${text}, which can delete the existing object and its data`

@@ -1,6 +1,6 @@
 import type { EngineOptions } from '../../../actors/vocabulary/engine-plan.ts'
-import type { Workplace } from '../engine.ts'
-import { documentsIn, idOf, type KubeObject } from './objects.ts'
+import type { EngineContext } from '../engine.ts'
+import { parseDocuments, idOf, type KubeObject } from './objects.ts'
 
 /** The `fullname` helper of `helm create` cuts a name to this length. */
 const FULLNAME_LENGTH_MAX = 63
@@ -8,11 +8,11 @@ const FULLNAME_LENGTH_MAX = 63
 /** The names that a `fullname` helper may append to the release name: those of the chart and its subcharts. */
 export function chartNamesIn(
   files: readonly (readonly [string, Buffer])[],
-  values: Workplace['values'],
+  values: EngineContext['values'],
 ): readonly string[] {
   const documents = files
     .filter(([name]) => /^(charts\/[^/]+\/)*(Chart|values)\.yaml$/.test(name))
-    .map(([file, text]) => ({ file, content: Object(documentsIn(text.toString(), file)[0]) }))
+    .map(([file, text]) => ({ file, content: Object(parseDocuments(text.toString(), file)[0]) }))
   const names: unknown[] = [...documents, { file: 'values.yaml', content: values }].flatMap(
     ({ file, content }) =>
       file.endsWith('Chart.yaml')
@@ -77,7 +77,7 @@ export function matchRenamed(
   added: readonly KubeObject[],
   rendered: readonly KubeObject[],
 ): Renaming {
-  const placeOf = (one: KubeObject): string => idOf({ ...one, metadata: { ...one.metadata, name: '' } })
+  const idWithoutName = (one: KubeObject): string => idOf({ ...one, metadata: { ...one.metadata, name: '' } })
   const [plannedIds, addedIds, renderedIds] = [
     new Set(planned.map(idOf)),
     new Set(added.map(idOf)),
@@ -87,7 +87,9 @@ export function matchRenamed(
   const names = new Map<string, KubeObject>()
   const missing: KubeObject[] = []
   for (const object of planned.filter(one => !renderedIds.has(idOf(one)))) {
-    const at = addedIds.has(idOf(object)) ? extra.findIndex(one => placeOf(one) === placeOf(object)) : -1
+    const at = addedIds.has(idOf(object))
+      ? extra.findIndex(one => idWithoutName(one) === idWithoutName(object))
+      : -1
     const [match] = at < 0 ? [] : extra.splice(at, 1)
     if (match === undefined) missing.push(object)
     else names.set(idOf(object), match)

@@ -1,7 +1,7 @@
 import { gunzipSync, gzipSync } from 'node:zlib'
-import { type Cluster, type Run, refusalOf } from './cluster.ts'
-import { type Owner, placed } from './compare.ts'
-import { documentsIn, idOf, type KubeObject, objectsIn } from './objects.ts'
+import { type Cluster, type RunCommand, commandFailure } from './cluster.ts'
+import { type Owner, withNamespaceAndOwner } from './compare.ts'
+import { parseDocuments, idOf, type KubeObject, objectsIn } from './objects.ts'
 
 /** Identifies the deployment that owns a release. */
 export const DEPLOYMENT_LABEL = 'konor-deployment'
@@ -75,7 +75,7 @@ export function releaseIn({ record }: Revision): Release {
 }
 
 export function objectsOf({ manifest = '' }: Release): readonly KubeObject[] {
-  return documentsIn(manifest, 'the rendered chart').flatMap(one => objectsIn(one, 'the rendered chart'))
+  return parseDocuments(manifest, 'the rendered chart').flatMap(one => objectsIn(one, 'the rendered chart'))
 }
 
 /** Returns the objects of a revision as Helm sends them, except for kinds that the cluster no longer serves. */
@@ -86,7 +86,7 @@ export async function storedObjects(
 ): Promise<readonly KubeObject[]> {
   const stored = revision === undefined ? [] : objectsOf(releaseIn(revision))
   const served = new Set((await cluster.served(stored)).map(idOf))
-  return placed(
+  return withNamespaceAndOwner(
     cluster,
     owner,
     stored.filter(one => served.has(idOf(one))),
@@ -101,11 +101,11 @@ export function isKept({ metadata }: KubeObject, isUninstall: boolean): boolean 
 
 /** The flags in which Helm 3 and Helm 4 differ. */
 export async function flagsOf(
-  run: Run,
+  run: RunCommand,
   helm: string,
 ): Promise<Record<'wait' | 'template', readonly string[]>> {
   const ran = await run(helm, ['version', '--template={{.Version}}'])
-  if (ran.code !== 0) throw refusalOf('helm version', ran)
+  if (ran.code !== 0) throw commandFailure('helm version', ran)
   // Without `--validate`, Helm 3 renders against a fake cluster. Helm 4's new wait races with the first status of a
   // custom resource. The offer's `ready` option waits for those instead.
   return ran.stdout.startsWith('v3.')
@@ -114,23 +114,27 @@ export async function flagsOf(
 }
 
 /** Returns the release that this upgrade would create, using a server-side dry run. */
-export async function renderUpgrade(run: Run, helm: string, upgrade: readonly string[]): Promise<Release> {
+export async function renderUpgrade(
+  run: RunCommand,
+  helm: string,
+  upgrade: readonly string[],
+): Promise<Release> {
   const ran = await run(helm, [...upgrade, '--dry-run=server', '--output=json'])
-  if (ran.code !== 0) throw refusalOf('helm', ran)
+  if (ran.code !== 0) throw commandFailure('helm', ran)
   return JSON.parse(ran.stdout.slice(ran.stdout.indexOf('{"'))) as Release
 }
 
 /** Renders with `helm template`. Helm rejects even a dry-run upgrade while a revision is pending. */
 export async function renderTemplate(
-  run: Run,
+  run: RunCommand,
   helm: string,
   chart: readonly string[],
   isUpgrade: boolean,
 ): Promise<Release> {
   const flags = [...(await flagsOf(run, helm)).template, `--is-upgrade=${isUpgrade}`]
   const ran = await run(helm, ['template', ...chart, '--dry-run=server', ...flags])
-  if (ran.code !== 0) throw refusalOf('helm', ran)
-  const documents = documentsIn(ran.stdout, 'the rendered chart')
+  if (ran.code !== 0) throw commandFailure('helm', ran)
+  const documents = parseDocuments(ran.stdout, 'the rendered chart')
   const hooks = documents.filter(one => Object(one).metadata?.annotations?.[HOOK_ANNOTATION] !== undefined)
   return {
     manifest: manifestOf(documents.filter(one => !hooks.includes(one))),
@@ -150,15 +154,15 @@ export async function keepOtherObjects(
   cluster: Cluster,
   owner: Owner,
   revision: Revision,
-  doomed: ReadonlySet<string>,
+  idsToDelete: ReadonlySet<string>,
 ): Promise<void> {
   const stored = await storedObjects(cluster, owner, revision)
-  const spared = await cluster.get(stored.filter(one => !doomed.has(idOf(one))))
-  if (spared.size === 0) return
+  const objectsToKeep = await cluster.get(stored.filter(one => !idsToDelete.has(idOf(one))))
+  if (objectsToKeep.size === 0) return
   const objects = stored.map(one => {
     const annotations = {
       ...one.metadata.annotations,
-      ...(spared.has(idOf(one)) && { [POLICY_ANNOTATION]: 'keep' }),
+      ...(objectsToKeep.has(idOf(one)) && { [POLICY_ANNOTATION]: 'keep' }),
     }
     return { ...one, metadata: { ...one.metadata, annotations } }
   })

@@ -3,14 +3,14 @@ import { digestOf, digestOfBytes } from '../../../actors/vocabulary/canonical/di
 import type { PlanNote, ResourceChange } from '../../../actors/vocabulary/engine-plan.ts'
 import type { Engine } from '../engine.ts'
 import { clusterEngine, type Planned, type Planning } from './cluster-engine.ts'
-import type { Live } from './cluster.ts'
+import type { LiveObjects } from './cluster.ts'
 import {
   changedFields,
   dependentsText,
-  leftOver,
+  findObsoleteObjects,
   type Owner,
   owns,
-  placed,
+  withNamespaceAndOwner,
   refuseForeign,
   type Step,
 } from './compare.ts'
@@ -43,21 +43,21 @@ import { addressOf, idOf, isSecret, type KubeObject, refOf } from './objects.ts'
 import {
   isInNamespaceOf,
   mergePlans,
-  noteOn,
+  planNote,
   planDeletions,
   type PlannedSteps,
   planSteps,
   REQUESTED,
 } from './plan-steps.ts'
-import { awaitedOf } from './readiness.ts'
+import { resolveAwaitedObjects } from './readiness.ts'
 import type { HelmWork } from './work.ts'
 
 /** Must fit in a label value of 63 characters. */
 const INPUTS_LENGTH = 40
-const CUT_OFF = 'its first install did not finish'
+const INCOMPLETE_INSTALL_REASON = 'its first install did not finish'
 
 /** A deployment's release at plan time. */
-interface Found extends Planning, ReleaseChoice {
+interface FoundRelease extends Planning, ReleaseChoice {
   readonly helm: string
   readonly owner: Owner
   /** Newest first. */
@@ -70,7 +70,7 @@ interface Found extends Planning, ReleaseChoice {
 }
 
 /** The release, with the requested chart and values. */
-interface Order extends Found {
+interface RequestedRelease extends FoundRelease {
   /** The digest of the chart and values. */
   readonly inputs: string
   readonly chartNames: readonly string[]
@@ -90,7 +90,7 @@ export function helmEngine(helm: string, kubectl: string): Engine {
       labels: { 'app.kubernetes.io/managed-by': 'Helm' },
     }
     if (isDestroy && choice.isAdopting) {
-      const notes = [noteOn('forget', `release/${release}`, 'is kept: its adoption was never completed')]
+      const notes = [planNote('forget', `release/${release}`, 'is kept: its adoption was never completed')]
       return { owner, steps: [], awaited: [], notes }
     }
     const revisions = await revisionsOf(cluster, release, home)
@@ -98,16 +98,21 @@ export function helmEngine(helm: string, kubectl: string): Engine {
     const [newest] = revisions
     const current = revisions.find(({ status }) => status === 'deployed') ?? newest
     const before = await storedObjects(cluster, owner, current)
-    planning.seen(before)
+    planning.recordSecretsOf(before)
     const found = { ...planning, ...choice, helm, owner, revisions, newest, current, before }
-    const planned = await (isDestroy ? planDeletion(found) : planOrder(found))
+    const planned = await (isDestroy ? planDeletion(found) : planRequestedRelease(found))
     return { ...planned, record: release === names.name ? {} : { release } }
   })
 }
 
-async function planDeletion(found: Found): Promise<Planned> {
+async function planDeletion(found: FoundRelease): Promise<Planned> {
   const { owner, newest, release } = found
-  const { steps, notes, kept, unprotected } = await leaving(found, [], 'the deployment is deleted', true)
+  const { steps, notes, kept, unprotected } = await planRemovedObjects(
+    found,
+    [],
+    'the deployment is deleted',
+    true,
+  )
   const isAllGone = newest !== undefined && steps.length === 0
   return {
     owner,
@@ -119,15 +124,15 @@ async function planDeletion(found: Found): Promise<Planned> {
   }
 }
 
-async function planOrder(found: Found): Promise<Planned> {
-  const { place, newest, revisions, isAdopting, names } = found
-  const files = await filesIn(place.module)
+async function planRequestedRelease(found: FoundRelease): Promise<Planned> {
+  const { engineContext, newest, revisions, isAdopting, names } = found
+  const files = await filesIn(engineContext.module)
   const digests = files.map(([name, bytes]) => [name, digestOfBytes(bytes)])
-  const inputs = digestOf([digests, place.values]).slice(0, INPUTS_LENGTH)
+  const inputs = digestOf([digests, engineContext.values]).slice(0, INPUTS_LENGTH)
   const applied = revisions.find(one => one.inputs && ['deployed', 'superseded'].includes(one.status))
   const isRepair = !isAdopting && applied?.inputs === inputs
-  const order = { ...found, inputs, isRepair, chartNames: chartNamesIn(files, place.values) }
-  const mayStay = newest?.status === 'deployed' && (place.flags.replace ?? []).length === 0
+  const order = { ...found, inputs, isRepair, chartNames: chartNamesIn(files, engineContext.values) }
+  const mayStay = newest?.status === 'deployed' && (engineContext.flags.replace ?? []).length === 0
   if (mayStay && newest.inputs === inputs && !isAdopting) return planStored(order)
   const next = await nextRevision(order)
   const stored = isAdopting && newest !== undefined ? releaseIn(newest) : undefined
@@ -149,9 +154,9 @@ async function planOrder(found: Found): Promise<Planned> {
  * A chart may render differently each time, so with unchanged inputs the plan compares against Helm's stored manifest.
  * Drift is also repaired from that manifest, because an upgrade would rerun hooks and finished Jobs.
  */
-async function planStored(order: Order): Promise<Planned & { readonly helm: HelmWork }> {
+async function planStored(order: RequestedRelease): Promise<Planned & { readonly helm: HelmWork }> {
   const { owner, before, isRepair } = order
-  const live = await liveOf(order, before)
+  const live = await fetchLiveObjects(order, before)
   const drift = await planSteps(order, {
     owner,
     wanted: before,
@@ -160,10 +165,10 @@ async function planStored(order: Order): Promise<Planned & { readonly helm: Helm
     isRepair,
     replace: [],
   })
-  const left = await leaving(order, before, 'removed from the chart', false)
+  const left = await planRemovedObjects(order, before, 'removed from the chart', false)
   return {
     ...mergePlans(drift, left),
-    ...expectations(order, before),
+    ...readinessAndOutputs(order, before),
     owner,
     helm: { ...helmWork(order), kept: left.kept, unprotected: left.unprotected },
   }
@@ -176,12 +181,12 @@ interface NextRevision {
   readonly isInstall: boolean
 }
 
-async function nextRevision(order: Order): Promise<NextRevision> {
-  const { place, run, helm, home, names, newest, inputs } = order
-  const first = firstOf(order)
+async function nextRevision(order: RequestedRelease): Promise<NextRevision> {
+  const { engineContext, run, helm, home, names, newest, inputs } = order
+  const first = preparatoryActionOf(order)
   const number = first === 'uninstall' ? 1 : (newest?.number ?? 0) + 1
   // Helm runs in the module. The plan saves these arguments, so their paths must survive a move of the data directory.
-  const values = `--values=${relative(place.module, place.valuesFile)}`
+  const values = `--values=${relative(engineContext.module, engineContext.valuesFile)}`
   // CRDs in `crds/` affect the whole cluster, and no plan would show them.
   const chart = [order.release, '.', `--namespace=${home}`, values, '--skip-crds']
   const labels = `--labels=${DEPLOYMENT_LABEL}=${names.name},${STEP_LABEL}=${number}.${inputs}`
@@ -192,15 +197,20 @@ async function nextRevision(order: Order): Promise<NextRevision> {
   return { release, first, upgrade, isInstall: number === 1 }
 }
 
-async function planUpgrade(order: Order, next: NextRevision): Promise<Planned & { readonly helm: HelmWork }> {
-  const { place, cluster, owner, before, isRepair } = order
+async function planUpgrade(
+  order: RequestedRelease,
+  next: NextRevision,
+): Promise<Planned & { readonly helm: HelmWork }> {
+  const { engineContext, cluster, owner, before, isRepair } = order
   const { release, first, upgrade, isInstall } = next
   const isReinstall = first === 'uninstall'
-  const wanted = await placed(cluster, owner, objectsOf(release))
-  const live = await liveOf(order, wanted)
-  const left = await leaving(order, wanted, 'removed from the chart', isReinstall)
+  const wanted = await withNamespaceAndOwner(cluster, owner, objectsOf(release))
+  const live = await fetchLiveObjects(order, wanted)
+  const left = await planRemovedObjects(order, wanted, 'removed from the chart', isReinstall)
   const uninstalled = isReinstall ? [...live.values()].filter(one => !isKept(one, true)) : []
-  const replace = (place.flags.replace ?? []).filter(address => address !== `release/${order.release}`)
+  const replace = (engineContext.flags.replace ?? []).filter(
+    address => address !== `release/${order.release}`,
+  )
   const made = await planSteps(order, {
     owner,
     wanted,
@@ -221,7 +231,7 @@ async function planUpgrade(order: Order, next: NextRevision): Promise<Planned & 
   ]
   return {
     ...mergePlans(made, left, { steps: [], notes: hooks }),
-    ...expectations(order, wanted),
+    ...readinessAndOutputs(order, wanted),
     owner,
     steps,
     contested: (made.contested ?? []).filter(({ object }) => !replaced.has(idOf(object))),
@@ -237,20 +247,31 @@ async function planUpgrade(order: Order, next: NextRevision): Promise<Planned & 
   }
 }
 
-async function liveOf({ cluster, owner, seen }: Found, objects: readonly KubeObject[]): Promise<Live> {
+async function fetchLiveObjects(
+  { cluster, owner, recordSecretsOf }: FoundRelease,
+  objects: readonly KubeObject[],
+): Promise<LiveObjects> {
   const live = await cluster.get(objects)
   refuseForeign(owner, live.values())
-  seen([...objects, ...live.values()])
+  recordSecretsOf([...objects, ...live.values()])
   return live
 }
 
-function expectations(order: Order, objects: readonly KubeObject[]): Pick<Planned, 'awaited' | 'outputs'> {
-  const { outputs, ready } = withReleaseName(order.place.options, order.release, order.chartNames, objects)
-  return { outputs, awaited: awaitedOf(objects, ready, order.release) }
+function readinessAndOutputs(
+  order: RequestedRelease,
+  objects: readonly KubeObject[],
+): Pick<Planned, 'awaited' | 'outputs'> {
+  const { outputs, ready } = withReleaseName(
+    order.engineContext.options,
+    order.release,
+    order.chartNames,
+    objects,
+  )
+  return { outputs, awaited: resolveAwaitedObjects(objects, ready, order.release) }
 }
 
 /** An upgrade does not run install hooks, so an incomplete first install is uninstalled and repeated. */
-function firstOf(found: Found): HelmWork['first'] {
+function preparatoryActionOf(found: FoundRelease): HelmWork['first'] {
   const { newest, current } = found
   if (newest === undefined) return 'nothing'
   if (isReleaseReplaced(found) || ['pending-install', 'uninstalling', 'uninstalled'].includes(newest.status))
@@ -263,18 +284,18 @@ function firstOf(found: Found): HelmWork['first'] {
   return newest.status.startsWith('pending-') ? 'unlock' : 'nothing'
 }
 
-function isReleaseReplaced({ place, release }: Found): boolean {
-  return (place.flags.replace ?? []).includes(`release/${release}`)
+function isReleaseReplaced({ engineContext, release }: FoundRelease): boolean {
+  return (engineContext.flags.replace ?? []).includes(`release/${release}`)
 }
 
-function reinstallReason(found: Found): string {
-  return isReleaseReplaced(found) ? REQUESTED : CUT_OFF
+function reinstallReason(found: FoundRelease): string {
+  return isReleaseReplaced(found) ? REQUESTED : INCOMPLETE_INSTALL_REASON
 }
 
 function stepFor(
-  found: Found,
+  found: FoundRelease,
   object: KubeObject,
-  live: Live,
+  live: LiveObjects,
   uninstalled: readonly KubeObject[],
   made: readonly Step[],
 ): Step | undefined {
@@ -290,8 +311,8 @@ function stepFor(
 }
 
 /** Plans the objects that leave the release. Also finds those added by a failed upgrade, which Helm forgets. */
-async function leaving(
-  found: Found,
+async function planRemovedObjects(
+  found: FoundRelease,
   wanted: readonly KubeObject[],
   why: string,
   isUninstall: boolean,
@@ -299,30 +320,34 @@ async function leaving(
   const { cluster, owner, state, before, newest, current } = found
   const attempted = newest === current ? [] : await storedObjects(cluster, owner, newest)
   const known = new Set([...before, ...state.objects].map(idOf))
-  const all = await leftOver(cluster, [...before, ...state.objects, ...attempted], wanted)
+  const all = await findObsoleteObjects(cluster, [...before, ...state.objects, ...attempted], wanted)
   const left = all.filter(one => known.has(idOf(one)) || owns(owner, one))
   const unprotected = left.filter(one => !isKept(one, isUninstall))
-  const going = left.filter(one => unprotected.includes(one) || isInNamespaceOf(one, unprotected))
+  const toDelete = left.filter(one => unprotected.includes(one) || isInNamespaceOf(one, unprotected))
   // Helm deletes by name, without checking the object's current owner.
-  refuseForeign(owner, going)
-  const kept = left.filter(one => !going.includes(one)).map(refOf)
+  refuseForeign(owner, toDelete)
+  const kept = left.filter(one => !toDelete.includes(one)).map(refOf)
   const notes = kept.map(one =>
-    noteOn('forget', addressOf(one, owner.home), 'is kept because of its resource policy'),
+    planNote('forget', addressOf(one, owner.home), 'is kept because of its resource policy'),
   )
   return {
-    ...mergePlans(await planDeletions(found, owner, going, why), { steps: [], notes }),
+    ...mergePlans(await planDeletions(found, owner, toDelete, why), { steps: [], notes }),
     kept,
     unprotected: unprotected.map(refOf),
   }
 }
 
-async function uninstallHooks(found: Found): Promise<readonly PlanNote[]> {
+async function uninstallHooks(found: FoundRelease): Promise<readonly PlanNote[]> {
   const { newest, owner } = found
   if (newest === undefined || newest.status === 'uninstalled') return []
   return hookNotes(found, owner, releaseIn(newest), 'delete')
 }
 
-function releaseChanges(found: Found, first: HelmWork['first'], steps: readonly Step[]): ResourceChange[] {
+function releaseChanges(
+  found: FoundRelease,
+  first: HelmWork['first'],
+  steps: readonly Step[],
+): ResourceChange[] {
   const { newest, release, isAdopting } = found
   const address = `release/${release}`
   if (newest === undefined) return steps.length > 0 ? [] : [{ address, action: 'add' }]
@@ -340,6 +365,6 @@ function releaseChanges(found: Found, first: HelmWork['first'], steps: readonly 
 }
 
 /** The work for a plan that does not run Helm. */
-function helmWork({ helm, release, newest }: Found): HelmWork {
+function helmWork({ helm, release, newest }: FoundRelease): HelmWork {
   return { file: helm, release, seen: revisionText(newest), first: 'nothing', upgrade: null }
 }

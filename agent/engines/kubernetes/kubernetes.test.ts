@@ -4,8 +4,8 @@ import { changedFields } from './compare.ts'
 import { fieldPaths, withoutFields } from './field-managers.ts'
 import { chartNamesIn, matchRenamed, withReleaseName } from './helm-names.ts'
 import { manifestsOf } from './manifests.ts'
-import { documentsIn, type KubeObject, namesOf } from './objects.ts'
-import { awaitedOf, notReadyReason } from './readiness.ts'
+import { parseDocuments, type KubeObject, namesOf } from './objects.ts'
+import { resolveAwaitedObjects, notReadyReason } from './readiness.ts'
 import { conflictsIn, immutableFieldsIn, withoutSecretData } from './api-errors.ts'
 import { bytesOf } from './volume-claims.ts'
 
@@ -47,10 +47,10 @@ test('an unset input is omitted from a manifest, and is an error in a $text', t 
 })
 
 test('YAML is parsed as Kubernetes parses it, and errors do not quote the input', t => {
-  t.deepEqual(documentsIn('---\n---\n[0644, 2024-01-02, 12:30, yes]', 'a'), [
+  t.deepEqual(parseDocuments('---\n---\n[0644, 2024-01-02, 12:30, yes]', 'a'), [
     [420, '2024-01-02', '12:30', true],
   ])
-  t.throws(() => documentsIn('a: 1\nkey: "hush\n', 'a.yaml'), {
+  t.throws(() => parseDocuments('a: 1\nkey: "hush\n', 'a.yaml'), {
     message: /^a\.yaml:\d: invalid YAML: [a-z ]+$/,
   })
 })
@@ -110,7 +110,9 @@ test('a status from the previous operation does not make an object ready', t => 
   t.is(notReadyReason(object(pods, 'Deployment', 'apps/v1'), []), undefined)
   for (const less of [{ replicas: 3 }, { updatedReplicas: 1 }, { availableReplicas: 1 }])
     t.truthy(notReadyReason(object({ ...pods, ...less }, 'Deployment', 'apps/v1'), []))
-  t.throws(() => awaitedOf([object({})], ['Databse#Ready'], 'a'), { message: /does not create that object/ })
+  t.throws(() => resolveAwaitedObjects([object({})], ['Databse#Ready'], 'a'), {
+    message: /does not create that object/,
+  })
 })
 
 const named = (kind: string, name: string): KubeObject => ({ apiVersion: 'v1', kind, metadata: { name } })

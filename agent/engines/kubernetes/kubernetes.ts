@@ -1,11 +1,11 @@
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import type { Engine } from '../engine.ts'
 import { clusterEngine, type Planned, type Planning } from './cluster-engine.ts'
-import { leftOver, type Owner, owns, placed, refuseForeign } from './compare.ts'
+import { findObsoleteObjects, type Owner, owns, withNamespaceAndOwner, refuseForeign } from './compare.ts'
 import { filesIn, manifestsOf } from './manifests.ts'
 import { addressOf, failure, idOf, isSecret } from './objects.ts'
-import { mergePlans, noteOn, planDeletions, planSteps } from './plan-steps.ts'
-import { awaitedOf } from './readiness.ts'
+import { mergePlans, planNote, planDeletions, planSteps } from './plan-steps.ts'
+import { resolveAwaitedObjects } from './readiness.ts'
 
 /** Identifies the deployment that owns an object. */
 export const PATH_ANNOTATION = 'konorkestra/path'
@@ -32,7 +32,7 @@ export function crossplaneEngine(kubectl: string): Engine {
 }
 
 async function planFolder(planning: Planning): Promise<Planned> {
-  const { place, isDestroy, cluster, names, state, seen } = planning
+  const { engineContext, isDestroy, cluster, names, state, recordSecretsOf } = planning
   const owner: Owner = {
     home: names.namespace,
     // Each deployment has its own field manager, so two that create the same object concurrently conflict on the
@@ -41,19 +41,19 @@ async function planFolder(planning: Planning): Promise<Planned> {
     annotations: { [PATH_ANNOTATION]: names.path },
     labels: {},
   }
-  const given = isDestroy ? [] : manifestsOf(await filesIn(place.module), names, place.values)
+  const given = isDestroy ? [] : manifestsOf(await filesIn(engineContext.module), names, engineContext.values)
   if (!isDestroy && given.length === 0)
     throw failure({ summary: "the offer's folder has no objects in *.yaml, *.yml or *.json files" })
-  seen(given)
-  const wanted = await placed(cluster, owner, given)
+  recordSecretsOf(given)
+  const wanted = await withNamespaceAndOwner(cluster, owner, given)
   const live = await cluster.get(wanted)
   refuseForeign(owner, live.values())
-  seen(live.values())
-  const leaving = await leftOver(cluster, state.objects, wanted)
+  recordSecretsOf(live.values())
+  const leaving = await findObsoleteObjects(cluster, state.objects, wanted)
   const why = isDestroy ? 'the deployment is deleted' : 'removed from the offer'
   const inputs = digestOf(JSON.stringify(wanted))
   const [previous, isRepair] = [state.applied ?? [], state.inputs === inputs]
-  const replace = isDestroy ? [] : (place.flags.replace ?? [])
+  const replace = isDestroy ? [] : (engineContext.flags.replace ?? [])
   const made = await planSteps(planning, { owner, wanted, live, previous, isRepair, replace })
   const deletions = await planDeletions(
     planning,
@@ -64,7 +64,7 @@ async function planFolder(planning: Planning): Promise<Planned> {
   const notes = leaving
     .filter(one => !owns(owner, one))
     .map(one =>
-      noteOn('forget', addressOf(one, owner.home), 'is kept: it no longer belongs to this deployment'),
+      planNote('forget', addressOf(one, owner.home), 'is kept: it no longer belongs to this deployment'),
     )
   const unchanged = new Set(previous.map(one => JSON.stringify(one)))
   const reapplied = wanted
@@ -76,6 +76,6 @@ async function planFolder(planning: Planning): Promise<Planned> {
     owner,
     reapplied,
     record: isDestroy ? {} : { inputs, applied },
-    awaited: isDestroy ? [] : awaitedOf(wanted, place.options.ready ?? [], names.name),
+    awaited: isDestroy ? [] : resolveAwaitedObjects(wanted, engineContext.options.ready ?? [], names.name),
   }
 }

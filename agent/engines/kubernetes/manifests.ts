@@ -1,6 +1,6 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { join, relative } from 'node:path'
-import { documentsIn, failure, isSecret, type KubeObject, type Names, objectsIn } from './objects.ts'
+import { parseDocuments, failure, isSecret, type KubeObject, type Names, objectsIn } from './objects.ts'
 
 type Values = Readonly<Record<string, unknown>>
 
@@ -28,7 +28,7 @@ export function manifestsOf(
   const objects = files
     .filter(([file]) => /\.(ya?ml|json)$/.test(file))
     .flatMap(([file, text]) =>
-      documentsIn(text.toString(), file).flatMap(document => {
+      parseDocuments(text.toString(), file).flatMap(document => {
         const whole = Object(substitute(document, { file, names, values })) as { metadata?: object }
         return objectsIn({ ...whole, metadata: { name: names.name, ...whole.metadata } }, file)
       }),
@@ -56,10 +56,10 @@ function substitute(node: unknown, substitution: Substitution): unknown {
   }
   if (typeof given !== 'string' || fields.length > 1)
     throw failure({ file: substitution.file, summary: `expected { ${word}: "TEXT" } with no other field` })
-  return word === '$with' ? valueAt(substitution.values, given) : textOf(given, substitution)
+  return word === '$with' ? valueAt(substitution.values, given) : expandPlaceholders(given, substitution)
 }
 
-function textOf(pattern: string, { file, names, values }: Substitution): string {
+function expandPlaceholders(pattern: string, { file, names, values }: Substitution): string {
   return pattern.replaceAll(/\{(name|namespace|path|with\.[^{}]+)\}/g, (whole, word: string) => {
     const value = word.startsWith('with.') ? valueAt(values, word.slice(5)) : names[word as keyof Names]
     if (value !== undefined && typeof value !== 'object') return String(value)

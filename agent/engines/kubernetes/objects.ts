@@ -140,7 +140,7 @@ export function secretsIn(objects: readonly KubeObject[]): readonly string[] {
 }
 
 /** Parses YAML documents as Kubernetes does, for example `0644` is octal. Errors do not quote the input. */
-export function documentsIn(text: string, file: string): readonly unknown[] {
+export function parseDocuments(text: string, file: string): readonly unknown[] {
   const options = { version: '1.1', uniqueKeys: false, logLevel: 'error' } as const
   const customTags = <Tag>(tags: Tag[]): Tag[] =>
     tags.filter(one => Object(one).tag !== 'tag:yaml.org,2002:timestamp' && Object(one).format !== 'TIME')

@@ -1,7 +1,7 @@
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { PlanNote } from '../../../actors/vocabulary/engine-plan.ts'
 import type { Output } from '../engine.ts'
-import type { Cluster, Live } from './cluster.ts'
+import type { Cluster, LiveObjects } from './cluster.ts'
 import {
   addressOf,
   failure,
@@ -100,18 +100,18 @@ function isTokenSecret({ metadata }: KubeObject): boolean {
 }
 
 /** Reads the outputs from live objects. Every value from a Secret is sensitive. */
-export function outputsOf(sources: readonly OutputSource[], live: Live, home: string) {
+export function outputsOf(sources: readonly OutputSource[], live: LiveObjects, home: string) {
   const outputs: Record<string, Output> = {}
   const waits: Wait[] = []
   for (const { name, object, steps } of sources) {
     const found = live.get(idOf(object))
     const value = steps.reduce<unknown>((at, step) => Reflect.get(Object(at), step), found)
     const isEncoded = isSecret(object) && steps[0] === 'data' && typeof value === 'string'
-    const lack = found === undefined ? 'it does not exist' : `it has no ${steps.join('.')}`
+    const problem = found === undefined ? 'it does not exist' : `it has no ${steps.join('.')}`
     if (value === undefined)
       waits.push({
         address: addressOf(object, home),
-        why: `${lack}, which the output ${name} requires`,
+        why: `${problem}, which the output ${name} requires`,
         isAbsent: true,
       })
     else

@@ -1,8 +1,8 @@
 import type { PlanNote } from '../../../actors/vocabulary/engine-plan.ts'
 import type { Planning } from './cluster-engine.ts'
-import type { Live } from './cluster.ts'
-import { dependentsText, destroying, type Owner, type Step, stepsTo } from './compare.ts'
-import { blockingConflicts, type Contested } from './field-managers.ts'
+import type { LiveObjects } from './cluster.ts'
+import { dependentsText, destroyStep, type Owner, type Step, diffSteps } from './compare.ts'
+import { blockingConflicts, type ContestedObject } from './field-managers.ts'
 import { addressOf, failure, idOf, type KubeObject, listText, ttlOf } from './objects.ts'
 import { type Conflict, conflictsText } from './api-errors.ts'
 import {
@@ -24,7 +24,7 @@ const CONTAINER_KINDS = ['Namespace', 'CustomResourceDefinition']
 export interface Comparison {
   readonly owner: Owner
   readonly wanted: readonly KubeObject[]
-  readonly live: Live
+  readonly live: LiveObjects
   /** The objects as the previous operation applied them. */
   readonly previous: readonly KubeObject[]
   /** The inputs are the same as in the last apply, so every difference is drift. */
@@ -38,7 +38,7 @@ export interface Comparison {
 export interface PlannedSteps {
   readonly steps: readonly Step[]
   readonly notes: readonly PlanNote[]
-  readonly contested?: readonly Contested[]
+  readonly contested?: readonly ContestedObject[]
   readonly expansions?: readonly Expansion[]
 }
 
@@ -46,7 +46,7 @@ export interface PlannedSteps {
 export async function planSteps(planning: Planning, comparison: Comparison): Promise<PlannedSteps> {
   const { owner, wanted, live, replace } = comparison
   refuseReplacements(comparison)
-  const found = await stepsTo(planning.cluster, owner, wanted, live)
+  const found = await diffSteps(planning.cluster, owner, wanted, live)
   const parts: PlannedSteps[] = []
   for (const object of wanted) {
     const [id, step] = [idOf(object), found.steps.find(one => one.object === object)]
@@ -65,7 +65,7 @@ export async function planSteps(planning: Planning, comparison: Comparison): Pro
     else if (step !== undefined) parts.push({ steps: [step], notes: [] })
     else if (comparison.rerunsJobs === true && ttlOf(object) !== undefined) {
       const warning = 'runs again if its ttlSecondsAfterFinished expires before the upgrade'
-      parts.push({ steps: [], notes: [noteOn('warning', addressOf(object, owner.home), warning)] })
+      parts.push({ steps: [], notes: [planNote('warning', addressOf(object, owner.home), warning)] })
     }
   }
   return mergePlans(...parts)
@@ -81,8 +81,10 @@ export async function planDeletions(
   const notes: PlanNote[] = []
   for (const object of live.filter(one => !deletesClaims(one) && !isInNamespaceOf(one, live)))
     for (const { claim } of (await claimsOf(cluster, object)) ?? [])
-      notes.push(noteOn('forget', addressOf(claim, home), 'is kept: a StatefulSet retains its volume claims'))
-  return { steps: live.map(one => destroying(one, why)), notes }
+      notes.push(
+        planNote('forget', addressOf(claim, home), 'is kept: a StatefulSet retains its volume claims'),
+      )
+  return { steps: live.map(one => destroyStep(one, why)), notes }
 }
 
 /** Whether the namespace of the object is one of `others`. */
@@ -100,7 +102,7 @@ export function mergePlans(...parts: readonly PlannedSteps[]): Required<PlannedS
 }
 
 /** `predicate` continues a sentence whose subject is the address. */
-export function noteOn(kind: PlanNote['kind'], address: string, predicate: string): PlanNote {
+export function planNote(kind: PlanNote['kind'], address: string, predicate: string): PlanNote {
   return { kind, address, text: `${address} ${predicate}` }
 }
 
@@ -133,12 +135,12 @@ function planExpiringJob(
   const warning = 'has a very short ttlSecondsAfterFinished: a failure of this Job may go unnoticed'
   return {
     steps: [hasFinished ? { ...step, why: 'this finished Job runs again' } : step],
-    notes: mayBeMissed ? [noteOn('warning', addressOf(object, owner.home), warning)] : [],
+    notes: mayBeMissed ? [planNote('warning', addressOf(object, owner.home), warning)] : [],
   }
 }
 
 async function planConflicts(
-  { cluster, place }: Planning,
+  { cluster, engineContext }: Planning,
   { owner, previous, isRepair }: Comparison,
   object: KubeObject,
   step: Step | undefined,
@@ -151,14 +153,14 @@ async function planConflicts(
   const contested = { object, previous: previous.find(one => idOf(one) === idOf(object)), forced: [] }
   const blocking = await blockingConflicts(cluster, owner, contested, conflicts)
   if (blocking.length === 0) return { steps: [step], notes: [], contested: [contested] }
-  const isForced = isRepair || place.flags.forceConflicts === true
+  const isForced = isRepair || engineContext.flags.forceConflicts === true
   const why = conflictsText(blocking)
   const warning = isForced
     ? `has a change by another field manager that the apply overwrites: ${why}`
     : `has a conflict, so the apply fails unless you deploy with --force-conflicts: ${why}`
   return {
     steps: [{ ...step, why }],
-    notes: [noteOn('warning', addressOf(object, owner.home), warning)],
+    notes: [planNote('warning', addressOf(object, owner.home), warning)],
     contested: [{ ...contested, forced: isForced ? fieldsOf(blocking) : [] }],
   }
 }
@@ -179,7 +181,7 @@ async function planClaims(
   const claims = await claimsOf(cluster, step.object)
   if (claims === undefined) {
     const warning = 'reuses its volume claims unchanged: the runner is not allowed to list claims'
-    return { steps, notes: before ? [noteOn('warning', addressOf(before, owner.home), warning)] : [] }
+    return { steps, notes: before ? [planNote('warning', addressOf(before, owner.home), warning)] : [] }
   }
   const expansions: Expansion[] = []
   const notes: PlanNote[] = []
@@ -188,7 +190,7 @@ async function planClaims(
     if (expansion !== undefined) expansions.push(expansion)
     const warning = `keeps its size of ${requestOf(one.claim)}: a volume cannot shrink`
     if (bytesOf(requestOf(one.claim)) > bytesOf(requestOf(one.template)))
-      notes.push(noteOn('warning', addressOf(one.claim, owner.home), warning))
+      notes.push(planNote('warning', addressOf(one.claim, owner.home), warning))
   }
   return { steps, notes, expansions }
 }

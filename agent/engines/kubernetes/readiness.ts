@@ -1,4 +1,4 @@
-import type { Cluster, Live } from './cluster.ts'
+import type { Cluster, LiveObjects } from './cluster.ts'
 import {
   addressOf,
   type Condition,
@@ -15,7 +15,7 @@ import { claimsOf, pendingExpansion } from './volume-claims.ts'
 const COMPOSITE_DEPTH_MAX = 5
 
 /** An object that must become ready, with the conditions that must be true. */
-export interface Awaited {
+export interface AwaitedObject {
   readonly object: KubeObject
   readonly conditions: readonly string[]
   /** Its composed resources must also be ready. */
@@ -34,8 +34,12 @@ export interface Wait {
 }
 
 /** Resolves an offer's `ready` list. Each item is `CONDITION`, `KIND#CONDITION` or `KIND/NAME#CONDITION`. */
-export function awaitedOf(objects: readonly KubeObject[], ready: readonly string[], name: string): Awaited[] {
-  const meant = ready.map(entry => {
+export function resolveAwaitedObjects(
+  objects: readonly KubeObject[],
+  ready: readonly string[],
+  name: string,
+): AwaitedObject[] {
+  const requested = ready.map(entry => {
     const [condition = '', target] = entry.replaceAll('{name}', name).split('#').toReversed()
     const found = objects.filter(({ kind, metadata, spec }) =>
       target === undefined
@@ -48,23 +52,28 @@ export function awaitedOf(objects: readonly KubeObject[], ready: readonly string
   })
   return objects.map(object => ({
     object,
-    conditions: meant.filter(({ found }) => found.includes(object)).map(({ condition }) => condition),
+    conditions: requested.filter(({ found }) => found.includes(object)).map(({ condition }) => condition),
     ...(ttlOf(object) !== undefined && { expires: true }),
   }))
 }
 
-export async function waitsOf(cluster: Cluster, awaited: readonly Awaited[], live: Live, home: string) {
+export async function pendingWaits(
+  cluster: Cluster,
+  awaited: readonly AwaitedObject[],
+  live: LiveObjects,
+  home: string,
+) {
   const waits: Wait[] = []
   for (const { object, conditions, isComposite, expires } of awaited) {
     const found = live.get(idOf(object))
     if (found === undefined && expires === true) continue
     const own =
       found === undefined ? { why: 'it does not exist', isAbsent: true } : notReadyReason(found, conditions)
-    const parts = found !== undefined && isComposite === true ? await partsOf(cluster, found) : []
+    const parts = found !== undefined && isComposite === true ? await composedResourcesOf(cluster, found) : []
     const child =
       firstBehind(parts, home) ??
-      firstUnmet(parts, 'Synced', home) ??
-      (own && firstUnmet(parts, 'Ready', home))
+      firstUnmetCondition(parts, 'Synced', home) ??
+      (own && firstUnmetCondition(parts, 'Ready', home))
     const wait = child ?? (own && { address: addressOf(object, home), ...own })
     if (wait !== undefined) waits.push(wait)
     else if (found !== undefined)
@@ -96,7 +105,7 @@ export function notReadyReason(
     if (isOld(found.observedGeneration)) return behind
     if (found.status !== 'True') return { why: conditionText(found) }
   }
-  const why = rollingOut(object)
+  const why = whyStillRollingOut(object)
   return why === undefined ? undefined : { why }
 }
 
@@ -117,7 +126,7 @@ function isFatal({ kind }: KubeObject, { type, status, reason }: Condition): boo
  * Checks the readiness of built-in kinds. `Available` is not enough for a Deployment, because its old pods keep it
  * true.
  */
-function rollingOut(object: KubeObject): string | undefined {
+function whyStillRollingOut(object: KubeObject): string | undefined {
   const { kind, spec = {}, status = {} } = object
   const count = (name: string): number => Number(status[name] ?? 0)
   const isTrue = (type: string) =>
@@ -125,8 +134,8 @@ function rollingOut(object: KubeObject): string | undefined {
   const pods = (wanted: number, updated: number, ready: number, all: number): string | undefined => {
     if (status['observedGeneration'] === undefined) return 'its controller has not observed it yet'
     const strategy = Object(spec['updateStrategy'])
-    const isByHand = strategy.type === 'OnDelete' || strategy.rollingUpdate?.partition > 0
-    if (updated < wanted && !isByHand) return `${updated} of ${wanted} pods are up to date`
+    const isManualUpdate = strategy.type === 'OnDelete' || strategy.rollingUpdate?.partition > 0
+    if (updated < wanted && !isManualUpdate) return `${updated} of ${wanted} pods are up to date`
     if (all > wanted) return `${all - wanted} old pods still exist`
     return ready < wanted ? `${ready} of ${wanted} pods are available` : undefined
   }
@@ -157,7 +166,7 @@ function rollingOut(object: KubeObject): string | undefined {
  * Returns the composed resources of a composite, in order. Nested resources come before their parent because their
  * status is more specific.
  */
-async function partsOf(
+async function composedResourcesOf(
   cluster: Cluster,
   { spec = {}, metadata }: KubeObject,
   depth = 1,
@@ -178,7 +187,10 @@ async function partsOf(
   }
   const parts = []
   for (const part of (await cluster.get(refs)).values())
-    parts.push(...(depth < COMPOSITE_DEPTH_MAX ? await partsOf(cluster, part, depth + 1) : []), part)
+    parts.push(
+      ...(depth < COMPOSITE_DEPTH_MAX ? await composedResourcesOf(cluster, part, depth + 1) : []),
+      part,
+    )
   return parts
 }
 
@@ -195,7 +207,7 @@ function firstBehind(parts: readonly KubeObject[], home: string): Wait | undefin
 }
 
 /** Skips a part that lacks the condition, such as a Secret. */
-function firstUnmet(parts: readonly KubeObject[], type: string, home: string): Wait | undefined {
+function firstUnmetCondition(parts: readonly KubeObject[], type: string, home: string): Wait | undefined {
   for (const part of parts) {
     const found = conditionsOf(part).find(one => one.type === type && one.status !== 'True')
     if (found !== undefined) return { address: addressOf(part, home), why: conditionText(found) }

@@ -1,4 +1,4 @@
-import { type Cluster, printed, refusalOf } from './cluster.ts'
+import { type Cluster, parseObjects, commandFailure } from './cluster.ts'
 import { addressOf, failure, groupOf, type KubeObject, refOf } from './objects.ts'
 
 /** Kubernetes cannot change these fields of an existing claim. */
@@ -44,8 +44,8 @@ export async function claimsOf(cluster: Cluster, set: KubeObject): Promise<reado
     '--output=json',
   ])
   if (ran.stderr.includes('(Forbidden)')) return undefined
-  if (ran.code !== 0) throw refusalOf('kubectl get', ran)
-  return printed(ran).flatMap(claim => {
+  if (ran.code !== 0) throw commandFailure('kubectl get', ran)
+  return parseObjects(ran).flatMap(claim => {
     const prefix = /^(.*)-\d+$/.exec(claim.metadata.name)?.[1]
     const template = templates.find(one => `${one.metadata?.name}-${name}` === prefix)
     return template === undefined ? [] : [{ claim, template }]

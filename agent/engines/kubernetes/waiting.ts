@@ -11,7 +11,7 @@ export const POLL_MS_MIN = 200
 export const POLL_MS_MAX = 5_000
 
 /** Tracks the deadline of an apply, and prints its progress and failures. */
-export class Waiting {
+export class ApplyProgress {
   /** Redacted from all output. */
   readonly secrets = new Secrets()
   readonly #timeoutMs: number

@@ -1,17 +1,17 @@
 import { nodeDisk } from '../../../runtime/lib/ports/node/node-disk.ts'
-import { readIfThere } from '../engine-process.ts'
+import { readIfExists } from '../engine-process.ts'
 import type { Cluster } from './cluster.ts'
 import type { Owner, Step } from './compare.ts'
-import type { Contested } from './field-managers.ts'
+import type { ContestedObject } from './field-managers.ts'
 import { distinct, isSecret, type KubeObject, refOf, secretsIn } from './objects.ts'
 import { type OutputSource, outputsOf } from './outputs.ts'
-import { type Awaited, waitsOf } from './readiness.ts'
+import { type AwaitedObject, pendingWaits } from './readiness.ts'
 import type { Expansion } from './volume-claims.ts'
 
 export const STALE = 'it has changed since the plan was created: retry to create a new plan'
 
 /** A plan as saved for the process that applies it. It contains secrets. */
-export interface Work {
+export interface SavedApply {
   readonly kubectl: string
   /** Relative to the module, in which the apply runs. The data directory may move while a plan awaits approval. */
   readonly stateFile: string
@@ -19,14 +19,14 @@ export interface Work {
   readonly owner: Owner
   readonly isNamespaceNew: boolean
   readonly steps: readonly Step[]
-  readonly contested?: readonly Contested[]
+  readonly contested?: readonly ContestedObject[]
   readonly expansions?: readonly Expansion[]
   /** Objects that already have the desired values. The apply only takes ownership of their fields. */
   readonly reapplied?: readonly KubeObject[]
   /** Written to the state after a successful apply. */
-  readonly record?: Pick<State, 'release' | 'inputs' | 'applied'>
+  readonly record?: Pick<ClusterState, 'release' | 'inputs' | 'applied'>
   /** The objects of the deployment after the apply. */
-  readonly awaited: readonly Awaited[]
+  readonly awaited: readonly AwaitedObject[]
   readonly sources: readonly OutputSource[]
   /** Set if Helm performs the steps. */
   readonly helm?: HelmWork
@@ -53,7 +53,7 @@ export interface HelmWork {
 }
 
 /** The only state that outlives a runner. The rest is in the cluster, so a kill leaves nothing unknown. */
-export interface State {
+export interface ClusterState {
   readonly namespace?: string
   /**
    * Every object that the deployment may own. An object is recorded before its creation (write-ahead) and until it is
@@ -72,16 +72,16 @@ export interface State {
   readonly applied?: readonly KubeObject[]
 }
 
-export function stepsOf({ steps }: Work, action: Step['action']): readonly Step[] {
+export function stepsOf({ steps }: SavedApply, action: Step['action']): readonly Step[] {
   return steps.filter(one => one.action === action)
 }
 
-export async function readState(file: string): Promise<State> {
-  return JSON.parse((await readIfThere(file))?.toString() ?? '{"objects":[]}') as State
+export async function readState(file: string): Promise<ClusterState> {
+  return JSON.parse((await readIfExists(file))?.toString() ?? '{"objects":[]}') as ClusterState
 }
 
-export async function writeState({ stateFile, owner }: Work, next: State): Promise<void> {
-  const state: State = { ...next, namespace: owner.home, objects: distinct(next.objects).map(refOf) }
+export async function writeState({ stateFile, owner }: SavedApply, next: ClusterState): Promise<void> {
+  const state: ClusterState = { ...next, namespace: owner.home, objects: distinct(next.objects).map(refOf) }
   await nodeDisk.writeFileAtomic(stateFile, Buffer.from(JSON.stringify(state)), 0o600)
 }
 
@@ -91,12 +91,12 @@ export async function writeState({ stateFile, owner }: Work, next: State): Promi
  */
 export async function inspectCluster(
   cluster: Cluster,
-  { awaited, sources, owner }: Pick<Work, 'awaited' | 'sources' | 'owner'>,
+  { awaited, sources, owner }: Pick<SavedApply, 'awaited' | 'sources' | 'owner'>,
 ) {
   const objects = distinct([...awaited, ...sources].map(({ object }) => object))
   const live = await cluster.get(objects)
   const { outputs, waits: lacking } = outputsOf(sources, live, owner.home)
-  const waits = await waitsOf(cluster, awaited, live, owner.home)
+  const waits = await pendingWaits(cluster, awaited, live, owner.home)
   // A condition may quote a Secret that was created during the read.
   const later = await cluster.get(waits.length > 0 ? objects.filter(isSecret) : [])
   const secrets = secretsIn([...live.values(), ...later.values()])

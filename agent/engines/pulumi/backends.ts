@@ -2,15 +2,15 @@ import { mkdir, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promis
 import { hostname } from 'node:os'
 import { basename, dirname, join, relative } from 'node:path'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
-import { readIfThere } from '../engine-process.ts'
-import { EngineFailure, jsonIn, type Workplace } from '../engine.ts'
+import { readIfExists } from '../engine-process.ts'
+import { EngineFailure, tryParseJson, type EngineContext } from '../engine.ts'
 import type { Checkpoint } from './checkpoint.ts'
 
 /**
  * A deployment has two file backends. Only the apply uses the real one, whose stack file is the state file. All other
  * commands use a copy, so they cannot change the state or leave a lock.
  */
-export function backendsOf({ scratch, cache }: Workplace) {
+export function backendsOf({ scratch, cache }: EngineContext) {
   return {
     real: join(cache, 'backend'),
     copy: join(scratch, 'backend'),
@@ -27,38 +27,38 @@ export function stackOf(path: string): string {
 }
 
 export async function prepareCopyBackend(
-  place: Workplace,
+  engineContext: EngineContext,
   project: string,
   state: Checkpoint,
 ): Promise<void> {
-  const folder = await stacksOf(backendsOf(place).copy, project)
+  const folder = await stacksOf(backendsOf(engineContext).copy, project)
   await mkdir(folder, { recursive: true })
-  await writeFile(join(folder, basename(place.stateFile)), JSON.stringify(state), { mode: 0o600 })
+  await writeFile(join(folder, basename(engineContext.stateFile)), JSON.stringify(state), { mode: 0o600 })
 }
 
 /**
  * Symlinks the folder instead of the file. Pulumi renames a new file over the old one, which would replace a link to
  * the file.
  */
-export async function prepareRealBackend(place: Workplace, project: string): Promise<void> {
-  const folder = await stacksOf(backendsOf(place).real, project)
+export async function prepareRealBackend(engineContext: EngineContext, project: string): Promise<void> {
+  const folder = await stacksOf(backendsOf(engineContext).real, project)
   await rm(folder, { force: true })
   // A relative link still works when the runner's data directory is moved.
-  await symlink(relative(dirname(folder), dirname(place.stateFile)), folder)
+  await symlink(relative(dirname(folder), dirname(engineContext.stateFile)), folder)
 }
 
 /**
  * Releases the lock left by this runner's last apply if it was killed. This is safe because the runner plans only
  * after that apply has exited. Any other lock belongs to a user who works on the backend manually, and fails the plan.
  */
-export async function releaseOwnLock(place: Workplace): Promise<void> {
-  const { real, applier } = backendsOf(place)
+export async function releaseOwnLock(engineContext: EngineContext): Promise<void> {
+  const { real, applier } = backendsOf(engineContext)
   const locks = join(real, '.pulumi', 'locks')
   await mkdir(locks, { recursive: true })
-  const ours = (await readIfThere(applier))?.toString().trim()
+  const ours = (await readIfExists(applier))?.toString().trim()
   for (const name of (await readdir(locks, { recursive: true })).filter(one => one.endsWith('.json'))) {
     const file = join(locks, name)
-    const { pid, hostname: host } = Object(jsonIn(await readFile(file, 'utf8'))) as {
+    const { pid, hostname: host } = Object(tryParseJson(await readFile(file, 'utf8'))) as {
       pid?: number
       hostname?: string
     }

@@ -4,7 +4,7 @@ import type {
   PlanNote,
   ResourceChange,
 } from '../../../actors/vocabulary/engine-plan.ts'
-import { type EnginePlan, jsonIn, tailDiagnostic, type LogLine } from '../engine.ts'
+import { type EnginePlan, tryParseJson, tailDiagnostic, type LogLine } from '../engine.ts'
 
 // The types below are the subset of Pulumi's engine events that this file reads. Pulumi masks secrets in events.
 
@@ -74,8 +74,8 @@ export interface Preview extends Pick<EnginePlan, 'changes' | 'text' | 'outputNa
   readonly notes: readonly PlanNote[]
 }
 
-export function planIn(lines: readonly string[]): Preview {
-  const events = eventsIn(lines)
+export function parsePlan(lines: readonly string[]): Preview {
+  const events = parseEvents(lines)
   const steps = events.flatMap(event => event.resourcePreEvent?.metadata ?? [])
   const replaced = new Set(steps.filter(({ op }) => op === 'replace').map(({ urn }) => urn))
   const planned = steps
@@ -166,7 +166,7 @@ function formatValue(value: unknown): string {
 }
 
 export function logLineOf(line: string): LogLine | undefined {
-  const event = eventIn(line)
+  const event = parseEvent(line)
   if (event === undefined) return line.trim() === '' ? undefined : { text: line, isFree: true }
   const {
     resourcePreEvent: started,
@@ -190,16 +190,16 @@ export function logLineOf(line: string): LogLine | undefined {
 
 /** Whether Pulumi finished its steps or never started one. The exit code does not distinguish a crash from an error. */
 export function hasEndedSteps(lines: readonly string[]): boolean {
-  const events = eventsIn(lines)
+  const events = parseEvents(lines)
   return events.some(event => event.cancelEvent) || !events.some(event => event.resourcePreEvent)
 }
 
-export function diagnosticsIn(
+export function parseDiagnostics(
   lines: readonly string[],
   command: string,
   code: number,
 ): readonly Diagnostic[] {
-  const errors = eventsIn(lines).flatMap(({ diagnosticEvent: diagnostic }): Diagnostic[] => {
+  const errors = parseEvents(lines).flatMap(({ diagnosticEvent: diagnostic }): Diagnostic[] => {
     if (diagnostic?.severity !== 'error') return []
     const [summary = '', ...rest] = diagnostic.message
       .trim()
@@ -218,11 +218,11 @@ export function diagnosticsIn(
   return [tailDiagnostic(`pulumi ${command} exited with code ${code}`, messages.join('\n'))]
 }
 
-function eventsIn(lines: readonly string[]): readonly EngineEvent[] {
-  return lines.flatMap(line => eventIn(line) ?? [])
+function parseEvents(lines: readonly string[]): readonly EngineEvent[] {
+  return lines.flatMap(line => parseEvent(line) ?? [])
 }
 
-function eventIn(line: string): EngineEvent | undefined {
+function parseEvent(line: string): EngineEvent | undefined {
   // An event that a kill has truncated must not be treated as plain text.
-  return line.startsWith('{"sequence"') ? ((jsonIn(line) as EngineEvent | undefined) ?? {}) : undefined
+  return line.startsWith('{"sequence"') ? ((tryParseJson(line) as EngineEvent | undefined) ?? {}) : undefined
 }

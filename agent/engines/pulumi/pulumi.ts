@@ -7,14 +7,14 @@ import { stringify, parse } from 'yaml'
 import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import { diagnosticText, type PlanNote } from '../../../actors/vocabulary/engine-plan.ts'
 import { nodeDisk } from '../../../runtime/lib/ports/node/node-disk.ts'
-import { type Program, readIfThere } from '../engine-process.ts'
+import { type Program, readIfExists } from '../engine-process.ts'
 import {
   type Engine,
   EngineFailure,
   type EngineFactory,
   type EnginePlan,
-  jsonIn,
-  type Workplace,
+  tryParseJson,
+  type EngineContext,
 } from '../engine.ts'
 import { backendsOf, releaseOwnLock, prepareCopyBackend, prepareRealBackend, stackOf } from './backends.ts'
 import {
@@ -26,10 +26,10 @@ import {
   withoutPending,
 } from './checkpoint.ts'
 import {
-  diagnosticsIn,
+  parseDiagnostics,
   hasEndedSteps,
   logLineOf,
-  planIn,
+  parsePlan,
   type Preview,
   addressOf,
   isRealResource,
@@ -104,57 +104,68 @@ interface RunOptions {
 
 const WITHOUT_PROGRAM: Mode = { flags: [], runsProgram: false }
 
-export const pulumiOn: EngineFactory = ({ need }) => pulumiEngine(need('pulumi'))
+export const pulumiFactory: EngineFactory = ({ requireProgram }) => pulumiEngine(requireProgram('pulumi'))
 
 /** Runs a Pulumi project, with one stack per deployment. See ADR 39. */
 export function pulumiEngine(file: string): Engine {
   return {
     stateName: path => `${stackOf(path)}.json`,
-    plan: (place, isDestroy) => plan(file, place, isDestroy),
-    applying(place, isDestroy) {
-      const { real, applier } = backendsOf(place)
-      const command = isDestroy ? ['destroy'] : ['up', '--refresh', `--plan=${join(place.scratch, 'plan')}`]
-      const flags = ['--yes', '--skip-preview', '--json', configFlag(place)]
-      const run = program(file, place, real, [...command, ...flags], savedMode(place))
-      const args = ['-c', APPLY_SCRIPT, 'sh', place.stateFile, place.scratch, applier, file, ...run.args]
+    plan: (engineContext, isDestroy) => plan(file, engineContext, isDestroy),
+    applyCommand(engineContext, isDestroy) {
+      const { real, applier } = backendsOf(engineContext)
+      const command = isDestroy
+        ? ['destroy']
+        : ['up', '--refresh', `--plan=${join(engineContext.scratch, 'plan')}`]
+      const flags = ['--yes', '--skip-preview', '--json', configFlag(engineContext)]
+      const run = program(file, engineContext, real, [...command, ...flags], savedMode(engineContext))
+      const args = [
+        '-c',
+        APPLY_SCRIPT,
+        'sh',
+        engineContext.stateFile,
+        engineContext.scratch,
+        applier,
+        file,
+        ...run.args,
+      ]
       return { ...run, file: '/bin/sh', args }
     },
     readLine: logLineOf,
     isCleanExit: (code, lines) => (code < SIGNALLED || code === 255) && hasEndedSteps(lines),
-    diagnostics: (_, lines, code) => diagnosticsIn(lines, 'update', code),
-    unknownAfter: async place => pendingIn(await stateOf(place)),
-    outputs: async place => outputsIn(await decryptedState(file, place)),
-    secrets: async place => secretsIn(await decryptedState(file, place)),
-    isCompleteState: state => jsonIn(Buffer.from(state).toString()) !== undefined,
+    diagnostics: (_, lines, code) => parseDiagnostics(lines, 'update', code),
+    changesWithUnknownOutcome: async engineContext => pendingIn(await readCheckpoint(engineContext)),
+    outputs: async engineContext => outputsIn(await decryptedState(file, engineContext)),
+    secrets: async engineContext => secretsIn(await decryptedState(file, engineContext)),
+    isCompleteState: state => tryParseJson(Buffer.from(state).toString()) !== undefined,
   }
 }
 
-async function plan(file: string, place: Workplace, isDestroy: boolean): Promise<EnginePlan> {
-  const { scratch, path, stateFile } = place
-  const project = await projectIn(place.module)
-  await releaseOwnLock(place)
-  const found = (await readIfThere(stateFile)) ?? ''
-  const before = jsonIn(found.toString()) as Checkpoint | undefined
+async function plan(file: string, engineContext: EngineContext, isDestroy: boolean): Promise<EnginePlan> {
+  const { scratch, path, stateFile } = engineContext
+  const project = await readProject(engineContext.module)
+  await releaseOwnLock(engineContext)
+  const found = (await readIfExists(stateFile)) ?? ''
+  const before = tryParseJson(found.toString()) as Checkpoint | undefined
   const stack = `organization/${project.name}/${stackOf(path)}`
   const state = withoutPending(before ?? { version: 3, checkpoint: { stack } })
   await writeFile(join(scratch, 'found'), found, { mode: 0o600 })
   await writeFile(join(scratch, 'planned-on'), JSON.stringify(state), { mode: 0o600 })
-  await prepareHome(place)
-  await prepareCopyBackend(place, project.name, state)
-  await prepareRealBackend(place, project.name)
-  const secrets = await configure(file, place, project, state)
+  await prepareHome(engineContext)
+  await prepareCopyBackend(engineContext, project.name, state)
+  await prepareRealBackend(engineContext, project.name)
+  const secrets = await configure(file, engineContext, project, state)
   const preview = async (mode: Mode): Promise<Preview> => {
-    if (!project.isYaml && mode.runsProgram) await run(file, place, ['install', '--no-plugins'])
+    if (!project.isYaml && mode.runsProgram) await run(file, engineContext, ['install', '--no-plugins'])
     const command = isDestroy
       ? ['destroy', '--preview-only']
       : ['preview', '--refresh', `--save-plan=${join(scratch, 'plan')}`]
-    const events = await run(file, place, [...command, '--json', configFlag(place)], { mode })
-    await writeFile(modeFileOf(place), JSON.stringify(mode))
-    return planIn(events.split('\n'))
+    const events = await run(file, engineContext, [...command, '--json', configFlag(engineContext)], { mode })
+    await writeFile(modeFileOf(engineContext), JSON.stringify(mode))
+    return parsePlan(events.split('\n'))
   }
   const { outputNames, notes, ...shown } = isDestroy
     ? await previewDestroy(preview)
-    : await preview({ flags: replaceFlags(place.flags.replace ?? [], state), runsProgram: true })
+    : await preview({ flags: replaceFlags(engineContext.flags.replace ?? [], state), runsProgram: true })
   const interrupted = pendingIn(before).map(({ action, address }): PlanNote => ({
     kind: 'warning',
     address,
@@ -185,19 +196,24 @@ async function previewDestroy(preview: (mode: Mode) => Promise<Preview>): Promis
   }
 }
 
-function modeFileOf({ scratch }: Workplace): string {
+function modeFileOf({ scratch }: EngineContext): string {
   return join(scratch, 'mode.json')
 }
 
 /** Older agents did not save a mode with the plan. */
-function savedMode(place: Workplace): Mode {
-  const file = modeFileOf(place)
+function savedMode(engineContext: EngineContext): Mode {
+  const file = modeFileOf(engineContext)
   return existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as Mode) : WITHOUT_PROGRAM
 }
 
 /** Writes the stack config and returns its secrets. Pulumi accepts only secrets that it has encrypted itself. */
-async function configure(file: string, place: Workplace, project: Project, { checkpoint }: Checkpoint) {
-  const all = configOf(project, place)
+async function configure(
+  file: string,
+  engineContext: EngineContext,
+  project: Project,
+  { checkpoint }: Checkpoint,
+) {
+  const all = configOf(project, engineContext)
   const secrets = all.filter(([key]) => project.secretKeys.includes(key))
   const config = Object.fromEntries(
     all
@@ -206,13 +222,13 @@ async function configure(file: string, place: Workplace, project: Project, { che
   )
   const encryptionsalt = checkpoint.latest?.secrets_providers?.state?.salt
   const text = stringify({ encryptionsalt, config }, { defaultStringType: 'QUOTE_DOUBLE', lineWidth: 0 })
-  await writeFile(join(place.scratch, 'config.yaml'), text, { mode: 0o600 })
-  const input = join(place.scratch, 'secret')
+  await writeFile(join(engineContext.scratch, 'config.yaml'), text, { mode: 0o600 })
+  const input = join(engineContext.scratch, 'secret')
   for (const [key, value] of secrets) {
     const given = encodeConfigValue(project, key, value)
     // Pulumi strips one trailing newline from its input.
     await writeFile(input, `${typeof given === 'string' ? given : JSON.stringify(given)}\n`, { mode: 0o600 })
-    await run(file, place, ['config', 'set', '--secret', configFlag(place), key], { input })
+    await run(file, engineContext, ['config', 'set', '--secret', configFlag(engineContext), key], { input })
   }
   return secrets.map(([, value]) => value)
 }
@@ -221,36 +237,40 @@ async function configure(file: string, place: Workplace, project: Project, { che
  * Returns the state with its secrets decrypted. A failure is not an `EngineFailure`, because after an apply it leaves
  * the outcome unknown.
  */
-async function decryptedState(file: string, place: Workplace): Promise<Deployment> {
-  const state = await stateOf(place)
+async function decryptedState(file: string, engineContext: EngineContext): Promise<Deployment> {
+  const state = await readCheckpoint(engineContext)
   const latest = state?.checkpoint.latest ?? {}
-  if (state === undefined || secretsAreAbsent(latest)) return latest
-  const kept = join(place.scratch, `opened-${digestOfBytes(Buffer.from(JSON.stringify(state)))}`)
+  if (state === undefined || hasNoCiphertext(latest)) return latest
+  const kept = join(engineContext.scratch, `opened-${digestOfBytes(Buffer.from(JSON.stringify(state)))}`)
   if (!existsSync(kept)) {
-    await prepareHome(place)
-    await prepareCopyBackend(place, (await projectIn(place.module)).name, state)
-    const exported = await run(file, place, ['stack', 'export', '--show-secrets']).catch((thrown: Error) => {
-      throw new Error(`cannot read the state: ${thrown.message}`, { cause: thrown })
-    })
+    await prepareHome(engineContext)
+    await prepareCopyBackend(engineContext, (await readProject(engineContext.module)).name, state)
+    const exported = await run(file, engineContext, ['stack', 'export', '--show-secrets']).catch(
+      (thrown: Error) => {
+        throw new Error(`cannot read the state: ${thrown.message}`, { cause: thrown })
+      },
+    )
     await nodeDisk.writeFileAtomic(kept, Buffer.from(exported), 0o600)
   }
-  const opened = jsonIn((await readIfThere(kept))?.toString() ?? '') as { deployment: Deployment } | undefined
+  const opened = tryParseJson((await readIfExists(kept))?.toString() ?? '') as
+    | { deployment: Deployment }
+    | undefined
   if (opened === undefined) throw new Error('cannot read the state: pulumi stack export returned no JSON')
   return opened.deployment
 }
 
-function secretsAreAbsent(deployment: Deployment): boolean {
+function hasNoCiphertext(deployment: Deployment): boolean {
   return !JSON.stringify(deployment).includes('"ciphertext":')
 }
 
-async function stateOf({ stateFile }: Workplace): Promise<Checkpoint | undefined> {
-  return jsonIn((await readIfThere(stateFile))?.toString() ?? '') as Checkpoint | undefined
+async function readCheckpoint({ stateFile }: EngineContext): Promise<Checkpoint | undefined> {
+  return tryParseJson((await readIfExists(stateFile))?.toString() ?? '') as Checkpoint | undefined
 }
 
 /**
  * Pulumi stores logins and logs in its home directory, so it gets a private one that shares only the runner's plugins.
  */
-async function prepareHome({ scratch }: Workplace): Promise<void> {
+async function prepareHome({ scratch }: EngineContext): Promise<void> {
   const plugins = resolve(process.env['PULUMI_HOME'] || join(homedir(), '.pulumi'), 'plugins')
   const link = join(scratch, 'home', 'plugins')
   await mkdir(join(scratch, 'home'), { recursive: true })
@@ -260,23 +280,23 @@ async function prepareHome({ scratch }: Workplace): Promise<void> {
 /** Runs Pulumi on the copy of the state and returns its standard output. */
 async function run(
   file: string,
-  place: Workplace,
+  engineContext: EngineContext,
   args: readonly string[],
   { input, mode }: RunOptions = {},
 ): Promise<string> {
-  const { code, stdout, stderr } = await place.run({
-    ...program(file, place, backendsOf(place).copy, args, mode),
+  const { code, stdout, stderr } = await engineContext.run({
+    ...program(file, engineContext, backendsOf(engineContext).copy, args, mode),
     ...(input && { input }),
   })
   if (code === 0) return stdout
   // A partial export contains plaintext secrets.
   const output = args.includes('--show-secrets') ? stderr : `${stdout}\n${stderr}`
-  throw new EngineFailure(diagnosticsIn(output.split('\n'), args[0] ?? '', code))
+  throw new EngineFailure(parseDiagnostics(output.split('\n'), args[0] ?? '', code))
 }
 
 function program(
   file: string,
-  { module, scratch, path }: Workplace,
+  { module, scratch, path }: EngineContext,
   backend: string,
   args: readonly string[],
   { flags, runsProgram }: Mode = WITHOUT_PROGRAM,
@@ -294,7 +314,7 @@ function program(
   return { file, args: [...args, ...flags, ...stack, '--non-interactive', '--color=never'], cwd: module, env }
 }
 
-function configFlag({ scratch }: Workplace): string {
+function configFlag({ scratch }: EngineContext): string {
   return `--config-file=${join(scratch, 'config.yaml')}`
 }
 
@@ -319,9 +339,9 @@ function replaceFlags(given: readonly string[], { checkpoint }: Checkpoint): rea
   })
 }
 
-async function projectIn(module: string): Promise<Project> {
+async function readProject(module: string): Promise<Project> {
   for (const file of ['Pulumi.yaml', 'Pulumi.yml']) {
-    const text = (await readIfThere(join(module, file)))?.toString()
+    const text = (await readIfExists(join(module, file)))?.toString()
     if (text === undefined) continue
     const { name, runtime, config } = parseProjectFile(file, text)
     if (typeof name !== 'string' || !/^\w[\w.-]*$/.test(name))
@@ -341,7 +361,10 @@ async function projectIn(module: string): Promise<Project> {
 }
 
 /** Converts the form's fields to project config. A field can never set provider config, such as `aws:region`. */
-function configOf({ name }: Project, { path, values }: Workplace): readonly (readonly [string, unknown])[] {
+function configOf(
+  { name }: Project,
+  { path, values }: EngineContext,
+): readonly (readonly [string, unknown])[] {
   return Object.entries({ ...values, konor_path: path }).flatMap(([field, value]: [string, unknown]) => {
     if (field.includes(':'))
       throw new EngineFailure([

@@ -6,8 +6,8 @@ import { copyFile, link, mkdir, readdir, rename, rm, stat, writeFile } from 'nod
 import { dirname, join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { nodeDisk } from '../../../runtime/lib/ports/node/node-disk.ts'
-import { readIfThere } from '../engine-process.ts'
-import type { Workplace } from '../engine.ts'
+import { readIfExists } from '../engine-process.ts'
+import type { EngineContext } from '../engine.ts'
 
 export const LOCK_FILE = '.terraform.lock.hcl'
 
@@ -15,18 +15,21 @@ export const LOCK_FILE = '.terraform.lock.hcl'
  * Runs `init` with the lock file of the first `init` of this offer version. The deployment's own copy moves with it to
  * another runner. The runner's copy gives new deployments the same providers.
  */
-export async function withPinnedProviders(place: Workplace, init: () => Promise<unknown>): Promise<void> {
-  const { module, kept, shared, version } = place
+export async function withPinnedProviders(
+  engineContext: EngineContext,
+  init: () => Promise<unknown>,
+): Promise<void> {
+  const { module, kept, shared, version } = engineContext
   const [ofDeployment, ofRunner] = [join(kept, 'providers.hcl'), join(shared, 'locks', `${version}.hcl`)]
   const header = `# ${version}\n`
-  const own = (await readIfThere(ofDeployment))?.toString()
-  const pinned = own?.startsWith(header) ? own.slice(header.length) : await readIfThere(ofRunner)
+  const own = (await readIfExists(ofDeployment))?.toString()
+  const pinned = own?.startsWith(header) ? own.slice(header.length) : await readIfExists(ofRunner)
   if (pinned !== undefined) {
     await rm(join(module, LOCK_FILE), { force: true })
     await writeFile(join(module, LOCK_FILE), pinned)
   }
   await init()
-  const lock = await readIfThere(join(module, LOCK_FILE))
+  const lock = await readIfExists(join(module, LOCK_FILE))
   if (lock === undefined) return
   await nodeDisk.writeFileAtomic(ofDeployment, Buffer.from(header + lock.toString()), 0o600)
   await nodeDisk.ensureDir(dirname(ofRunner), 0o700)

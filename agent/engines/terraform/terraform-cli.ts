@@ -2,8 +2,8 @@ import { existsSync } from 'node:fs'
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { basename, join, relative } from 'node:path'
 import process from 'node:process'
-import { findOnPath, type Program, readIfThere } from '../engine-process.ts'
-import { EngineFailure, jsonIn, type Workplace } from '../engine.ts'
+import { findOnPath, type Program, readIfExists } from '../engine-process.ts'
+import { EngineFailure, tryParseJson, type EngineContext } from '../engine.ts'
 import { detachFromCache, withPinnedProviders } from './providers.ts'
 import { errorsIn } from './ui-lines.ts'
 
@@ -17,14 +17,14 @@ export class TerraformCli {
   /** A plugin cache is not safe for concurrent use, so one `init` runs at a time. */
   #initializing: Promise<unknown> = Promise.resolve()
   /** The `init` of each task, so that a failed one is not repeated. */
-  readonly #inits = new WeakMap<Workplace, Promise<void>>()
+  readonly #inits = new WeakMap<EngineContext, Promise<void>>()
 
   constructor(defaultBinary: string) {
     this.#defaultBinary = defaultBinary
   }
 
-  program(place: Workplace, ...args: readonly string[]): Program {
-    const { module, cache, path, shared, scratch } = place
+  program(engineContext: EngineContext, ...args: readonly string[]): Program {
+    const { module, cache, path, shared, scratch } = engineContext
     // Release 0.2.0 stored its data directory in the cache. One of its plans may still be waiting for approval.
     const isOldPlan = existsSync(join(scratch, 'plan')) && !existsSync(join(scratch, 'initialized'))
     const env = {
@@ -33,12 +33,12 @@ export class TerraformCli {
       TF_PLUGIN_CACHE_DIR: process.env['TF_PLUGIN_CACHE_DIR'] || join(shared, 'plugin-cache'),
       TF_VAR_konor_path: path,
     }
-    return { file: this.#binary(place), args, cwd: module, env }
+    return { file: this.#binary(engineContext), args, cwd: module, env }
   }
 
   /** Returns the standard output. Throws `EngineFailure`. */
-  async run(place: Workplace, ...args: readonly string[]): Promise<string> {
-    const { code, stdout, stderr } = await place.run(this.program(place, ...args))
+  async run(engineContext: EngineContext, ...args: readonly string[]): Promise<string> {
+    const { code, stdout, stderr } = await engineContext.run(this.program(engineContext, ...args))
     if (code === 0) return stdout
     const errors = errorsIn(`${stdout}\n${stderr}`.split('\n'), args[0] ?? '', code)
     const isPinned = errors.some(({ detail }) => /init -upgrade|dependency lock file/.test(detail ?? ''))
@@ -46,37 +46,37 @@ export class TerraformCli {
   }
 
   /** Runs a read-only command. OpenTofu needs the variables for these too, for encryption and module sources. */
-  async print(place: Workplace, ...args: readonly string[]): Promise<string> {
-    await this.init(place)
-    const values = (await this.isTofuSince(place, 8)) ? [`-var-file=${place.valuesFile}`] : []
-    return this.run(place, ...args.slice(0, 2), ...values, ...args.slice(2))
+  async print(engineContext: EngineContext, ...args: readonly string[]): Promise<string> {
+    await this.init(engineContext)
+    const values = (await this.isTofuSince(engineContext, 8)) ? [`-var-file=${engineContext.valuesFile}`] : []
+    return this.run(engineContext, ...args.slice(0, 2), ...values, ...args.slice(2))
   }
 
   /** Warnings about the CLI configuration may come before the JSON. */
-  async read<Result>(place: Workplace, ...args: readonly string[]): Promise<Result> {
-    const printed = await this.print(place, ...args)
-    const parsed = jsonIn(printed.slice(printed.search(/^\{/m)))
+  async read<Result>(engineContext: EngineContext, ...args: readonly string[]): Promise<Result> {
+    const printed = await this.print(engineContext, ...args)
+    const parsed = tryParseJson(printed.slice(printed.search(/^\{/m)))
     if (parsed !== undefined) return parsed as Result
     throw new EngineFailure([{ summary: `terraform ${args[0]} printed no JSON` }])
   }
 
-  async isTofuSince(place: Workplace, minor: number): Promise<boolean> {
-    const marker = (await readIfThere(join(place.scratch, 'initialized')))?.toString() ?? ''
+  async isTofuSince(engineContext: EngineContext, minor: number): Promise<boolean> {
+    const marker = (await readIfExists(join(engineContext.scratch, 'initialized')))?.toString() ?? ''
     const [, foundMajor = 0, foundMinor = 0] = (/^OpenTofu v(\d+)\.(\d+)/m.exec(marker) ?? []).map(Number)
     return foundMajor > 1 || (foundMajor === 1 && foundMinor >= minor)
   }
 
   /** Runs once for each plan. The apply uses the same initialization. */
-  async init(place: Workplace): Promise<void> {
-    if (['initialized', 'plan'].some(name => existsSync(join(place.scratch, name)))) return
-    const started = this.#inits.get(place) ?? this.#initializing.then(() => this.#init(place))
-    this.#inits.set(place, started)
+  async init(engineContext: EngineContext): Promise<void> {
+    if (['initialized', 'plan'].some(name => existsSync(join(engineContext.scratch, name)))) return
+    const started = this.#inits.get(engineContext) ?? this.#initializing.then(() => this.#init(engineContext))
+    this.#inits.set(engineContext, started)
     this.#initializing = Promise.allSettled([this.#initializing, started]).then(() => undefined)
     return started
   }
 
-  async #init(place: Workplace): Promise<void> {
-    const { module, stateFile, valuesFile, scratch, shared, version, cache } = place
+  async #init(engineContext: EngineContext): Promise<void> {
+    const { module, stateFile, valuesFile, scratch, shared, version, cache } = engineContext
     // All paths are relative, so `path.module` is the same in every folder and the data directory can be moved.
     const [data, path] = [join(module, '.terraform'), relative(module, stateFile)]
     await writeFile(
@@ -85,23 +85,23 @@ export class TerraformCli {
     )
     // A drift check downloads modules into an empty folder, and a plan must see the same code to repair that drift.
     // Only a deletion reuses them, because their source may be gone.
-    const isSameVersion = (await readIfThere(join(data, 'konor-version')))?.toString() === version
-    for (const stale of [cache, isSameVersion && place.isDestroy ? join(data, 'providers') : data])
+    const isSameVersion = (await readIfExists(join(data, 'konor-version')))?.toString() === version
+    for (const stale of [cache, isSameVersion && engineContext.isDestroy ? join(data, 'providers') : data])
       await rm(stale, { recursive: true, force: true })
     for (const folder of [data, join(shared, 'plugin-cache')]) await mkdir(folder, { recursive: true })
     await writeFile(join(data, 'konor-version'), version)
-    const printedVersion = basename(this.#binary(place)).includes('tofu')
-      ? await this.run(place, 'version')
+    const printedVersion = basename(this.#binary(engineContext)).includes('tofu')
+      ? await this.run(engineContext, 'version')
       : ''
-    await withPinnedProviders(place, () =>
-      this.run(place, 'init', '-reconfigure', '-no-color', `-var-file=${valuesFile}`),
+    await withPinnedProviders(engineContext, () =>
+      this.run(engineContext, 'init', '-reconfigure', '-no-color', `-var-file=${valuesFile}`),
     )
     await detachFromCache(join(data, 'providers'), shared)
     await refuseOtherBackend(data, path)
     await writeFile(join(scratch, 'initialized'), printedVersion)
   }
 
-  #binary({ options: { binary } }: Workplace): string {
+  #binary({ options: { binary } }: EngineContext): string {
     const file = binary === undefined ? this.#defaultBinary : findOnPath(binary)
     if (file !== undefined) return file
     throw new EngineFailure([
@@ -112,7 +112,7 @@ export class TerraformCli {
 
 /** The last override file wins, and the module may have one that sorts after ours. No command prints the backend. */
 async function refuseOtherBackend(data: string, path: string): Promise<void> {
-  const chosen = jsonIn((await readIfThere(join(data, 'terraform.tfstate')))?.toString() ?? '')
+  const chosen = tryParseJson((await readIfExists(join(data, 'terraform.tfstate')))?.toString() ?? '')
   if ((chosen as { backend?: { config?: { path?: string } } } | undefined)?.backend?.config?.path === path)
     return
   throw new EngineFailure([

@@ -4,12 +4,12 @@ import { join, relative } from 'node:path'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { diagnosticText, type PlanNote, TERRAFORM_BINARIES } from '../../../actors/vocabulary/engine-plan.ts'
 import { backendIn, pathsReadBy, terraformFilesIn } from '../../../runtime/lib/module-files/terraform-text.ts'
-import { findOnPath, readIfThere } from '../engine-process.ts'
-import { type Engine, EngineFailure, type EnginePlan, jsonIn, type Workplace } from '../engine.ts'
+import { findOnPath, readIfExists } from '../engine-process.ts'
+import { type Engine, EngineFailure, type EnginePlan, tryParseJson, type EngineContext } from '../engine.ts'
 import { LOCK_FILE } from './providers.ts'
 import { planOf, type ShownPlan } from './shown-plan.ts'
 import { OVERRIDE_FILE, TerraformCli } from './terraform-cli.ts'
-import { diagnosticsOf, errorsIn, readLine, unknownAfter } from './ui-lines.ts'
+import { diagnosticsOf, errorsIn, readLine, changesWithUnknownOutcome } from './ui-lines.ts'
 
 type ShownOutputs = Readonly<Record<string, { readonly value: CborValue; readonly sensitive?: boolean }>>
 
@@ -17,7 +17,7 @@ type ShownOutputs = Readonly<Record<string, { readonly value: CborValue; readonl
 const UNDECLARED_VALUE = /^Values? for undeclared variable/
 
 /** The state as `state pull` prints it. That command decrypts an encrypted state. */
-interface State {
+interface PulledState {
   readonly resources?: readonly {
     readonly module?: string
     readonly mode: string
@@ -44,26 +44,29 @@ export function findTerraform(): string | undefined {
  */
 export function terraformEngine(defaultBinary: string): Engine {
   const cli = new TerraformCli(defaultBinary)
-  const stateOf = async (place: Workplace): Promise<State> => {
-    if (!existsSync(place.stateFile)) return {}
+  const stateOf = async (engineContext: EngineContext): Promise<PulledState> => {
+    if (!existsSync(engineContext.stateFile)) return {}
     // Secrets must also be redacted from the error of a failed `init`.
     const unreadable = async () =>
-      jsonIn((await readIfThere(place.stateFile))?.toString() ?? '') as State | undefined
-    return (await cli.read<State>(place, 'state', 'pull').catch(unreadable)) ?? {}
+      tryParseJson((await readIfExists(engineContext.stateFile))?.toString() ?? '') as PulledState | undefined
+    return (await cli.read<PulledState>(engineContext, 'state', 'pull').catch(unreadable)) ?? {}
   }
   return {
-    plan: (place, isDestroy) => plan(cli, place, isDestroy),
-    applying(place) {
-      const values = existsSync(applyValuesFile(place)) ? [`-var-file=${applyValuesFile(place)}`] : []
-      return cli.program(place, 'apply', '-json', ...values, planFile(place))
+    plan: (engineContext, isDestroy) => plan(cli, engineContext, isDestroy),
+    applyCommand(engineContext) {
+      const values = existsSync(applyValuesFile(engineContext))
+        ? [`-var-file=${applyValuesFile(engineContext)}`]
+        : []
+      return cli.program(engineContext, 'apply', '-json', ...values, planFile(engineContext))
     },
     readLine,
     isCleanExit: code => code === 0 || code === 1,
     diagnostics: (_, lines, code) => errorsIn(lines, 'apply', code),
-    unknownAfter: async (place, lines) => unknownAfter(lines, addressesIn(await stateOf(place))),
-    async outputs(place) {
-      const outputs = existsSync(place.stateFile)
-        ? await cli.read<ShownOutputs>(place, 'output', '-json')
+    changesWithUnknownOutcome: async (engineContext, lines) =>
+      changesWithUnknownOutcome(lines, addressesIn(await stateOf(engineContext))),
+    async outputs(engineContext) {
+      const outputs = existsSync(engineContext.stateFile)
+        ? await cli.read<ShownOutputs>(engineContext, 'output', '-json')
         : {}
       return Object.fromEntries(
         Object.entries(outputs).map(([name, { value, sensitive }]) => [
@@ -72,37 +75,43 @@ export function terraformEngine(defaultBinary: string): Engine {
         ]),
       )
     },
-    secrets: async place => secretsIn(await stateOf(place)),
-    isCompleteState: state => jsonIn(Buffer.from(state).toString()) !== undefined,
-    keeps: name => name !== LOCK_FILE && name !== OVERRIDE_FILE,
+    secrets: async engineContext => secretsIn(await stateOf(engineContext)),
+    isCompleteState: state => tryParseJson(Buffer.from(state).toString()) !== undefined,
+    retainsFile: name => name !== LOCK_FILE && name !== OVERRIDE_FILE,
     valuesInAddress: /\["(?:[^"\\]|\\.)*"\]/g,
   }
 }
 
-async function plan(cli: TerraformCli, place: Workplace, isDestroy: boolean): Promise<EnginePlan> {
-  const { flags, valuesFile } = place
-  await cli.init(place)
+async function plan(
+  cli: TerraformCli,
+  engineContext: EngineContext,
+  isDestroy: boolean,
+): Promise<EnginePlan> {
+  const { flags, valuesFile } = engineContext
+  await cli.init(engineContext)
   const mode = isDestroy ? ['-destroy'] : (flags.replace ?? []).map(address => `-replace=${address}`)
   const lines = await cli.run(
-    place,
+    engineContext,
     'plan',
     '-json',
     `-var-file=${valuesFile}`,
-    `-out=${planFile(place)}`,
+    `-out=${planFile(engineContext)}`,
     ...mode,
   )
   const [shown, text] = await Promise.all([
-    cli.read<ShownPlan>(place, 'show', '-json', planFile(place)),
-    cli.print(place, 'show', '-no-color', planFile(place)),
+    cli.read<ShownPlan>(engineContext, 'show', '-json', planFile(engineContext)),
+    cli.print(engineContext, 'show', '-no-color', planFile(engineContext)),
   ])
   const made = planOf(shown)
   refuseUnknownAddresses(isDestroy ? [] : (flags.replace ?? []), shown)
-  await saveValuesForApply(cli, place, shown)
+  await saveValuesForApply(cli, engineContext, shown)
   const warnings = diagnosticsOf(lines.split('\n'), 'warning').filter(
     one => !UNDECLARED_VALUE.test(one.summary),
   )
   const notes = [
-    ...(isDestroy ? [] : [...moduleNotes(place, made.changes.length > 0), ...unusedValues(place, shown)]),
+    ...(isDestroy
+      ? []
+      : [...moduleNotes(engineContext, made.changes.length > 0), ...unusedValues(engineContext, shown)]),
     ...(made.notes ?? []),
     ...warnings.map(one => warning(diagnosticText(one))),
   ]
@@ -121,24 +130,31 @@ function refuseUnknownAddresses(replace: readonly string[], { resource_changes: 
 }
 
 /** A saved plan has no ephemeral variables. OpenTofu also needs the variables that decrypt the plan. */
-async function saveValuesForApply(cli: TerraformCli, place: Workplace, shown: ShownPlan): Promise<void> {
+async function saveValuesForApply(
+  cli: TerraformCli,
+  engineContext: EngineContext,
+  shown: ShownPlan,
+): Promise<void> {
   // Older versions reject any value at apply time. They also reject a module with an ephemeral variable.
-  const hasEphemeral = terraformFilesIn(place.module).some(({ text }) => EPHEMERAL.test(text))
-  const isRefused = (await cli.isTofuSince(place, 0)) ? !(await cli.isTofuSince(place, 11)) : !hasEphemeral
+  const hasEphemeral = terraformFilesIn(engineContext.module).some(({ text }) => EPHEMERAL.test(text))
+  const isRefused = (await cli.isTofuSince(engineContext, 0))
+    ? !(await cli.isTofuSince(engineContext, 11))
+    : !hasEphemeral
   if (isRefused) return
   const declared = shown.configuration?.root_module?.variables ?? {}
-  const needed = Object.entries(place.values).filter(([name]) => Object.hasOwn(declared, name))
-  if (needed.length > 0) await writeFile(applyValuesFile(place), JSON.stringify(Object.fromEntries(needed)))
+  const needed = Object.entries(engineContext.values).filter(([name]) => Object.hasOwn(declared, name))
+  if (needed.length > 0)
+    await writeFile(applyValuesFile(engineContext), JSON.stringify(Object.fromEntries(needed)))
 }
 
-function unusedValues({ values }: Workplace, { configuration }: ShownPlan): readonly PlanNote[] {
+function unusedValues({ values }: EngineContext, { configuration }: ShownPlan): readonly PlanNote[] {
   return Object.keys(values)
     .filter(name => !Object.hasOwn(configuration?.root_module?.variables ?? {}, name))
     .map(name => warning(`The module has no variable ${name}, so that value has no effect.`))
 }
 
 function moduleNotes(
-  { module, stateFile, isOfferUnused }: Workplace,
+  { module, stateFile, isOfferUnused }: EngineContext,
   hasChanges: boolean,
 ): readonly PlanNote[] {
   const files = terraformFilesIn(module).filter(({ file }) => relative(module, file) !== OVERRIDE_FILE)
@@ -161,15 +177,15 @@ function warning(text: string): PlanNote {
   return { kind: 'warning', text }
 }
 
-function planFile({ scratch }: Workplace): string {
+function planFile({ scratch }: EngineContext): string {
   return join(scratch, 'plan')
 }
 
-function applyValuesFile({ scratch }: Workplace): string {
+function applyValuesFile({ scratch }: EngineContext): string {
   return join(scratch, 'apply-values.json')
 }
 
-function secretsIn({ resources = [] }: State): readonly unknown[] {
+function secretsIn({ resources = [] }: PulledState): readonly unknown[] {
   return resources.flatMap(({ instances }) =>
     instances.flatMap(({ attributes, sensitive_attributes: paths = [] }) =>
       paths.map(steps =>
@@ -182,7 +198,7 @@ function secretsIn({ resources = [] }: State): readonly unknown[] {
   )
 }
 
-function addressesIn({ resources = [] }: State): readonly string[] {
+function addressesIn({ resources = [] }: PulledState): readonly string[] {
   return resources.flatMap(({ module, mode, type, name, instances }) => {
     const address = [module, mode === 'data' && 'data', type, name].filter(Boolean).join('.')
     return instances.map(({ index_key: key }) =>

@@ -6,7 +6,7 @@ import {
   diagnosticText,
   type ResourceChange,
 } from '../../../actors/vocabulary/engine-plan.ts'
-import { jsonIn, tailDiagnostic, type LogLine } from '../engine.ts'
+import { tryParseJson, tailDiagnostic, type LogLine } from '../engine.ts'
 
 interface UiLine {
   readonly '@message'?: string
@@ -50,8 +50,8 @@ export function diagnosticsOf(
     const found = uiLine(line)?.diagnostic
     if (found?.severity !== severity) return []
     const { summary, detail, address, range } = found
-    const place = range && { file: range.filename, line: range.start.line }
-    return [{ summary, ...(detail && { detail }), ...(address && { address }), ...place }]
+    const location = range && { file: range.filename, line: range.start.line }
+    return [{ summary, ...(detail && { detail }), ...(address && { address }), ...location }]
   })
 }
 
@@ -87,22 +87,25 @@ function diagnosticsInText(text: string): readonly Diagnostic[] {
  * `apply_complete` or `apply_errored` after. It writes the state even later, so the next plan would duplicate a
  * resource that was created but not yet recorded.
  */
-export function unknownAfter(
+export function changesWithUnknownOutcome(
   lines: readonly string[],
   inState: readonly string[],
 ): readonly ResourceChange[] {
-  const noted = new Set(inState)
+  const recorded = new Set(inState)
   const open = new Map<string, ResourceChange>()
   for (const { type, hook } of lines.flatMap(line => uiLine(line) ?? [])) {
     const [address, action] = [hook?.resource?.addr, HOOK_ACTIONS[hook?.action ?? '']]
     if (address === undefined || action === undefined) continue
     if (type === 'apply_start') open.set(address, { address, action })
-    if (type === 'apply_errored' || (type === 'apply_complete' && (action !== 'add' || noted.has(address))))
+    if (
+      type === 'apply_errored' ||
+      (type === 'apply_complete' && (action !== 'add' || recorded.has(address)))
+    )
       open.delete(address)
   }
   return [...open.values()]
 }
 
 function uiLine(line: string): UiLine | undefined {
-  return line.startsWith('{') ? (jsonIn(line) as UiLine | undefined) : undefined
+  return line.startsWith('{') ? (tryParseJson(line) as UiLine | undefined) : undefined
 }

@@ -141,8 +141,8 @@ test('rejected revisions do not displace the secrets of the good one, and cut va
   const secrets = new ResolvedSecrets({ resolver: () => `long-secret-${++reads}`, clock: nodeClock })
   const serve = async (digest: string, isApplied: boolean): Promise<unknown> => {
     const { values } = await secrets.resolve(snapshotOf(digest, { a: { $secret: 'x:a' } }), signal)
-    secrets.noteServed(digest)
-    secrets.noteOutcome(digest, isApplied)
+    secrets.recordServed(digest)
+    secrets.recordOutcome(digest, isApplied)
     return values['a']
   }
   await serve('good', true)
@@ -167,7 +167,7 @@ function setupMemory() {
     if (how === 'rollout')
       await secrets.resolve(snapshot, stop.signal, why => stop.abort(new Error(why)), true)
     const resolved = await secrets.resolve(snapshot, signal)
-    secrets.noteServed(digest)
+    secrets.recordServed(digest)
     return resolved.values['user'] as string
   }
   return { state, secrets, serve }

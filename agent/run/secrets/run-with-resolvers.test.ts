@@ -244,7 +244,7 @@ test('the output of a start from the last run is not reported', async t => {
   await until(isWaiting)
   process.kill(Number(run.lines()[0]), 'SIGKILL')
   const failure = (): string | undefined =>
-    run.groups.happenings.flatMap(one =>
+    run.groups.events.flatMap(one =>
       one.what === 'status' && one.status.state === 'failed' ? [one.status.said] : [],
     )[0]
   await until(() => failure() !== undefined)

@@ -20,7 +20,7 @@ export interface ResolverSettings
 }
 
 /** The options that a mode of `konor run` runs with instead of its own. */
-export interface Resolving {
+export interface ResolverOverrides {
   readonly secrets: ResolvedSecrets
   readonly outputMask: OutputMask
   readonly environment: NodeJS.ProcessEnv
@@ -30,7 +30,7 @@ export interface Resolving {
 /** Runs a mode of `konor run` with `--resolve`. Its notes and its error are masked. Throws `KONOR_RUN_USAGE`. */
 export async function runWithResolvers<Result>(
   settings: ResolverSettings,
-  run: (resolving: Resolving) => Promise<Result>,
+  run: (resolving: ResolverOverrides) => Promise<Result>,
 ): Promise<Result> {
   const { environment, entriesInUse, clock = nodeClock, outputMask } = settings
   const print = (line: string): void => settings.print(secrets.mask(line))

@@ -138,7 +138,7 @@ interface Response {
 }
 
 /** Times are in seconds. A token that never expires has a `ttl` of 0. */
-export interface TokenFacts {
+export interface TokenInfo {
   readonly ttl?: number
   readonly creation_ttl?: number
   readonly expire_time?: string
@@ -170,11 +170,11 @@ export class VaultApi {
   }
 
   /** Returns no facts if the token may not read them, which Vault's `default` policy allows. */
-  async lookUpToken(signal: AbortSignal): Promise<TokenFacts | 'invalid'> {
+  async lookUpToken(signal: AbortSignal): Promise<TokenInfo | 'invalid'> {
     const response = await this.#send('GET', LOOKUP, signal)
     if (isInvalidToken(response)) return 'invalid'
     if ([401, 403, 404].includes(response.status)) return {}
-    return (JSON.parse(this.#dataOf(response)) as TokenFacts | null) ?? {}
+    return (JSON.parse(this.#dataOf(response)) as TokenInfo | null) ?? {}
   }
 
   /** The next lookup shows whether the renewal had an effect. */

@@ -13,7 +13,7 @@ export interface TemplateRendererOptions {
 }
 
 /** An older agent reports no labels. */
-interface NodeFacts {
+interface NodeInfo {
   readonly name: unknown
   readonly labels?: unknown
 }
@@ -21,7 +21,7 @@ interface NodeFacts {
 /** Renders templates with a revision and the facts of this node. It loads Liquid at the first use. */
 export class TemplateRenderer {
   readonly #options: TemplateRendererOptions
-  #node: NodeFacts | undefined
+  #node: NodeInfo | undefined
 
   constructor(options: TemplateRendererOptions) {
     this.#options = options
@@ -48,9 +48,9 @@ export class TemplateRenderer {
   }
 
   /** Falls back to the last response, because a program may have to restart while the agent is down. */
-  async #currentNode(): Promise<NodeFacts> {
+  async #currentNode(): Promise<NodeInfo> {
     try {
-      this.#node = await askForNode(this.#options)
+      this.#node = await fetchNodeInfo(this.#options)
     } catch (thrown) {
       if (this.#node === undefined) throw thrown
     }
@@ -58,7 +58,11 @@ export class TemplateRenderer {
   }
 }
 
-async function askForNode({ group, socket, clock = nodeClock }: TemplateRendererOptions): Promise<NodeFacts> {
+async function fetchNodeInfo({
+  group,
+  socket,
+  clock = nodeClock,
+}: TemplateRendererOptions): Promise<NodeInfo> {
   const path = socket ?? chosenSocketPath(thisSocketHost())
   const connection = await openAgentConnection({ path, clock, onEvent: () => {}, onClosed: () => {} })
   try {

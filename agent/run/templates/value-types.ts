@@ -74,10 +74,10 @@ export function describeType(value: unknown): string {
   if (value === undefined) return 'no value. Use default for an item that may be missing'
   if (value === null) return 'null'
   if (!Array.isArray(value)) return isMap(value) ? 'a map' : `a ${typeof value}`
-  const odd: unknown = value.find(item => typeof item === 'object')
-  return odd === undefined
+  const nonScalar: unknown = value.find(item => typeof item === 'object')
+  return nonScalar === undefined
     ? 'a list'
-    : `a list that contains ${Array.isArray(odd) ? 'a list' : describeType(odd)}`
+    : `a list that contains ${Array.isArray(nonScalar) ? 'a list' : describeType(nonScalar)}`
 }
 
 /** Whether a value is a finite number whose whole digits are all exact. */

@@ -42,7 +42,7 @@ export interface Client {
   /** The central that currently receives requests. */
   readonly url: string
   /** Discovers the other centrals, so that a long command can fail over. Ignores errors. */
-  learnOthers(): Promise<void>
+  discoverCentrals(): Promise<void>
   get<View>(path: string, query?: Query): Promise<View>
   /** Fetches all pages of a list. */
   list<Item>(path: string, query?: Query): Promise<Item[]>
@@ -103,7 +103,7 @@ export function createClient(options: ClientOptions): Client {
     get url() {
       return centrals.url
     },
-    learnOthers: () =>
+    discoverCentrals: () =>
       ask({ path: '/api/v1/centrals', skipsRetries: true }, jsonOf<Page<CentralView>>)
         .then(({ items }) => centrals.learn(items.map(({ url }) => url)))
         .catch(() => {}),

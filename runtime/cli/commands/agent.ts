@@ -49,7 +49,7 @@ export function declareAgent(program: CliCommand): void {
       const sockets = await socketOptions(settings, socketPath, ports.logger)
       const metrics = await servedMetrics(settings, options.dataDir, ports)
       const { transport, leave } = await transportToCentral(settings, ports.logger)
-      const platform = await cloudFacts(settings, ports)
+      const platform = await cloudMetadata(settings, ports)
       const managed = await managedApps(settings, socketPath, ports.logger, reloads)
       const runner = await runnerOf(settings, options.dataDir, ports.logger)
       const start = (tokens: readonly string[]) =>
@@ -67,7 +67,7 @@ export function declareAgent(program: CliCommand): void {
       const agent = await withTokensOf(settings.list('token-file'), line => session.io.note(line), start)
       managed?.apps.start()
       metrics?.setAgent(agent)
-      await session.print(startedAs(agent, metrics?.url))
+      await session.print(startupSummary(agent, metrics?.url))
       const at = [undefined, 'fallback'].includes(settings.origin('socket'))
         ? ''
         : ` --socket ${agent.socketPath}`
@@ -87,7 +87,7 @@ export function declareAgent(program: CliCommand): void {
   declareAgentInstall(agentCommand)
 }
 
-function startedAs({ node, socketPath }: RunningAgent, metricsUrl: string | undefined): Printable {
+function startupSummary({ node, socketPath }: RunningAgent, metricsUrl: string | undefined): Printable {
   const metricsLine = metricsUrl === undefined ? '' : `metrics  ${metricsUrl}\n`
   return {
     data: { node, socketPath, pid: process.pid, ...(metricsUrl === undefined ? {} : { metricsUrl }) },
@@ -138,9 +138,9 @@ async function servedMetrics(settings: Settings, dataDir: string, ports: { clock
 async function runnerOf(settings: Settings, dataDir: string, logger: Logger) {
   const names = settings.list('engine')
   if (names.length === 0) return undefined
-  const { enginesNamed } = await import('../../../agent/engines-named.ts')
+  const { createEngines } = await import('../../../agent/engines-named.ts')
   const { Runner } = await import('../../../agent/engines/runner.ts')
-  const engines = enginesNamed(names, settings.list('argocd-allow'))
+  const engines = createEngines(names, settings.list('argocd-allow'))
   return new Runner({ folder: resolve(dataDir, 'engines'), engines, logger })
 }
 
@@ -165,7 +165,7 @@ async function transportToCentral(settings: Settings, logger: Logger) {
 }
 
 /** Returns the region, zone and instance type if `--cloud-metadata` is set. */
-async function cloudFacts(
+async function cloudMetadata(
   settings: Settings,
   { clock, logger }: Pick<Awaited<ReturnType<typeof programPorts>>, 'clock' | 'logger'>,
 ): Promise<Readonly<Record<string, string>>> {

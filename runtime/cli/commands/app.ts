@@ -2,7 +2,7 @@ import type { AppView } from '../../core/contract/fleet-views.ts'
 import type { AppAction } from '../../network/links/protocol.ts'
 import { jsonBody } from '../client/client.ts'
 import { appColumns } from '../output/columns.ts'
-import { oneOf } from '../output/print.ts'
+import { printableItem } from '../output/print.ts'
 import { appRoute } from '../resources/apps.ts'
 import type { CliCommand } from '../cli-command.ts'
 
@@ -25,7 +25,7 @@ export function declareApp(program: CliCommand): void {
         const route = `${appRoute(name)}/${action}`
         const options = action === 'rollback' && to !== undefined ? { body: jsonBody({ to }) } : {}
         const view = await session.client().write<AppView>('POST', route, options)
-        await session.print(oneOf(view, appColumns, `app/${name}`))
+        await session.print(printableItem(view, appColumns, `app/${name}`))
         session.io.note(`request sent to the node; check the result with: konor describe app ${name}`)
       })
     return subcommand

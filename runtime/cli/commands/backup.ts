@@ -243,15 +243,15 @@ export function keysToBackUp(dataDir: string, file: string): KeysToBackUp {
   const keys = keysIn(dataDir, KEY_FILES)
   const found = Object.keys(keys)
   const text = `${JSON.stringify(keys, null, 2)}\n`
-  const isThere = existsSync(file)
-  if (isThere && found.length > 0 && readKeys(file).toString('utf8') !== text)
+  const exists = existsSync(file)
+  if (exists && found.length > 0 && readKeys(file).toString('utf8') !== text)
     throw new KonorError(
       'KONOR_JOURNAL_TARGET_EXISTS',
       `${file} already exists with different keys, which may belong to an older backup. Use another file name, or move that file`,
     )
   return {
     write() {
-      if (found.length > 0 && !isThere) writeFileSync(file, text, { mode: 0o600, flag: 'wx' })
+      if (found.length > 0 && !exists) writeFileSync(file, text, { mode: 0o600, flag: 'wx' })
       return found.length
     },
   }

@@ -16,7 +16,7 @@ export function declareClusterKey(program: CliCommand): void {
     .run(async (session, file: string | undefined) => {
       const { newClusterKey } = await import('../../server/central/keys/cluster-keys.ts')
       const key = newClusterKey(nodeRandom)
-      if (file === undefined) return void (await session.io.outWhenRead(key))
+      if (file === undefined) return void (await session.io.outWithBackpressure(key))
       await writeNew(file, key)
       session.io.note(`wrote ${file}: copy it to each machine that runs central`)
     })
@@ -33,8 +33,8 @@ async function writeNew(file: string, key: string): Promise<void> {
       await handle.close()
     }
   } catch (cause) {
-    const isThere = (cause as NodeJS.ErrnoException).code === 'EEXIST'
-    const why = isThere
+    const alreadyExists = (cause as NodeJS.ErrnoException).code === 'EEXIST'
+    const why = alreadyExists
       ? `${file} already exists, and a cluster key is never overwritten`
       : `cannot write ${file}`
     throw usageError(why, { cause })

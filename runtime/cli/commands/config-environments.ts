@@ -5,7 +5,7 @@ import type { Session } from '../session.ts'
 import { sleep } from '../sleep.ts'
 import type { ConfigSetRow } from '../../core/contract/config-views.ts'
 import { configRoute, absolute } from '../resources/config-sets.ts'
-import { listOf } from '../output/print.ts'
+import { printableList } from '../output/print.ts'
 import { configSet } from '../../core/kinds/configset/configset.ts'
 import type { EntryDiff } from '../../core/contract/diff-views.ts'
 import type { ComparisonView, ComparedKey, PromotionView } from '../../core/contract/promotion-views.ts'
@@ -53,7 +53,7 @@ function declareList(config: CliCommand): void {
       const sets = await (path === '/'
         ? client.list<ConfigSetRow>('/api/v1/config/')
         : client.list<ConfigSetRow>(configRoute(path), { recursive: true }))
-      await session.print(listOf(sets, configSet.columns, set => `configset${set.path}`))
+      await session.print(printableList(sets, configSet.columns, set => `configset${set.path}`))
       if (sets.length === 0) session.io.note(`no ConfigSets found under ${path}`)
     })
 }
@@ -71,7 +71,7 @@ function declareComparison(config: CliCommand): void {
     .example('konor config diff group/shop-staging group/shop-prod', 'Compare what two groups run')
     .next('konor config promote FROM TO KEY.')
     .run(async (session, a: string, b: string) => {
-      const sides = [sideNamed(a), sideNamed(b)] as const
+      const sides = [parseComparisonSide(a), parseComparisonSide(b)] as const
       const query = { sides: sides.join(), differing: true }
       const found = await session.client().get<ComparisonView>('/api/v1/comparison', query)
       const changes = found.items.map(changeIn)
@@ -95,7 +95,7 @@ function changeIn({ key, values: [before, after] }: ComparedKey): EntryDiff {
   }
 }
 
-function sideNamed(name: string): string {
+function parseComparisonSide(name: string): string {
   const side = name.startsWith('group/') ? name : absolute(name)
   if (!side.includes(',')) return side
   throw usageError(`expected a path or group/NAME, got ${JSON.stringify(name)}`)

@@ -47,7 +47,7 @@ function declareExport(config: CliCommand): void {
       const client = session.client()
       const { at: version, reveal } = options
       if (options.as === 'manifest')
-        return session.io.outWhenRead(await manifests(client, path, { version, reveal }))
+        return session.io.outWithBackpressure(await manifests(client, path, { version, reveal }))
       if (options.as === 'configmap' && reveal === true)
         throw usageError('--reveal cannot be combined with --as configmap, because a ConfigMap is not secret')
       const entries = await valuesAt(client, path, { version, reveal })
@@ -55,18 +55,18 @@ function declareExport(config: CliCommand): void {
       if (options.as === 'configmap') {
         if (sealed.length > 0) session.io.note(`sealed values are omitted: ${sealed.join(', ')}`)
         if (version === undefined) await warnOfOtherVersions(client, path, session.io)
-        const plain = nestedAs(withoutKeys(entries, sealed), 'json', options.nested)
-        return session.io.outWhenRead(await configMap(path, plain))
+        const plain = applyNesting(withoutKeys(entries, sealed), 'json', options.nested)
+        return session.io.outWithBackpressure(await configMap(path, plain))
       }
       const format = formatOf('', options.as)
       if (sealed.length > 0)
         session.io.note(`sealed values are not decrypted: ${sealed.join(', ')}; use --reveal to export them`)
-      const values = nestedAs(entries, format, options.nested)
+      const values = applyNesting(entries, format, options.nested)
       const { keysReadDifferently, renderEntries } = await import('../../../agent/run/render-entries.ts')
-      const unsure = keysReadDifferently(values, format).join(', ')
-      if (unsure !== '')
+      const ambiguousKeys = keysReadDifferently(values, format).join(', ')
+      if (ambiguousKeys !== '')
         session.io.note(
-          `parsers of this format disagree on the values of ${unsure}; use --as json for a portable export`,
+          `parsers of this format disagree on the values of ${ambiguousKeys}; use --as json for a portable export`,
         )
       const text = renderEntries(values, format)
       const retyped = TEXT_FORMATS.includes(format) ? await keysLostInRoundTrip(values, text, format) : []
@@ -74,13 +74,13 @@ function declareExport(config: CliCommand): void {
         session.io.note(
           `importing this file would change the type of ${retyped.join(', ')}: ${format} supports only strings`,
         )
-      return session.io.outWhenRead(text)
+      return session.io.outWithBackpressure(text)
     })
 }
 
 type ReadQuery = Readonly<{ version: string | undefined; reveal: boolean | undefined }>
 
-function nestedAs(values: Entries, format: FileFormat, nested: ExportOptions['nested']): Entries {
+function applyNesting(values: Entries, format: FileFormat, nested: ExportOptions['nested']): Entries {
   if (nested === 'dots') return flattenToDottedKeys(values)
   return nested === 'json' && TEXT_FORMATS.includes(format) ? treesAsText(values) : values
 }

@@ -11,7 +11,7 @@ import { IMPORT_FORMATS, readImport } from '../formats/read-import.ts'
 import { INI_COMMENTS, type IniComments } from '../formats/read-ini.ts'
 import { flattenToDottedKeys } from '../formats/round-trip.ts'
 import { namesText } from '../output/render-diff.ts'
-import { listOf } from '../output/print.ts'
+import { printableList } from '../output/print.ts'
 import type { Session } from '../session.ts'
 import { watchEdit } from '../report-edit.ts'
 import { printWarnings } from '../cli-io.ts'
@@ -198,7 +198,7 @@ function preview(changes: readonly ImportChange[], isTree: boolean) {
       ...(secrets.includes(key) ? { secret: true } : { value: value as CborValue }),
     })),
   )
-  return listOf(
+  return printableList(
     rows,
     [
       { title: 'PATH', cell: row => row.path, sparse: true },

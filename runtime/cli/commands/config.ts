@@ -8,7 +8,7 @@ import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import { withTrailingNewline } from '../../../agent/run/read-group.ts'
 import { redactedEntries, type EntryRow, entryColumns } from '../output/columns.ts'
 import { renderHistory } from '../output/history-text.ts'
-import { renderTable, listOf } from '../output/print.ts'
+import { renderTable, printableList } from '../output/print.ts'
 import type { Session } from '../session.ts'
 import { type Edit, watchEdit } from '../report-edit.ts'
 import { printWarnings } from '../cli-io.ts'
@@ -188,7 +188,7 @@ async function printConfig(
       for (const [key, warning] of Object.entries(warnings)) session.io.note(`${key} ${warning}`)
       for (const one of running)
         session.io.note(
-          `${listed(one.groups)} version ${one.version}; read it with: konor config get ${path} --at ${one.version}`,
+          `${groupsRunPhrase(one.groups)} version ${one.version}; read it with: konor config get ${path} --at ${one.version}`,
         )
     }
     const rows = query.reveal === true ? entries : redactedEntries(entries)
@@ -205,15 +205,15 @@ async function printConfig(
     // A key such as `DB_HOST` is not a valid path segment, which causes a 400.
     if (!(error instanceof RemoteError && [400, 404].includes(error.problem.status))) throw error
     view = await keyAt(client, path, query, error).catch(async (missing: unknown) => {
-      await noteChildPaths(session, client, path)
+      await printChildPaths(session, client, path)
       throw missing
     })
   }
   for (const { groups, value } of view.running ?? [])
     session.io.note(
-      `${listed(groups)} ${value === undefined ? 'without this key' : runningText(view.key, value)}, but the newest version has:`,
+      `${groupsRunPhrase(groups)} ${value === undefined ? 'without this key' : runningText(view.key, value)}, but the newest version has:`,
     )
-  const text = textOf(view.value)
+  const text = formatValue(view.value)
   if (view.warning !== undefined) session.io.note(`${view.key} ${view.warning}`)
   if (isSealed(view.value))
     session.io.note(`this value is sealed; decrypt it with: konor config get ${path} --reveal`)
@@ -221,7 +221,7 @@ async function printConfig(
 }
 
 /** A path that is not a ConfigSet can still be the prefix of some. */
-async function noteChildPaths({ io }: Session, client: Client, path: string): Promise<void> {
+async function printChildPaths({ io }: Session, client: Client, path: string): Promise<void> {
   const query = { recursive: true }
   const sets = await client.list<{ readonly path: string }>(configRoute(path), query).catch(() => [])
   const prefix = `${absolute(path)}/`
@@ -231,15 +231,15 @@ async function noteChildPaths({ io }: Session, client: Client, path: string): Pr
 
 /** A script's notes go to its log, which has more readers than its output. */
 function runningText(key: string, value: unknown): string {
-  return isLikelySecret(key, value) ? 'another value' : `${key}=${textOf(value)}`
+  return isLikelySecret(key, value) ? 'another value' : `${key}=${formatValue(value)}`
 }
 
-function textOf(value: unknown): string {
+function formatValue(value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(value)
 }
 
 /** Returns the start of a sentence: `a runs` or `a, b run`. */
-function listed(groups: readonly string[]): string {
+function groupsRunPhrase(groups: readonly string[]): string {
   return `${groups.join(', ')} ${groups.length === 1 ? 'runs' : 'run'}`
 }
 
@@ -335,7 +335,7 @@ function declareConfigSearch(config: CliCommand): void {
         .client()
         .get<SearchView>('/api/v1/search', { search, limit: RESULTS_MAX })
       const keys = items.filter(({ kind }) => kind === 'key')
-      await session.print(listOf(keys, columns, ({ path, name }) => `${path}/${name}`))
+      await session.print(printableList(keys, columns, ({ path, name }) => `${path}/${name}`))
       const count = counts['key'] ?? 0
       if (count > keys.length)
         session.io.note(`showing ${keys.length} of ${count} keys: add a word to narrow the search`)

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import process from 'node:process'
-import { listOf } from '../output/print.ts'
+import { printableList } from '../output/print.ts'
 import { contextNamed, readContexts, writeContexts } from '../settings/contexts.ts'
 import { contextsFile } from '../settings/default-paths.ts'
 import type { CliCommand } from '../cli-command.ts'
@@ -91,7 +91,7 @@ function declareList(context: CliCommand): void {
         { title: 'URL', cell: (row: (typeof rows)[number]) => row.url },
         { title: 'KEY-FILE', cell: (row: (typeof rows)[number]) => row.apiKeyFile },
       ]
-      await session.print(listOf(rows, columns, ({ name }) => `context/${name}`))
+      await session.print(printableList(rows, columns, ({ name }) => `context/${name}`))
     })
 }
 

@@ -17,12 +17,12 @@ export function declareDemo(program: CliCommand): void {
     .next('konor up starts a central with persistent data.')
     .run(async ({ io }, options: { readonly once?: boolean }) => {
       const { runDemo } = await import('../demo/run-demo.ts')
-      await runDemo({ io, once: options.once === true, interrupted: interruption() })
+      await runDemo({ io, once: options.once === true, interrupted: waitForInterrupt() })
     })
 }
 
 /** Resolves on the first Ctrl-C, SIGTERM or terminal hangup. A second signal exits at once. */
-function interruption(): Promise<void> {
+function waitForInterrupt(): Promise<void> {
   return new Promise(resolve => {
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
       process.once(signal, () => {
@@ -30,12 +30,12 @@ function interruption(): Promise<void> {
         process.once(signal, () => process.exit(130))
       })
     }
-    if (process.env['npm_lifecycle_event'] === 'start') onceOrphaned(resolve)
+    if (process.env['npm_lifecycle_event'] === 'start') onParentExit(resolve)
   })
 }
 
 /** A killed `npm start` does not signal its children. They only get a new parent. */
-function onceOrphaned(callback: () => void): void {
+function onParentExit(callback: () => void): void {
   const starter = process.ppid
   const timer = setInterval(() => {
     if (process.ppid === starter) return

@@ -98,8 +98,10 @@ async function deploy(
   const offer = await client.get<OfferView>(catalog.route(uses))
   const before = await unlessMissing(client.get<DeploymentView>(deployments.route(path)))
   // In `--for shop size=small`, the variadic flag consumes all following words. Names never contain `=`.
-  const strays = [...(options.for ?? []), ...(options.share ?? [])].filter(word => word.includes('='))
-  const chosen = parseFormValues(offer.form, [...entries, ...strays], options.from)
+  const misplacedInputs = [...(options.for ?? []), ...(options.share ?? [])].filter(word =>
+    word.includes('='),
+  )
+  const chosen = parseFormValues(offer.form, [...entries, ...misplacedInputs], options.from)
   const order = {
     path,
     labels: { ...before?.labels, ...typedEntries(options.label ?? [], true) },

@@ -81,10 +81,10 @@ export function declareGet(program: CliCommand, parts: ProgramParts): void {
       const client = session.client()
       const found =
         name === undefined
-          ? await (session.format === 'yaml' && resource.whole !== undefined
-              ? resource.whole(client)
+          ? await (session.format === 'yaml' && resource.listInFull !== undefined
+              ? resource.listInFull(client)
               : resource.list(client, session.format === 'wide', filter, session.format === 'name'))
-          : await resource.one(client, name)
+          : await resource.getOne(client, name)
       await session.print(found)
       if (found.note !== undefined) session.io.note(found.note)
       if (found.names.length > 0) return
@@ -99,9 +99,11 @@ function filterOf(
   listed: ResourceType | undefined,
   resources: readonly ResourceType[],
 ): Record<string, string> {
-  const stray = Object.keys(flags).find(flag => listed?.filters?.includes(flag) !== true)
-  if (stray === undefined)
+  const unsupportedFlag = Object.keys(flags).find(flag => listed?.filters?.includes(flag) !== true)
+  if (unsupportedFlag === undefined)
     return Object.fromEntries(Object.entries(flags).map(([flag, value]) => [flag, String(value)]))
-  const kinds = resources.filter(({ filters }) => filters?.includes(stray)).map(({ plural }) => plural)
-  throw usageError(`--${stray} applies only to konor get ${kinds.join(' or ')} without a name`)
+  const kinds = resources
+    .filter(({ filters }) => filters?.includes(unsupportedFlag))
+    .map(({ plural }) => plural)
+  throw usageError(`--${unsupportedFlag} applies only to konor get ${kinds.join(' or ')} without a name`)
 }

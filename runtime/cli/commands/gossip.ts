@@ -56,7 +56,7 @@ async function printGossip(session: Session, view: GossipView): Promise<void> {
     data: view,
     names: view.members.map(({ node, member }) => (node === null ? `member/${member}` : `node/${node}`)),
     text: isWide =>
-      `${summaryOf(view)}\n${renderTable(view.members, gossipMemberColumns, isWide)}${moreOf(view)}`,
+      `${summaryOf(view)}\n${renderTable(view.members, gossipMemberColumns, isWide)}${omittedMembersText(view)}`,
   })
 }
 
@@ -73,7 +73,7 @@ function summaryOf({ address, preset, localHealth, detectionBoundMs, keys, count
   ].join('\n')
 }
 
-function moreOf({ membersMore }: GossipView): string {
+function omittedMembersText({ membersMore }: GossipView): string {
   return membersMore === 0 ? '' : `and ${membersMore} more\n`
 }
 

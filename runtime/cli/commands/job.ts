@@ -4,7 +4,7 @@ import type { DiffView, JobView } from '../../core/contract/views.ts'
 import { finishWrite, refuseIfSucceeded, isStatusPrinted, printJobStatus, submitJob } from '../follow-job.ts'
 import { watchRetry } from '../node-responses.ts'
 import { jobColumns } from '../output/columns.ts'
-import { oneOf } from '../output/print.ts'
+import { printableItem } from '../output/print.ts'
 import { renderDiff } from '../output/render-diff.ts'
 import { printWarnings } from '../cli-io.ts'
 import type { CliCommand } from '../cli-command.ts'
@@ -50,7 +50,7 @@ function declareShow(job: CliCommand): void {
     .next('konor describe job ID.')
     .run(async (session, id: string) => {
       const view = await session.client().get<JobView>(jobRoute(id))
-      await session.print(oneOf(view, jobColumns, `job/${id}`))
+      await session.print(printableItem(view, jobColumns, `job/${id}`))
       if (view.message !== undefined) session.io.note(`message: ${visibleText(view.message)}`)
       for (const line of requestLines(view.request)) session.io.note(line)
       if (
@@ -187,11 +187,11 @@ async function followLog(session: Session, client: Client, route: string): Promi
       seen.set(line.path, count)
       if (count <= (printed.get(line.path) ?? 0)) continue
       printed.set(line.path, count)
-      await io.outWhenRead(textOf(line))
+      await io.outWithBackpressure(textOf(line))
     }
     return false
   }
-  await client.learnOthers()
+  await client.discoverCentrals()
   for (;;) {
     const isEnded = await printUntilEnd().catch((error: unknown) => {
       if (error instanceof RemoteError && !error.problem.retryable) throw error

@@ -63,7 +63,7 @@ function declareExport(journal: CliCommand): void {
       const { inspectJournal } = await import('../../journal/inspect-journal.ts')
       const { exportJournal } = await import('../../journal/export-journal.ts')
       await inspectJournal(dataDirOf(options), async opened => {
-        for await (const line of exportJournal(opened, from, to)) await io.outWhenRead(line)
+        for await (const line of exportJournal(opened, from, to)) await io.outWithBackpressure(line)
       })
     })
 }
@@ -119,16 +119,16 @@ function declareCopy(journal: CliCommand): void {
 }
 
 /** Loads the NATS client only on demand. */
-async function openToCopy(place: string, options: CopyOptions, create: boolean): Promise<CopySource> {
+async function openToCopy(location: string, options: CopyOptions, create: boolean): Promise<CopySource> {
   const { isNatsUrl, natsAddressOf } = await import('../../journal/jetstream/nats-address.ts')
-  if (!isNatsUrl(place)) {
+  if (!isNatsUrl(location)) {
     const { openSqliteToCopy } = await import('../../journal/sqlite-to-copy.ts')
-    return openSqliteToCopy(place.replace(/^sqlite:/, ''), create)
+    return openSqliteToCopy(location.replace(/^sqlite:/, ''), create)
   }
   const { openStreamToCopy, openStreamToFill } = await import('../../journal/jetstream/open-to-copy.ts')
   const { journalName: name, natsCreds: credsFile, natsTlsCa: tlsCaFile } = options
   const ports = { clock: nodeClock, random: nodeRandom, logger: silentLogger }
-  const address = natsAddressOf(place, { name, credsFile, tlsCaFile })
+  const address = natsAddressOf(location, { name, credsFile, tlsCaFile })
   return await (create ? openStreamToFill(address, ports) : openStreamToCopy(address, ports))
 }
 
@@ -140,8 +140,8 @@ export function dataDirOf(options: DataOptions): string {
 /** Prints a verification report, with one line per problem. */
 export function printReport(session: Session, report: JournalReport): Promise<void> {
   const { records, fromSeq, toSeq, timeline, segments, blobs, checkpoints, problemCount, problems } = report
-  const sound = report.isUnfinishedCopy === true ? UNFINISHED : 'intact'
-  const verdict = problemCount === 0 ? sound : `DAMAGED: ${problemCount} problems`
+  const integrity = report.isUnfinishedCopy === true ? UNFINISHED : 'intact'
+  const verdict = problemCount === 0 ? integrity : `DAMAGED: ${problemCount} problems`
   const anchor = report.anchor === undefined ? '' : `, anchored after ${report.anchor.seq}`
   const lines = [
     `journal ${verdict}`,

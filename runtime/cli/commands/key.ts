@@ -1,7 +1,7 @@
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { ApiKeyView, NewApiKey } from '../../core/contract/access-views.ts'
 import { apiKeyColumns } from '../output/columns.ts'
-import { listOf } from '../output/print.ts'
+import { printableList } from '../output/print.ts'
 import type { Session } from '../session.ts'
 import type { WhoView } from '../../core/contract/request-views.ts'
 import type { CliCommand } from '../cli-command.ts'
@@ -30,7 +30,7 @@ export function declareKey(program: CliCommand): void {
     .next('konor key revoke ID.')
     .run(async session => {
       const keys = await session.client().list<ApiKeyView>('/api/v1/keys')
-      await session.print(listOf(keys, apiKeyColumns, ({ id }) => (isPerson(id) ? id : `key/${id}`)))
+      await session.print(printableList(keys, apiKeyColumns, ({ id }) => (isPerson(id) ? id : `key/${id}`)))
     })
 
   key

@@ -91,7 +91,7 @@ async function logIn(session: Session, name: string | undefined, flags: LoginFla
   })
   if (login.refreshToken === undefined)
     io.note(
-      `note: the provider returned no refresh token, so this session expires at ${endOf(login)}${consent ? '' : '; some providers issue one with konor login --consent'}`,
+      `note: the provider returned no refresh token, so this session expires at ${expiryText(login)}${consent ? '' : '; some providers issue one with konor login --consent'}`,
     )
   saveContext(session, url, name)
 }
@@ -131,7 +131,7 @@ function saveContext({ io, settings }: Session, url: string, given: string | und
     io.note('note: KONOR_API_KEY or a key file is set and overrides this sign-in: unset it')
 }
 
-function endOf({ endsAtMs }: Login): string {
+function expiryText({ endsAtMs }: Login): string {
   return new Date(endsAtMs).toISOString().replace(/\.\d+/, '')
 }
 

@@ -3,7 +3,7 @@ import type { NodeView } from '../../core/contract/views.ts'
 import type { HealthRange, NodeHealthView } from '../../core/contract/analytics-views.ts'
 import { nodeColumns } from '../output/columns.ts'
 import { renderNodeHealth } from '../output/health-text.ts'
-import { oneOf } from '../output/print.ts'
+import { printableItem } from '../output/print.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { nodeRoute } from '../client/routes.ts'
 
@@ -24,7 +24,7 @@ export function declareNode(program: CliCommand): void {
     .next('konor node undrain NAME, or konor node remove NAME if the node will not return.')
     .run(async (session, name: string) => {
       const view = await session.client().post<NodeView>(`${nodeRoute(name)}/drain`)
-      await session.print(oneOf(view, nodeColumns, `node/${name}`))
+      await session.print(printableItem(view, nodeColumns, `node/${name}`))
       session.io.note(
         `its processes keep their current configuration; return it to service with: konor node undrain ${name}`,
       )
@@ -37,7 +37,7 @@ export function declareNode(program: CliCommand): void {
     .next('konor wait node/NAME --for=operating.')
     .run(async (session, name: string) => {
       const view = await session.client().post<NodeView>(`${nodeRoute(name)}/undrain`)
-      await session.print(oneOf(view, nodeColumns, `node/${name}`))
+      await session.print(printableItem(view, nodeColumns, `node/${name}`))
       session.io.note('the node now receives the committed revisions of its groups')
     })
 

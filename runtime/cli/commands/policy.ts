@@ -73,10 +73,10 @@ function declareGraph(policy: CliCommand): void {
         data: machines.map(({ name, machine }) => ({ name, machine })),
         names: machines.map(({ name }) => `policy/${name}`),
         text: () => machines.map(({ machine }) => statechartText(machine)).join('\n'),
-        svg: () => drawn(onlyOf(machines, file, 'svg')),
+        svg: () => drawSvg(requireSingle(machines, file, 'svg')),
         xstate: async () => {
           const { xstateCode } = await import('../../../policies/kit/xstate-code.ts')
-          const { own, machine, options } = onlyOf(machines, file, 'xstate')
+          const { own, machine, options } = requireSingle(machines, file, 'xstate')
           return xstateCode(own, machine, options)
         },
       })
@@ -154,7 +154,7 @@ async function machinesOf(file: string) {
 }
 
 /** An SVG or code file holds only one statechart. */
-function onlyOf<Machine>(machines: readonly Machine[], file: string, format: string): Machine {
+function requireSingle<Machine>(machines: readonly Machine[], file: string, format: string): Machine {
   const [first, second] = machines
   if (first !== undefined && second === undefined) return first
   throw usageError(
@@ -162,13 +162,13 @@ function onlyOf<Machine>(machines: readonly Machine[], file: string, format: str
   )
 }
 
-async function drawn({ machine, options }: { machine: StateConfig; options: Options }): Promise<string> {
-  const [{ statechartSvg }, { drawingOf }, { layOutInProcess }] = await Promise.all([
+async function drawSvg({ machine, options }: { machine: StateConfig; options: Options }): Promise<string> {
+  const [{ statechartSvg }, { toStatechartDrawing }, { layOutInProcess }] = await Promise.all([
     import('../../core/drawing/statechart-svg.ts'),
     import('../../core/drawing/statechart-drawing.ts'),
     import('../../core/drawing/lay-out-in-process.ts'),
   ])
-  return statechartSvg(drawingOf(layOutInProcess(machine, options)))
+  return statechartSvg(toStatechartDrawing(layOutInProcess(machine, options)))
 }
 
 function verdictText({ io }: Session, { policies }: PoliciesVerdict): string {

@@ -29,7 +29,7 @@ interface ReplayFlags {
   readonly faults?: string
 }
 
-interface Wanted {
+interface RecordFilter {
   readonly fromSeq: number | undefined
   readonly untilSeq: number
   readonly actor: Address | undefined
@@ -121,7 +121,7 @@ async function run(session: Session, journal: SqliteJournal, flags: ReplayFlags)
   for (const flag of ['seeds', 'faults'] as const)
     if (flags[flag] !== undefined) throw usageError(`--${flag} requires --simulate`)
   const head = await journal.head()
-  const wanted: Wanted = {
+  const wanted: RecordFilter = {
     fromSeq: sequence('--from', flags.from),
     untilSeq: sequence('--until', flags.until) ?? head.seq,
     actor: flags.actor as Address | undefined,
@@ -179,13 +179,13 @@ async function printActor(session: Session, replay: Replay, address: Address): P
     names: [`actor/${address}`],
     text: () => renderActor(actor),
   })
-  await noteUnverified(session, replay)
+  await warnOfUnverified(session, replay)
 }
 
 async function printRecords(
   session: Session,
   replay: Replay,
-  { fromSeq, untilSeq, actor, limit }: Wanted & { readonly fromSeq: number },
+  { fromSeq, untilSeq, actor, limit }: RecordFilter & { readonly fromSeq: number },
 ): Promise<void> {
   const { traceRecords } = await import('../../core/replay/trace-records.ts')
   const { io, format } = session
@@ -202,19 +202,19 @@ async function printRecords(
     printed++
     // JSON and YAML output is buffered until the list is complete. `--limit` bounds the buffer.
     if (format === 'json' || format === 'yaml') items.push(record)
-    else await io.outWhenRead(`${line(record)}\n`)
+    else await io.outWithBackpressure(`${line(record)}\n`)
   }
   io.progress(undefined)
   if (format === 'json' || format === 'yaml')
     await session.print({ data: { items, next }, names: [], text: () => '' })
   const { records, fromSeq: checkpointSeq, stateHashes } = replay.checks
   io.detail(`verified ${records} records after ${checkpointSeq}, and ${stateHashes} state hashes`)
-  await noteUnverified(session, replay)
+  await warnOfUnverified(session, replay)
   if (next !== null) io.note(`more records follow; continue with --from ${next}`)
   if (printed === 0) io.note(`no record in this range changed ${actor ?? 'any actor'}`)
 }
 
-async function noteUnverified({ io }: Session, { checks }: Replay): Promise<void> {
+async function warnOfUnverified({ io }: Session, { checks }: Replay): Promise<void> {
   const { unverifiedRecords } = await import('../../core/replay/replay.ts')
   const unverified = unverifiedRecords(checks)
   if (unverified !== undefined) io.note(unverified)

@@ -6,7 +6,7 @@ import { type Client, jsonBody } from '../client/client.ts'
 import { RemoteError } from '../../client/remote-error.ts'
 import { followJob } from '../follow-job.ts'
 import { readManifests } from '../manifest-files.ts'
-import { listOf, oneOf, renderTable } from '../output/print.ts'
+import { printableList, printableItem, renderTable } from '../output/print.ts'
 import { renderDiff } from '../output/render-diff.ts'
 import type { Session } from '../session.ts'
 import { printWarnings } from '../cli-io.ts'
@@ -68,7 +68,7 @@ function declareCreate(request: CliCommand): void {
       const { title, submit } = options
       const body = { title, submit, ...(await contentOf(path, entries, options)) }
       const made = await session.client().post<RequestView>('/api/v1/requests', body)
-      await session.print(oneOf(made, requestColumns, `request/${made.id}`))
+      await session.print(printableItem(made, requestColumns, `request/${made.id}`))
       printWarnings(session.io, made)
       printNextStep(session, made)
       if (made.problems.length > 0) throw notPublishable(made)
@@ -111,7 +111,7 @@ function declareReads(request: CliCommand): void {
     .next('konor request show ID.')
     .run(async (session, { state }: { readonly state?: string }) => {
       const found = await session.client().list<RequestView>('/api/v1/requests', { state })
-      await session.print(listOf(found, requestColumns, ({ id }) => `request/${id}`))
+      await session.print(printableList(found, requestColumns, ({ id }) => `request/${id}`))
     })
 
   request
@@ -135,7 +135,7 @@ export async function showRequest(session: Session, id: string): Promise<void> {
 }
 
 export async function printRequest(session: Session, request: RequestView): Promise<void> {
-  await session.print(oneOf(request, requestColumns, `request/${request.id}`))
+  await session.print(printableItem(request, requestColumns, `request/${request.id}`))
   printNextStep(session, request)
 }
 
@@ -246,7 +246,7 @@ function declarePublish(request: CliCommand): void {
         session.io.note(`this request was rejected${before.reason === undefined ? '' : `: ${before.reason}`}`)
       const found = await client.write<RequestView>('POST', `${route(id)}/publish`, { body, query })
       if (wait !== true || found.job === undefined) {
-        await session.print(oneOf(found, requestColumns, `request/${id}`))
+        await session.print(printableItem(found, requestColumns, `request/${id}`))
         return session.io.note(`published by job/${found.job}; check it with: konor job show ${found.job}`)
       }
       await followJob(session, client, await client.get<JobView>(`/api/v1/jobs/${found.job}`))

@@ -121,8 +121,8 @@ function declareAction(rollout: CliCommand, action: RolloutAction, summary: stri
       const job = await client.post<JobView>(`${groupRoute(group)}/rollout/${action}`, body)
       if (warning !== undefined) session.io.note(warning)
       // An abort is expected to make its job fail.
-      const fine = action === 'abort' ? 'any-end' : 'success'
-      const ended = await finishWrite(session, client, job, options, fine)
+      const acceptedOutcome = action === 'abort' ? 'any-end' : 'success'
+      const ended = await finishWrite(session, client, job, options, acceptedOutcome)
       await awaitNodes?.(ended)
       if (action === 'abort') refuseIfSucceeded(ended)
     })

@@ -175,9 +175,9 @@ function settingsOf(line: readonly string[], command: Command) {
   const { spread, settle, grace, cleanEnv } = options
   return {
     ...options,
-    ...(spread === undefined ? {} : { spreadMs: timeOf('--spread', spread) }),
-    ...(settle === undefined ? {} : { settleMs: timeOf('--settle', settle) }),
-    ...(grace === undefined ? {} : { graceMs: timeOf('--grace', grace) }),
+    ...(spread === undefined ? {} : { spreadMs: parseDurationFlag('--spread', spread) }),
+    ...(settle === undefined ? {} : { settleMs: parseDurationFlag('--settle', settle) }),
+    ...(grace === undefined ? {} : { graceMs: parseDurationFlag('--grace', grace) }),
     cleanEnvironment: cleanEnv === true,
     command: line,
   }
@@ -237,7 +237,7 @@ function refuseUnusable(line: readonly string[], options: RunOptions, command: C
     refuse(['settle'], 'needs --verify, --health, or a command after --')
 }
 
-function timeOf(flag: string, text: string): number {
+function parseDurationFlag(flag: string, text: string): number {
   const timeMs = text === '0' ? 0 : parseDuration(text)
   if (timeMs !== undefined) return timeMs
   throw usageError(`${flag} ${text}: expected a duration such as 30s, 1m30s or 0s`)

@@ -92,13 +92,13 @@ function printRenewalResult({ io }: Session, { requests = [] }: SealRenewalView)
 }
 
 /** A key derived from the cluster key has no creation time. */
-function sinceOf({ createdAt }: SealKeyView): string {
+function createdAtText({ createdAt }: SealKeyView): string {
   return Date.parse(createdAt) === 0 ? '' : createdAt
 }
 
 const columns: readonly Column<SealKeyView>[] = [
   { title: 'KEY', cell: ({ id }) => id },
-  { title: 'CREATED', age: 'AGE', cell: sinceOf },
+  { title: 'CREATED', age: 'AGE', cell: createdAtText },
   { title: 'STATUS', cell: ({ isNewest }) => (isNewest ? 'active' : 'decrypt-only') },
   { title: 'VALUES', cell: ({ values }) => values },
 ]

@@ -1,7 +1,7 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { SyncView } from '../../core/contract/source-views.ts'
 import { shortCommit } from '../../core/kinds/plain-kind.ts'
-import { troubleOf } from '../../platform/sources/kind.ts'
+import { summarizeProblems } from '../../platform/sources/kind.ts'
 import type { CliCommand } from '../cli-command.ts'
 
 /** Declares the commands for the repositories and folders that central syncs from. */
@@ -32,19 +32,19 @@ export function declareSource(program: CliCommand): void {
       await session.print({
         data: view,
         names: view.changes.map(({ address }) => address),
-        text: () => textOf(view),
+        text: () => syncResultText(view),
       })
       const { state } = view.source.status
       if (state === 'synced') return
       const code = state === 'partial' ? 'KONOR_SOURCE_PARTIAL' : 'KONOR_SOURCE_UNREADABLE'
       throw new KonorError(
         code,
-        `source ${name}: ${troubleOf(view.source) ?? 'the source changed during the sync'}`,
+        `source ${name}: ${summarizeProblems(view.source) ?? 'the source changed during the sync'}`,
       )
     })
 }
 
-function textOf({ changes, source: { name, status } }: SyncView): string {
+function syncResultText({ changes, source: { name, status } }: SyncView): string {
   const lines = changes.map(({ address, change }) => `${change} ${address}`)
   if (status.state === 'synced' || status.state === 'partial') {
     const at = status.commit === undefined ? '' : ` at ${shortCommit(status.commit)}`

@@ -4,7 +4,7 @@ import type { NewToken, TokenView } from '../../core/contract/views.ts'
 import type { CliIo } from '../cli-io.ts'
 import { jsonBody } from '../client/client.ts'
 import { tokenColumns } from '../output/columns.ts'
-import { listOf } from '../output/print.ts'
+import { printableList } from '../output/print.ts'
 import { parseLabel } from '../settings/agent-settings.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { repeated, positiveInteger, usageError } from '../arguments.ts'
@@ -36,7 +36,7 @@ export function declareToken(program: CliCommand): void {
     .next('konor token revoke ID.')
     .run(async session => {
       const tokens = await session.client().list<TokenView>('/api/v1/tokens')
-      await session.print(listOf(tokens, tokenColumns, ({ id }) => `token/${id}`))
+      await session.print(printableList(tokens, tokenColumns, ({ id }) => `token/${id}`))
     })
 
   token
@@ -87,7 +87,7 @@ function declareCreate(token: CliCommand): void {
     )
     .next('konor agent --token-file FILE on the node, then konor get nodes.')
     .run(async (session, group: string | undefined, options: CreateOptions) => {
-      const binds = bindsOf(group, options)
+      const binds = tokenLabelsOf(group, options)
       const body = jsonBody({
         ...binds,
         uses: options.uses === undefined ? undefined : positiveInteger('--uses', options.uses),
@@ -124,7 +124,7 @@ function warnOfLoopback(io: CliIo, { address }: NewToken): void {
   )
 }
 
-function bindsOf(
+function tokenLabelsOf(
   group: string | undefined,
   { label = [], namespace }: CreateOptions,
 ): NodeLabels | undefined {

@@ -32,8 +32,8 @@ export function declareWatch(program: CliCommand): void {
         since: options.since,
         signal: stopped.signal,
         awayMsMax: Infinity,
-        onConnected: async isAgain =>
-          isAgain ? session.io.note('reconnected; missed events follow') : client.learnOthers(),
+        onConnected: async isReconnect =>
+          isReconnect ? session.io.note('reconnected; missed events follow') : client.discoverCentrals(),
         onLost(cause) {
           if (cause !== undefined) session.io.detail(`stream interrupted: ${String(cause)}`)
           session.io.note('connection lost; reconnecting …')

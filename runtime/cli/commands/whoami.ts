@@ -19,14 +19,14 @@ export function declareWhoAmI(program: CliCommand): void {
       await session.print({
         data,
         names: [`${kind}/${name}`],
-        text: isWide => `${who}${renderTable(roles, ROLE_COLUMNS, isWide)}${openText(data)}`,
+        text: isWide => `${who}${renderTable(roles, ROLE_COLUMNS, isWide)}${defaultAccessText(data)}`,
       })
       if (warning !== undefined) session.io.note(warning)
     })
 }
 
 /** Without this line, the role list would suggest that all other paths are denied. */
-function openText({ elsewhere, strictAccess }: WhoView): string {
+function defaultAccessText({ elsewhere, strictAccess }: WhoView): string {
   if (strictAccess === true)
     return 'strict access is on: only operators can access paths outside a Namespace\n'
   const may = elsewhere === 'viewer' ? 'read them' : 'read and change them'

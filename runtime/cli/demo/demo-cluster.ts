@@ -26,7 +26,7 @@ const READY_POLL_MS = 100
 const GRACE_MS = 5_000
 
 /** The latest report of a sample process. */
-export interface DemoReading {
+export interface ProcessSample {
   readonly node: string
   readonly process: string
   readonly event: string
@@ -43,9 +43,9 @@ export interface DemoCluster {
   /** The first agent's socket, for `konor read`. */
   readonly socket: string
   /** Latest reading by `NODE/PROCESS`. */
-  readonly readings: ReadonlyMap<string, DemoReading>
+  readonly readings: ReadonlyMap<string, ProcessSample>
   /** All rejections so far. */
-  readonly refusals: readonly DemoReading[]
+  readonly refusals: readonly ProcessSample[]
   /** Throws if a process exited unexpectedly. */
   check(): void
   stop(): Promise<void>
@@ -66,17 +66,17 @@ export async function startDemoCluster(onReading: () => void): Promise<DemoClust
 }
 
 class DemoHost implements DemoCluster {
-  readonly readings = new Map<string, DemoReading>()
-  readonly refusals: DemoReading[] = []
+  readonly readings = new Map<string, ProcessSample>()
+  readonly refusals: ProcessSample[] = []
   readonly #directory: DemoDirectory
-  readonly #onSighting: () => void
+  readonly #onSample: () => void
   readonly #processes: DemoProcess[] = []
   #client: Client | undefined
   #url = ''
 
   constructor(directory: DemoDirectory, onReading: () => void) {
     this.#directory = directory
-    this.#onSighting = onReading
+    this.#onSample = onReading
   }
 
   get url(): string {
@@ -168,10 +168,10 @@ class DemoHost implements DemoCluster {
       env: { KONOR_SOCKET: this.#socketOf(node) },
       holds: this.#directory.hold,
       onLine: line => {
-        const reading: DemoReading = { ...(JSON.parse(line) as Omit<DemoReading, 'node'>), node }
+        const reading: ProcessSample = { ...(JSON.parse(line) as Omit<ProcessSample, 'node'>), node }
         this.readings.set(`${node}/${name}`, reading)
         if (reading.event === 'refused') this.refusals.push(reading)
-        this.#onSighting()
+        this.#onSample()
       },
     })
   }

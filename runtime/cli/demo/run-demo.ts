@@ -10,7 +10,7 @@ import {
   DEMO_GROUP,
   DEMO_RUNNER,
   type DemoCluster,
-  type DemoReading,
+  type ProcessSample,
   startDemoCluster,
 } from './demo-cluster.ts'
 import { DEMO_ADDRESS, DEMO_DEPLOYMENT, DEMO_OFFER } from './demo-offer.ts'
@@ -213,7 +213,7 @@ function expect(holds: boolean, message: string): void {
 }
 
 /** Renders one frame: every process with the revision and values that it actually runs. */
-function drawProcessTable(readings: Iterable<DemoReading>, io: CliIo): string {
+function drawProcessTable(readings: Iterable<ProcessSample>, io: CliIo): string {
   const rows = [...readings].sort((a, b) => key(a).localeCompare(key(b)))
   const lines = rows.map(({ node, process, revision, event, stale, values }) => {
     const provider = String(values['payment-provider'] ?? '-')
@@ -234,6 +234,6 @@ function mark(event: string, io: CliIo): string {
   return io.paint('dim', '- started')
 }
 
-function key({ node, process }: DemoReading): string {
+function key({ node, process }: ProcessSample): string {
   return `${node}/${process}`
 }

@@ -89,21 +89,21 @@ export class LocalGroup implements GroupService {
     return isAccepted
   }
 
-  belongs(group: string): boolean {
+  isMember(group: string): boolean {
     return group === this.#name
   }
 
   state(group: string): ServedState | undefined {
-    return this.belongs(group) ? this.#active?.state : undefined
+    return this.isMember(group) ? this.#active?.state : undefined
   }
 
   bundle(group: string, activation = this.#active?.state.activation): Uint8Array | undefined {
-    const held = this.belongs(group) ? [this.#active, this.#previous, this.#round?.candidate] : []
+    const held = this.isMember(group) ? [this.#active, this.#previous, this.#round?.candidate] : []
     return held.find(one => one?.state.activation === activation)?.bytes
   }
 
   values(group: string): ReadonlyMap<string, unknown> | undefined {
-    return this.belongs(group) ? this.#active?.values : undefined
+    return this.isMember(group) ? this.#active?.values : undefined
   }
 
   register(registration: Registration, _held: unknown, notify: (event: GroupEvent) => void): PendingAck {

@@ -6,7 +6,7 @@ import type {
   Labels,
   ManifestDocument,
 } from '../../core/manifest/manifest-document.ts'
-import { hintFor } from '../../core/manifest/nearest-name.ts'
+import { didYouMean } from '../../core/manifest/nearest-name.ts'
 import {
   type Bundle,
   isMergeable,
@@ -22,7 +22,7 @@ import { usageError } from '../arguments.ts'
 import type { ExpandedSource } from '../entries-from.ts'
 import type { Finding } from '../validate/document-findings.ts'
 import { flagProblems } from '../../core/manifest/flags/check-flag.ts'
-import { mergeViolations, schemaViolations, setsAmong } from '../validate/schema-findings.ts'
+import { mergeViolations, schemaViolations, entriesByPath } from '../validate/schema-findings.ts'
 import { refuseInvalid } from '../validate/validate-manifests.ts'
 
 /** What a node would receive if these manifests were committed. */
@@ -40,7 +40,7 @@ export function localValues(
   labels: Labels,
 ): LocalValues {
   const group = groupNamed(name, documents)
-  const sets = setsAmong(documents)
+  const sets = entriesByPath(documents)
   const warnings = refuseInvalid(sources, documents, valueFindings(group, labels, documents), false)
   const layers = layersOf(group, labels, path => sets.get(path) ?? {})
   const merged = valuesOf(layerEntries(layers))
@@ -60,7 +60,7 @@ function groupNamed(name: string, documents: readonly ManifestDocument[]): Group
   const group = groups.find(one => one.name === name)
   if (group !== undefined) return group
   const names = groups.map(one => one.name)
-  throw usageError(`the files declare no group ${name}${hintFor(name, names)}`, {
+  throw usageError(`the files declare no group ${name}${didYouMean(name, names)}`, {
     help: names.length === 0 ? "Add the group's manifest with -f." : `The groups are ${listKeys(names)}.`,
   })
 }
@@ -72,12 +72,12 @@ function valueFindings(group: GroupDocument, labels: Labels, all: readonly Manif
     const document = sets.find(one => one.path === path)
     if (document !== undefined)
       return [...flagProblems(document.entries, ['spec', 'entries']), ...schemaViolations(document, all)].map(
-        remark => ({ ...remark, document }),
+        finding => ({ ...finding, document }),
       )
     const message = `ConfigSet ${path} is not in these files: add its manifest with -f`
     return [{ document: group, pointer: '/spec/sets', message }]
   })
-  return [...ofLayers, ...mergeViolations(group, all).map(remark => ({ ...remark, document: group }))]
+  return [...ofLayers, ...mergeViolations(group, all).map(finding => ({ ...finding, document: group }))]
 }
 
 /** A map that merges into a sealed value would be incomplete without it. */

@@ -36,7 +36,7 @@ const POLL_MS = { min: 200, max: 2_000 }
 /** The pause between two reads, as a multiple of the time that a read takes. */
 const PAUSE_FACTOR = 20
 
-type Reading = { readonly sources: readonly ExpandedSource[] } | { readonly error: unknown }
+type ManifestReadResult = { readonly sources: readonly ExpandedSource[] } | { readonly error: unknown }
 
 /** Serves the group until the command ends or a signal arrives. Resolves with the exit code. */
 export async function runDev(command: readonly string[], options: DevOptions, io: CliIo): Promise<number> {
@@ -108,8 +108,8 @@ class DevServer {
 
   async #follow(first: readonly ExpandedSource[], restart?: Restart): Promise<void> {
     const { file } = this.#options
-    if (!canFollow(file)) return this.#print('not following edits, because a manifest comes from a pipe')
-    for await (const reading of manifestEdits(file, first, this.#ended.signal))
+    if (!canWatch(file)) return this.#print('not following edits, because a manifest comes from a pipe')
+    for await (const reading of watchManifests(file, first, this.#ended.signal))
       try {
         if ('error' in reading) throw reading.error
         await this.#apply(await this.#resolve(reading.sources), restart)
@@ -146,7 +146,7 @@ function stopSignal(): Promise<number> {
 }
 
 /** Standard input and pipes can be read only once. */
-function canFollow(named: readonly string[]): boolean {
+function canWatch(named: readonly string[]): boolean {
   return named.every(name => name !== '-' && statSync(name, { throwIfNoEntry: false })?.isFIFO() !== true)
 }
 
@@ -154,16 +154,16 @@ function canFollow(named: readonly string[]): boolean {
  * Yields the manifests after each edit. It polls, because file events miss links, replaced folders and container
  * mounts. An edit counts when two reads in a row agree, which skips a file that an editor is still writing.
  */
-async function* manifestEdits(
+async function* watchManifests(
   named: readonly string[],
   first: readonly ExpandedSource[],
   signal: AbortSignal,
-): AsyncGenerator<Reading> {
+): AsyncGenerator<ManifestReadResult> {
   let yielded: unknown = first
   let last = yielded
   while (!signal.aborted) {
     const beganMs = nodeClock.monotonicMs()
-    const reading: Reading = await loadManifests(named).then(
+    const reading: ManifestReadResult = await loadManifests(named).then(
       sources => ({ sources }),
       (error: unknown) => ({ error }),
     )

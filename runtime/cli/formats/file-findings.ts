@@ -1,7 +1,7 @@
 import { type ErrorDetail, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 
 /** Maximum number of errors reported per file. The rest are only counted. */
-const FAULTS_REPORTED_MAX = 20
+const ERRORS_REPORTED_MAX = 20
 /** Maximum number of keys listed per note. The rest are only counted. */
 const KEYS_NAMED_MAX = 10
 
@@ -11,9 +11,9 @@ const KEYS_NAMED_MAX = 10
  */
 export class FileFindings {
   readonly #file: string
-  readonly #faults: ErrorDetail[] = []
-  readonly #notes = new Map<string, Set<string>>()
-  #faultCount = 0
+  readonly #errors: ErrorDetail[] = []
+  readonly #warnings = new Map<string, Set<string>>()
+  #errorCount = 0
 
   constructor(file: string) {
     this.#file = file
@@ -21,23 +21,23 @@ export class FileFindings {
 
   /** Rejects a line. The message gives the reason and the fix. */
   refuse(line: number, message: string): void {
-    this.#faultCount++
-    if (this.#faults.length < FAULTS_REPORTED_MAX) this.#faults.push({ file: this.#file, line, message })
+    this.#errorCount++
+    if (this.#errors.length < ERRORS_REPORTED_MAX) this.#errors.push({ file: this.#file, line, message })
   }
 
   /** Records a warning for a key that is still imported. */
-  note(key: string, why: string): void {
-    const keys = this.#notes.get(why) ?? new Set()
-    this.#notes.set(why, keys.add(key))
+  warn(key: string, why: string): void {
+    const keys = this.#warnings.get(why) ?? new Set()
+    this.#warnings.set(why, keys.add(key))
   }
 
   get hasFaults(): boolean {
-    return this.#faultCount > 0
+    return this.#errorCount > 0
   }
 
   /** One line per reason, prefixed with its keys. */
   get notes(): readonly string[] {
-    return [...this.#notes].map(([why, found]) => {
+    return [...this.#warnings].map(([why, found]) => {
       const keys = [...found]
       const more = keys.length > KEYS_NAMED_MAX ? ` and ${keys.length - KEYS_NAMED_MAX} more` : ''
       return `${keys.slice(0, KEYS_NAMED_MAX).join(', ')}${more}: ${why}`
@@ -45,13 +45,13 @@ export class FileFindings {
   }
 
   /** Throws `KONOR_CLI_FILE_UNREADABLE` with all errors, if there are any. */
-  throwFaults(format: string): void {
-    const [first] = this.#faults
+  throwIfErrors(format: string): void {
+    const [first] = this.#errors
     if (first === undefined) return
-    const more = this.#faultCount - 1
+    const more = this.#errorCount - 1
     const message = `cannot parse ${this.#file} as ${format}: line ${first.line}: ${first.message}`
     throw new KonorError('KONOR_CLI_FILE_UNREADABLE', `${message}${more > 0 ? ` (and ${more} more)` : ''}`, {
-      errors: more > 0 ? this.#faults : [],
+      errors: more > 0 ? this.#errors : [],
       help: `Nothing was imported. Fix ${more > 0 ? 'these lines' : 'this line'} and import the file again.`,
     })
   }

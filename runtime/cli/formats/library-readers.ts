@@ -16,7 +16,7 @@ export function readYaml(text: string, findings: FileFindings): unknown {
       second.lineOf(''),
       'a second document starts here: import each document from its own file into its own path',
     )
-  for (const { pointer, message } of first?.asides ?? []) findings.note(stepsOf(pointer).join('.'), message)
+  for (const { pointer, message } of first?.asides ?? []) findings.warn(stepsOf(pointer).join('.'), message)
   return first?.value
 }
 
@@ -43,20 +43,20 @@ function parseErrorText(code: string): string {
 
 type JsonNode = NonNullable<ReturnType<(typeof import('jsonc-parser'))['parseTree']>>
 
-interface Reading {
+interface ParseContext {
   readonly text: string
   readonly findings: FileFindings
   lineAt(offset: number): number
 }
 
-function valueOf(node: JsonNode, reading: Reading, at: string): unknown {
+function valueOf(node: JsonNode, reading: ParseContext, at: string): unknown {
   const { type, value, children = [], offset, length } = node
   const above = at === '' ? '' : `${at}.`
   if (type === 'array') return children.map((child, place) => valueOf(child, reading, above + place))
   if (type === 'number') {
     const isExact = Number.isFinite(value) && (Number.isSafeInteger(value) || !Number.isInteger(value))
     if (isExact) return value === 0 ? 0 : value
-    reading.findings.note(at, 'imported as a string, because many programs would round the number')
+    reading.findings.warn(at, 'imported as a string, because many programs would round the number')
     return reading.text.slice(offset, offset + length)
   }
   if (type !== 'object') return value
@@ -99,10 +99,10 @@ const NO_JSON = 'imported as a string, because JSON cannot represent such'
 
 function plainTable(value: unknown, at: string, findings: FileFindings): unknown {
   const isTime = typeof value === 'string' && value.startsWith(TIME_MARK)
-  if (isTime) findings.note(at, `${NO_JSON} times`)
+  if (isTime) findings.warn(at, `${NO_JSON} times`)
   if (isTime) return value.slice(TIME_MARK.length)
   if (typeof value === 'bigint' || (typeof value === 'number' && !Number.isFinite(value))) {
-    findings.note(at, `${NO_JSON} numbers`)
+    findings.warn(at, `${NO_JSON} numbers`)
     return String(value).toLowerCase().replace('infinity', 'inf')
   }
   if (typeof value === 'number') return value === 0 ? 0 : value
@@ -136,10 +136,10 @@ export async function readProperties(text: string, findings: FileFindings): Prom
     const { key, value } = node as Pair
     if (BROKEN_ESCAPE.test(text.slice(begin, end)))
       findings.refuse(line, `${key} has a \\u without four hexadecimal digits: write \\\\ for a backslash`)
-    if (/\s$/.test(value)) findings.note(key, 'imported with its trailing space, as Java reads it')
+    if (/\s$/.test(value)) findings.warn(key, 'imported with its trailing space, as Java reads it')
     const earlier = entries.get(key)
     if (earlier !== undefined && earlier.value !== value)
-      findings.note(key, `defined on lines ${earlier.line} and ${line}; the last value is used`)
+      findings.warn(key, `defined on lines ${earlier.line} and ${line}; the last value is used`)
     entries.set(key, { line, value })
   }
   return Object.fromEntries([...entries].map(([key, { value }]) => [key, value]))

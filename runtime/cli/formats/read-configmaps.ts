@@ -51,7 +51,7 @@ export function readConfigMaps(
   }
   return [...sets].flatMap(([below, values]) => {
     if (Object.keys(values).length > 0) return [{ below, values }]
-    findings.note(below.slice(1), 'skipped, because it has no data')
+    findings.warn(below.slice(1), 'skipped, because it has no data')
     return []
   })
 }
@@ -78,8 +78,8 @@ function isImported(object: KubernetesObject, findings: FileFindings): boolean {
   const { kind, name } = object
   if (typeof kind !== 'string') object.refuse([], 'expected a Kubernetes object with the field "kind"')
   else if (kind !== 'ConfigMap')
-    findings.note(`${kind} ${String(name)}`, 'skipped, because it is not a ConfigMap')
-  else if (name === CLUSTER_CERTIFICATE) findings.note(name, 'skipped, because Kubernetes manages it')
+    findings.warn(`${kind} ${String(name)}`, 'skipped, because it is not a ConfigMap')
+  else if (name === CLUSTER_CERTIFICATE) findings.warn(name, 'skipped, because Kubernetes manages it')
   return kind === 'ConfigMap' && name !== CLUSTER_CERTIFICATE
 }
 
@@ -101,7 +101,7 @@ function valuesOf(map: KubernetesObject, findings: FileFindings, options: Readin
       else if (bytes === undefined) map.refuse([field, key], `the value of ${key} is not base64`)
       else {
         values.set(key, bytes.toString('base64'))
-        findings.note(`${String(map.name)}/${key}`, AS_BASE64)
+        findings.warn(`${String(map.name)}/${key}`, AS_BASE64)
       }
     }
   }

@@ -33,9 +33,9 @@ export function readConsul(
       else if (seen.has(key)) refuse(`duplicate key ${key}: export one namespace at a time`)
       else if (!key.endsWith('/') || bytes.length > 0) {
         seen.add(key)
-        if (flags !== 0) findings.note(key, 'imported without its flags')
-        if (isBinary(bytes)) findings.note(key, AS_BASE64)
-        const [below, name] = placeOf(key, findings)
+        if (flags !== 0) findings.warn(key, 'imported without its flags')
+        if (isBinary(bytes)) findings.warn(key, AS_BASE64)
+        const [below, name] = splitConsulKey(key, findings)
         const entries = sets.get(below) ?? new Map<string, unknown>()
         entries.set(name, isBinary(bytes) ? bytes.toString('base64') : typedText(bytes.toString(), options))
         sets.set(below, entries)
@@ -46,10 +46,10 @@ export function readConsul(
 }
 
 /** The path ends before the first folder that is not a valid name. The rest stays in the key, so nothing collides. */
-function placeOf(key: string, findings: FileFindings): readonly [below: string, name: string] {
+function splitConsulKey(key: string, findings: FileFindings): readonly [below: string, name: string] {
   const folders = key.replace(/\/$/, '').split('/').slice(0, -1)
   const invalid = folders.findIndex(folder => !isName(folder))
-  if (invalid >= 0) findings.note(key, 'a folder is not a valid path segment, so it stays part of the key')
+  if (invalid >= 0) findings.warn(key, 'a folder is not a valid path segment, so it stays part of the key')
   const below = (invalid < 0 ? folders : folders.slice(0, invalid)).map(folder => `/${folder}`).join('')
   return [below, key.slice(below.length)]
 }

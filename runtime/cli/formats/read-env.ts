@@ -29,21 +29,21 @@ export function readEnv(text: string, findings: FileFindings): Record<string, st
     }
     const inQuotes = single ?? double?.replaceAll(/\\([\\"$`nr])/g, unescaped)
     if (/\\[\\"$`'abftv]/.test(double ?? '') || /\\(\\|$)/.test(single ?? ''))
-      findings.note(name, NOTES.backslashes)
-    const fault = inQuotes === undefined ? faultOf(name, rest) : faultBehind(name, rest)
+      findings.warn(name, NOTES.backslashes)
+    const fault = inQuotes === undefined ? unquotedValueError(name, rest) : trailingTextError(name, rest)
     if (fault !== undefined) findings.refuse(line, fault)
     const value = inQuotes ?? (rest.split(/\s#/, 1)[0] ?? '').trimEnd()
-    if (single === undefined && /\$[A-Za-z_]/.test(value)) findings.note(name, NOTES.dollar)
+    if (single === undefined && /\$[A-Za-z_]/.test(value)) findings.warn(name, NOTES.dollar)
     const earlier = variables.get(name)
     if (earlier !== undefined && earlier.value !== value)
-      findings.note(name, `defined on lines ${earlier.line} and ${line}; the last value is used`)
+      findings.warn(name, `defined on lines ${earlier.line} and ${line}; the last value is used`)
     variables.set(name, { line, value })
   }
   return Object.fromEntries([...variables].map(([name, { value }]) => [name, value]))
 }
 
 /** Returns the problem with an unquoted value, if any. */
-function faultOf(name: string, rest: string): string | undefined {
+function unquotedValueError(name: string, rest: string): string | undefined {
   if (/^["'`]/.test(rest)) return `${name} has an unclosed quote: put the value in '…'`
   const [value = ''] = rest.split(/\s#/, 1)
   return value.includes('#')
@@ -51,7 +51,7 @@ function faultOf(name: string, rest: string): string | undefined {
     : undefined
 }
 
-function faultBehind(name: string, rest: string): string | undefined {
+function trailingTextError(name: string, rest: string): string | undefined {
   return /^\s*$|^\s+#/.test(rest)
     ? undefined
     : `${name} has text after its closing quote: quote the whole value`

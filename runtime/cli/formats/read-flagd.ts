@@ -27,7 +27,7 @@ export function readFlagd(text: string, findings: FileFindings): readonly Import
       else if (entries.has(key)) refuse('duplicate flag: import one flag set at a time')
       else {
         if (Object.keys(written).some(field => field !== 'key' && !FLAG_FIELDS.includes(field)))
-          findings.note(key, 'imported without the fields that flagd does not define')
+          findings.warn(key, 'imported without the fields that flagd does not define')
         const entry = entryOf(written, file, refuse)
         entries.set(key, entry)
         sizeBytes += JSON.stringify(entry ?? null).length

@@ -56,7 +56,7 @@ async function readStore(
   const findings = new FileFindings(file)
   const { text } = normalizeSource({ file, text: readText(file, 'the export').replaceAll('\r\n', '\n') })
   const sets = await reader(text, findings, options)
-  findings.throwFaults(format)
+  findings.throwIfErrors(format)
   if (sets.length === 0) throw refusal('contains no keys with values')
   if (sets.length > DOCUMENTS_MAX)
     throw refusal(`has ${sets.length} ConfigSets, and one job accepts at most ${DOCUMENTS_MAX}`)

@@ -49,7 +49,7 @@ export function readIni(
 class IniReader {
   readonly #findings: FileFindings
   /** Whether `iniText` wrote the file. Each value is then everything after the first `=`. */
-  readonly #isOurs: boolean
+  readonly #isVerbatim: boolean
   readonly #comments: IniComments | undefined
   readonly #own: Texts = new Map()
   readonly #sections = new Map<string, { readonly line: number; readonly texts: Texts }>()
@@ -59,7 +59,7 @@ class IniReader {
 
   constructor(findings: FileFindings, isOurs: boolean, comments: IniComments | undefined) {
     this.#findings = findings
-    this.#isOurs = isOurs
+    this.#isVerbatim = isOurs
     this.#comments = comments
   }
 
@@ -70,7 +70,7 @@ class IniReader {
     const indent = line.length - line.trimStart().length
     if (!this.#isContinuation(content, indent, at)) {
       this.#close()
-      const name = (this.#isOurs ? /^\[(.+)\]$/ : /^\[(.+?)\]\s*(?:[#;].*)?$/).exec(content)?.[1]
+      const name = (this.#isVerbatim ? /^\[(.+)\]$/ : /^\[(.+?)\]\s*(?:[#;].*)?$/).exec(content)?.[1]
       if (name === undefined) this.#startKey(content, indent, at)
       else this.#enter(name, at)
     }
@@ -92,7 +92,7 @@ class IniReader {
   /** Python reads a line that is indented deeper than its key as a continuation. Other parsers read it as a new key. */
   #isContinuation(content: string, indent: number, at: number): boolean {
     const open = this.#open
-    if (open === undefined || indent <= open.indent || this.#isOurs) return false
+    if (open === undefined || indent <= open.indent || this.#isVerbatim) return false
     const hasBegun = open.lines.length > 1 || open.lines[0] === ''
     if (!hasBegun && /[=:]|^\[/.test(content)) {
       const why = `Python reads this line as a continuation of ${open.key}, and other parsers as a key: remove the indentation`
@@ -121,7 +121,7 @@ class IniReader {
   #startKey(content: string, indent: number, at: number): void {
     const bare = BARE_KEY.exec(content)?.[1]
     if (bare !== undefined) {
-      this.#findings.note(bare, NOTES.bare)
+      this.#findings.warn(bare, NOTES.bare)
       this.#open = { key: bare, line: at, indent, lines: ['true'] }
       // A key without a value has no continuation lines.
       return this.#close()
@@ -140,10 +140,10 @@ class IniReader {
   #endOfKey(content: string): number {
     const equals = content.indexOf('=')
     const colon = content.indexOf(':')
-    if (this.#isOurs || colon < 0 || (equals >= 0 && equals < colon)) return equals
+    if (this.#isVerbatim || colon < 0 || (equals >= 0 && equals < colon)) return equals
     const key = content.slice(0, Math.max(0, equals)).trim()
     if (!/^[\w.-]+(:[\w.-]+)+$/.test(key)) return colon
-    this.#findings.note(key, NOTES.colon)
+    this.#findings.warn(key, NOTES.colon)
     return equals
   }
 
@@ -151,10 +151,10 @@ class IniReader {
     const open = this.#open
     if (open === undefined) return
     this.#open = undefined
-    const isList = !this.#isOurs && open.key.endsWith('[]')
+    const isList = !this.#isVerbatim && open.key.endsWith('[]')
     const key = isList ? open.key.slice(0, -2).trim() : open.key
     const text = this.#textOf({ ...open, key })
-    if (isList) this.#findings.note(key, NOTES.list)
+    if (isList) this.#findings.warn(key, NOTES.list)
     const earlier = this.#texts.get(key)
     if (earlier === undefined) this.#texts.set(key, { line: open.line, text: isList ? [text] : text })
     else if (isList && Array.isArray(earlier.text)) earlier.text.push(text)
@@ -169,13 +169,13 @@ class IniReader {
 
   #textOf({ key, line, lines }: OpenKey): string {
     const [value = '', ...more] = lines
-    if (this.#isOurs) return textOfIniValue(value)
+    if (this.#isVerbatim) return textOfIniValue(value)
     if (more.length > 0) {
-      this.#findings.note(key, NOTES.lines)
+      this.#findings.warn(key, NOTES.lines)
       return lines.join('\n')
     }
     const text = this.#inQuotes(key, value, line) ?? this.#withoutComment(key, value, line)
-    if (/%\([^()]*\)s|%%|\$\{/.test(text)) this.#findings.note(key, NOTES.names)
+    if (/%\([^()]*\)s|%%|\$\{/.test(text)) this.#findings.warn(key, NOTES.names)
     return text
   }
 
@@ -185,12 +185,12 @@ class IniReader {
       /^(?:"([^"]*)"|"((?:[^"\\]|\\.)*)"|'([^']*)')(?:\s*[#;].*)?$/.exec(value) ?? []
     const text = double ?? escaped ?? single
     if (text === undefined) return undefined
-    this.#findings.note(key, NOTES.quotes)
+    this.#findings.warn(key, NOTES.quotes)
     const isEscaped = single === undefined && /\\["\\bfnrtu]/.test(text)
     if (!isEscaped) return text
     // Git, npm and `konor config export` write line breaks this way.
     const broken = /^([A-Za-z]:|\\)/.test(text) ? value : textOfIniValue(`"${text}"`)
-    if (broken.includes('\n')) this.#findings.note(key, NOTES.breaks)
+    if (broken.includes('\n')) this.#findings.warn(key, NOTES.breaks)
     else
       this.#findings.refuse(
         line,
@@ -206,7 +206,7 @@ class IniReader {
       const why = `the text after # or ; in ${key} is a comment for some parsers and part of the value for others`
       this.#findings.refuse(line, `${why}: use --comments inline to drop it, or --comments lines to keep it`)
     }
-    if (/[#;]/.test(value)) this.#findings.note(key, NOTES.whole)
+    if (/[#;]/.test(value)) this.#findings.warn(key, NOTES.whole)
     return value
   }
 }

@@ -40,8 +40,8 @@ export async function readValues(
   const lines = normalizeSource({ file, text: text.replaceAll('\r\n', '\n') }).text
   const found = await read(format, lines, findings, options)
   // A .properties reader accepts any line. In the other formats a fence may be part of a multi-line value.
-  if (findings.hasFaults || format === 'properties') refuseFence(lines, file, format)
-  findings.throwFaults(format)
+  if (findings.hasFaults || format === 'properties') refuseMarkdownFence(lines, file, format)
+  findings.throwIfErrors(format)
   if (isTooDeep(found))
     throw new KonorError(
       'KONOR_CLI_FILE_UNREADABLE',
@@ -55,12 +55,12 @@ export async function readValues(
 }
 
 /** Reports a Markdown fence instead of the errors that it causes. */
-function refuseFence(text: string, file: string, format: FileFormat): void {
+function refuseMarkdownFence(text: string, file: string, format: FileFormat): void {
   const fence = fenceProblem(text)
   if (fence === undefined) return
   const findings = new FileFindings(file)
   findings.refuse(fence.line, fence.message)
-  findings.throwFaults(format)
+  findings.throwIfErrors(format)
 }
 
 /** Marks a stack overflow in a recursive parser. The cause is the input's depth, not a bug. */
@@ -96,30 +96,33 @@ const READERS: Readonly<Record<FileFormat, Reader>> = {
     const variables = readEnv(text, findings)
     const expanded = options.isExpanded === true ? expandReferences(variables) : variables
     for (const key of keysWithReferences(expanded))
-      findings.note(key, `\${…} is imported literally; ${options.isExpanded === true ? NOT_DEFINED : HOW}`)
-    return typed(withoutCaseDuplicates(expanded), options)
+      findings.warn(
+        key,
+        `\${…} is imported literally; ${options.isExpanded === true ? NOT_DEFINED : EXPAND_HINT}`,
+      )
+    return inferTypes(withoutCaseDuplicates(expanded), options)
   },
   async properties(text, findings, options) {
-    return typed(await readProperties(text, findings), options)
+    return inferTypes(await readProperties(text, findings), options)
   },
-  ini: (text, findings, options) => typed(readIni(text, findings, options.comments), options, listIn),
+  ini: (text, findings, options) => inferTypes(readIni(text, findings, options.comments), options, listIn),
 }
 const NOT_DEFINED = 'the file does not define that variable'
-const HOW = 'use --expand to substitute the variables that the file defines'
+const EXPAND_HINT = 'use --expand to substitute the variables that the file defines'
 
 /**
  * Converts strings to the types that they look like. Quotes in a `.env` file imply no type, because processes receive
  * only strings.
  */
-function typed(
+function inferTypes(
   value: unknown,
   { asText = false }: ReadingOptions,
-  ofText: (text: string) => unknown = scalarIn,
+  parseText: (text: string) => unknown = scalarIn,
 ): unknown {
   if (asText) return value
-  if (typeof value === 'string') return ofText(value)
-  if (Array.isArray(value)) return value.map(item => typed(item, {}, ofText))
-  const members = Object.entries(value as Values).map(([key, item]) => [key, typed(item, {}, ofText)])
+  if (typeof value === 'string') return parseText(value)
+  if (Array.isArray(value)) return value.map(item => inferTypes(item, {}, parseText))
+  const members = Object.entries(value as Values).map(([key, item]) => [key, inferTypes(item, {}, parseText)])
   return Object.fromEntries(members)
 }
 
@@ -142,12 +145,14 @@ function listIn(text: string): unknown {
 
 /** Processes also receive `http_proxy` as HTTP_PROXY, so an exported file has both. They count as one key. */
 function withoutCaseDuplicates(values: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
-  const twins = new Map(
+  const valuesByVariable = new Map(
     Object.entries(values).flatMap(([key, value]) =>
       variableName(key) === key ? [] : [[variableName(key), value]],
     ),
   )
-  return Object.fromEntries(Object.entries(values).filter(([key, value]) => twins.get(key) !== value))
+  return Object.fromEntries(
+    Object.entries(values).filter(([key, value]) => valuesByVariable.get(key) !== value),
+  )
 }
 
 /** Configuration file formats of other programs. */

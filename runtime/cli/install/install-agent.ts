@@ -47,9 +47,9 @@ export async function installAgent(
   isDryRun: boolean,
   servicesFile?: string,
 ): Promise<void> {
-  mustReachService(settings, resolve(session.settings.text('config') ?? DEFAULT_FILE))
+  assertSettingsReachService(settings, resolve(session.settings.text('config') ?? DEFAULT_FILE))
   const [flags, token] = [flagsOf(settings), await tokenOf(settings)]
-  if (!isDryRun) mustBeRootWithSystemd('install')
+  if (!isDryRun) assertRootWithSystemd('install')
   const installed = inspectMachine()
   if (token === undefined && installed.token === undefined && !existsSync(PATHS.data))
     throw new KonorError(
@@ -107,7 +107,7 @@ export async function installAgent(
 }
 
 export async function uninstallAgent(session: Session, purge: boolean, isDryRun: boolean): Promise<void> {
-  if (!isDryRun) mustBeRootWithSystemd('uninstall')
+  if (!isDryRun) assertRootWithSystemd('uninstall')
   const steps = [...uninstallServicesSteps(), ...uninstallSteps(inspectMachine(), purge)]
   if (isDryRun) return showSteps(session, steps)
   runSteps(session, steps)
@@ -137,7 +137,7 @@ export function copyProgram(session: Session, target: string): void {
   runSteps(session, [{ do: 'copy', from: process.execPath, path: isFolder ? join(target, 'konor') : target }])
 }
 
-function mustBeRootWithSystemd(action: string): void {
+function assertRootWithSystemd(action: string): void {
   // The same test as sd_booted(3).
   if (!existsSync('/run/systemd/system'))
     throw new KonorError(
@@ -199,15 +199,15 @@ function programOfService(): { program: readonly string[]; copyFrom: string | un
     throw new KonorError('KONOR_CLI_INSTALL_FAILED', `another konor is already installed at ${other}`, {
       help: `Run \`${other} agent install\`, or remove that installation first.`,
     })
-  const isThere = existsSync(PATHS.program) && readFileSync(PATHS.program).equals(readFileSync(execPath))
-  return { program: [PATHS.program], copyFrom: isThere ? undefined : execPath }
+  const isInstalled = existsSync(PATHS.program) && readFileSync(PATHS.program).equals(readFileSync(execPath))
+  return { program: [PATHS.program], copyFrom: isInstalled ? undefined : execPath }
 }
 
 /**
  * Rejects settings that the service would not receive: it sees neither this shell's variables nor any other settings
  * file. A node that joined without its name or labels would have wasted its token.
  */
-function mustReachService(settings: Settings, file: string): void {
+function assertSettingsReachService(settings: Settings, file: string): void {
   for (const setting of SETTINGS) {
     const { section, name } = setting
     if (section !== 'agent' || EXEMPT_SETTINGS.includes(name)) continue
@@ -223,7 +223,7 @@ function mustReachService(settings: Settings, file: string): void {
 /** Returns the settings that were passed as flags, for the service's command line. Excludes tokens. */
 function flagsOf(settings: Settings): readonly string[] {
   socketAccess(settings)
-  mustBeServiceSockets(settings)
+  assertServiceSockets(settings)
   return SETTINGS.filter(({ section, name }) => section === 'agent' && settings.origin(name) === 'flag')
     .filter(({ name }) => name !== 'token' && name !== 'token-file')
     .flatMap(setting => {
@@ -237,7 +237,7 @@ function flagsOf(settings: Settings): readonly string[] {
 }
 
 /** The unit lets the service create sockets only in its runtime directory. */
-function mustBeServiceSockets(settings: Settings): void {
+function assertServiceSockets(settings: Settings): void {
   groupSocketsOf(settings, PATHS.socket)
   const outside = settings.list('group-socket').find(text => !SERVICE_GROUP_SOCKET.test(text))
   if (outside !== undefined)

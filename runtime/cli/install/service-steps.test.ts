@@ -6,7 +6,7 @@ import {
   PATHS,
   rollbackSteps,
   uninstallSteps,
-  type Wanted,
+  type DesiredInstall,
 } from './service-steps.ts'
 import { shippedUnit } from './single-file.ts'
 
@@ -19,7 +19,7 @@ const BARE: Installed = {
   isEnabled: false,
   isActive: false,
 }
-const WANTED: Wanted = {
+const WANTED: DesiredInstall = {
   shippedUnit: shippedUnit(),
   program: [PATHS.program],
   copyFrom: undefined,

@@ -31,7 +31,7 @@ export interface Installed {
   readonly isActive: boolean
 }
 
-export interface Wanted {
+export interface DesiredInstall {
   /** The text of `docs/install/konor-agent.service`. */
   readonly shippedUnit: string
   /** The command that starts `konor`: the single-file executable, or Node and the script. */
@@ -45,7 +45,7 @@ export interface Wanted {
 }
 
 /** Returns the steps from `installed` to `wanted`, or none if the service is already in the desired state. */
-export function installSteps(wanted: Wanted, installed: Installed): readonly Step[] {
+export function installSteps(wanted: DesiredInstall, installed: Installed): readonly Step[] {
   const steps: Step[] = []
   const write = (path: string, text: string, before: string | undefined): void => {
     if (text !== before) steps.push({ do: 'write', path, text })
@@ -98,7 +98,7 @@ export function uninstallSteps(installed: Installed, purge: boolean): readonly S
 }
 
 /** The drop-in includes the version, so that an install after an upgrade detects a change and restarts the agent. */
-function dropInOf({ shippedUnit, program, version, flags }: Wanted, before = ''): string {
+function dropInOf({ shippedUnit, program, version, flags }: DesiredInstall, before = ''): string {
   const [, shipped = ''] = /^ExecStart=konor (.*)$/m.exec(shippedUnit) ?? []
   const head = `${MARK}\n# Version ${version}\n[Service]\nExecStart=\nExecStart=${program.map(quoted).join(' ')} ${shipped}`
   // The flags start on their own line, so that a later install can find them.

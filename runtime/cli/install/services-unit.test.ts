@@ -4,7 +4,7 @@ import process from 'node:process'
 import test from 'ava'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import { testWithout } from '../../../simulations/kit/test-with.test.kit.ts'
-import { mustBelongToRoot } from './services-unit.ts'
+import { assertOwnedByRoot } from './services-unit.ts'
 
 const testAsRoot =
   process.geteuid?.() === 0 ? test : testWithout('File ownership is not tested: it needs root.')
@@ -12,7 +12,7 @@ const testAsRoot =
 testAsRoot('a services file is refused if another user controls a folder or link on its path', t => {
   const folder = tempDir(t)
   const [real, link] = [join(folder, 'real'), join(folder, 'link')]
-  const check = (): void => mustBelongToRoot(join(link, 's.yaml'))
+  const check = (): void => assertOwnedByRoot(join(link, 's.yaml'))
   mkdirSync(join(real, 'deep'), { recursive: true, mode: 0o755 })
   writeFileSync(join(real, 'deep', 's.yaml'), '', { mode: 0o644 })
   symlinkSync(join(real, 'deep'), link)

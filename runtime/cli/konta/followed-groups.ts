@@ -21,7 +21,7 @@ interface PendingChange {
   end(problem: string | undefined): void
 }
 
-interface Followed {
+interface FollowedGroup {
   readonly client: SocketClient
   readonly awaited: PendingChange[]
   /** Whether its values were read since the last full sync finished. */
@@ -43,8 +43,8 @@ export interface FollowOptions {
  */
 export class FollowedGroups implements GroupValues {
   readonly #options: FollowOptions
-  readonly #groups = new Map<string, Promise<Followed>>()
-  readonly #known = new Map<string, Followed>()
+  readonly #groups = new Map<string, Promise<FollowedGroup>>()
+  readonly #known = new Map<string, FollowedGroup>()
   /** Whether the next sync is already scheduled. */
   #isPausing = false
   readonly #startTimer: NonNullable<FollowOptions['startTimer']>
@@ -57,7 +57,7 @@ export class FollowedGroups implements GroupValues {
   async read(group: string): Promise<GroupReading | undefined> {
     const following = this.#groups.get(group) ?? this.#follow(group)
     this.#groups.set(group, following)
-    let followed: Followed
+    let followed: FollowedGroup
     try {
       followed = await following
     } catch (thrown) {
@@ -93,7 +93,7 @@ export class FollowedGroups implements GroupValues {
         one.end(problem?.reason)
       }
       // The change may have been rejected earlier, for example for an application that now runs.
-      if (isNeeded && problem === undefined) client.appliedAfterAll()
+      if (isNeeded && problem === undefined) client.withdrawRejection()
       // Unsubscribe if no application uses the group. Otherwise the agent would wait for an acknowledgement of each
       // change.
       if (isNeeded || !isAll) continue
@@ -113,7 +113,7 @@ export class FollowedGroups implements GroupValues {
     await Promise.all([...this.#known.values()].map(({ client }) => client.close()))
   }
 
-  async #follow(group: string): Promise<Followed> {
+  async #follow(group: string): Promise<FollowedGroup> {
     const awaited: PendingChange[] = []
     const takeEffect = (deadlineMs = DEFAULT_DEADLINE_MS): Promise<void> =>
       new Promise((resolve, reject) => {

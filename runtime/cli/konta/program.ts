@@ -41,7 +41,7 @@ export function createKonta(): Command {
     .version(programVersion(), '-V, --version', 'print the version')
     .configureHelp({ commandDescription: descriptionOf })
     .addHelpText('after', '\nTo get started, run konta run --dry-run, then konta run, then konta install.')
-  declarePasses(program)
+  declareSyncCommands(program)
   declareReads(program)
   declareControls(program)
   for (const command of program.commands)
@@ -58,7 +58,7 @@ interface RunOptions extends Common {
   readonly prune?: boolean
 }
 
-function declarePasses(program: Command): void {
+function declareSyncCommands(program: Command): void {
   program
     .command('run')
     .summary('sync every application with the repository once')
@@ -68,7 +68,7 @@ function declarePasses(program: Command): void {
     .option('--json', 'print the result as JSON')
     .action(async (only: readonly string[], options: RunOptions) => {
       const { dryRun = false, prune = false, json = false } = options
-      const { notRead, ...report } = await passOnce(options, { only, dryRun, prune })
+      const { notRead, ...report } = await syncOnce(options, { only, dryRun, prune })
       if (notRead !== undefined) throw notRead
       if (json) out(`${JSON.stringify(report, null, 2)}\n`)
       else out(summaryText(report, dryRun))
@@ -190,7 +190,7 @@ function declareControls(program: Command): void {
       .action(async (app: string, options: Common & { readonly to?: string }) => {
         const { to } = options
         await controlApp(options.data, { app, action, ...(to === undefined ? {} : { to }) })
-        const pass = passOnce(options, { only: [app], lockWaitMs: SYNC_WAIT_MS })
+        const pass = syncOnce(options, { only: [app], lockWaitMs: SYNC_WAIT_MS })
         const { notRead, ...report } = await pass.catch(throwQueued)
         // A release that is stored locally needs no repository.
         if (notRead !== undefined && action !== 'rollback' && action !== 'resume') throw notRead
@@ -229,7 +229,7 @@ function throwQueued(thrown: unknown): never {
   throw new KonorError(thrown.code, `${thrown.message}: your request is queued for the next sync`)
 }
 
-async function passOnce(
+async function syncOnce(
   options: Common,
   overrides: Pick<PassRequest, 'only' | 'dryRun' | 'prune' | 'lockWaitMs'>,
 ): Promise<PassReport> {

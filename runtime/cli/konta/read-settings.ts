@@ -65,27 +65,27 @@ export async function readSettings(file: string, env: Environment): Promise<Kont
   if (!reader.flag(deploy, 'deploy', 'atomic'))
     reader.problems.push('deploy.atomic: releases are always atomic; remove this setting')
   if ((root['version'] ?? 'v1') !== 'v1') reader.problems.push('version: expected v1')
-  const several = repositoriesIn(root, reader)
+  const several = readRepositories(root, reader)
   const settings = {
-    repositories: several.map(([fields, place]) => repositoryIn(fields, place, reader, env)),
+    repositories: several.map(([fields, place]) => readRepository(fields, place, reader, env)),
     intervalMs: Math.min(...several.map(([fields, place]) => reader.time(fields, place, 'interval', '2m'))),
     healthTimeoutMs: reader.time(deploy, 'deploy', 'health_timeout', '2m'),
     buildTimeoutMs: reader.time(deploy, 'deploy', 'build_timeout', '1h'),
     jobTimeoutMs: reader.time(deploy, 'deploy', 'job_timeout', '1h'),
     followTags: reader.flag({ follow_tags: deploy['follow_tags'] ?? false }, 'deploy', 'follow_tags'),
-    notify: receiversIn(root['notify'] ?? [], reader),
+    notify: readReceivers(root['notify'] ?? [], reader),
     heal: reader.flag(deploy, 'deploy', 'heal'),
     removeOrphans: reader.flag(deploy, 'deploy', 'remove_orphans'),
     logging: {
       level: reader.choice({ level: 'info', ...logging }, 'logging', 'level', LOG_LEVELS),
       format: reader.choice(logging, 'logging', 'format', LOG_FORMATS),
     },
-    hooks: hooksIn(reader.map(root['hooks'] ?? {}, 'hooks', HOOK_NAMES), reader),
+    hooks: readHooks(reader.map(root['hooks'] ?? {}, 'hooks', HOOK_NAMES), reader),
   }
   refuseDuplicateNames(settings.repositories, reader)
   const ageKeyFile = reader.text(secrets, 'secrets', 'age_key_file')
   if (reader.problems.length > 0) throw invalid(file, reader.problems)
-  const secret = env['KONTA_WEBHOOK_SECRET'] ?? secretIn(webhook, 'secret_file')
+  const secret = env['KONTA_WEBHOOK_SECRET'] ?? readSecret(webhook, 'secret_file')
   return {
     ...settings,
     ...(secret === undefined ? {} : { webhookSecret: secret }),
@@ -120,14 +120,14 @@ export async function reloadedSettings(
 /** Retains the previous token if the file is missing or empty, because a write may be in progress. */
 function withRenewedToken(repository: RepositorySettings): RepositorySettings {
   try {
-    const token = secretIn({ token_file: repository.tokenFile }, 'token_file') ?? ''
+    const token = readSecret({ token_file: repository.tokenFile }, 'token_file') ?? ''
     return token === '' ? repository : { ...repository, token }
   } catch {
     return repository
   }
 }
 
-function repositoriesIn(root: Fields, reader: FieldReader): readonly (readonly [Fields, string])[] {
+function readRepositories(root: Fields, reader: FieldReader): readonly (readonly [Fields, string])[] {
   const several = root['repositories']
   if (several === undefined)
     return [[reader.map(root['repository'] ?? {}, 'repository', REPOSITORY), 'repository']]
@@ -143,7 +143,7 @@ function repositoriesIn(root: Fields, reader: FieldReader): readonly (readonly [
   })
 }
 
-function repositoryIn(
+function readRepository(
   fields: Fields,
   place: string,
   reader: FieldReader,
@@ -171,7 +171,7 @@ function repositoryIn(
   const given = place === 'repository' ? env['KONTA_TOKEN'] : undefined
   const token =
     given ??
-    (problems.length > 0 ? undefined : secretIn(fields, 'token_file')) ??
+    (problems.length > 0 ? undefined : readSecret(fields, 'token_file')) ??
     reader.text(fields, place, 'token')
   const tokenFile = fields['token_file']
   return {
@@ -212,7 +212,7 @@ function refuseDuplicateNames(repositories: readonly RepositorySettings[], { pro
   if (duplicate !== undefined) problems.push(`repositories: duplicate name ${duplicate}`)
 }
 
-function hooksIn(hooks: Fields, { problems }: FieldReader): KontaSettings['hooks'] {
+function readHooks(hooks: Fields, { problems }: FieldReader): KontaSettings['hooks'] {
   const named: Partial<Record<HookName, string>> = {}
   for (const name of HOOK_NAMES) {
     const file = hooks[name]
@@ -223,7 +223,7 @@ function hooksIn(hooks: Fields, { problems }: FieldReader): KontaSettings['hooks
   return named
 }
 
-function receiversIn(list: unknown, reader: FieldReader): readonly Receiver[] {
+function readReceivers(list: unknown, reader: FieldReader): readonly Receiver[] {
   const { problems } = reader
   if (!Array.isArray(list) || list.length > WEBHOOKS_MAX) {
     problems.push(`notify: expected a list of at most ${WEBHOOKS_MAX} webhooks`)
@@ -233,17 +233,17 @@ function receiversIn(list: unknown, reader: FieldReader): readonly Receiver[] {
     const place = `notify[${index}]`
     const fields = reader.map(one, place, ['url', 'url_file', 'form', 'secret_file'])
     const form = reader.choice(fields, place, 'form', ['json', 'slack', 'teams'] as const)
-    const secrets = secretIn(fields, 'secret_file')?.split(/\s*\n\s*/) ?? []
+    const secrets = readSecret(fields, 'secret_file')?.split(/\s*\n\s*/) ?? []
     if (secrets.some(({ length }) => length < WEBHOOK_SECRET_LENGTH_MIN))
       problems.push(`${place}.secret_file: expected ${WEBHOOK_SECRET_LENGTH_MIN} characters or more`)
-    const url = webhookUrl(secretIn(fields, 'url_file') ?? reader.text(fields, place, 'url'))
+    const url = webhookUrl(readSecret(fields, 'url_file') ?? reader.text(fields, place, 'url'))
     if (typeof url !== 'string') return [{ id: webhookOf(url.href).id, url: url.href, form, secrets }]
     problems.push(`${place}.url: ${url}`)
     return []
   })
 }
 
-function secretIn(fields: Fields, name: string): string | undefined {
+function readSecret(fields: Fields, name: string): string | undefined {
   const file = fields[name]
   return typeof file === 'string' ? readText(file, `the secret (${name})`).trim() : undefined
 }

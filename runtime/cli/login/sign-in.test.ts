@@ -5,7 +5,11 @@ import {
   TestOidcProvider,
 } from '../../../simulations/kit/oidc-provider.test.kit.ts'
 import type { TerminalClient } from '../../core/identity/identity-provider.ts'
-import { type SignInChoices, TerminalSignIn, type Tokens } from '../../core/identity/terminal-sign-in.ts'
+import {
+  type TerminalSignInOptions,
+  TerminalSignIn,
+  type Tokens,
+} from '../../core/identity/terminal-sign-in.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
 import { signIn } from './sign-in.ts'
@@ -20,7 +24,7 @@ async function providerWith(t: ExecutionContext, quirks: Quirks) {
   return { provider, terminal }
 }
 
-async function byBrowser(terminal: TerminalClient, choices: SignInChoices = {}): Promise<Tokens> {
+async function byBrowser(terminal: TerminalClient, choices: TerminalSignInOptions = {}): Promise<Tokens> {
   const provider = await TerminalSignIn.discover(terminal, nodeClock, choices)
   const { url, finish } = await provider.byBrowser('http://127.0.0.1/callback')
   const back = await fetch(url, { redirect: 'manual' })
@@ -30,7 +34,7 @@ async function byBrowser(terminal: TerminalClient, choices: SignInChoices = {}):
 function byDevice(
   terminal: TerminalClient,
   lines: string[] = [],
-  choices: SignInChoices = {},
+  choices: TerminalSignInOptions = {},
 ): Promise<Tokens> {
   return signIn(terminal, {
     flow: 'device',

@@ -5,7 +5,7 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { TerminalClient } from '../../core/identity/identity-provider.ts'
 import {
   oauthErrorOf,
-  type SignInChoices,
+  type TerminalSignInOptions,
   TerminalSignIn,
   type Tokens,
 } from '../../core/identity/terminal-sign-in.ts'
@@ -16,7 +16,7 @@ import { usageError } from '../arguments.ts'
 /** The errors with which providers deny `offline_access` to a user or client. Keycloak uses the first. */
 const OFFLINE_REFUSALS: readonly unknown[] = ['not_allowed', 'invalid_scope']
 
-export interface SignInOptions extends SignInChoices {
+export interface SignInOptions extends TerminalSignInOptions {
   /** Defaults to the browser if this machine has one, and otherwise to the device flow. */
   readonly flow: 'device' | 'browser' | undefined
   /** Loopback port for the browser's redirect. 0 picks a free port. */

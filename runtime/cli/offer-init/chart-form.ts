@@ -5,7 +5,13 @@ import type { Schema } from '../../core/manifest/json-schema.ts'
 import { VALUE_DEPTH_MAX } from '../../core/manifest/manifest-bounds.ts'
 import { isSchema } from '../../core/manifest/schema-parts.ts'
 import { ChartSchema } from './chart-schema.ts'
-import { type DerivedForm, described, invalidFile, readJsonFile, readModuleFile } from './derived-form.ts'
+import {
+  type DerivedForm,
+  descriptionField,
+  invalidFile,
+  readJsonFile,
+  readModuleFile,
+} from './derived-form.ts'
 import { isSmallEnough } from './form-size.ts'
 
 /** JSON nesting limits, tried in order until the form fits in an offer. */
@@ -22,7 +28,7 @@ const HELM_TAGS: readonly ScalarTag[] = [
 export function chartForm(folder: string): DerivedForm {
   const [schemaFile, valuesFile] = [join(folder, 'values.schema.json'), join(folder, 'values.yaml')]
   const values = existsSync(valuesFile) ? readYamlMap(valuesFile) : {}
-  const { description: about } = described(readYamlMap(join(folder, 'Chart.yaml'))['description'])
+  const { description: about } = descriptionField(readYamlMap(join(folder, 'Chart.yaml'))['description'])
   const hasSchema = existsSync(schemaFile)
   const source = hasSchema ? readJsonFile(schemaFile) : schemaOfValue('', values, VALUE_DEPTH_MAX)
   if (!isSchema(source)) throw invalidFile(schemaFile, 'expected a JSON Schema object')

@@ -2,7 +2,7 @@ import { unescape } from 'node:querystring'
 import type { Schema } from '../../core/manifest/json-schema.ts'
 import { isSchema } from '../../core/manifest/schema-parts.ts'
 import { checkValueSchema } from '../../core/manifest/value-schema.ts'
-import { described, fits, isPortable, withDefault } from './derived-form.ts'
+import { descriptionField, matchesSchema, isPortable, withDefault } from './derived-form.ts'
 
 /** Maximum number of schemas that one conversion visits. Expanding references can multiply them. */
 const SCHEMAS_MAX = 20_000
@@ -64,10 +64,10 @@ export class ChartSchema {
     if (resolved === undefined) {
       this.unresolved.add(place.path || '(top level)')
       this.#relaxed++
-      return { ...described(given['description']), additionalProperties: true }
+      return { ...descriptionField(given['description']), additionalProperties: true }
     }
     const { schema } = resolved
-    const plain = { ...described(schema['description']), ...this.#plainKeywords(schema) }
+    const plain = { ...descriptionField(schema['description']), ...this.#plainKeywords(schema) }
     if (
       place.room <= 0 &&
       Object.keys(schema).some(name => /^(properties|items|\w{3}Of)$|Properties$/.test(name))
@@ -128,7 +128,8 @@ export class ChartSchema {
     )
     const isNeeded = (name: string): boolean => {
       const [field, value] = [properties.get(name), Object.hasOwn(values, name) ? values[name] : undefined]
-      const isSupplied = value !== undefined && (isSchema(value) || !isSchema(field) || fits(field, value))
+      const isSupplied =
+        value !== undefined && (isSchema(value) || !isSchema(field) || matchesSchema(field, value))
       const isDropped = isSupplied || this.secrets.has(pathOf(place, name))
       if (isDropped) this.#relaxed++
       return !isDropped

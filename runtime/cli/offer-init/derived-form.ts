@@ -52,11 +52,11 @@ export function withDefault(schema: Schema, value: unknown): Schema {
     value !== undefined &&
     isPortable(value) &&
     JSON.stringify(value).length <= DEFAULT_LENGTH_MAX &&
-    fits(schema, value)
+    matchesSchema(schema, value)
   return isUsable ? { ...schema, default: value } : schema
 }
 
-export function fits(
+export function matchesSchema(
   { description: _description, title: _title, ...schema }: Schema,
   value: unknown,
 ): boolean {
@@ -76,7 +76,7 @@ export function isPortable(value: unknown): boolean {
 }
 
 /** Collapses a description to one line, for the catalog's table. */
-export function described(text: unknown): { readonly description?: string } {
+export function descriptionField(text: unknown): { readonly description?: string } {
   const description = typeof text === 'string' ? text.replaceAll(/\s+/g, ' ').trim().toWellFormed() : ''
   return description === '' ? {} : { description }
 }

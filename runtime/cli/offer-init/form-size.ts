@@ -11,7 +11,7 @@ export function isSmallEnough(form: Schema): boolean {
 }
 
 /** Returns the form unchanged if it fits in an offer, and otherwise without its descriptions. */
-export function shrunk(form: Schema): Schema {
+export function shrinkToFit(form: Schema): Schema {
   return sizeOf(form) <= FORM_BYTES_MAX ? form : withoutDescriptions(form)
 }
 

@@ -7,7 +7,7 @@ import { parseManifests } from '../../core/manifest/parse-manifests.ts'
 import { yamlText } from '../../lib/ports/yaml-text.ts'
 import { oneLine } from '../../monitoring/notifications/chat-body.ts'
 import { type DerivedForm, invalidFile } from './derived-form.ts'
-import { shrunk } from './form-size.ts'
+import { shrinkToFit } from './form-size.ts'
 import { KINDS } from '../../kinds.ts'
 import { usageError } from '../arguments.ts'
 
@@ -28,7 +28,7 @@ export async function initOffer(folder: string, givenName: string | undefined): 
       `--name: expected up to ${NAME_LENGTH_MAX} lower-case letters, digits, "-", "." and "_", such as postgres`,
     )
   const [engine, { form: whole, about, notes }] = await derive(folder)
-  const form = shrunk(whole)
+  const form = shrinkToFit(whole)
   // An absolute path in an offer would name a folder on the runner.
   const local = isAbsolute(folder) ? relative(resolve(), realpathSync(folder)) : folder
   const path = posix.join(local.replaceAll(sep, '/'), '.')

@@ -5,7 +5,7 @@ import { parse } from 'yaml'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import type { Schema } from '../../core/manifest/json-schema.ts'
 import { runKonor } from '../../../simulations/kit/spawn-konor.test.kit.ts'
-import { fits } from './derived-form.ts'
+import { matchesSchema } from './derived-form.ts'
 import { initOffer } from './init-offer.ts'
 
 type Files = Readonly<Record<string, string>>
@@ -159,8 +159,8 @@ test('a form accepts partial inputs that Helm accepts after merging values.yaml'
     ...Object.fromEntries([['then', { required: ['url'] }]]),
   }
   const { form } = await derived(t, chartWith({ properties: { store } }, 'store: { kind: disk, size: 1 }'))
-  t.true(fits(form, { store: { size: 2 } }))
-  t.false(fits(form, { store: { kind: 'tape' } }))
+  t.true(matchesSchema(form, { store: { size: 2 } }))
+  t.false(matchesSchema(form, { store: { kind: 'tape' } }))
 })
 
 test('a chart without a schema gets a form from values.yaml, read as Helm reads it', async t => {

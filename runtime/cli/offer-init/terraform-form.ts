@@ -3,8 +3,8 @@ import type { Schema } from '../../core/manifest/json-schema.ts'
 import { isSchema } from '../../core/manifest/schema-parts.ts'
 import {
   type DerivedForm,
-  described,
-  fits,
+  descriptionField,
+  matchesSchema,
   invalidFile,
   readJsonFile,
   readModuleFile,
@@ -124,9 +124,10 @@ async function schemaOf(name: string, variable: Variable): Promise<Schema> {
     throw invalidFile(file, `cannot read the type of variable ${name}: ${(thrown as Error).message}`)
   })
   const choices = variable.default === null ? undefined : await choicesOf(name, variable)
-  const isEnum = choices !== undefined && choices.length > 0 && choices.every(one => fits(typed, one))
+  const isEnum =
+    choices !== undefined && choices.length > 0 && choices.every(one => matchesSchema(typed, one))
   const schema = {
-    ...described(variable.description),
+    ...descriptionField(variable.description),
     ...typed,
     ...(isEnum && { enum: [...new Set(choices)] }),
   }

@@ -1,6 +1,6 @@
 import { diffValues } from '../../core/diff/diff-values.ts'
-import { extentText, type TextDiff } from '../../core/diff/diff-text.ts'
-import { cutText } from '../../core/diff/text-pair.ts'
+import { summarizeDiff, type TextDiff } from '../../core/diff/diff-text.ts'
+import { truncateText } from '../../core/diff/text-pair.ts'
 import type { DiffPart, ValueChange } from '../../core/diff/value-diff.ts'
 import { plainText } from '../../core/diff/value-pair.ts'
 import { isLikelySecret } from '../../core/manifest/detect-secrets.ts'
@@ -42,15 +42,15 @@ export function formatChange(change: ValueChange, options: FormatOptions = {}): 
   if (before === undefined && after === undefined && change.resealed === undefined)
     return [formatted(`${key} was not set`)]
   const { parts, unshown } = diffValues(change, { ...BOUNDS, context })
-  if (parts.length === 0) return [formatted(`${key} unchanged${sameText(change)}`)]
+  if (parts.length === 0) return [formatted(`${key} unchanged${unchangedValueText(change)}`)]
   const more =
     unshown === 0 ? [] : [formatted(`… and ${unshown.toLocaleString('en')} more changes in ${key}`)]
   return [...parts.map(part => formatPart(part, key, paint)), ...more]
 }
 
-function sameText({ key, after, isHidden = isLikelySecret(key, after) }: ValueChange): string {
+function unchangedValueText({ key, after, isHidden = isLikelySecret(key, after) }: ValueChange): string {
   if (isSealed(after)) return ' (sealed)'
-  return isHidden ? '' : `: ${cutText(plainText(after), BOUNDS.lengthMax)}`
+  return isHidden ? '' : `: ${truncateText(plainText(after), BOUNDS.lengthMax)}`
 }
 
 /** Formats the changes of several keys. */
@@ -86,7 +86,7 @@ function formatPart(
   if (op === 'added')
     return formatted(`new ${isWhole ? 'key ' : ''}${path}${value === undefined ? '' : `: ${value}`}`)
   if (op === 'removed') return formatted(`${path} removed${value === undefined ? '' : ` (was ${value})`}`)
-  if (text !== undefined) return formatted(`${path}: ${extentText(text)}`, textDiffLines(text, paint))
+  if (text !== undefined) return formatted(`${path}: ${summarizeDiff(text)}`, textDiffLines(text, paint))
   if (before === undefined) return formatted(`${path} ${note}`)
   return formatted(
     `${path}${isWhole ? '' : ':'} ${before} → ${after}${note === undefined ? '' : ` (${note})`}`,

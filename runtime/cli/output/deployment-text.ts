@@ -29,12 +29,12 @@ export function previewText(preview: EnginePreview): string {
 /**
  * Whether a plan waits for a publisher's approval. `paused` is not enough, because an aborted apply is also `paused`.
  */
-export function isAtGate({ state, actions }: DeploymentView): boolean {
+export function awaitsApproval({ state, actions }: DeploymentView): boolean {
   return state === 'paused' && actions.includes('promote')
 }
 
 /** Explains why a deployment is not ready, with the details that a user needs to decide how to proceed. */
-export function troubleText(view: DeploymentView, plan: EnginePlanView | undefined): string {
+export function problemText(view: DeploymentView, plan: EnginePlanView | undefined): string {
   const { waitsFor, held, diagnostics = [], unknown = [] } = view
   return paragraphs([
     block('Delivery', view.delivery === undefined ? [] : deliveryLines(view.delivery)),
@@ -61,7 +61,7 @@ function deliveryLines({ source, url, branch, folder, commit, argocd, unwatched 
 }
 
 function newestPlanText(view: DeploymentView, plan: EnginePlanView): string {
-  if (isAtGate(view)) return planText(`Plan ${shortDigest(plan)} needs approval. It would`, plan)
+  if (awaitsApproval(view)) return planText(`Plan ${shortDigest(plan)} needs approval. It would`, plan)
   if (view.state === 'drifted') return planText('To repair the drift, the engine would', plan)
   return block(`Latest plan: ${countsText(plan)}`, plan.changes.map(changeLine)) + notesText(plan)
 }

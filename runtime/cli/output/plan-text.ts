@@ -23,7 +23,7 @@ export function renderPlan({ digest, plan }: PlanView, diff?: DiffView): string 
     ({ address, changes }) =>
       !documents.some(one => one.address === address) && !(newGroups.includes(address) && isNew(changes)),
   )
-  const staying = unchanged.filter(group => !others.some(({ address }) => address === `group/${group}`))
+  const unaffected = unchanged.filter(group => !others.some(({ address }) => address === `group/${group}`))
   const lines = [
     `digest: ${digest}`,
     ...heads.map(({ path, version, digest: entries }) =>
@@ -40,7 +40,7 @@ export function renderPlan({ digest, plan }: PlanView, diff?: DiffView): string 
     ...groups.map(groupText),
     ...steps.flatMap(orderText),
     ...(diff === undefined ? [] : nodeMoveLines(diff)),
-    ...staying.map(group => `group/${group} is unchanged`),
+    ...unaffected.map(group => `group/${group} is unchanged`),
   ]
   return [...lines.map(line => `${line}\n`), ...(diff?.deployments ?? []).map(previewText)].join('')
 }

@@ -1,5 +1,5 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { type CliIo, outputWidth, wrapped } from '../cli-io.ts'
+import { type CliIo, outputWidth, wrapLine } from '../cli-io.ts'
 import type { Column } from '../../core/kinds/column.ts'
 import { visibleText } from '../../lib/ports/printable-text.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
@@ -26,7 +26,7 @@ export interface Printable {
 }
 
 /** A list of resources, shown as a table. */
-export function listOf<Row>(
+export function printableList<Row>(
   rows: readonly Row[],
   columns: readonly Column<Row>[],
   nameOf: (row: Row) => string,
@@ -35,7 +35,7 @@ export function listOf<Row>(
 }
 
 /** One resource, shown as a single-row table. */
-export function oneOf<Row>(row: Row, columns: readonly Column<Row>[], name: string): Printable {
+export function printableItem<Row>(row: Row, columns: readonly Column<Row>[], name: string): Printable {
   return { data: row, names: [name], text: isWide => renderTable([row], columns, isWide) }
 }
 
@@ -44,7 +44,7 @@ export async function print(io: CliIo, format: OutputFormat, printable: Printabl
   const { data, names, text } = printable
   switch (format) {
     case 'json':
-      return io.out(`${JSON.stringify(enveloped(data), null, 2)}\n`)
+      return io.out(`${JSON.stringify(withListEnvelope(data), null, 2)}\n`)
     case 'jsonl':
       return io.out(
         [data]
@@ -54,7 +54,7 @@ export async function print(io: CliIo, format: OutputFormat, printable: Printabl
       )
     case 'yaml': {
       const { yamlText } = await import('../../lib/ports/yaml-text.ts')
-      return io.out(yamlText(enveloped(data)))
+      return io.out(yamlText(withListEnvelope(data)))
     }
     case 'name':
       return io.out(names.map(name => `${name}\n`).join(''))
@@ -73,7 +73,7 @@ export function noDrawing(format: OutputFormat): KonorError {
   return usageError(`this command does not support -o ${format}`)
 }
 
-function enveloped(data: unknown): unknown {
+function withListEnvelope(data: unknown): unknown {
   return Array.isArray(data) ? { items: data, next: null } : data
 }
 
@@ -104,7 +104,7 @@ export function renderTable<Row>(
   const footer =
     layout.hidden.length === 0
       ? []
-      : wrapped(`(-o wide also shows ${layout.hidden.join(', ')})`, Math.max(20, outputWidth()))
+      : wrapLine(`(-o wide also shows ${layout.hidden.join(', ')})`, Math.max(20, outputWidth()))
   return [heading, ...rows.flatMap((row, at) => [aligned[at] ?? '', ...below(row)]), ...footer]
     .map(line => `${line}\n`)
     .join('')

@@ -1,4 +1,4 @@
-import { extentText } from '../../core/diff/diff-text.ts'
+import { summarizeDiff } from '../../core/diff/diff-text.ts'
 import { diffValues } from '../../core/diff/diff-values.ts'
 import type { DiffPart } from '../../core/diff/value-diff.ts'
 import type { FleetDiffView } from '../../core/contract/fleet-views.ts'
@@ -8,7 +8,7 @@ import type { CliIo } from '../cli-io.ts'
 import { type Paint, textDiffLines } from './change-text.ts'
 import { mayChange } from '../../core/contract/deployment-views.ts'
 import { previewText } from './deployment-text.ts'
-import { namedEffects, noEffectText } from '../../core/contract/value-text.ts'
+import { withNodeScopeNames, noEffectText } from '../../core/contract/value-text.ts'
 
 interface Io extends Pick<CliIo, 'paint' | 'redacts'> {
   /** Keys whose values are never printed. */
@@ -43,7 +43,7 @@ export function renderDiff(diff: DiffView, io: Io): string {
     ),
     ...nodeMoveLines(diff).map(line => `${line}\n`),
     ...diff.groups.filter(one => one.overriddenBy === undefined).map(one => groupSection(one, reported, io)),
-    ...namedEffects(diff).flatMap(({ name, overriddenBy }) =>
+    ...withNodeScopeNames(diff).flatMap(({ name, overriddenBy }) =>
       overriddenBy === undefined
         ? []
         : `${io.paint('yellow', visibleText(noEffectText(name, overriddenBy)))}\n`,
@@ -183,13 +183,13 @@ function changeLines(change: EntryDiff, { path, isBrief = false }: Section, io: 
 
 function partLines(part: DiffPart, key: string, origin: string, paint: Paint): readonly string[] {
   const { path, op, before, after, note, text } = part
-  const isNoted = before !== undefined && after !== undefined
-  const remarks = [...(isNoted && note !== undefined ? [note] : []), ...(origin === '' ? [] : [origin])]
-  const comment = remarks.length === 0 ? '' : paint('dim', `  # ${remarks.join('; ')}`)
+  const showsNote = before !== undefined && after !== undefined
+  const annotations = [...(showsNote && note !== undefined ? [note] : []), ...(origin === '' ? [] : [origin])]
+  const comment = annotations.length === 0 ? '' : paint('dim', `  # ${annotations.join('; ')}`)
   const line = (mark: keyof typeof STYLES, value = ''): string =>
     paint(STYLES[mark], visibleText(`${mark}${path}${value === '' ? '' : `: ${value}`}`))
   if (text !== undefined)
-    return [`${line(MARKS[op], extentText(text))}${comment}`, ...textDiffLines(text, paint)]
+    return [`${line(MARKS[op], summarizeDiff(text))}${comment}`, ...textDiffLines(text, paint)]
   if (op !== 'changed') return [`${line(MARKS[op], before ?? after)}${comment}`]
   if (before === undefined || after === undefined) return [`${line('~', note)}${comment}`]
   // A change inside a value needs only one line, which includes its location.

@@ -17,11 +17,16 @@ export function renderState(summary: StateSummary, isWide: boolean): string {
     `verified ${checks.records} records from ${base}, and ${checks.stateHashes} state hashes\n`,
     unverified === undefined ? '' : `${unverified}\n`,
     section('Actors', summary.actors, ACTORS, isWide),
-    section(`ConfigSets${cut(summary.heads, counts.heads)}`, summary.heads, HEADS, isWide),
-    section(`Groups${cut(summary.groups, counts.groups)}`, summary.groups, GROUPS, isWide),
-    section(`Locks held${cut(summary.locks, counts.locks)}`, summary.locks, LOCKS, isWide),
-    section(`Timers${cut(summary.timers, counts.timers)}`, summary.timers, TIMERS, isWide),
-    section(`Pending effects${cut(summary.outbox, counts.outbox)}`, summary.outbox, OUTBOX, isWide),
+    section(`ConfigSets${truncationSuffix(summary.heads, counts.heads)}`, summary.heads, HEADS, isWide),
+    section(`Groups${truncationSuffix(summary.groups, counts.groups)}`, summary.groups, GROUPS, isWide),
+    section(`Locks held${truncationSuffix(summary.locks, counts.locks)}`, summary.locks, LOCKS, isWide),
+    section(`Timers${truncationSuffix(summary.timers, counts.timers)}`, summary.timers, TIMERS, isWide),
+    section(
+      `Pending effects${truncationSuffix(summary.outbox, counts.outbox)}`,
+      summary.outbox,
+      OUTBOX,
+      isWide,
+    ),
   ].join('')
 }
 
@@ -42,7 +47,7 @@ function section<Row>(
   return rows.length === 0 ? '' : `\n${titledTable(title, rows, columns, isWide)}`
 }
 
-function cut(shown: readonly unknown[], count: number): string {
+function truncationSuffix(shown: readonly unknown[], count: number): string {
   return shown.length === count ? '' : ` (${shown.length} of ${count})`
 }
 

@@ -1,6 +1,6 @@
 import test from 'ava'
 import type { GroupNodeView, GroupView, RolloutView } from '../../core/contract/views.ts'
-import { wrapped } from '../cli-io.ts'
+import { wrapLine } from '../cli-io.ts'
 import { progressText, RolloutProgress } from './rollout-progress.ts'
 
 const AT = '2026-01-01T10:42:39.000Z'
@@ -93,10 +93,10 @@ test('a rollout without waves or processes shows its revision and the delivered 
 })
 
 test('a long progress line wraps at spaces, so that a command at its end stays visible', t => {
-  t.deepEqual(wrapped('wave 1/2  paused: run konor rollout resume web', 24), [
+  t.deepEqual(wrapLine('wave 1/2  paused: run konor rollout resume web', 24), [
     'wave 1/2  paused: run',
     '  konor rollout resume',
     '  web',
   ])
-  t.is(wrapped('x'.repeat(50), 24).join('').replaceAll(' ', ''), 'x'.repeat(50))
+  t.is(wrapLine('x'.repeat(50), 24).join('').replaceAll(' ', ''), 'x'.repeat(50))
 })

@@ -1,5 +1,5 @@
 import type { GroupView, RolloutView, WaveView } from '../../core/contract/views.ts'
-import { countedNodes, spreadOf } from '../../core/kinds/group/spread.ts'
+import { countedNodes, revisionProgressOf } from '../../core/kinds/group/spread.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import type { CliIo } from '../cli-io.ts'
 import type { Client } from '../client/client.ts'
@@ -105,7 +105,7 @@ export function progressText(group: GroupView, awaited?: AwaitedNodes): string {
 
 /** Omits `applied` if no process reads the group, because nothing acknowledges then. */
 function countsOf(group: GroupView, { revision, wave, counts }: RolloutView): readonly string[] {
-  const spread = spreadOf(group)
+  const spread = revisionProgressOf(group)
   const nodes = wave?.nodes ?? countedNodes(group.counts)
   const applied = wave === undefined ? `${spread.done}/${spread.of}` : `${wave.applied}/${nodes}`
   const failed = wave?.failed ?? counts['rejected'] ?? 0

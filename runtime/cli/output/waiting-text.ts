@@ -1,6 +1,6 @@
 import type { GroupNodeView, GroupView, JobView, NodeView } from '../../core/contract/views.ts'
 import { undoCommand } from '../../core/contract/stop-command.ts'
-import { troubleOf } from '../../core/kinds/group/spread.ts'
+import { describeUnhealthyProcess } from '../../core/kinds/group/spread.ts'
 import type { Client } from '../client/client.ts'
 import { groupRoute, nodeRoute } from '../client/routes.ts'
 import type { Cause } from '../../core/contract/cause.ts'
@@ -63,13 +63,14 @@ export async function awaitedNodes(client: ReadClient, { name, rollout }: GroupV
     awaited.slice(0, NODES_NAMED_MAX).map(node => nodeText(client, node, rollout.waitCause)),
   )
   const more = awaited.length > named.length ? [`${awaited.length - named.length} more`] : []
-  const isRoutine = live.length > 0 && live.every(({ processes }) => troubleOf(processes) === undefined)
+  const isRoutine =
+    live.length > 0 && live.every(({ processes }) => describeUnhealthyProcess(processes) === undefined)
   return { names: [...named, ...more].join(', '), isRoutine }
 }
 
 function hasFinished({ progress, processes }: GroupNodeView, revision: number, phase: string): boolean {
   if (progress?.revision !== revision) return false
-  if (progress.phase === 'applied' && troubleOf(processes) !== undefined) return false
+  if (progress.phase === 'applied' && describeUnhealthyProcess(processes) !== undefined) return false
   if (progress.phase === 'applied' || progress.phase === 'rejected') return true
   return phase.startsWith('staging') && progress.phase !== 'staging'
 }
@@ -83,7 +84,7 @@ async function nodeText(
   const described = waitCause?.code === 'blocked' ? waitCause.processes.filter(one => one.node === node) : []
   const named = processes.find(({ process }) => described.some(one => one.process === process))
   const output = named?.said === undefined ? undefined : `${named.process}: ${named.said}`
-  const how = named === undefined ? troubleOf(processes) : output
+  const how = named === undefined ? describeUnhealthyProcess(processes) : output
   if (liveness === 'alive') return how === undefined ? node : `${node} (${how})`
   const { since } = await client.get<NodeView>(nodeRoute(node))
   return `${node} (${liveness} since ${timeOfDay(since)})`

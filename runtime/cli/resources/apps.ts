@@ -1,6 +1,6 @@
 import type { AppView } from '../../core/contract/fleet-views.ts'
 import type { Column } from '../../core/kinds/column.ts'
-import { tableOf } from '../../core/kinds/part.ts'
+import { tableSection } from '../../core/kinds/part.ts'
 import { appColumns } from '../output/columns.ts'
 import { type ResourceType, defineResourceType } from './resource-type.ts'
 import { usageError } from '../arguments.ts'
@@ -25,7 +25,7 @@ export const apps: ResourceType = defineResourceType(
     columns: appColumns,
     nameOf: ({ node, name }: AppView) => `${node}/${name}`,
     route: appRoute,
-    parts: [tableOf('Services', (app: AppView) => app.services, serviceColumns)],
+    parts: [tableSection('Services', (app: AppView) => app.services, serviceColumns)],
   },
   ['get', 'describe'],
 )

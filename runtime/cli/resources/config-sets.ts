@@ -2,7 +2,7 @@ import type { ConfigSetRow, HistoryView, KeyView, UsageView } from '../../core/c
 import type { Column } from '../../core/kinds/column.ts'
 import { configSet, historyColumns } from '../../core/kinds/configset/configset.ts'
 import { redactedEntries, type EntryRow, entryColumns } from '../output/columns.ts'
-import { listOf, type Printable } from '../output/print.ts'
+import { printableList, type Printable } from '../output/print.ts'
 import { description, NEWEST, type Section } from './describe-view.ts'
 import type { Client } from '../client/client.ts'
 import { type ResourceType, defineResourceType } from './resource-type.ts'
@@ -27,17 +27,17 @@ const nameOf = (set: unknown): string => `configset${configSet.nameOf(set)}`
 export const configSets: ResourceType = {
   ...defineResourceType<ConfigSetRow>(configSet, ['get', 'describe', 'delete', 'wait']),
   route: configRoute,
-  list: async client => listOf(await client.list<unknown>('/api/v1/config/'), columns, nameOf),
-  async one(client, path) {
-    const set = await setAt(client, path)
+  list: async client => printableList(await client.list<unknown>('/api/v1/config/'), columns, nameOf),
+  async getOne(client, path) {
+    const set = await fetchConfigSet(client, path)
     const { keys: _keys, ...data } = set
-    return { ...listOf([set], columns, nameOf), data }
+    return { ...printableList([set], columns, nameOf), data }
   },
-  async whole(client) {
+  async listInFull(client) {
     const rows = await client.list<ConfigSetRow>('/api/v1/config/')
     const sets: ConfigSetRow[] = []
-    for (const { path } of rows) sets.push(await setAt(client, path))
-    return { ...listOf(sets, columns, nameOf), data: sets }
+    for (const { path } of rows) sets.push(await fetchConfigSet(client, path))
+    return { ...printableList(sets, columns, nameOf), data: sets }
   },
   async describe(client, path) {
     const head = await client.get<Head>(configRoute(path), { limit: 1 })
@@ -82,7 +82,7 @@ function usageSection(usedBy: readonly UsageView[]): Section {
     : { title, content: usedBy, columns: usageColumns }
 }
 
-async function setAt(client: Client, path: string) {
+async function fetchConfigSet(client: Client, path: string) {
   const head = await client.get<Head>(configRoute(path), { limit: 1 })
   const items = await client.list(configRoute(path), { version: head.version })
   return { ...head, keys: items.length, items, next: null }

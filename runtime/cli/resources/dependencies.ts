@@ -17,7 +17,7 @@ export const dependencies: ResourceType = {
     'get',
   ]),
   list: client => dependenciesOf(client),
-  one: dependenciesOf,
+  getOne: dependenciesOf,
 }
 
 async function dependenciesOf(client: Client, path?: string): Promise<Printable> {
@@ -28,18 +28,18 @@ async function dependenciesOf(client: Client, path?: string): Promise<Printable>
       renderTable(nodes, columnsOf(view), isWide),
       touches === undefined
         ? ''
-        : block(`Impact of a change to the outputs of ${path}`, touchedLines(touches)),
+        : block(`Impact of a change to the outputs of ${path}`, affectedLines(touches)),
       path !== undefined || unconnected === 0
         ? ''
         : `Not listed: ${unconnected} with no dependencies or dependents\n`,
     ])
   const svg = async (): Promise<string> => {
-    const [{ pictureOf }, { layOutGraph }, { svgFile }] = await Promise.all([
+    const [{ drawDependencies }, { layOutGraph }, { svgFile }] = await Promise.all([
       import('../../core/drawing/dependency-picture.ts'),
       import('../../core/drawing/lay-out-in-process.ts'),
       import('../../core/drawing/shapes.ts'),
     ])
-    const picture = pictureOf(view, path)
+    const picture = drawDependencies(view, path)
     return svgFile(picture.shapes(layOutGraph(picture.graph)))
   }
   return { data: view, names: nodes.map(node => `deployment${node.path}`), text, svg }
@@ -64,7 +64,7 @@ function columnsOf({ edges }: DependenciesView): readonly Column<DependencyNode>
   ]
 }
 
-function touchedLines({ deployments, groups, hasOthers }: Touched): readonly string[] {
+function affectedLines({ deployments, groups, hasOthers }: Touched): readonly string[] {
   const lines = [
     ...deployments.map(path => `may be planned again: ${path}`),
     ...groups.map(group => `may roll out to group: ${group}`),
@@ -87,7 +87,7 @@ const limitColumns: readonly Column<Limit>[] = [
 export const quotas: ResourceType = {
   ...defineResourceType({ singular: 'quota', plural: 'quotas', columns: [], nameOf: String }, ['get']),
   list: async client => quotasOf(await client.list<QuotaView>('/api/v1/quotas')),
-  async one(client, path) {
+  async getOne(client, path) {
     checkedPath(path, '/shop/staging')
     const all = await client.list<QuotaView>('/api/v1/quotas')
     return quotasOf(all.filter(quota => `${path}/`.startsWith(`${quota.path}/`)))

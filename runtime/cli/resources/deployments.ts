@@ -5,8 +5,8 @@ import type { Client } from '../client/client.ts'
 import { unlessMissing } from '../../client/remote-error.ts'
 import { fieldColumns, fieldsOf } from '../offer-form.ts'
 import { redactedEntries, entryColumns } from '../output/columns.ts'
-import { block, troubleText } from '../output/deployment-text.ts'
-import { listOf, renderTable, titledTable, paragraphs } from '../output/print.ts'
+import { block, problemText } from '../output/deployment-text.ts'
+import { printableList, renderTable, titledTable, paragraphs } from '../output/print.ts'
 import { type ResourceType, defineResourceType } from './resource-type.ts'
 
 /** `describe` prints the wait reason below the row instead of in a column. */
@@ -26,7 +26,7 @@ export const deployments: ResourceType = {
   filters: ['state', 'uses', 'below', 'search', 'behind', 'shared'],
   async list(client, _isWide, filter) {
     const found = await client.list<DeploymentView>('/api/v1/deployments', filter)
-    return listOf(found, deployment.columns, ({ path }) => `deployment${path}`)
+    return printableList(found, deployment.columns, ({ path }) => `deployment${path}`)
   },
   async describe(client, path) {
     const view = await client.get<DeploymentView>(deployments.route(path))
@@ -39,7 +39,7 @@ export const deployments: ResourceType = {
         titledTable('Inputs', rowsOf(view.with), entryColumns, isWide),
         titledTable('Outputs', isRedacted ? redactedEntries(outputs) : outputs, entryColumns, isWide),
         block('Details', detailLines(view)),
-        troubleText(view, enginePlan),
+        problemText(view, enginePlan),
       ])
     return { data: { ...view, enginePlan }, names: [`deployment${view.path}`], text }
   },

@@ -1,45 +1,45 @@
 import type { Column } from '../../core/kinds/column.ts'
-import type { Part } from '../../core/kinds/part.ts'
+import type { DescribeSection } from '../../core/kinds/part.ts'
 import type { Client } from '../client/client.ts'
 import { type Printable, titledTable } from '../output/print.ts'
 
 /** Number of recent revisions or versions that `describe` shows. */
 export const NEWEST = 10
 
-interface Described<View> {
+interface DescribeSpec<View> {
   /** `kind/name`. */
   readonly name: string
   readonly route: string
   readonly columns: readonly Column<View>[]
-  readonly parts: readonly Part[]
+  readonly parts: readonly DescribeSection[]
 }
 
 /** Reads a resource and the nested lists that its parts name. The result's data merges them into one object. */
 export async function describeView<View>(
   client: Client,
-  { name, route, columns, parts }: Described<View>,
+  { name, route, columns, parts }: DescribeSpec<View>,
 ): Promise<Printable> {
   const [view, ...lists] = await Promise.all([
     client.get<View>(route),
-    ...parts.map(({ below }) => (below === undefined ? undefined : listBelow(client, route, below))),
+    ...parts.map(({ below }) => (below === undefined ? undefined : fetchSubList(client, route, below))),
   ])
-  const belows = parts.flatMap(({ below }, index) =>
+  const subLists = parts.flatMap(({ below }, index) =>
     below === undefined ? [] : [[below.list, lists[index]] as const],
   )
   const shown = parts.map((part, index) => ({
     ...part,
     content: part.of(part.below === undefined ? view : lists[index]),
   }))
-  return description(name, { ...view, ...Object.fromEntries(belows) }, [
+  return description(name, { ...view, ...Object.fromEntries(subLists) }, [
     { title: '', content: [view], columns },
     ...shown,
   ])
 }
 
-async function listBelow(
+async function fetchSubList(
   client: Client,
   route: string,
-  { list, newest }: NonNullable<Part['below']>,
+  { list, newest }: NonNullable<DescribeSection['below']>,
 ): Promise<readonly unknown[]> {
   if (!newest) return client.list(`${route}/${list}`)
   return (await client.get<{ readonly items: readonly unknown[] }>(`${route}/${list}`, { limit: NEWEST }))

@@ -1,8 +1,8 @@
 import { addressNamed } from '../../../actors/vocabulary/address.ts'
 import type { Column } from '../../core/kinds/column.ts'
-import type { Part } from '../../core/kinds/part.ts'
+import type { DescribeSection } from '../../core/kinds/part.ts'
 import type { Client } from '../client/client.ts'
-import { listOf, type Printable } from '../output/print.ts'
+import { printableList, type Printable } from '../output/print.ts'
 import { describeView } from './describe-view.ts'
 
 export type ResourceCommand = 'get' | 'describe' | 'delete' | 'wait'
@@ -24,12 +24,12 @@ export interface ResourceType {
     filter?: Readonly<Record<string, string | undefined>>,
     isNamesOnly?: boolean,
   ): Promise<Printable>
-  one(client: Client, name: string): Promise<Printable>
+  getOne(client: Client, name: string): Promise<Printable>
   /**
    * Returns all resources with their full content, in a form that `apply` accepts. For types whose list is only a
    * summary.
    */
-  whole?(client: Client): Promise<Printable>
+  listInFull?(client: Client): Promise<Printable>
   /** Returns a resource with its related data. For types with history, `atSeq` selects the state after that record. */
   describe(client: Client, name: string, atSeq?: number): Promise<Printable>
 }
@@ -39,7 +39,7 @@ export interface ResourceShape<View> {
   readonly singular: string
   readonly plural: string
   readonly columns: readonly Column<View>[]
-  readonly parts?: readonly Part[]
+  readonly parts?: readonly DescribeSection[]
   nameOf(view: View): string
   /** Replaces the default route of one resource, `/api/v1/PLURAL/NAME`. */
   readonly route?: (name: string) => string
@@ -51,7 +51,7 @@ export function defineResourceType<View>(
 ): ResourceType {
   const { singular, plural, columns, parts = [] } = shape
   const printable = (rows: readonly View[]): Printable =>
-    listOf(rows, columns, row => addressNamed(singular, shape.nameOf(row)))
+    printableList(rows, columns, row => addressNamed(singular, shape.nameOf(row)))
   const { route = (name: string) => `/api/v1/${plural}/${encodeURIComponent(name)}` } = shape
   return {
     singular,
@@ -59,7 +59,7 @@ export function defineResourceType<View>(
     commands,
     route,
     list: async client => printable(await client.list<View>(`/api/v1/${plural}`)),
-    async one(client, name) {
+    async getOne(client, name) {
       const view = await client.get<View>(route(name))
       return { ...printable([view]), data: view }
     },

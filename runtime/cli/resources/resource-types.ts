@@ -6,7 +6,7 @@ import type { AuditView, EventView, JobView, NodeView, Page, TokenView } from '.
 import type { Column } from '../../core/kinds/column.ts'
 import { processColumns } from '../../core/kinds/group/columns.ts'
 import type { Kind } from '../../core/kinds/kind.ts'
-import { tableOf } from '../../core/kinds/part.ts'
+import { tableSection } from '../../core/kinds/part.ts'
 import type { Client } from '../client/client.ts'
 import {
   actorColumns,
@@ -18,7 +18,7 @@ import {
   tokenColumns,
 } from '../output/columns.ts'
 import { alertColumns, nodeHealthColumns } from '../output/health-text.ts'
-import { listOf, type Printable, renderTable } from '../output/print.ts'
+import { printableList, type Printable, renderTable } from '../output/print.ts'
 import { apps } from './apps.ts'
 import { configSets } from './config-sets.ts'
 import { dependencies, quotas } from './dependencies.ts'
@@ -69,20 +69,20 @@ const nodes: ResourceType = {
       columns: nodeColumns,
       nameOf: (node: NodeView) => node.name,
       parts: [
-        tableOf('Labels', labelsOf, labelColumns),
-        tableOf('Groups', (node: NodeView) => node.groups, nodeGroupColumns),
-        tableOf('Processes', (node: NodeView) => node.processes ?? [], nodeProcessColumns),
+        tableSection('Labels', labelsOf, labelColumns),
+        tableSection('Groups', (node: NodeView) => node.groups, nodeGroupColumns),
+        tableSection('Processes', (node: NodeView) => node.processes ?? [], nodeProcessColumns),
       ],
     },
     ['get', 'describe', 'delete', 'wait'],
   ),
   async list(client, isWide = false) {
     const views = await client.list<NodeView>('/api/v1/nodes')
-    if (!isWide) return listOf(views, nodeColumns, node => `node/${node.name}`)
-    const vitals = await client.list<VitalsView>('/api/v1/analytics/nodes')
-    const byName = new Map(vitals.map(health => [health.name, health]))
+    if (!isWide) return printableList(views, nodeColumns, node => `node/${node.name}`)
+    const statistics = await client.list<VitalsView>('/api/v1/analytics/nodes')
+    const byName = new Map(statistics.map(health => [health.name, health]))
     const rows = views.map(view => ({ ...view, health: byName.get(view.name) }))
-    return listOf(rows, nodeHealthColumns, node => `node/${node.name}`)
+    return printableList(rows, nodeHealthColumns, node => `node/${node.name}`)
   },
 }
 
@@ -108,18 +108,18 @@ const jobs: ResourceType = {
       columns: jobColumns,
       nameOf: (job: JobView) => job.id,
       parts: [
-        tableOf('Note', (job: JobView) => (job.note === undefined ? [] : [job]), [
+        tableSection('Note', (job: JobView) => (job.note === undefined ? [] : [job]), [
           { title: 'TEXT', cell: job => job.note },
         ]),
-        tableOf('Request', (job: JobView) => (job.request === undefined ? [] : [job.request]), [
+        tableSection('Request', (job: JobView) => (job.request === undefined ? [] : [job.request]), [
           { title: 'ID', cell: ({ id }) => id },
           { title: 'AUTHORS', cell: ({ authors }) => authors.join(',') },
           { title: 'APPROVERS', cell: ({ approvers }) => approvers.join(',') },
           { title: 'TITLE', cell: ({ title }) => title },
         ]),
-        tableOf('Steps', (job: JobView) => job.plan.steps, stepColumns),
-        tableOf('Groups', (job: JobView) => job.groups, outcomeColumns),
-        tableOf('Deployments', (job: JobView) => job.deployments ?? [], deploymentOutcomeColumns),
+        tableSection('Steps', (job: JobView) => job.plan.steps, stepColumns),
+        tableSection('Groups', (job: JobView) => job.groups, outcomeColumns),
+        tableSection('Deployments', (job: JobView) => job.deployments ?? [], deploymentOutcomeColumns),
       ],
     },
     ['get', 'describe', 'wait'],
@@ -135,7 +135,7 @@ const jobs: ResourceType = {
     if (found.length === 0 && filter['group'] !== undefined)
       await client.get(`/api/v1/groups/${encodeURIComponent(filter['group'])}`)
     return {
-      ...listOf(found, jobColumns, ({ id }) => `job/${id}`),
+      ...printableList(found, jobColumns, ({ id }) => `job/${id}`),
       text: (isWide, isRedacted) =>
         renderTable(found, jobColumns, isWide, job => (isFiltered ? jobDetailLines(job, isRedacted) : [])),
     }
@@ -149,7 +149,7 @@ const requests: ResourceType = {
   ),
   filters: ['state'],
   list: async (client, _isWide, filter) =>
-    listOf(
+    printableList(
       await client.list<RequestView>('/api/v1/requests', filter),
       requestColumns,
       ({ id }) => `request/${id}`,
@@ -161,7 +161,7 @@ const alerts: ResourceType = {
     { singular: 'alert', plural: 'alerts', columns: alertColumns, nameOf: (alert: AlertView) => alert.id },
     ['get'],
   ),
-  async one(client, id) {
+  async getOne(client, id) {
     const found = (await client.list<AlertView>('/api/v1/alerts')).filter(alert => alert.id === id)
     const [alert] = found
     if (alert === undefined)
@@ -169,7 +169,7 @@ const alerts: ResourceType = {
         'KONOR_ENGINE_NOT_FOUND',
         `alert ${id} not found; list alerts with: konor get alerts`,
       )
-    return { ...listOf(found, alertColumns, one => `alert/${one.id}`), data: alert }
+    return { ...printableList(found, alertColumns, one => `alert/${one.id}`), data: alert }
   },
 }
 
@@ -296,5 +296,8 @@ async function newestEntries(
     cursor = page.next ?? undefined
   } while (cursor !== undefined && found.length < AUDIT_LISTED_MAX)
   const note = `showing the newest ${AUDIT_LISTED_MAX} entries; for older ones, add --to ${found.at(-1)?.at}`
-  return { ...listOf(found, auditColumns, ({ id }) => `audit/${id}`), ...(cursor !== undefined && { note }) }
+  return {
+    ...printableList(found, auditColumns, ({ id }) => `audit/${id}`),
+    ...(cursor !== undefined && { note }),
+  }
 }

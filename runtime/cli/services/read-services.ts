@@ -2,7 +2,7 @@
 import { Command, CommanderError, type Option } from 'commander'
 import { isMap, isNode, isScalar, isSeq, LineCounter, type Pair, parseDocument } from 'yaml'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { hintFor } from '../../core/manifest/nearest-name.ts'
+import { didYouMean } from '../../core/manifest/nearest-name.ts'
 import { readText, sizeOf } from '../text-file.ts'
 
 export const SERVICES_MAX = 32
@@ -19,7 +19,7 @@ export interface DeclaredService {
   fault(message: string, field?: string): KonorError
 }
 
-type Fault = (node: unknown, message: string) => KonorError
+type ErrorAtNode = (node: unknown, message: string) => KonorError
 
 /** `options` are the flags that a service accepts. Throws `KONOR_CLI_CONFIG_INVALID` with the file and line. */
 export function readServices(file: string, options: readonly Option[]): DeclaredService[] {
@@ -28,7 +28,7 @@ export function readServices(file: string, options: readonly Option[]): Declared
     new KonorError('KONOR_CLI_CONFIG_INVALID', `${file}:${lines.linePos(offset).line || 1}: ${message}`, {
       help: 'Correct the file. Nothing was started. `konor run --help` describes the fields.',
     })
-  const fault: Fault = (node, message) => faultAt((isNode(node) && node.range?.[0]) || 0, message)
+  const fault: ErrorAtNode = (node, message) => faultAt((isNode(node) && node.range?.[0]) || 0, message)
   if (sizeOf(file) > SERVICES_FILE_BYTES_MAX)
     throw faultAt(0, `expected a file of at most ${SERVICES_FILE_BYTES_MAX / 1024} KiB`)
   // Every scalar stays text, as on a command line. A mode such as 0640 would otherwise become the number 640.
@@ -51,11 +51,11 @@ export function readServices(file: string, options: readonly Option[]): Declared
   return services.items.map(service => readService(service, options, fault))
 }
 
-function readService({ key, value }: Pair, options: readonly Option[], inFile: Fault): DeclaredService {
-  const name = textOf(key) ?? ''
+function readService({ key, value }: Pair, options: readonly Option[], inFile: ErrorAtNode): DeclaredService {
+  const name = scalarText(key) ?? ''
   if (!SERVICE_NAME.test(name))
     throw inFile(key, 'expected a service name of at most 63 letters, digits, dots, dashes and underscores')
-  const fault: Fault = (node, message) => inFile(node, `service ${name}: ${message}`)
+  const fault: ErrorAtNode = (node, message) => inFile(node, `service ${name}: ${message}`)
   if (!isMap(value)) throw fault(key, 'expected a map of fields, such as group and command')
   const flags = new Command().exitOverride().configureOutput({ outputError: () => {} })
   for (const option of options) flags.addOption(option)
@@ -72,15 +72,15 @@ function readService({ key, value }: Pair, options: readonly Option[], inFile: F
   return { name, line, flags, fault: (message, field) => fault(keys.get(field) ?? key, message) }
 }
 
-function mustBeKnown(key: unknown, known: readonly string[], fault: Fault): string {
-  const name = textOf(key) ?? ''
+function mustBeKnown(key: unknown, known: readonly string[], fault: ErrorAtNode): string {
+  const name = scalarText(key) ?? ''
   if (known.includes(name)) return name
-  const hint = hintFor(name, known) || `: expected ${known.join(', ')}`
+  const hint = didYouMean(name, known) || `: expected ${known.join(', ')}`
   throw fault(key, `unknown field ${JSON.stringify(name.slice(0, 64))}${hint}`)
 }
 
 function commandOf(node: unknown, refuse: (message: string) => KonorError): readonly string[] {
-  const words = isSeq(node) ? textsOf(node.items) : undefined
+  const words = isSeq(node) ? scalarTexts(node.items) : undefined
   if (words?.[0]) return words
   throw refuse('command must be a list of the program and its arguments, such as [redis-server, redis.conf]')
 }
@@ -88,11 +88,11 @@ function commandOf(node: unknown, refuse: (message: string) => KonorError): read
 function setFlag(flags: Command, option: Option, node: unknown, refuse: (text: string) => KonorError): void {
   const name = option.name()
   if (!option.required && !option.optional) {
-    if (textOf(node) === 'true') flags.parseOptions([`--${name}`])
-    else if (textOf(node) !== 'false') throw refuse(`${name} must be true or false`)
+    if (scalarText(node) === 'true') flags.parseOptions([`--${name}`])
+    else if (scalarText(node) !== 'false') throw refuse(`${name} must be true or false`)
     return
   }
-  const values = textsOf(isSeq(node) ? node.items : [node])
+  const values = scalarTexts(isSeq(node) ? node.items : [node])
   if (values === undefined) throw refuse(`${name} must be text. Quote a value that starts with {, [ or *`)
   if (values.includes('')) throw refuse(`${name} is empty`)
   try {
@@ -105,13 +105,13 @@ function setFlag(flags: Command, option: Option, node: unknown, refuse: (text: s
     throw refuse(`${name} takes one value, not a list`)
 }
 
-function textsOf(nodes: readonly unknown[]): string[] | undefined {
-  const texts = nodes.flatMap(node => textOf(node) ?? [])
+function scalarTexts(nodes: readonly unknown[]): string[] | undefined {
+  const texts = nodes.flatMap(node => scalarText(node) ?? [])
   return texts.length === nodes.length ? texts : undefined
 }
 
 /** No argument or path can contain a zero byte. */
-function textOf(node: unknown): string | undefined {
+function scalarText(node: unknown): string | undefined {
   return isScalar(node) && typeof node.value === 'string' && !node.value.includes('\0')
     ? node.value
     : undefined

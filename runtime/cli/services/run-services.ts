@@ -95,11 +95,11 @@ async function checkServices<Settings extends RunCommandOptions>(
   const checked: (readonly [string, Settings])[] = []
   for (const service of services) {
     const { name } = service
-    const settings = await located(service, () => ({ process: name, ...settingsOf(service) }))
-    await located(service, () =>
+    const settings = await withFieldLocation(service, () => ({ process: name, ...settingsOf(service) }))
+    await withFieldLocation(service, () =>
       withSecrets({ ...settings, environment, print: () => {} }, () => Promise.resolve()),
     )
-    const { files } = await located(service, () => deliveryOf(settings))
+    const { files } = await withFieldLocation(service, () => deliveryOf(settings))
     if (settings.command.length === 0 && files.length === 0 && settings.reload === undefined)
       throw service.fault('expected a command, a file to write or a reload command')
     for (const { path } of files) {
@@ -127,12 +127,12 @@ async function checkTemplates(service: DeclaredService, settings: RunCommandOpti
     if (!('text' in file)) continue
     const { checkLiquid } = await import('../../../agent/run/templates/liquid-engine.ts')
     const template = { name: file.template, text: file.text, isEntry: false }
-    await located(service, () => checkLiquid(template), 'template')
+    await withFieldLocation(service, () => checkLiquid(template), 'template')
   }
 }
 
 /** A usage error names its flag first, and the field has the same name. */
-async function located<Result>(
+async function withFieldLocation<Result>(
   service: DeclaredService,
   check: () => Result | Promise<Result>,
   field?: string,

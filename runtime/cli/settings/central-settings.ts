@@ -153,7 +153,7 @@ export function analyticsSettings(settings: Settings, reloads: Reloads): Analyti
   return { retention, ...notifications, webhooks: { targets, secrets } }
 }
 
-function receiverSettings(settings: Settings, reloads: Reloads): Pick<AnalyticsSettings, 'people'> {
+function receiverSettings(settings: Settings, reloads: Reloads): Pick<AnalyticsSettings, 'notifications'> {
   const file = settings.text('alert-receivers')
   if (file === undefined) return {}
   const readCa = (name: string): string =>
@@ -163,7 +163,7 @@ function receiverSettings(settings: Settings, reloads: Reloads): Pick<AnalyticsS
   )
   const [label] = settings.text('label')?.split('=') ?? []
   const { url } = publicAddress(settings)
-  return { people: { receivers, ...(label && { label }), ...(url && { publicUrl: url }) } }
+  return { notifications: { receivers, ...(label && { label }), ...(url && { publicUrl: url }) } }
 }
 
 export function publicAddress(settings: Settings): { readonly url?: string; readonly path?: string } {

@@ -19,9 +19,11 @@ export function groupSocketsOf(
 ): readonly GroupSocketSetting[] {
   const paths = byGroup(settings, 'group-socket', 'PATH')
   const owners = byGroup(settings, 'group-socket-owner', 'UNIX-GROUP')
-  const stray = [...owners.keys()].find(group => !paths.has(group))
-  if (stray !== undefined)
-    throw usageError(`--group-socket-owner: group ${stray} has no socket. Add --group-socket ${stray}=PATH`)
+  const groupWithoutSocket = [...owners.keys()].find(group => !paths.has(group))
+  if (groupWithoutSocket !== undefined)
+    throw usageError(
+      `--group-socket-owner: group ${groupWithoutSocket} has no socket. Add --group-socket ${groupWithoutSocket}=PATH`,
+    )
   const sockets = new Map<string, GroupSocketSetting>()
   for (const [group, given] of paths) {
     const path = resolve(given)

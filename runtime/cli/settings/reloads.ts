@@ -7,7 +7,7 @@ import { DEFAULT_FILE, type Settings } from './resolve-settings.ts'
 import type { SettingSection } from './setting.ts'
 import { SETTINGS } from './settings.ts'
 
-interface Running {
+interface StartupSettings {
   readonly section: SettingSection
   /** The value of `--config`. */
   readonly file: string | undefined
@@ -21,7 +21,7 @@ interface Running {
  * Enables reloads after startup. A reload applies the current log level and warns about other changed settings, which
  * need a restart.
  */
-export function startReloads(running: Running, reread: () => Promise<Settings>): void {
+export function startReloads(running: StartupSettings, reread: () => Promise<Settings>): void {
   const { section, file = DEFAULT_FILE, settings, logger, reloads } = running
   reloads.add(`the settings in ${file}`, async () => {
     const now = await reread()
@@ -57,7 +57,7 @@ const STANDARD_ERROR = 2
 /** Writes a log line. */
 type Log = (line: string, level: 'info' | 'error') => void
 
-interface Part {
+interface Reloadable {
   readonly what: string
   readonly reread: () => boolean | Promise<boolean>
 }
@@ -67,7 +67,7 @@ interface Part {
  * such a signal later.
  */
 export class SignalledReloads implements Reloads {
-  readonly #parts = new Set<Part>()
+  readonly #parts = new Set<Reloadable>()
   #log: Log | undefined
   #isRequested = false
   #isReloading = false
@@ -87,7 +87,7 @@ export class SignalledReloads implements Reloads {
     process.on('SIGHUP', onSignal)
   }
 
-  add(what: string, reread: Part['reread']): () => void {
+  add(what: string, reread: Reloadable['reread']): () => void {
     const part = { what, reread }
     this.#parts.add(part)
     return () => void this.#parts.delete(part)

@@ -13,67 +13,67 @@ import {
   type Entries,
   type ManifestDocument,
   type PlainDocument,
-  plainOf,
+  plainDocumentsOfKind,
   type PolicyDocument,
 } from '../../core/manifest/manifest-document.ts'
-import { hintFor } from '../../core/manifest/nearest-name.ts'
+import { didYouMean } from '../../core/manifest/nearest-name.ts'
 import { referencesIn } from '../../core/manifest/output-references.ts'
 import { verifiedPolicies } from '../../core/model-checker/verified-policies.ts'
-import { refuseUnfitValues, withDefaults } from '../../platform/offers/form-values.ts'
+import { rejectInvalidValues, withDefaults } from '../../platform/offers/form-values.ts'
 import { kindOf } from '../../../actors/vocabulary/address.ts'
 import { cycleThrough } from '../../core/kinds/group/order.ts'
-import { mergeViolations, type Remark, schemaViolations } from './schema-findings.ts'
+import { mergeViolations, type Issue, schemaViolations } from './schema-findings.ts'
 
-export interface Finding extends Remark {
+export interface Finding extends Issue {
   readonly document: ManifestDocument
 }
 
 type Documents = readonly ManifestDocument[]
 
 /** Returns the findings of all documents, in their order. */
-export async function findingsAmong(documents: Documents): Promise<readonly Finding[]> {
+export async function collectFindings(documents: Documents): Promise<readonly Finding[]> {
   const declared = new Set<string>([
     ...documents.map(addressOfDocument),
     // A deployment publishes its outputs as the ConfigSet at its path.
-    ...plainOf(documents, 'deployment').map(({ name }) => `configset${name}`),
+    ...plainDocumentsOfKind(documents, 'deployment').map(({ name }) => `configset${name}`),
   ])
   const findings: Finding[] = []
   for (const document of documents) {
-    const remarks = [...(await remarksOn(document, documents)), ...missingResources(document, declared)]
-    for (const remark of remarks) findings.push({ ...remark, document })
+    const issues = [...(await checkDocument(document, documents)), ...missingResources(document, declared)]
+    for (const issue of issues) findings.push({ ...issue, document })
   }
   return findings
 }
 
-async function remarksOn(document: ManifestDocument, all: Documents): Promise<readonly Remark[]> {
+async function checkDocument(document: ManifestDocument, all: Documents): Promise<readonly Issue[]> {
   switch (document.kind) {
     case 'ConfigSet':
       return [
         ...flagProblems(document.entries, ['spec', 'entries']),
         ...schemaViolations(document, all),
-        ...doubtfulEntries(document),
+        ...entryWarnings(document),
       ]
     case 'Group':
       return [...orderCycles(document.name, all), ...mergeViolations(document, all)]
     case 'Policy':
-      return policyRemarks(document, all)
+      return policyIssues(document, all)
     case 'Plain':
       return document.of === 'deployment' ? formViolations(document, all) : []
   }
 }
 
-function missingResources(document: ManifestDocument, declared: ReadonlySet<string>): readonly Remark[] {
+function missingResources(document: ManifestDocument, declared: ReadonlySet<string>): readonly Issue[] {
   return resourcesNeededBy(document)
     .filter(({ to }) => !declared.has(to))
     .map(({ to, pointer }) => {
       const builtIn = [...builtInPolicies.keys()].map(name => `policy/${name}`)
       const similar = [...declared, ...builtIn].filter(one => one.startsWith(`${kindOf(to)}/`))
-      const message = `${to} is not in these files, so central must already have it${hintFor(to, similar)}`
+      const message = `${to} is not in these files, so central must already have it${didYouMean(to, similar)}`
       return { pointer, message, isWarning: true }
     })
 }
 
-function orderCycles(name: string, all: Documents): readonly Remark[] {
+function orderCycles(name: string, all: Documents): readonly Issue[] {
   const before = new Map(
     all.flatMap(one => (one.kind === 'Group' ? [[one.name, one.after?.groups ?? []]] : [])),
   )
@@ -81,7 +81,7 @@ function orderCycles(name: string, all: Documents): readonly Remark[] {
   return cycle === undefined ? [] : [{ pointer: '/spec/after', message: `the groups form a cycle: ${cycle}` }]
 }
 
-function doubtfulEntries({ path, entries, origin: { asides = [] } }: ConfigSetDocument): readonly Remark[] {
+function entryWarnings({ path, entries, origin: { asides = [] } }: ConfigSetDocument): readonly Issue[] {
   const secrets = Object.keys(entries)
     .filter(key => isLikelySecret(key, entries[key]))
     .map(key => ({
@@ -93,7 +93,7 @@ function doubtfulEntries({ path, entries, origin: { asides = [] } }: ConfigSetDo
   )
 }
 
-async function policyRemarks(policy: PolicyDocument, all: Documents): Promise<readonly Remark[]> {
+async function policyIssues(policy: PolicyDocument, all: Documents): Promise<readonly Issue[]> {
   const policies = all.filter(one => one.kind === 'Policy')
   // A policy that only central has is assumed to end the chain.
   const named = (name: string) =>
@@ -105,8 +105,8 @@ async function policyRemarks(policy: PolicyDocument, all: Documents): Promise<re
   }
   try {
     const [checked] = (await verifiedPolicies([policy], async () => {})) as readonly PolicyDocument[]
-    const { bounded, remarks = [] } = checked ?? {}
-    const messages = [...(bounded === undefined ? [] : [`not fully verified: ${bounded}`]), ...remarks]
+    const { bounded, remarks: issues = [] } = checked ?? {}
+    const messages = [...(bounded === undefined ? [] : [`not fully verified: ${bounded}`]), ...issues]
     return messages.map(message => ({ pointer: '/spec/machine', message, isWarning: true }))
   } catch (thrown) {
     const { errors, message } = konorError(thrown)
@@ -115,13 +115,13 @@ async function policyRemarks(policy: PolicyDocument, all: Documents): Promise<re
 }
 
 /** A deployment may stay on an older version of its offer, so a mismatch with this version is only a warning. */
-function formViolations({ spec }: PlainDocument, all: Documents): readonly Remark[] {
-  const offer = plainOf(all, 'offer').find(({ name }) => name === spec['uses'])
+function formViolations({ spec }: PlainDocument, all: Documents): readonly Issue[] {
+  const offer = plainDocumentsOfKind(all, 'offer').find(({ name }) => name === spec['uses'])
   const form = offer?.spec['form'] as Entries | undefined
   if (offer === undefined || form === undefined || spec['version'] !== undefined) return []
   const values = withDefaults(form, spec['with'] ?? {}) as Entries
   try {
-    refuseUnfitValues(evaluateInline, offer.name, form, values, { open: referencesIn(values).needs })
+    rejectInvalidValues(evaluateInline, offer.name, form, values, { open: referencesIn(values).needs })
     return []
   } catch (thrown) {
     return konorError(thrown).errors.map(({ pointer = '/spec/with', message }) => ({

@@ -1,13 +1,13 @@
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import {
-  completionsOf,
+  completedEntriesByVariant,
   hasProblem,
   layersOf,
   schemasOf,
-  unsolved,
+  unresolvedProblems,
   valuesUnder,
-  variantsAmong,
-  variantsLayering,
+  distinctVariants,
+  variantsWithLayer,
   variantText,
 } from '../../core/governance/merged-values.ts'
 import { type Namespace, schemaPathFor } from '../../core/governance/namespaces.ts'
@@ -19,28 +19,28 @@ import {
   type Entries,
   type GroupDocument,
   type ManifestDocument,
-  plainOf,
+  plainDocumentsOfKind,
 } from '../../core/manifest/manifest-document.ts'
 import type { Problem } from '../../core/manifest/problems.ts'
 import { entryOf, schemaViolationsOf } from '../../core/manifest/value-schema.ts'
 import { isMergeable, valuesOf } from '../../core/planner/resolve-bundle.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 
-export interface Remark extends Problem {
+export interface Issue extends Problem {
   /** The document may still apply, for example because central has what the files lack. */
   readonly isWarning?: boolean
 }
 
 type Documents = readonly ManifestDocument[]
 
-function schemaAmong(all: Documents, path: string): SchemaAt | undefined {
-  const above = plainOf(all, 'namespace')
+function findSchemaFor(all: Documents, path: string): SchemaAt | undefined {
+  const above = plainDocumentsOfKind(all, 'namespace')
     .filter(({ name }) => `${path}/`.startsWith(`${name}/`))
     .toSorted((one, other) => other.name.length - one.name.length)
     .map(({ name, spec }): Namespace => ({ path: name, spec: spec as NamespaceSpec }))
   const last = above.findIndex(({ spec }) => spec.inherit === false)
   const at = schemaPathFor(last < 0 ? above : above.slice(0, last + 1), path)
-  const found = plainOf(all, 'schema').find(({ name }) => name === at)
+  const found = plainDocumentsOfKind(all, 'schema').find(({ name }) => name === at)
   return found && { at: found.name, schema: (found.spec as unknown as SchemaSpec).schema }
 }
 
@@ -49,22 +49,22 @@ function problemsOf({ schema }: SchemaAt, entries: Entries): readonly Problem[] 
   return schemaViolationsOf(schema, entries, entries)
 }
 
-export function setsAmong(all: Documents): ReadonlyMap<string, Entries> {
+export function entriesByPath(all: Documents): ReadonlyMap<string, Entries> {
   return new Map(all.flatMap(one => (one.kind === 'ConfigSet' ? [[one.path, one.entries] as const] : [])))
 }
 
-export function schemaViolations({ path, entries }: ConfigSetDocument, all: Documents): readonly Remark[] {
-  const found = schemaAmong(all, path)
+export function schemaViolations({ path, entries }: ConfigSetDocument, all: Documents): readonly Issue[] {
+  const found = findSchemaFor(all, path)
   const problems = found === undefined ? [] : problemsOf(found, entries)
   if (found === undefined || problems.length === 0) return []
-  const sets = setsAmong(all)
-  const variants = variantsLayering(
+  const sets = entriesByPath(all)
+  const variants = variantsWithLayer(
     all.filter(one => one.kind === 'Group'),
     path,
   )
-  const completions = completionsOf(variants, entries, one => sets.get(one) ?? {})
+  const completions = completedEntriesByVariant(variants, entries, one => sets.get(one) ?? {})
   const paths = variants.flatMap(variant => variant.paths).filter(one => one !== path)
-  return unsolved(
+  return unresolvedProblems(
     problems,
     completions.map(one => problemsOf(found, one)),
   ).map(problem => {
@@ -83,10 +83,10 @@ export function schemaViolations({ path, entries }: ConfigSetDocument, all: Docu
 }
 
 /** Returns the violations that only the merged values have. Central tolerates one that exists already. */
-export function mergeViolations(group: GroupDocument, all: Documents): readonly Remark[] {
-  const sets = setsAmong(all)
-  const schemas = new Map(group.sets.map(path => [path, schemaAmong(all, path)]))
-  return variantsAmong([group]).flatMap(variant => {
+export function mergeViolations(group: GroupDocument, all: Documents): readonly Issue[] {
+  const sets = entriesByPath(all)
+  const schemas = new Map(group.sets.map(path => [path, findSchemaFor(all, path)]))
+  return distinctVariants([group]).flatMap(variant => {
     if (!variant.paths.every(path => sets.has(path))) return []
     const layers = layersOf(group, variant.labels, path => sets.get(path) ?? {})
     return schemasOf(variant.paths, path => schemas.get(path)).flatMap(found => {

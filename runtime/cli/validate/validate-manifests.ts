@@ -7,7 +7,7 @@ import { readDocuments } from '../../core/manifest/read-documents.ts'
 import { KINDS } from '../../kinds.ts'
 import type { ExpandedSource } from '../entries-from.ts'
 import { loadManifests, withOffers } from '../manifest-files.ts'
-import { type Finding, findingsAmong } from './document-findings.ts'
+import { type Finding, collectFindings } from './document-findings.ts'
 
 export interface Validation {
   /** The address of each declared resource. */
@@ -21,7 +21,7 @@ export async function validateManifests(named: readonly string[], isStrict: bool
   const note = (text: string): void => void notes.push(text)
   const loaded = await loadManifests(named, { note })
   const documents = parseManifests(await withOffers(loaded, named, note), KINDS)
-  const warnings = refuseInvalid(loaded, documents, await findingsAmong(documents), isStrict)
+  const warnings = refuseInvalid(loaded, documents, await collectFindings(documents), isStrict)
   if (isStrict && notes.length > 0)
     throw new KonorError('KONOR_MANIFEST_INVALID', `Nothing was changed: ${notes[0]}`, {
       errors: notes.map((message): ErrorDetail => ({ message })),

@@ -4,12 +4,12 @@ export function hasEnded(state: JobState): boolean {
   return state === 'succeeded' || state === 'failed' || state === 'cancelled'
 }
 
-interface Dated {
+interface JobStart {
   readonly state: JobState
   readonly createdAt: string
 }
 
 /** Returns true if `order` caused `rollout`. Unchanged outputs refer to the earlier job that rolled them out. */
-export function isCausedBy(rollout: Dated, order: Dated): boolean {
+export function isCausedBy(rollout: JobStart, order: JobStart): boolean {
   return rollout.createdAt >= order.createdAt
 }

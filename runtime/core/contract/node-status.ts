@@ -29,10 +29,10 @@ export const LINK_FAULT_TEXTS = {
   stalling: 'has a link that keeps stalling, probably because of an MTU black hole',
 } as const
 
-const TROUBLES = new Set<NodeRolloutStatus>(['refused', 'gone', 'offline', 'stale', 'suspect'])
+const UNHEALTHY_STATUSES = new Set<NodeRolloutStatus>(['refused', 'gone', 'offline', 'stale', 'suspect'])
 
-export function isTrouble(status: NodeRolloutStatus): boolean {
-  return TROUBLES.has(status)
+export function isUnhealthyStatus(status: NodeRolloutStatus): boolean {
+  return UNHEALTHY_STATUSES.has(status)
 }
 
 /** Returns a sort key that puts the most urgent status first. */
@@ -74,5 +74,10 @@ export function nodeStatusOf(node: NodeStatusFacts, revision: number | undefined
  */
 export function isAwaited(node: NodeStatusFacts, revision: number | undefined): boolean {
   const is = nodeStatusOf(node, revision)
-  return isTrouble(is) || is === 'offered' || is === 'stored' || (is === 'has it' && node.programs !== 'none')
+  return (
+    isUnhealthyStatus(is) ||
+    is === 'offered' ||
+    is === 'stored' ||
+    (is === 'has it' && node.programs !== 'none')
+  )
 }

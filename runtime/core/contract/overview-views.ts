@@ -21,9 +21,9 @@ import type { PublishedRequest } from './job-views.ts'
 
 /** Views for on-call users: what needs attention, what is changing, and search. */
 
-const unseen = array(text('a sentence that describes data that is missing from the response'))
+const omissionNotes = array(text('a sentence that describes data that is missing from the response'))
 
-const oneCase = object(
+const needCase = object(
   {
     name: text('a name, path or ID, or the subject of an alert'),
     /** The same reason that central shows elsewhere. For a change request, its title. */
@@ -48,21 +48,21 @@ const oneCase = object(
   },
 )
 /** One group, deployment, offer, change request, source or alert that needs attention. */
-export interface CaseView extends Infer<typeof oneCase> {}
+export interface CaseView extends Infer<typeof needCase> {}
 
 const need = object(
   {
     kind: oneOf(...(Object.keys(NEED_TONES) as NeedKind[])),
     /** The total number of cases. `cases` has the first few. */
     count: integer,
-    cases: array(oneCase),
+    cases: array(needCase),
   },
   { isRemainder: flag('true if the item combines all remaining cases of its kind, regardless of cause') },
 )
 /** One cause, such as a change that waits in 300 groups, or the remainder of a kind with many causes. */
 export interface NeedView extends Infer<typeof need> {}
 
-export const needsSchema = object({ items: array(need), unseen })
+export const needsSchema = object({ items: array(need), unseen: omissionNotes })
 export interface NeedsView extends Infer<typeof needsSchema> {}
 
 export const overviewSchema = object({
@@ -132,7 +132,7 @@ export const searchSchema = object({
   items: array(found),
   /** Match counts for the kinds that have any. */
   counts: narrow<Readonly<Partial<Record<FoundKind, number>>>>(mapOf(integer)),
-  unseen,
+  unseen: omissionNotes,
 })
 export interface SearchView extends Infer<typeof searchSchema> {}
 

@@ -66,6 +66,6 @@ ${spec.help}
 }
 
 /** The error for a write that timed out. The record may or may not be in the journal. */
-export function undecided(why = 'too many journal servers are unreachable'): KonorError {
+export function outcomeUnknownError(why = 'too many journal servers are unreachable'): KonorError {
   return new KonorError('KONOR_ENGINE_UNDECIDED', `the outcome of the write is unknown: ${why}`)
 }

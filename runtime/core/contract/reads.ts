@@ -49,9 +49,9 @@ import type { UpgradeView } from './upgrade-views.ts'
 import type { HealthView } from './fleet-views.ts'
 
 /** Filters a list by name, before counting and pagination. */
-export type Keep = (name: string) => boolean
+export type NameFilter = (name: string) => boolean
 
-export type ValueReader = Pick<Reader, 'may' | 'sees' | 'reads'>
+export type ValueReader = Pick<Reader, 'may' | 'mayList' | 'mayReadText'>
 
 /** Queries that work on the current state or a historical one. */
 export interface StateReads extends ModuleReads {
@@ -75,7 +75,7 @@ export interface StateReads extends ModuleReads {
    */
   changes(path: string, page: PageRequest, key?: string): Promise<Page<HistoryView>>
   group(name: string): GroupView
-  groups(page: PageRequest, keep?: Keep): Page<GroupView>
+  groups(page: PageRequest, keep?: NameFilter): Page<GroupView>
   groupRevisions(name: string, page: PageRequest): Page<RevisionView>
   groupDiff(name: string, from: number, to: number): Promise<DiffView>
   /** `awaited` selects only nodes that have a problem or are still in progress. */
@@ -84,18 +84,18 @@ export interface StateReads extends ModuleReads {
    * Returns the nodes that reject a revision, fell back, or are online without the committed revision while no rollout
    * runs.
    */
-  oddNodes(name: string): readonly GroupNodeView[]
+  divergedNodes(name: string): readonly GroupNodeView[]
   effective(name: string, revision?: number, node?: string): Promise<EffectiveView>
   /** Explains the values that a node runs, or the group's committed values. */
   values(name: string, node?: string, reader?: ValueReader): Promise<ValuesView>
   pathUsage(path: string, page: PageRequest, key?: string, reader?: ValueReader): Promise<Page<UsageView>>
   flags(below: string, reader?: ValueReader): Promise<FlagsView>
   node(name: string): NodeView
-  nodes(page: PageRequest, keep?: Keep): Page<NodeView>
+  nodes(page: PageRequest, keep?: NameFilter): Page<NodeView>
   nodeMap(query: NodeMapQuery, keep?: (address: string) => boolean): NodeMapView
   nodeBriefs(): readonly NodeBrief[]
   policy(name: string): PolicyView
-  policies(page: PageRequest, keep?: Keep): Page<PolicyView>
+  policies(page: PageRequest, keep?: NameFilter): Page<PolicyView>
   /** Returns a plain document by its kind (`team`) and its name or path. */
   document(kind: string, name: string): DocumentView
   documents(kind: string, page: PageRequest, keep?: (name: string) => boolean): Page<DocumentView>
@@ -160,8 +160,8 @@ export interface AccessReads {
   /** Returns why a principal may not change the resource at an address. */
   blocker(principal: string, about: string): string | undefined
   stepBlockers(principal: string, request: string): StepBlockers
-  tokens(page: PageRequest, keep?: Keep): Page<TokenView>
-  apiKeys(page: PageRequest, keep?: Keep): Page<ApiKeyView>
+  tokens(page: PageRequest, keep?: NameFilter): Page<TokenView>
+  apiKeys(page: PageRequest, keep?: NameFilter): Page<ApiKeyView>
 }
 
 /** Queries that read the journal or wait for it. */
@@ -181,7 +181,7 @@ export interface JournalReads {
   /** Returns the records around a sequence number, oldest first. Defaults to the newest record. */
   records(around: number | undefined, limit: number): Promise<RecordsView>
   /** Returns the newest record as of a wall clock time. Throws for a future time or one that is no longer retained. */
-  moment(wallMs: number | undefined): Promise<MomentView>
+  recordAtTime(wallMs: number | undefined): Promise<MomentView>
   /** Returns one record with its messages, by folding it again on the preceding state. */
   record(seq: number, signal?: AbortSignal, actor?: string): Promise<RecordDetailView>
   /** Returns a revision's rollout timeline by replaying its records. Each call replays more of them. */
@@ -217,7 +217,7 @@ export interface JobFilter {
   /** A duration or a timestamp. Matches jobs that had not ended by then. */
   readonly since?: string
   /** Hidden resources never match, so a filter cannot reveal them. */
-  readonly sees?: Reader['sees']
+  readonly sees?: Reader['mayList']
 }
 
 export interface JobDiffOptions extends JobFilter {

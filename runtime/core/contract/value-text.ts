@@ -9,7 +9,7 @@ export function layerText(path: string, where: string | undefined): string {
 }
 
 /** Names the nodes of each entry of `groups`: `shop`, `shop (region=eu)` or `shop (other nodes)`. */
-export function namedEffects({
+export function withNodeScopeNames({
   groups,
 }: DiffView): readonly (DiffView['groups'][number] & { readonly name: string })[] {
   const split = new Set(groups.filter(({ variant }) => variant !== undefined).map(({ group }) => group))

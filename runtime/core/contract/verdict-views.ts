@@ -13,16 +13,16 @@ const scene = object({
   ),
 })
 /** The state after one line of a trace. */
-export interface Scene extends Infer<typeof scene> {}
+export interface StateSketch extends Infer<typeof scene> {}
 
-export type SceneNodeStatus = Scene['nodes'][number]['is']
+export type SketchNodeStatus = StateSketch['nodes'][number]['is']
 
 const scenes = {
   ...array(scene),
   description: 'the state after each step of the trace that changes something',
 }
 
-const played = object(
+const scenarioRun = object(
   {
     name: text(),
     passed: boolean,
@@ -36,9 +36,9 @@ const played = object(
   },
 )
 /** The result of running one of a policy's scenarios. */
-export interface PlayedScenario extends Infer<typeof played> {}
+export interface ScenarioRun extends Infer<typeof scenarioRun> {}
 
-const promise = object(
+const guarantee = object(
   { name: text(), verdict },
   {
     means: text('a description of the guarantee'),
@@ -48,9 +48,9 @@ const promise = object(
     scenes,
   },
 )
-export interface PromiseVerdict extends Infer<typeof promise> {}
+export interface GuaranteeVerdict extends Infer<typeof guarantee> {}
 
-const promises = array(promise)
+const guarantees = array(guarantee)
 
 const warning = object({ message: text('a likely mistake in the policy') }, { story: array(text()), scenes })
 /** A likely mistake that violates no guarantee. */
@@ -59,12 +59,12 @@ export interface PolicyWarning extends Infer<typeof warning> {}
 export const boundedReason = text('what the policy check did not cover')
 
 const policyVerdict = object(
-  { policy: text(), verdict, promises, moments: integer },
+  { policy: text(), verdict, promises: guarantees, moments: integer },
   {
     bounded: boundedReason,
     warnings: array(warning),
     /** Returned by REST if the policy has scenarios. They do not affect the verdict. */
-    scenarios: array(played),
+    scenarios: array(scenarioRun),
   },
 )
 export interface PolicyVerdict extends Infer<typeof policyVerdict> {}
@@ -73,7 +73,7 @@ export type Verification = Omit<PolicyVerdict, 'policy' | 'scenarios'>
 
 export const policiesVerdictSchema = object({
   verdict,
-  promises,
+  promises: guarantees,
   policies: array(policyVerdict),
 })
 /** The response of REST and `konor policy check`: the worst verdict and every guarantee. */

@@ -12,7 +12,7 @@ import type { ValidationView } from './platform-views.ts'
 import type { RequestView } from './request-views.ts'
 import type { PoliciesVerdict } from './verdict-views.ts'
 import type { DiffView, DryRunView, JobView, NewToken, NodeView } from './views.ts'
-import type { OrderFlags } from '../../../actors/vocabulary/engine-plan.ts'
+import type { OperationFlags } from '../../../actors/vocabulary/engine-plan.ts'
 import type { ComparedKey, PromotionView, EvidenceView } from './promotion-views.ts'
 
 export interface DeclarationWrites {
@@ -212,17 +212,17 @@ export interface AccessWrites {
     },
     caller: Caller,
   ): Promise<NewApiKey>
-  /** For `person/NAME`, locks out the user's browser sessions, tokens and keys until `allowPerson`. */
+  /** For `person/NAME`, locks out the user's browser sessions, tokens and keys until `allowUser`. */
   revokeApiKey(id: string, caller: Caller): Promise<void>
   /** Lifts a lockout. The user's browsers must sign in again. */
-  allowPerson(name: string, caller: Caller): Promise<void>
+  allowUser(name: string, caller: Caller): Promise<void>
   /** Replaces the root key, which must be the caller. The old key stops working. */
   rotateRootKey(caller: Caller): Promise<NewApiKey>
   /**
    * Like `authenticate`, for an SSO user. Records any new information first. Returns undefined if the user is in no
    * team.
    */
-  meet(vouched: VerifiedUser): Promise<AuthenticatedCaller | undefined>
+  authenticateUser(vouched: VerifiedUser): Promise<AuthenticatedCaller | undefined>
 }
 
 /**
@@ -256,7 +256,7 @@ export interface ControlWrites
   barrier(): Promise<string>
 }
 
-export interface OrderOptions extends OrderFlags {
+export interface OrderOptions extends OperationFlags {
   /** The engine state that a new deployment starts from. */
   readonly state?: Uint8Array
 }

@@ -1,7 +1,7 @@
 import { tryParseJson } from '../../lib/ports/try-parse-json.ts'
 import { diffText } from './diff-text.ts'
 import { isTree, type MemberChange } from './member-changes.ts'
-import { commonEnds, cutText, textPair } from './text-pair.ts'
+import { commonEnds, truncateText, textPair } from './text-pair.ts'
 import type { DiffBounds, DiffPart } from './value-diff.ts'
 import { plainText, valuePair } from './value-pair.ts'
 import { diffSequence } from './diff-sequence.ts'
@@ -36,7 +36,7 @@ function oneSidedPart(value: unknown, side: 'before' | 'after', bounds: DiffBoun
   const text =
     isTree(value) && plainText(value).length > bounds.lengthMax ? JSON.stringify(value, null, 2) : value
   if (typeof text !== 'string' || !hasLines(text))
-    return { [side]: cutText(plainText(value), bounds.lengthMax) }
+    return { [side]: truncateText(plainText(value), bounds.lengthMax) }
   return { text: side === 'after' ? diffText('', text, bounds) : diffText(text, '', bounds) }
 }
 
@@ -51,7 +51,7 @@ export function isLongLine(value: unknown, { lengthMax }: DiffBounds): value is 
 }
 
 /** Parses text as a JSON object or array. Returns `undefined` if it is neither. */
-export function treeIn(text: string): unknown {
+export function parseJsonTree(text: string): unknown {
   return /^\s*[[{]/.test(text) ? tryParseJson(text) : undefined
 }
 
@@ -74,20 +74,20 @@ const CONTEXT_LENGTH = 16
 function changedSpans(before: string, after: string): readonly ChangedSpan[] {
   const [start, end] = commonEnds(before, after)
   const [old, updated] = [before, after].map(text => tokensOf(text.slice(start, text.length - end)))
-  const places: { from: number; to: number; youngFrom: number; youngTo: number }[] = []
+  const places: { from: number; to: number; newFrom: number; newTo: number }[] = []
   const [oldStarts, newStarts] = [startsOf(old ?? [], start), startsOf(updated ?? [], start)]
   for (const { oldStart, oldEnd, newStart, newEnd } of diffSequence(old ?? [], updated ?? [])) {
     const [from = 0, to = 0] = [oldStarts[oldStart], oldStarts[oldEnd]]
-    const [youngFrom = 0, youngTo = 0] = [newStarts[newStart], newStarts[newEnd]]
+    const [newFrom = 0, newTo = 0] = [newStarts[newStart], newStarts[newEnd]]
     const last = places.at(-1)
     // Merge spans whose context would overlap.
-    if (last !== undefined && from - last.to <= CONTEXT_LENGTH) Object.assign(last, { to, youngTo })
-    else places.push({ from, to, youngFrom, youngTo })
+    if (last !== undefined && from - last.to <= CONTEXT_LENGTH) Object.assign(last, { to, newTo })
+    else places.push({ from, to, newFrom, newTo })
   }
-  return places.map(({ from, to, youngFrom, youngTo }) => ({
-    at: youngFrom + 1,
-    before: around(before, from, to),
-    after: around(after, youngFrom, youngTo),
+  return places.map(({ from, to, newFrom, newTo }) => ({
+    at: newFrom + 1,
+    before: excerptAround(before, from, to),
+    after: excerptAround(after, newFrom, newTo),
   }))
 }
 
@@ -100,7 +100,7 @@ function startsOf(pieces: readonly string[], start: number): readonly number[] {
   return [at, ...pieces.map(piece => (at += piece.length))]
 }
 
-function around(text: string, from: number, to: number): string {
+function excerptAround(text: string, from: number, to: number): string {
   const [start, end] = [Math.max(0, from - CONTEXT_LENGTH), Math.min(text.length, to + CONTEXT_LENGTH)]
   return `${start > 0 ? '…' : ''}${text.slice(start, end).toWellFormed()}${end < text.length ? '…' : ''}`
 }

@@ -43,7 +43,7 @@ export function diffText(old: string, updated: string, bounds: TextBounds): Text
 }
 
 /** Summarizes a diff: `2 lines changed, 1 added; all lines end in CRLF now`. */
-export function extentText({ changed, added, removed, notes }: TextDiff): string {
+export function summarizeDiff({ changed, added, removed, notes }: TextDiff): string {
   const counts = Object.entries({ changed, added, removed }).filter(([, count]) => count > 0)
   const [first, ...others] = counts.map(
     ([what, count]) => [count.toLocaleString('en'), what, count === 1] as const,
@@ -137,7 +137,7 @@ function bestSlide(lines: readonly string[], start: number, end: number, upMax: 
     down++
   let [best, least] = [0, Infinity]
   for (let by = -up; by <= down; by++) {
-    const cost = costOfCut(lines, start + by) + costOfCut(lines, end + by)
+    const cost = splitPenalty(lines, start + by) + splitPenalty(lines, end + by)
     if (cost <= least) [best, least] = [by, cost]
   }
   return best
@@ -147,7 +147,7 @@ function bestSlide(lines: readonly string[], start: number, end: number, upMax: 
  * Returns the cost of a split before this line. Separating a block from its closing line costs most, and splitting
  * inside a block costs less.
  */
-function costOfCut(lines: readonly string[], at: number): number {
+function splitPenalty(lines: readonly string[], at: number): number {
   const [before, line] = [lines[at - 1], lines[at]]
   if (before === undefined || line === undefined) return 0
   if (line.trim() === '') return 1

@@ -2,8 +2,8 @@ import { type Flag, flagIn, hasTargeting } from '../manifest/flags/flag.ts'
 import { splitOf, splitText } from '../manifest/flags/split.ts'
 import { redactLine, isSecretName, isLikelySecret } from '../manifest/detect-secrets.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
-import { changeParts, isLongLine, treeIn } from './change-parts.ts'
-import { extentText } from './diff-text.ts'
+import { changeParts, isLongLine, parseJsonTree } from './change-parts.ts'
+import { summarizeDiff } from './diff-text.ts'
 import { isTree, type MemberChange, memberChanges } from './member-changes.ts'
 import type { DiffBounds, DiffPart, ValueChange, ValueDiff } from './value-diff.ts'
 import { typeChangeText } from './value-pair.ts'
@@ -37,8 +37,8 @@ function sealedPart({ key: path, before, after, resealed }: ValueChange): DiffPa
   if (isSame(before, after)) return undefined
   if (before === undefined) return { path, op: 'added', after: 'a sealed value' }
   if (after === undefined) return { path, op: 'removed', before: 'a sealed value' }
-  const became = typeChangeText(before, after)
-  return note(became === undefined ? 'changed or re-sealed (sealed value)' : `changed (${became})`)
+  const typeChange = typeChangeText(before, after)
+  return note(typeChange === undefined ? 'changed or re-sealed (sealed value)' : `changed (${typeChange})`)
 }
 
 function isSame(before: unknown, after: unknown): boolean {
@@ -48,9 +48,13 @@ function isSame(before: unknown, after: unknown): boolean {
 /** Describes a change without its values: only the number of changed lines, or a change of type. */
 function hiddenPart({ path, op, text }: DiffPart, { key, before, after }: ValueChange): DiffPart {
   if (before === undefined || after === undefined) return { path: key, op }
-  const became = typeChangeText(before, after)
-  const extent = text !== undefined && path === key ? `: ${extentText(text)}` : ''
-  return { path: key, op: 'changed', note: `changed${became === undefined ? extent : ` (${became})`}` }
+  const typeChange = typeChangeText(before, after)
+  const extent = text !== undefined && path === key ? `: ${summarizeDiff(text)}` : ''
+  return {
+    path: key,
+    op: 'changed',
+    note: `changed${typeChange === undefined ? extent : ` (${typeChange})`}`,
+  }
 }
 
 /** Diffs the members of JSON that is stored as one long line. */
@@ -61,7 +65,7 @@ function jsonChanges(
   bounds: DiffBounds,
 ): readonly MemberChange[] {
   if (!isLongLine(before, bounds) || !isLongLine(after, bounds)) return []
-  const [old, updated] = [treeIn(before), treeIn(after)]
+  const [old, updated] = [parseJsonTree(before), parseJsonTree(after)]
   return isTree(old) && isTree(updated) ? memberChanges(key, old, updated) : []
 }
 

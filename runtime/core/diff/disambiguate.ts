@@ -21,7 +21,7 @@ const NORMALIZED_LENGTH_MAX = 10_000
  * different.
  */
 export function invisibleDifference(old: string, updated: string): string | undefined {
-  if (old === updated || appearanceOf(old) !== appearanceOf(updated)) return undefined
+  if (old === updated || normalizeAppearance(old) !== normalizeAppearance(updated)) return undefined
   if (old.trimEnd() === updated.trimEnd()) return 'trailing whitespace characters'
   if (old.replaceAll(BLANKS, '') === updated.replaceAll(BLANKS, '')) return 'whitespace characters'
   return withoutInvisible(old) === withoutInvisible(updated)
@@ -35,9 +35,9 @@ export function invisibleDifference(old: string, updated: string): string | unde
  */
 export function disambiguate(old: string, updated: string, hasDots: boolean): readonly [string, string] {
   const which = withoutInvisible(old) === withoutInvisible(updated) ? INVISIBLE : NOT_ASCII
-  const spelled = (text: string): string =>
+  const escapeInvisible = (text: string): string =>
     hasDots ? escapeAll(text.replaceAll('·', '\\u00b7'), which).replaceAll(' ', '·') : escapeAll(text, which)
-  return [spelled(old), spelled(updated)]
+  return [escapeInvisible(old), escapeInvisible(updated)]
 }
 
 function withoutInvisible(text: string): string {
@@ -45,7 +45,7 @@ function withoutInvisible(text: string): string {
 }
 
 /** Normalizes a text to its visual appearance. Runs of whitespace collapse to one space. */
-export function appearanceOf(text: string): string {
+export function normalizeAppearance(text: string): string {
   if (text.length > NORMALIZED_LENGTH_MAX) return text
   const seen = text.replaceAll(BLANKS, ' ').replaceAll(INVISIBLE, '').normalize('NFC')
   return seen.replaceAll(NOT_ASCII, character => HOMOGLYPHS.get(character) ?? character).trim()

@@ -1,6 +1,6 @@
 import type { Edit } from './diff-sequence.ts'
-import { appearanceOf } from './disambiguate.ts'
-import { commonEnds, cutText, textPair } from './text-pair.ts'
+import { normalizeAppearance } from './disambiguate.ts'
+import { commonEnds, truncateText, textPair } from './text-pair.ts'
 
 /** Changed lines with their context. Line numbers start at 1. */
 export interface Hunk {
@@ -112,13 +112,13 @@ interface ShownLines {
 }
 
 /** Share of the longer line that two lines must have in common to count as an edit. */
-const ALIKE_SHARE = 0.4
+const SIMILARITY_MIN = 0.4
 
 /** Renders removed and added lines, and marks the differences between paired lines. */
 function pairLines(removed: readonly string[], added: readonly string[], widthMax: number): ShownLines {
-  const plain = (text: string): ShownLine => ({ text: cutText(text, widthMax) })
+  const plain = (text: string): ShownLine => ({ text: truncateText(text, widthMax) })
   const shown = { removed: removed.map(plain), added: added.map(plain) }
-  for (const [from, to] of partners(removed, added)) {
+  for (const [from, to] of matchLines(removed, added)) {
     const pair = editedLine(removed[from] ?? '', added[to] ?? '', widthMax)
     if (pair !== undefined) [shown.removed[from], shown.added[to]] = pair
   }
@@ -126,14 +126,14 @@ function pairLines(removed: readonly string[], added: readonly string[], widthMa
 }
 
 /** Pairs lines by position if the counts are equal, and otherwise by identical appearance. */
-function partners(
+function matchLines(
   removed: readonly string[],
   added: readonly string[],
 ): readonly (readonly [number, number])[] {
   if (removed.length === added.length) return removed.map((_, at) => [at, at])
-  const byAppearance = new Map(added.map((text, at) => [appearanceOf(text), at]))
+  const byAppearance = new Map(added.map((text, at) => [normalizeAppearance(text), at]))
   return removed.flatMap((text, at) => {
-    const appearance = appearanceOf(text)
+    const appearance = normalizeAppearance(text)
     const partner = byAppearance.get(appearance)
     byAppearance.delete(appearance)
     return partner === undefined ? [] : [[at, partner] as const]
@@ -143,7 +143,7 @@ function partners(
 function editedLine(before: string, after: string, widthMax: number) {
   const { old, updated, unseen } = textPair(before, after, widthMax)
   const [start, end] = commonEnds(old, updated)
-  if (unseen === undefined && start + end < ALIKE_SHARE * Math.max(old.length, updated.length))
+  if (unseen === undefined && start + end < SIMILARITY_MIN * Math.max(old.length, updated.length))
     return undefined
   const lineOf = (text: string): ShownLine => ({
     text,

@@ -54,14 +54,14 @@ function listChanges(
   before: readonly unknown[],
   after: readonly unknown[],
 ): readonly MemberChange[] {
-  const [old, updated] = [before.map(textOf), after.map(textOf)]
+  const [old, updated] = [before.map(toJsonText), after.map(toJsonText)]
   const edits = diffSequence(old, updated)
   if (edits.length === 0) return []
   const isPlain = ![...before, ...after].some(isTree)
   if (isPlain && Math.max(old.join().length, updated.join().length) <= LIST_LENGTH_MAX)
     return [{ path, before, after }]
   return edits.flatMap(({ oldStart, oldEnd, newStart, newEnd }) => {
-    const partners = partnersOf(before.slice(oldStart, oldEnd), after.slice(newStart, newEnd))
+    const partners = matchItems(before.slice(oldStart, oldEnd), after.slice(newStart, newEnd))
     return partners.flatMap(([from, to]) => {
       const [was, is] = [oldStart + (from ?? 0), newStart + (to ?? 0)]
       if (from === undefined) return [{ path: `${path}[${is}]`, after: after[is] }]
@@ -71,14 +71,14 @@ function listChanges(
   })
 }
 
-function textOf(item: unknown): string {
+function toJsonText(item: unknown): string {
   return JSON.stringify(item) ?? ''
 }
 
-type Partners = readonly (readonly [old: number | undefined, young: number | undefined])[]
+type IndexPairs = readonly (readonly [old: number | undefined, young: number | undefined])[]
 
 /** Matches removed items with added items: by position if the counts are equal, and otherwise by name. */
-function partnersOf(old: readonly unknown[], updated: readonly unknown[]): Partners {
+function matchItems(old: readonly unknown[], updated: readonly unknown[]): IndexPairs {
   if (old.length === updated.length) return old.map((_, at) => [at, at])
   const names = new Map(old.map((item, at) => [nameOf(item), at]))
   const added = updated.map((item, at) => {

@@ -16,8 +16,8 @@ export function textPair(before: string, after: string, lengthMax: number): Text
   const [old, updated] = unseen === undefined ? [before, after] : disambiguate(before, after, true)
   const from = startOfCut(old, updated, lengthMax)
   return {
-    old: cutText(old, lengthMax, from),
-    updated: cutText(updated, lengthMax, from),
+    old: truncateText(old, lengthMax, from),
+    updated: truncateText(updated, lengthMax, from),
     ...(unseen === undefined ? {} : { unseen }),
   }
 }
@@ -25,20 +25,20 @@ export function textPair(before: string, after: string, lengthMax: number): Text
 /** Returns the lengths of the common prefix and suffix, without splitting a surrogate pair. */
 export function commonEnds(one: string, other: string): readonly [start: number, end: number] {
   const shorter = Math.min(one.length, other.length)
-  const isHalf = (text: string, at: number, first: number): boolean =>
+  const isSurrogateAt = (text: string, at: number, first: number): boolean =>
     (text.charCodeAt(at) & 0xfc00) === first
   let start = 0
   while (start < shorter && one.charCodeAt(start) === other.charCodeAt(start)) start++
-  if (start > 0 && isHalf(one, start - 1, 0xd800)) start--
+  if (start > 0 && isSurrogateAt(one, start - 1, 0xd800)) start--
   let end = 0
   const [oneLast, otherLast] = [one.length - 1, other.length - 1]
   while (end < shorter - start && one.charCodeAt(oneLast - end) === other.charCodeAt(otherLast - end)) end++
-  if (end > 0 && isHalf(one, one.length - end, 0xdc00)) end--
+  if (end > 0 && isSurrogateAt(one, one.length - end, 0xdc00)) end--
   return [start, end]
 }
 
 /** Truncates a text to `lengthMax` characters, with an ellipsis on each truncated side. */
-export function cutText(text: string, lengthMax: number, start = 0): string {
+export function truncateText(text: string, lengthMax: number, start = 0): string {
   const rest = start === 0 ? text : `…${text.slice(start + 1)}`
   return rest.length <= lengthMax ? rest : `${rest.slice(0, lengthMax - 1)}…`
 }

@@ -1,5 +1,5 @@
 import { flagIn } from '../manifest/flags/flag.ts'
-import { treeIn } from './change-parts.ts'
+import { parseJsonTree } from './change-parts.ts'
 import { diffText, type TextDiff } from './diff-text.ts'
 import { isTree } from './member-changes.ts'
 import type { DiffBounds, ValueChange, ValueDiff } from './value-diff.ts'
@@ -29,7 +29,7 @@ export function treeLines(change: ValueChange, found: ValueDiff, bounds: DiffBou
   // The fields and the split of a flag are clearer by name. Only rules need their context.
   const isFlag = [before, after].every(one => flagIn(one) !== undefined)
   if (isFlag && !found.parts.some(({ path }) => path.startsWith(`${key}.targeting`))) return undefined
-  const [old, updated] = [before, after].map(one => (typeof one === 'string' ? treeIn(one) : one))
+  const [old, updated] = [before, after].map(one => (typeof one === 'string' ? parseJsonTree(one) : one))
   if (!isTree(old) || !isTree(updated)) return undefined
   if ([before, after].every(one => plainText(one).length <= SHORT_MAX)) return undefined
   const whole = linesText(updated)

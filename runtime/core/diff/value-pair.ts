@@ -1,6 +1,6 @@
 import { isSecretReference } from '../manifest/secret-reference.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
-import { cutText, startOfCut } from './text-pair.ts'
+import { truncateText, startOfCut } from './text-pair.ts'
 import { disambiguate, invisibleDifference } from './disambiguate.ts'
 
 /** Two values as short texts that look different whenever the values differ. */
@@ -13,17 +13,17 @@ export interface ValuePair {
 
 /** @param lengthMax maximum length of each text. Longer ones are truncated around their first difference. */
 export function valuePair(before: unknown, after: unknown, lengthMax: number): ValuePair {
-  const became = typeChangeText(before, after)
-  const unseen = became === undefined ? invisibleDifference(rawText(before), rawText(after)) : undefined
+  const typeChange = typeChangeText(before, after)
+  const unseen = typeChange === undefined ? invisibleDifference(rawText(before), rawText(after)) : undefined
   // Quote strings if they would otherwise look like the other value.
-  const textOf = became === undefined && unseen === undefined ? plainText : quotedText
+  const textOf = typeChange === undefined && unseen === undefined ? plainText : quotedText
   const texts = [textOf(before), textOf(after)] as const
   const [old, updated] = unseen === undefined ? texts : disambiguate(...texts, false)
   const start = old === updated ? 0 : startOfCut(old, updated, lengthMax)
-  const note = became ?? (unseen && `only ${unseen} differ`)
+  const note = typeChange ?? (unseen && `only ${unseen} differ`)
   return {
-    before: cutText(old, lengthMax, start),
-    after: cutText(updated, lengthMax, start),
+    before: truncateText(old, lengthMax, start),
+    after: truncateText(updated, lengthMax, start),
     ...(note === undefined ? {} : { note }),
   }
 }
@@ -40,11 +40,11 @@ function rawText(value: unknown): string {
 
 /** Formats a value on one line. Omits the quotes of a string if it is unambiguous without them. */
 export function plainText(value: unknown): string {
-  const isPlain = typeof value === 'string' && /^[^\s"]+$/.test(value) && !readsAsOther(value)
+  const isPlain = typeof value === 'string' && /^[^\s"]+$/.test(value) && !looksLikeOtherType(value)
   return isPlain ? value : quotedText(value)
 }
 
-function readsAsOther(text: string): boolean {
+function looksLikeOtherType(text: string): boolean {
   return ['true', 'false', 'null'].includes(text) || String(Number(text)) === text
 }
 

@@ -46,12 +46,12 @@ function expand(first: readonly Box[], budget: number): readonly Box[] {
   const closed: Box[] = []
   let count = first.length
   for (let round = first; round.length > 0;) {
-    const tried = round.map(box => ({ box, parts: partsOf(box) }))
+    const tried = round.map(box => ({ box, parts: splitBox(box) }))
     const opened: Box[] = []
     for (const { box, parts } of tried.sort((one, other) => one.parts.length - other.parts.length)) {
       // Dozens of single siblings add no information and would crowd out everything else.
-      const isCrowd = parts.length > CHAIN_SEGMENTS && parts.length > box.length / 2
-      const fits = parts.length > 1 && !isCrowd && count + parts.length - 1 <= budget
+      const isTooFragmented = parts.length > CHAIN_SEGMENTS && parts.length > box.length / 2
+      const fits = parts.length > 1 && !isTooFragmented && count + parts.length - 1 <= budget
       if (fits) count += parts.length - 1
       if (fits) opened.push(...parts)
       else closed.push(box)
@@ -63,7 +63,7 @@ function expand(first: readonly Box[], budget: number): readonly Box[] {
 }
 
 /** Splits a box by the first attribute that differs: creation step, offer, then next path segment. */
-function partsOf(box: Box): readonly Box[] {
+function splitBox(box: Box): readonly Box[] {
   const first = box.reduce((least, { step }) => Math.min(least, step), Infinity)
   const steps = box.reduce((most, { step }) => Math.max(most, step), 0) - first + 1
   if (steps > 1) return partitionBy(box, ({ step }) => Math.floor(((step - first) * CHAIN_SEGMENTS) / steps))

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import test from 'ava'
 import fc from 'fast-check'
 import type { DependenciesView, DependencyNode } from '../contract/platform-views.ts'
-import { pictureOf } from './dependency-picture.ts'
+import { drawDependencies } from './dependency-picture.ts'
 import { ARROWS_MAX, BOXES_MAX, collapseDependencies } from './collapse-dependencies.ts'
 import { layOutGraph } from './lay-out-in-process.ts'
 import { COLOURS, svgFile } from './shapes.ts'
@@ -21,7 +21,7 @@ test('thousands of siblings collapse into one box with a count per state, and na
     edges: users.map(({ path }) => ({ from: path, to: '/net', outputs: ['<id>&\u0007'] })),
     unconnected: 0,
   }
-  const picture = pictureOf(view)
+  const picture = drawDependencies(view)
   const svg = svgFile(picture.shapes(layOutGraph(picture.graph)))
   for (const text of [
     '/net',

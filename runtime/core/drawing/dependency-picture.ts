@@ -1,6 +1,11 @@
 import { DEPLOYMENT_STATES, DEPLOYMENT_TONES } from '../contract/deployment-states.ts'
 import type { DependenciesView } from '../contract/platform-views.ts'
-import { type DrawnBorder, drawingOf, type DrawnTransition, type Placed } from './statechart-drawing.ts'
+import {
+  type DrawnBorder,
+  toStatechartDrawing,
+  type DrawnTransition,
+  type PlacedNode,
+} from './statechart-drawing.ts'
 import type { GraphNode } from './statechart-graph.ts'
 import { type Arrow, type Box, collapseDependencies, folderOf } from './collapse-dependencies.ts'
 import type { Colour, Shape } from './shapes.ts'
@@ -12,7 +17,7 @@ const CHAR_WIDTH = 7.9
 const LINE = 18
 const PADDING = 10
 /** A longer line is truncated in the middle. The box's title has the full text. */
-const LETTERS_MAX = 44
+const LABEL_CHARS_MAX = 44
 /** With more arrows, output names would take more space than the boxes. */
 const NAMED_ARROWS_MAX = 12
 const STATE_LETTERS = Math.max(...DEPLOYMENT_STATES.map(state => state.length))
@@ -51,15 +56,15 @@ export interface DependencyPicture {
   readonly graph: GraphNode
   readonly isFolded: boolean
   /** Returns the `svg` element. `linkOf` returns a box's link target, for use in a page. */
-  shapes(placed: Placed, linkOf?: (box: Box) => string): Shape
+  shapes(placed: PlacedNode, linkOf?: (box: Box) => string): Shape
 }
 
 /** Draws dependencies from left to right in creation order. `selected` is the path that the view was requested for. */
-export function pictureOf(view: DependenciesView, selected?: string): DependencyPicture {
+export function drawDependencies(view: DependenciesView, selected?: string): DependencyPicture {
   const { boxes, arrows } = collapseDependencies(view, selected)
   const cards = boxes.map(cardOf)
   const labelOf = ({ outputs }: Arrow) => {
-    const text = shortened(outputs.join(', '), LETTERS_MAX / 2)
+    const text = shortened(outputs.join(', '), LABEL_CHARS_MAX / 2)
     return arrows.length > NAMED_ARROWS_MAX ? [] : [{ text, width: text.length * CHAR_WIDTH, height: 16 }]
   }
   const graph: GraphNode = {
@@ -80,7 +85,7 @@ export function pictureOf(view: DependenciesView, selected?: string): Dependency
     })),
   }
   const shapes: DependencyPicture['shapes'] = (placed, linkOf) => {
-    const { states, transitions, ...size } = drawingOf(placed)
+    const { states, transitions, ...size } = toStatechartDrawing(placed)
     const [width, height] = [Math.ceil(size.width), Math.ceil(size.height)]
     const borders = new Map(states.map(({ id, borders: [outer] }) => [id, outer]))
     const edges = new Map(transitions.map(edge => [edge.id, edge]))
@@ -116,9 +121,9 @@ function cardOf(box: Box): Card {
           : [{ text: box.length === 1 ? state : `${numberText(count)} ${state}`, fill: tone }]
       }),
   )
-  const name: TextSpan = { text: shortened(nameOf(box), LETTERS_MAX), fill: 'ink' }
+  const name: TextSpan = { text: shortened(nameOf(box), LABEL_CHARS_MAX), fill: 'ink' }
   const offer: TextSpan = {
-    text: shortened(`${box[0]?.uses} `, LETTERS_MAX - STATE_LETTERS),
+    text: shortened(`${box[0]?.uses} `, LABEL_CHARS_MAX - STATE_LETTERS),
     fill: 'ink-quiet',
   }
   const below = box.length === 1 ? [[offer, ...counted]] : counted.map(spans => [spans])

@@ -29,7 +29,7 @@ export function drawStatechart(config: StateConfig): string {
 /** Returns the Mermaid source without the code fence. */
 export function statechartText(config: StateConfig): string {
   // Mermaid puts a state in the box that first mentions it, so arrows that leave a box come after all boxes.
-  const leaving = edgesOf(config, '').filter(leavesItsBox)
+  const leaving = edgesOf(config, '').filter(leavesParentState)
   return [
     'stateDiagram-v2',
     ...drawStates(config, '', 1),
@@ -38,7 +38,7 @@ export function statechartText(config: StateConfig): string {
   ].join('\n')
 }
 
-function leavesItsBox({ from, to }: Edge): boolean {
+function leavesParentState({ from, to }: Edge): boolean {
   return to !== '' && !to.startsWith(childPath(parentPath(from), ''))
 }
 
@@ -78,7 +78,7 @@ function drawStates(config: StateConfig, path: string, depth: number): string[] 
     if (nested)
       lines.push(`${indent}state ${idOf(own)} {`, ...drawStates(state, own, depth + 1), `${indent}}`)
     for (const edge of ownEdges(state, own)) {
-      if (edge.to !== '' && !leavesItsBox(edge)) lines.push(`${indent}${arrowOf(edge)}`)
+      if (edge.to !== '' && !leavesParentState(edge)) lines.push(`${indent}${arrowOf(edge)}`)
     }
     if (state.type === 'final') lines.push(`${indent}${idOf(own)} --> [*]`)
   }

@@ -3,15 +3,15 @@ import { fileURLToPath } from 'node:url'
 import { compileFunction } from 'node:vm'
 import type { StateConfig } from '../../../actors/vocabulary/statechart.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { Placed } from './statechart-drawing.ts'
-import { type GraphNode, graphOf } from './statechart-graph.ts'
+import type { PlacedNode } from './statechart-drawing.ts'
+import { type GraphNode, buildLayoutGraph } from './statechart-graph.ts'
 import type { Options } from './statechart-arcs.ts'
 
 /** The ELK bundle that the inspector loads. It ships with the package and expects to run in a web worker. */
 const LAYOUT = fileURLToPath(new URL('../../../inspector/assets/elk-worker.js', import.meta.url))
 
 interface WorkerResponse {
-  readonly data: { readonly data?: Placed; readonly error?: unknown }
+  readonly data: { readonly data?: PlacedNode; readonly error?: unknown }
 }
 
 interface WorkerScope {
@@ -20,11 +20,11 @@ interface WorkerScope {
 }
 
 /** Lays out a statechart in this process, for file output. */
-export function layOutInProcess(chart: StateConfig, options?: Options): Placed {
-  return layOutGraph(graphOf(chart, { options, isSpelledOut: true }))
+export function layOutInProcess(chart: StateConfig, options?: Options): PlacedNode {
+  return layOutGraph(buildLayoutGraph(chart, { options, isSpelledOut: true }))
 }
 
-export function layOutGraph(graph: GraphNode): Placed {
+export function layOutGraph(graph: GraphNode): PlacedNode {
   let response: WorkerResponse['data'] = {}
   const scope: WorkerScope = {
     onmessage: () => undefined,

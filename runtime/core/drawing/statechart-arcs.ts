@@ -124,7 +124,7 @@ export interface Step {
 
 export interface Flow {
   /** The happy path from the initial state to a final state. If there is none, the longest path without a failure. */
-  readonly usual: readonly Step[]
+  readonly mainPath: readonly Step[]
   /** The reachable states in reverse postorder, so that only back edges lead to an earlier state. */
   readonly order: readonly string[]
 }
@@ -133,10 +133,10 @@ export function flowOf(first: string, steps: readonly Step[], isEnd: (path: stri
   const stepsFrom = (path: string) =>
     steps.filter(({ from }) => from === path).sort((a, b) => a.arc.rank - b.arc.rank)
   const tried = new Set<string>()
-  let usual: readonly Step[] = []
+  let mainPath: readonly Step[] = []
   const reachesEnd = (path: string, taken: readonly Step[]): boolean => {
     tried.add(path)
-    if (isEnd(path) || taken.length > usual.length) usual = taken
+    if (isEnd(path) || taken.length > mainPath.length) mainPath = taken
     return (
       isEnd(path) ||
       stepsFrom(path).some(
@@ -151,9 +151,9 @@ export function flowOf(first: string, steps: readonly Step[], isEnd: (path: stri
   const visit = (path: string): void => {
     if (seen.has(path)) return
     seen.add(path)
-    for (const { to } of [...usual.filter(({ from }) => from === path), ...stepsFrom(path)]) visit(to)
+    for (const { to } of [...mainPath.filter(({ from }) => from === path), ...stepsFrom(path)]) visit(to)
     order.unshift(path)
   }
   visit(first)
-  return { usual, order }
+  return { mainPath, order }
 }

@@ -5,17 +5,17 @@
 export type Mark = 'beginning' | 'end' | 'any'
 
 /** A graph after ELK layout. Coordinates of children and edges are relative to the enclosing box. */
-export interface Placed {
+export interface PlacedNode {
   readonly id: string
   readonly mark?: Mark
-  readonly isUsual?: boolean
+  readonly isMainPath?: boolean
   readonly notes?: readonly string[]
   readonly x: number
   readonly y: number
   readonly width: number
   readonly height: number
   readonly labels?: readonly PlacedLabel[]
-  readonly children?: readonly Placed[]
+  readonly children?: readonly PlacedNode[]
   readonly edges?: readonly PlacedEdge[]
 }
 
@@ -29,7 +29,7 @@ interface PlacedLabel {
 
 interface PlacedEdge {
   readonly id: string
-  readonly isUsual?: boolean
+  readonly isMainPath?: boolean
   /** The box that the edge's coordinates are relative to. */
   readonly container?: string
   readonly sections?: readonly {
@@ -63,7 +63,7 @@ export interface DrawnState {
   /** Outgoing transitions that have no arrow. */
   readonly notes: readonly DrawnText[]
   /** Whether the state is on the happy path. */
-  readonly isUsual: boolean
+  readonly isMainPath: boolean
 }
 
 /** The attributes of an SVG `rect`. */
@@ -80,8 +80,8 @@ export interface DrawnTransition {
   readonly points: readonly Point[]
   readonly lines: readonly DrawnText[]
   /** Backgrounds of the label lines. */
-  readonly plates: readonly DrawnBorder[]
-  readonly isUsual: boolean
+  readonly labelBackgrounds: readonly DrawnBorder[]
+  readonly isMainPath: boolean
 }
 
 /** Text centered on `x`, with its baseline at `y`. */
@@ -94,7 +94,7 @@ const LINE = 16
 const CORNER = 8
 const BORDER_GAP = 4
 
-export function drawingOf(placed: Placed): StatechartDrawing {
+export function toStatechartDrawing(placed: PlacedNode): StatechartDrawing {
   const { width, height } = placed
   const boxes = new Map<string, Point>([[placed.id, { x: 0, y: 0 }]])
   const states = statesIn(placed, { x: 0, y: 0 }, boxes)
@@ -103,7 +103,7 @@ export function drawingOf(placed: Placed): StatechartDrawing {
 }
 
 function transitionsIn(
-  { id, edges = [], children = [] }: Placed,
+  { id, edges = [], children = [] }: PlacedNode,
   boxes: Map<string, Point>,
 ): readonly DrawnTransition[] {
   return [
@@ -113,9 +113,13 @@ function transitionsIn(
 }
 
 /** Parents precede their children, so that children are drawn on top. */
-function statesIn({ children = [] }: Placed, from: Point, boxes: Map<string, Point>): readonly DrawnState[] {
+function statesIn(
+  { children = [] }: PlacedNode,
+  from: Point,
+  boxes: Map<string, Point>,
+): readonly DrawnState[] {
   return children.flatMap(child => {
-    const { id, mark, width, height, labels, isUsual = false } = child
+    const { id, mark, width, height, labels, isMainPath = false } = child
     const [x, y] = [from.x + child.x, from.y + child.y]
     boxes.set(id, { x, y })
     const baseline = child.notes === undefined ? height / 2 + 5 : 22
@@ -132,19 +136,19 @@ function statesIn({ children = [] }: Placed, from: Point, boxes: Map<string, Poi
       height: height - 2 * gap,
       rx: CORNER - gap,
     }))
-    return [{ id, mark, borders, title, notes, isUsual }, ...statesIn(child, { x, y }, boxes)]
+    return [{ id, mark, borders, title, notes, isMainPath }, ...statesIn(child, { x, y }, boxes)]
   })
 }
 
 function transitionOf(
-  { id, sections = [], labels = [], isUsual = false }: PlacedEdge,
+  { id, sections = [], labels = [], isMainPath = false }: PlacedEdge,
   from: Point = { x: 0, y: 0 },
 ): DrawnTransition {
   const points = sections
     .flatMap(({ startPoint, bendPoints = [], endPoint }) => [startPoint, ...bendPoints, endPoint])
     .map(({ x, y }) => ({ x: from.x + x, y: from.y + y }))
   const path = points.map(({ x, y }, index) => `${index === 0 ? 'M' : 'L'}${x} ${y}`).join('')
-  const plates = labels.map(({ x, y, width, height }) => ({
+  const labelBackgrounds = labels.map(({ x, y, width, height }) => ({
     x: from.x + x,
     y: from.y + y,
     width,
@@ -158,5 +162,5 @@ function transitionOf(
       y: from.y + y + (index + 1) * LINE - 4,
     })),
   )
-  return { id, path, points, lines, plates, isUsual }
+  return { id, path, points, lines, labelBackgrounds, isMainPath }
 }

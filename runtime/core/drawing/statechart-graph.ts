@@ -8,7 +8,7 @@ import { flowOf, type Options, RANKS, type Step, type Arc, arcsOf } from './stat
 export interface GraphNode {
   readonly id: string
   readonly mark?: Mark
-  readonly isUsual?: boolean
+  readonly isMainPath?: boolean
   /** Lines below the state's name. */
   readonly notes?: readonly string[]
   readonly width?: number
@@ -30,7 +30,7 @@ export interface GraphLabel {
 
 export interface GraphEdge {
   readonly id: string
-  readonly isUsual?: boolean
+  readonly isMainPath?: boolean
   readonly sources: readonly string[]
   readonly targets: readonly string[]
   readonly labels: readonly GraphLabel[]
@@ -96,27 +96,27 @@ interface GraphContext {
 }
 
 /** Builds the graph of a statechart. The happy path is a straight vertical line, with the other states to its side. */
-export function graphOf(
+export function buildLayoutGraph(
   chart: StateConfig,
   { options, isSpelledOut = false, without = [] }: GraphOptions = {},
 ): GraphNode {
   const arcs = arcsOf(chart, options)
     .filter(({ from, to }) => !without.includes(from) && !without.includes(to))
     .map(arc => (arc.from === ROOT ? { ...arc, from: ANY_STATE } : arc))
-  const inside = insideOf(chart, ROOT, { arcs: arcs, isSpelledOut, without, drawn: new Set() })
+  const inside = buildSubgraph(chart, ROOT, { arcs: arcs, isSpelledOut, without, drawn: new Set() })
   return { id: '#chart', labels: [], layoutOptions: LAYOUT, ...inside }
 }
 
-function insideOf(state: StateConfig, path: string, context: GraphContext) {
+function buildSubgraph(state: StateConfig, path: string, context: GraphContext) {
   const states = new Map(
     Object.entries(state.states ?? {}).map(([name, one]) => [childPath(path, name), one]),
   )
   for (const id of context.without) states.delete(id)
   if (path === ROOT && context.arcs.some(({ from }) => from === ANY_STATE)) states.set(ANY_STATE, {})
-  const holderOf = (inner: string) =>
+  const containingChildOf = (inner: string) =>
     [...states.keys()].find(id => inner === id || inner.startsWith(`${id}.`))
   const steps = context.arcs.flatMap((arc): Step[] => {
-    const [from, to] = [holderOf(arc.from), holderOf(arc.to)]
+    const [from, to] = [containingChildOf(arc.from), containingChildOf(arc.to)]
     return from === undefined || to === undefined || from === to ? [] : [{ from, to, arc }]
   })
   const first = childPath(path, state.initial ?? '')
@@ -124,28 +124,28 @@ function insideOf(state: StateConfig, path: string, context: GraphContext) {
   const hasFirst = state.type !== 'parallel' && states.has(first)
   const flow = hasFirst
     ? flowOf(first, steps, id => states.get(id)?.type === 'final')
-    : { usual: [], order: [] }
+    : { mainPath: [], order: [] }
   const dot = childPath(path, INITIAL_MARKER)
   const begins = {
     from: dot,
     to: first,
     arc: { id: `${dot}>${first}`, from: dot, to: first, when: [], rank: 0 },
   }
-  const usual = hasFirst ? [begins, ...flow.usual] : []
-  const line = usual.map(({ to }) => to)
+  const mainPath = hasFirst ? [begins, ...flow.mainPath] : []
+  const line = mainPath.map(({ to }) => to)
   const order = [...new Set([ANY_STATE, ...flow.order, ...states.keys()])].filter(id => states.has(id))
   const sides = sideArrows(
-    steps.filter(step => !usual.includes(step)),
+    steps.filter(step => !mainPath.includes(step)),
     line,
     order,
   )
-  for (const { arc } of [...usual, ...sides]) context.drawn.add(arc.id)
-  const { edges, portsOf } = arrowsOf(usual, sides, context.isSpelledOut)
+  for (const { arc } of [...mainPath, ...sides]) context.drawn.add(arc.id)
+  const { edges, portsOf } = arrowsOf(mainPath, sides, context.isSpelledOut)
   const boxes = order.map((id): GraphNode => {
     const box = boxOf(id, id.slice(childPath(path, '').length), states.get(id) ?? {}, context)
     if (!line.includes(id)) return box
     const layoutOptions = { ...box.layoutOptions, 'elk.portConstraints': 'FIXED_SIDE' }
-    return { ...box, isUsual: true, ports: portsOf(id), layoutOptions }
+    return { ...box, isMainPath: true, ports: portsOf(id), layoutOptions }
   })
   const beginning: GraphNode = { id: dot, mark: 'beginning', labels: [], width: DOT, height: DOT }
   return { children: hasFirst ? [beginning, ...boxes] : boxes, edges }
@@ -160,10 +160,10 @@ function sideArrows(
   line: readonly string[],
   order: readonly string[],
 ): readonly Step[] {
-  const placeOf = ({ from }: Step): number =>
+  const positionOf = ({ from }: Step): number =>
     line.includes(from) ? line.indexOf(from) : line.length + order.indexOf(from)
   return steps.filter(step => {
-    const same = steps.filter(({ to }) => to === step.to).sort((a, b) => placeOf(a) - placeOf(b))
+    const same = steps.filter(({ to }) => to === step.to).sort((a, b) => positionOf(a) - positionOf(b))
     if (same[0] === step && !line.includes(step.to)) return true
     const isBestExit =
       !line.includes(step.from) &&
@@ -177,27 +177,27 @@ function sideArrows(
 }
 
 /** The happy path has exclusive use of the top and bottom sides of its states, so its edges are centered. */
-function arrowsOf(usual: readonly Step[], sides: readonly Step[], isSpelledOut: boolean) {
-  const line = usual.map(({ to }) => to)
+function arrowsOf(mainPath: readonly Step[], sides: readonly Step[], isSpelledOut: boolean) {
+  const line = mainPath.map(({ to }) => to)
   const ports = new Map<string, GraphPort[]>(line.map(id => [id, []]))
   const portAt = (box: string, side: string, { id: arc }: Arc): string => {
     const id = `${box}#${arc}`
     ports.get(box)?.push({ id, layoutOptions: { 'elk.port.side': side } })
     return ports.has(box) ? id : box
   }
-  const edges = [...usual, ...sides].map((step): GraphEdge => {
+  const edges = [...mainPath, ...sides].map((step): GraphEdge => {
     const { from, to, arc } = step
-    const isUsual = usual.includes(step)
+    const isMainPath = mainPath.includes(step)
     const side = line.includes(from) && line.includes(to) ? 'WEST' : 'EAST'
-    const when = isSpelledOut ? arc.when : arc.when.slice(0, isUsual ? 1 : 0)
+    const when = isSpelledOut ? arc.when : arc.when.slice(0, isMainPath ? 1 : 0)
     const lines = when.flatMap(wrapped)
     return {
       id: arc.id,
-      sources: [portAt(from, isUsual ? 'SOUTH' : side, arc)],
-      targets: [portAt(to, isUsual ? 'NORTH' : side, arc)],
+      sources: [portAt(from, isMainPath ? 'SOUTH' : side, arc)],
+      targets: [portAt(to, isMainPath ? 'NORTH' : side, arc)],
       labels:
         lines.length === 0 ? [] : [{ ...labelOf(lines), layoutOptions: { 'elk.edgeLabels.inline': 'true' } }],
-      ...(isUsual && { isUsual, layoutOptions: STRAIGHT }),
+      ...(isMainPath && { isMainPath, layoutOptions: STRAIGHT }),
     }
   })
   return { edges, portsOf: (box: string) => ports.get(box) ?? [] }
@@ -217,7 +217,7 @@ function boxOf(id: string, name: string, state: StateConfig, context: GraphConte
     const mark = id === ANY_STATE ? 'any' : state.type === 'final' ? 'end' : undefined
     return { ...box, width, height, ...(mark && { mark }) }
   }
-  const inside = insideOf(state, id, context)
+  const inside = buildSubgraph(state, id, context)
   const margin = Math.max(12, (width - Math.max(...inside.children.map(child => child.width ?? 0))) / 2)
   const padding = `[top=${height},left=${margin},bottom=12,right=${margin}]`
   return { ...box, ...inside, layoutOptions: { ...LAYOUT, 'elk.padding': padding } }

@@ -1,9 +1,9 @@
 import test from 'ava'
 import { builtInPolicies } from '../../../policies/built-in.ts'
 import { disabledStates, arcsOf } from './statechart-arcs.ts'
-import { graphOf } from './statechart-graph.ts'
+import { buildLayoutGraph } from './statechart-graph.ts'
 import { statechartText } from './draw-statechart.ts'
-import { drawingOf } from './statechart-drawing.ts'
+import { toStatechartDrawing } from './statechart-drawing.ts'
 import { statechartSvg } from './statechart-svg.ts'
 import { layOutInProcess, layOutGraph } from './lay-out-in-process.ts'
 
@@ -15,7 +15,7 @@ test('renders a statechart as a standalone SVG and escapes its text', t => {
       inner: { initial: 'first', states: { first: {} } },
     },
   }
-  const drawing = drawingOf(layOutInProcess(chart))
+  const drawing = toStatechartDrawing(layOutInProcess(chart))
   const states = drawing.states.filter(({ mark }) => mark !== 'beginning')
   t.deepEqual(
     states.map(({ id }) => id),
@@ -39,7 +39,7 @@ test('a drawing marks initial and final states, and resolves targets outside a n
       over: { type: 'final' },
     },
   } as const
-  const drawing = drawingOf(layOutInProcess(chart))
+  const drawing = toStatechartDrawing(layOutInProcess(chart))
   t.deepEqual(
     drawing.transitions.filter(({ path }) => path !== '').map(({ id }) => id),
     ['#beginning>outer', 'outer.inner>over', '>over', 'outer.#beginning>outer.inner'],
@@ -52,8 +52,10 @@ test('a drawing marks initial and final states, and resolves targets outside a n
 
 test('each built-in policy has a straight happy path to success, and every transition is shown', t => {
   for (const { name, machine, defaults } of builtInPolicies.values()) {
-    const { states, transitions } = drawingOf(layOutGraph(graphOf(machine, { options: defaults })))
-    const line = states.filter(({ id, isUsual }) => isUsual && !id.includes('.'))
+    const { states, transitions } = toStatechartDrawing(
+      layOutGraph(buildLayoutGraph(machine, { options: defaults })),
+    )
+    const line = states.filter(({ id, isMainPath }) => isMainPath && !id.includes('.'))
     const middles = line.map(({ title }) => title.x)
     t.true(Math.max(...middles) - Math.min(...middles) <= 1, name)
     t.is(line.at(-1)?.mark, 'end', name)
@@ -71,8 +73,8 @@ test('each built-in policy has a straight happy path to success, and every trans
 test('policy options determine the happy path', t => {
   const { machine = {}, defaults } = builtInPolicies.get('gradual') ?? {}
   const usual = (more: object) =>
-    graphOf(machine, { options: { ...defaults, ...more } }).children?.flatMap(({ id, isUsual }) =>
-      isUsual ? [id] : [],
+    buildLayoutGraph(machine, { options: { ...defaults, ...more } }).children?.flatMap(({ id, isMainPath }) =>
+      isMainPath ? [id] : [],
     )
   t.deepEqual([usual({})?.includes('baking'), usual({})?.includes('judging')], [true, false])
   t.true(disabledStates(machine, defaults ?? {}).includes('watching.resting'))

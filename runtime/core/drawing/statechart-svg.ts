@@ -28,40 +28,40 @@ export function statechartSvg({ width, height, states, transitions }: Statechart
     `<style>${STYLE}\n</style>`,
     '<defs><marker id="arrow" viewBox="0 0 8 8" refX="7" refY="4" markerUnits="userSpaceOnUse" markerWidth="9" markerHeight="9" orient="auto"><path d="M0 0 8 4 0 8Z"/></marker></defs>',
     `<rect class="plate" width="${wide}" height="${high}"/>`,
-    ...states.map(stateOf),
-    ...transitions.map(arrowOf),
-    ...transitions.map(labelOf),
+    ...states.map(stateSvg),
+    ...transitions.map(arrowSvg),
+    ...transitions.map(labelSvg),
     '</svg>',
   ].join('\n')}\n`
 }
 
-function stateOf({ mark, borders, title, notes, isUsual }: DrawnState): string {
-  const rects = borders.map(border => rectOf(border)).join('')
-  const texts = `${title.text === '' ? '' : textOf(title)}${wordsOf(notes)}`
-  return `<g class="${mark ?? 'state'}${isUsual ? ' usual' : ''}">${rects}${texts}</g>`
+function stateSvg({ mark, borders, title, notes, isMainPath }: DrawnState): string {
+  const rects = borders.map(border => rectSvg(border)).join('')
+  const texts = `${title.text === '' ? '' : textSvg(title)}${linesSvg(notes)}`
+  return `<g class="${mark ?? 'state'}${isMainPath ? ' usual' : ''}">${rects}${texts}</g>`
 }
 
-function arrowOf({ path, isUsual }: DrawnTransition): string {
-  return `<path class="transition${isUsual ? ' usual' : ''}" d="${path}" marker-end="url(#arrow)"/>`
+function arrowSvg({ path, isMainPath }: DrawnTransition): string {
+  return `<path class="transition${isMainPath ? ' usual' : ''}" d="${path}" marker-end="url(#arrow)"/>`
 }
 
-function labelOf({ plates, lines }: DrawnTransition): string {
-  return `${plates.map(plate => rectOf(plate, ' class="plate"')).join('')}${wordsOf(lines)}`
+function labelSvg({ labelBackgrounds, lines }: DrawnTransition): string {
+  return `${labelBackgrounds.map(plate => rectSvg(plate, ' class="plate"')).join('')}${linesSvg(lines)}`
 }
 
-function rectOf({ x, y, width, height, rx }: DrawnBorder, attributes = ''): string {
-  return `<rect${attributes} x="${tenth(x)}" y="${tenth(y)}" width="${tenth(width)}" height="${tenth(height)}" rx="${rx}"/>`
+function rectSvg({ x, y, width, height, rx }: DrawnBorder, attributes = ''): string {
+  return `<rect${attributes} x="${roundToTenth(x)}" y="${roundToTenth(y)}" width="${roundToTenth(width)}" height="${roundToTenth(height)}" rx="${rx}"/>`
 }
 
-function wordsOf(lines: readonly DrawnText[]): string {
-  return lines.map(line => textOf(line, ' class="words"')).join('')
+function linesSvg(lines: readonly DrawnText[]): string {
+  return lines.map(line => textSvg(line, ' class="words"')).join('')
 }
 
-function textOf({ text, x, y }: DrawnText, attributes = ''): string {
-  return `<text${attributes} x="${tenth(x)}" y="${tenth(y)}">${escaped(text)}</text>`
+function textSvg({ text, x, y }: DrawnText, attributes = ''): string {
+  return `<text${attributes} x="${roundToTenth(x)}" y="${roundToTenth(y)}">${escaped(text)}</text>`
 }
 
 /** Finer precision is not visible. */
-function tenth(value: number): number {
+function roundToTenth(value: number): number {
   return Math.round(value * 10) / 10
 }

@@ -4,7 +4,7 @@ import type { AccessMode } from '../../../actors/cluster/statechart.ts'
 import type { DocumentContext } from '../../../actors/document/statechart.ts'
 import { type Address, documentKind } from '../../../actors/vocabulary/address.ts'
 import { CLUSTER, groupAddress } from '../../../actors/vocabulary/addresses.ts'
-import { contextAt, contextOf, isDone, isIn, liveAt } from '../kernel/actor-record.ts'
+import { contextAt, contextOf, isDone, isInState, liveAt } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 
 /** Undefined before fold version 12. */
@@ -36,7 +36,7 @@ export function isGoverned(view: StateView): boolean {
 /** The `metadata.namespace` of a Group, Policy, Check, Offer or Source. */
 export function ownerOf(view: StateView, address: Address): string | undefined {
   const record = view.get(address)
-  if (record === undefined || isDone(record) || isIn(record, 'deleted')) return undefined
+  if (record === undefined || isDone(record) || isInState(record, 'deleted')) return undefined
   return (record.snapshot.context as { readonly namespace?: string }).namespace
 }
 
@@ -44,7 +44,7 @@ export function ownerOf(view: StateView, address: Address): string | undefined {
  * Whether the other layers of a group can make central reject a change of this path. Any team that may read a
  * ConfigSet can layer it, and must not be able to block its owners.
  */
-export function mayBlock(view: StateView, group: string, path: string): boolean {
+export function mayBeBlockedByLayers(view: StateView, group: string, path: string): boolean {
   const owner = ownerOf(view, groupAddress(group)) ?? '/'
   return owner === '/' || `${path}/`.startsWith(`${owner}/`)
 }
@@ -68,6 +68,6 @@ export function groupPaths(view: StateView, group: string): readonly string[] {
 export function declaredDocuments(view: StateView, kind: string): DocumentContext[] {
   return view
     .list(documentKind(kind))
-    .filter(record => !isIn(record, 'deleted'))
+    .filter(record => !isInState(record, 'deleted'))
     .map(contextOf)
 }

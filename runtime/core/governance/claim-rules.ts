@@ -43,7 +43,7 @@ export function matchingRules(
 function matchesRule(rule: ClaimRule, claims: Claims, { fits, untold }: PreviousMatches): boolean {
   const matchedBefore = fits.includes(ruleText(rule))
   return Object.entries(rule).every(([name, wanted]) => {
-    const claim = claimNamed(claims, name)
+    const claim = findClaim(claims, name)
     if (claim === undefined) return matchedBefore && (untold?.includes(name.split('.')[0] ?? '') ?? true)
     return (
       [claim]
@@ -55,7 +55,7 @@ function matchesRule(rule: ClaimRule, claims: Claims, { fits, untold }: Previous
 }
 
 /** Looks up a claim by name, or by a dotted path such as `realm_access.roles`. */
-function claimNamed(claims: Claims, name: string): unknown {
+function findClaim(claims: Claims, name: string): unknown {
   if (Object.hasOwn(claims, name)) return claims[name]
   let found: unknown = claims
   for (const step of name.split('.')) {

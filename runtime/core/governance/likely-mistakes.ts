@@ -1,7 +1,7 @@
 import { contextOf, liveContexts } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
-import { type ManifestDocument, plainOf } from '../manifest/manifest-document.ts'
-import { hintFor } from '../manifest/nearest-name.ts'
+import { type ManifestDocument, plainDocumentsOfKind } from '../manifest/manifest-document.ts'
+import { didYouMean } from '../manifest/nearest-name.ts'
 import { declaredDocuments } from './access.ts'
 import type { NamespaceSpec } from './vocabulary.ts'
 import { EVERYONE } from './person.ts'
@@ -28,7 +28,7 @@ function ambiguousYamlValues({ kind, origin: { file, asides = [] } }: ManifestDo
  * come later. After a typo, though, the intended path is not validated and its passwords are stored in plaintext.
  */
 function unusedSchemas(view: StateView, documents: readonly ManifestDocument[]): readonly string[] {
-  const places = plainOf(documents, 'namespace').flatMap(({ name, spec }) => {
+  const places = plainDocumentsOfKind(documents, 'namespace').flatMap(({ name, spec }) => {
     const { schema } = spec as NamespaceSpec
     const named = typeof schema === 'object' ? Object.keys(schema) : []
     return named.map(place => ({ name, path: place === '' ? name : `${name}/${place}` }))
@@ -43,7 +43,7 @@ function unusedSchemas(view: StateView, documents: readonly ManifestDocument[]):
     .filter(({ path }) => !known.has(path))
     .map(({ name, path }) => {
       const near = [...known].filter(one => one.startsWith(`${name}/`))
-      return `Namespace ${name} sets a schema for ${path}, but no ConfigSet exists at that path${hintFor(path, near)}`
+      return `Namespace ${name} sets a schema for ${path}, but no ConfigSet exists at that path${didYouMean(path, near)}`
     })
 }
 
@@ -52,9 +52,9 @@ function unusedSchemas(view: StateView, documents: readonly ManifestDocument[]):
  * typo locks users out.
  */
 function unknownTeams(view: StateView, documents: readonly ManifestDocument[]): readonly string[] {
-  const namespaces = plainOf(documents, 'namespace')
+  const namespaces = plainDocumentsOfKind(documents, 'namespace')
   if (namespaces.length === 0) return []
-  const together = plainOf(documents, 'team').map(({ name }) => name)
+  const together = plainDocumentsOfKind(documents, 'team').map(({ name }) => name)
   const known = new Set([EVERYONE, ...together, ...teamsIn(view)])
   return namespaces.flatMap(({ name, spec }) => {
     const { roles = {} } = spec as NamespaceSpec
@@ -62,7 +62,7 @@ function unknownTeams(view: StateView, documents: readonly ManifestDocument[]): 
       .filter(team => !known.has(team))
       .map(
         team =>
-          `Namespace ${name} grants a role to team ${team}, which has no Team resource and no API keys${hintFor(team, known)}`,
+          `Namespace ${name} grants a role to team ${team}, which has no Team resource and no API keys${didYouMean(team, known)}`,
       )
   })
 }

@@ -16,7 +16,7 @@ import {
   valuesOf,
 } from '../planner/resolve-bundle.ts'
 import { layersFor } from '../planner/resolve-variants.ts'
-import { mayBlock } from './access.ts'
+import { mayBeBlockedByLayers } from './access.ts'
 import type { SchemaAt } from './schemas.ts'
 
 /** Maximum number of variants whose merged values one write or read validates. */
@@ -41,7 +41,7 @@ export interface Variant {
 export type EntriesAt = (path: string) => Entries
 
 /** Returns the variants of these groups. The first of several groups with the same layers represents them all. */
-export function variantsAmong(groups: readonly NamedLayers[]): readonly Variant[] {
+export function distinctVariants(groups: readonly NamedLayers[]): readonly Variant[] {
   const distinct = new Map<string, NamedLayers>()
   for (const group of groups) {
     const digest = layersDigest(group)
@@ -57,8 +57,8 @@ export function variantsAmong(groups: readonly NamedLayers[]): readonly Variant[
   )
 }
 
-export function variantsLayering(groups: readonly NamedLayers[], path: string): readonly Variant[] {
-  return variantsAmong(groups)
+export function variantsWithLayer(groups: readonly NamedLayers[], path: string): readonly Variant[] {
+  return distinctVariants(groups)
     .filter(({ paths }) => paths.includes(path))
     .slice(0, MERGES_VALIDATED_MAX)
 }
@@ -69,7 +69,7 @@ export function completingGroups(
   groups: readonly NamedLayers[],
   path: string,
 ): readonly NamedLayers[] {
-  const own = groups.filter(({ name }) => mayBlock(view, name, path))
+  const own = groups.filter(({ name }) => mayBeBlockedByLayers(view, name, path))
   return own.length > 0 ? own : groups
 }
 
@@ -108,7 +108,11 @@ export function layersOf(
  * Returns a ConfigSet's entries once per variant, with their gaps filled from the other layers. The ConfigSet's own
  * values win, so that a later layer cannot hide an invalid one.
  */
-export function completionsOf(variants: readonly Variant[], own: Entries, entriesAt: EntriesAt): Entries[] {
+export function completedEntriesByVariant(
+  variants: readonly Variant[],
+  own: Entries,
+  entriesAt: EntriesAt,
+): Entries[] {
   return variants.map(({ group, labels }) => {
     const isDeep = group.layering?.merge === 'deep'
     return valuesOf(layerEntries([...layersOf(group, labels, entriesAt), { path: '', entries: own, isDeep }]))
@@ -116,7 +120,7 @@ export function completionsOf(variants: readonly Variant[], own: Entries, entrie
 }
 
 /** Drops the problems of a ConfigSet that other layers solve in every variant, such as a missing required key. */
-export function unsolved(
+export function unresolvedProblems(
   problems: readonly Problem[],
   ofCompletions: readonly (readonly Problem[])[],
 ): readonly Problem[] {

@@ -1,8 +1,8 @@
 import { addressNamed } from '../../../actors/vocabulary/address.ts'
-import { contextOf, isIn } from '../kernel/actor-record.ts'
+import { contextOf, isInState } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { isStrict, declaredDocuments } from './access.ts'
-import type { Person } from './person.ts'
+import type { User } from './person.ts'
 import { type NamespaceSpec, type Role, ROLES } from './vocabulary.ts'
 
 export interface Namespace {
@@ -11,7 +11,7 @@ export interface Namespace {
 }
 
 /** With strict access, this Namespace contains every path that no other does. It grants no roles. */
-export const OUTSIDE: Namespace = { path: '/', spec: { approvals: 0 } }
+export const FALLBACK_NAMESPACE: Namespace = { path: '/', spec: { approvals: 0 } }
 
 /**
  * Returns the Namespaces that contain a path, nearest first, up to one with `inherit: false`. Specs in `overrides`
@@ -30,7 +30,7 @@ export function namespacesOf(
     found.push({ path: at, spec })
     if (spec.inherit === false) break
   }
-  return found.length === 0 && isStrict(view) ? [OUTSIDE] : found
+  return found.length === 0 && isStrict(view) ? [FALLBACK_NAMESPACE] : found
 }
 
 /**
@@ -52,7 +52,7 @@ export function rulesAt(
 
 function declaredAt(view: StateView, path: string): NamespaceSpec | undefined {
   const record = view.get(addressNamed('namespace', path))
-  if (record === undefined || isIn(record, 'deleted')) return undefined
+  if (record === undefined || isInState(record, 'deleted')) return undefined
   return contextOf(record).spec as unknown as NamespaceSpec
 }
 
@@ -62,7 +62,7 @@ export function namespacePaths(view: StateView): readonly string[] {
 }
 
 /** Returns the user's highest role in any of these Namespaces. */
-export function roleIn(namespaces: readonly Namespace[], person: Person): Role | undefined {
+export function roleIn(namespaces: readonly Namespace[], person: User): Role | undefined {
   if (person.isOperator || namespaces.some(({ path }) => path === person.adminOf)) return 'admin'
   const has = (role: Role): boolean =>
     namespaces.some(({ spec }) => spec.roles?.[role]?.some(team => person.teams.has(team)))

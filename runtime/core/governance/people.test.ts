@@ -84,10 +84,10 @@ test('each sign-in retains browser-only claims for one more session', async t =>
   await root('GET', 'whoami')
   const whole = { name: 'di@example.com', claims: { groups: ['developers'] }, isComplete: true as const }
   const hourMs = 60 * 60 * 1_000
-  for (const issuedAtMs of [0, 24 * hourMs]) await control.meet({ ...whole, issuedAtMs })
+  for (const issuedAtMs of [0, 24 * hourMs]) await control.authenticateUser({ ...whole, issuedAtMs })
   const bare = { name: whole.name, claims: {} }
-  t.truthy(await control.meet({ ...bare, issuedAtMs: 25 * hourMs }))
-  t.is(await control.meet({ ...bare, issuedAtMs: 24 * hourMs + SESSION_MS }), undefined)
+  t.truthy(await control.authenticateUser({ ...bare, issuedAtMs: 25 * hourMs }))
+  t.is(await control.authenticateUser({ ...bare, issuedAtMs: 24 * hourMs + SESSION_MS }), undefined)
 })
 
 test('a user with two keys and a token can neither self-approve nor approve twice', async t => {
@@ -211,7 +211,7 @@ test('a user that an earlier release stored by name only keeps their teams', asy
   const { root, control, as } = await withProvider(t)
   await root('GET', 'whoami')
   const issuedAtMs = nodeClock.wallMs() - 60_000
-  await control.meet({ name: ANA.email, claims: ANA, issuedAtMs })
+  await control.authenticateUser({ name: ANA.email, claims: ANA, issuedAtMs })
   const ana = await as({ sub: ANA.sub, email: ANA.email })
   t.like((await ana('GET', 'whoami')).body, { name: ANA.email, teams: ['devs'] })
   const heir = await as({ ...ANA, sub: '13' }, 1_000)
@@ -223,19 +223,25 @@ test('when a token omits groups for its size, teams last a week and then the err
   await root('GET', 'whoami')
   const dayMs = 24 * 60 * 60 * 1_000
   const di = { name: 'di@example.com', subject: 'a.di', isComplete: true } as const
-  await control.meet({ ...di, claims: { groups: ['developers'] }, issuedAtMs: 0 })
+  await control.authenticateUser({ ...di, claims: { groups: ['developers'] }, issuedAtMs: 0 })
   const untold = { ...di, claims: {}, untold: ['groups'] }
-  for (const day of [1, 3, 6]) t.truthy(await control.meet({ ...untold, issuedAtMs: day * dayMs }), `${day}`)
+  for (const day of [1, 3, 6])
+    t.truthy(await control.authenticateUser({ ...untold, issuedAtMs: day * dayMs }), `${day}`)
   t.regex(
     control.principalOf({ person: di.name })?.warning ?? '',
     /date from 1970-01-01 and expire on 1970-01-08/,
   )
   const bare = { name: di.name, subject: di.subject, claims: {} }
-  t.truthy(await control.meet({ ...bare, issuedAtMs: 6.2 * dayMs }), 'a client whose token has fewer claims')
-  t.is(await control.meet({ ...untold, issuedAtMs: 7 * dayMs }), undefined)
-  t.truthy(await control.meet({ ...di, claims: { groups: ['developers'] }, issuedAtMs: 8 * dayMs }))
+  t.truthy(
+    await control.authenticateUser({ ...bare, issuedAtMs: 6.2 * dayMs }),
+    'a client whose token has fewer claims',
+  )
+  t.is(await control.authenticateUser({ ...untold, issuedAtMs: 7 * dayMs }), undefined)
+  t.truthy(
+    await control.authenticateUser({ ...di, claims: { groups: ['developers'] }, issuedAtMs: 8 * dayMs }),
+  )
   t.is(
-    await control.meet({ ...di, claims: {}, issuedAtMs: 8.1 * dayMs }),
+    await control.authenticateUser({ ...di, claims: {}, issuedAtMs: 8.1 * dayMs }),
     undefined,
     'the token lists no groups',
   )

@@ -1,13 +1,13 @@
-import { type Address, kindOf, restOf } from '../../../actors/vocabulary/address.ts'
-import { CLUSTER, personAddress } from '../../../actors/vocabulary/addresses.ts'
-import { type ActorRecord, contextOf, isDone, isIn, contextAt } from '../kernel/actor-record.ts'
+import { type Address, kindOf, pathAfterKind } from '../../../actors/vocabulary/address.ts'
+import { CLUSTER, userAddress } from '../../../actors/vocabulary/addresses.ts'
+import { type ActorRecord, contextOf, isDone, isInState, contextAt } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { accessOf, ownerOf, declaredDocuments } from './access.ts'
 import { ruleText } from './claim-rules.ts'
 import type { TeamSpec } from './vocabulary.ts'
 
 /** A caller, as seen by authorization. */
-export interface Person {
+export interface User {
   /** The credential that the caller used, such as `key/ana` or `person/ana@example.com`. */
   readonly principal: string
   /** The same for all of a user's keys and tokens, so that no user counts twice. */
@@ -32,15 +32,15 @@ export function memberOf(team: string): string {
 }
 
 /** Returns true if roles apply to this principal. Nodes and central itself have their own permissions. */
-export function isPerson(principal: string): boolean {
+export function isUser(principal: string): boolean {
   const kind = kindOf(principal as Address)
   return kind === 'key' || kind === 'person' || kind === 'team'
 }
 
-export function personOf(view: StateView, principal: string): Person {
-  if (kindOf(principal as Address) === 'person') return signedIn(view, principal)
-  if (kindOf(principal as Address) === 'source') return sourceAsPerson(view, principal)
-  const name = restOf(principal as Address)
+export function userOf(view: StateView, principal: string): User {
+  if (kindOf(principal as Address) === 'person') return signedInUser(view, principal)
+  if (kindOf(principal as Address) === 'source') return sourceAsUser(view, principal)
+  const name = pathAfterKind(principal as Address)
   if (kindOf(principal as Address) === 'team')
     return {
       principal,
@@ -49,7 +49,7 @@ export function personOf(view: StateView, principal: string): Person {
       isOperator: false,
       isReader: false,
     }
-  const own = isPerson(principal) ? view.get(principal as Address<'key'>) : undefined
+  const own = isUser(principal) ? view.get(principal as Address<'key'>) : undefined
   const key = own === undefined ? undefined : contextOf(own)
   const identity = identityOf(view, key?.person ?? name)
   // Approvals made with a key that has since been revoked no longer count.
@@ -68,17 +68,17 @@ export function personOf(view: StateView, principal: string): Person {
 }
 
 /** Only an operator can declare a Source. The Source has operator permissions unless a Namespace owns it. */
-function sourceAsPerson(view: StateView, principal: string): Person {
+function sourceAsUser(view: StateView, principal: string): User {
   const adminOf = ownerOf(view, principal as Address)
   const rights = adminOf === undefined ? { isOperator: true } : { isOperator: false, adminOf }
   return { principal, identity: principal, teams: new Set([EVERYONE]), isReader: false, ...rights }
 }
 
 /** Resolves an SSO user. A user in no team has no permissions, not even those of `everyone`. */
-function signedIn(view: StateView, principal: string): Person {
-  const identity = identityOf(view, restOf(principal as Address))
-  const known = view.get(personAddress(identity))
-  const fits = known === undefined || isIn(known, 'locked') ? [] : contextOf(known).fits
+function signedInUser(view: StateView, principal: string): User {
+  const identity = identityOf(view, pathAfterKind(principal as Address))
+  const known = view.get(userAddress(identity))
+  const fits = known === undefined || isInState(known, 'locked') ? [] : contextOf(known).fits
   const joined =
     fits.length === 0
       ? []
@@ -129,22 +129,22 @@ export interface ResolvedUser {
 
 /** Resolves a token to a user by its subject, because names can be reassigned and users can be renamed. */
 export function resolveUser(view: StateView, token: NameInToken): ResolvedUser {
-  const name = nameFor(view, token)
-  const own = view.get(personAddress(name))
-  if (own !== undefined && !isIn(own, 'renamed')) return { name, record: own }
+  const name = availableUserName(view, token)
+  const own = view.get(userAddress(name))
+  if (own !== undefined && !isInState(own, 'renamed')) return { name, record: own }
   const { subject } = token
   if (subject === undefined) return { name, record: undefined }
-  const isTheirs = (one: ActorRecord<'person'>): boolean =>
-    !isIn(one, 'renamed') && contextOf(one).subject === subject
-  return { name, record: view.list('person').find(isTheirs) }
+  const belongsToSubject = (one: ActorRecord<'person'>): boolean =>
+    !isInState(one, 'renamed') && contextOf(one).subject === subject
+  return { name, record: view.list('person').find(belongsToSubject) }
 }
 
 /** Returns the first of `ana`, `ana~2`, `ana~3`… that belongs to this user or is unused. */
-function nameFor(view: StateView, { name, subject }: NameInToken): string {
+function availableUserName(view: StateView, { name, subject }: NameInToken): string {
   let newest = name
   for (let count = 1; ; count++) {
     const candidate = count === 1 ? name : `${name}~${count}`
-    const record = view.get(personAddress(candidate))
+    const record = view.get(userAddress(candidate))
     // Without a subject, assume the current holder of the name.
     if (record === undefined) return subject === undefined ? newest : candidate
     if (subject !== undefined && matchesSubject(contextOf(record).subject, subject)) return candidate
@@ -163,29 +163,29 @@ function matchesSubject(known: string | undefined, subject: string): boolean {
 
 /** Follows renames to the current record of the user who had this name. Returns undefined for an unknown name. */
 export function currentRecord(view: StateView, name: string): ActorRecord<'person'> | undefined {
-  const record = view.get(personAddress(name))
-  if (record === undefined || !isIn(record, 'renamed')) return record
+  const record = view.get(userAddress(name))
+  if (record === undefined || !isInState(record, 'renamed')) return record
   return currentRecord(view, contextOf(record).now ?? name)
 }
 
 /** Returns the canonical name that all of a user's names, keys and tokens resolve to. */
 export function identityOf(view: StateView, name: string): string {
   const record = currentRecord(view, name)
-  return record === undefined ? name : restOf(record.address as Address)
+  return record === undefined ? name : pathAfterKind(record.address as Address)
 }
 
 /** Returns true if an admin has locked out the user and all of their keys. */
 export function isLockedOut(view: StateView, name: string): boolean {
   const record = currentRecord(view, name)
-  return record !== undefined && isIn(record, 'locked')
+  return record !== undefined && isInState(record, 'locked')
 }
 
 /** Returns a memoized predicate for the principals that are the same user as `principal`. */
 export function sameIdentityAs(view: StateView, principal: string): (other: string) => boolean {
-  const { identity } = personOf(view, principal)
+  const { identity } = userOf(view, principal)
   const known = new Map<string, boolean>()
   return other => {
-    const isSame = known.get(other) ?? personOf(view, other).identity === identity
+    const isSame = known.get(other) ?? userOf(view, other).identity === identity
     known.set(other, isSame)
     return isSame
   }

@@ -1,10 +1,16 @@
 import type { JobContext } from '../../../actors/job/context.ts'
 import type { OfferSpec } from '../../../actors/stack/offer.ts'
-import { type Address, addressNamed, hasKind, kindOf, restOf } from '../../../actors/vocabulary/address.ts'
+import {
+  type Address,
+  addressNamed,
+  hasKind,
+  kindOf,
+  pathAfterKind,
+} from '../../../actors/vocabulary/address.ts'
 import {
   CLUSTER,
   groupAddress,
-  stackAddress,
+  deploymentStateAddress,
   nodeAddress,
   tokenAddress,
 } from '../../../actors/vocabulary/addresses.ts'
@@ -14,11 +20,11 @@ import { contextAt, contextOf } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { ConfigSetDocument, ManifestDocument } from '../manifest/manifest-document.ts'
-import type { Wording } from '../../../actors/request/statechart.ts'
+import type { RequestDraft } from '../../../actors/request/statechart.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
 import { groupPaths, isStrict, ownerOf } from './access.ts'
 import { isAtLeast, namespacePaths, namespacesOf, roleIn } from './namespaces.ts'
-import { EVERYONE, isPerson, type Person, personOf } from './person.ts'
+import { EVERYONE, isUser, type User, userOf } from './person.ts'
 import type { Reader, Role, RoleAt, DeploymentVisibility } from './vocabulary.ts'
 
 /** Represents paths in no Namespace, which are open to every caller, or only to operators with strict access. */
@@ -43,17 +49,25 @@ export const SEES_ALL: Reader = {
   visibilityOf: () => 'all',
   seesOffer: () => true,
   seesJob: () => true,
-  sees: () => true,
-  reads: () => true,
+  mayList: () => true,
+  mayReadText: () => true,
   isClusterWide: () => false,
   isSelf: () => false,
   mentionsHidden: () => false,
   asOf: () => SEES_ALL,
 }
 /** Kinds whose addresses end with a path. */
-const AT_PATHS = new Set(['configset', 'deployment', 'namespace', 'rule', 'schema', 'stack', 'turn'])
+const PATH_ADDRESSED_KINDS = new Set([
+  'configset',
+  'deployment',
+  'namespace',
+  'rule',
+  'schema',
+  'stack',
+  'turn',
+])
 /** Matches addresses that belong to an offer, and captures the offer's name. */
-const OF_OFFER = /^(?:offer|upgrade|policy-run\/offer(?=\/[^/]+\/))\/([^/]+)/
+const OFFER_ADDRESS_PATTERN = /^(?:offer|upgrade|policy-run\/offer(?=\/[^/]+\/))\/([^/]+)/
 
 /** Fields that name an author or the origin of a promotion. A resource is never hidden because of either. */
 const AUTHOR_FIELDS: ReadonlySet<string> = new Set(['actor', 'author', 'by', 'promotedFrom'])
@@ -67,13 +81,13 @@ export function readerOf(view: StateView, principal: string, past?: StateView): 
   // Every key may change every offer in this case, so `for` only filters its lists.
   if (namespacePaths(view).length === 0 && !isStrict(view))
     return { ...SEES_ALL, seesOffer: name => isOfferedTo(view, principal, offerAt(view, name)?.spec ?? {}) }
-  const person = personOf(view, principal)
+  const person = userOf(view, principal)
   return person.isOperator ? SEES_ALL : new RoleReader({ view, person, past })
 }
 
 interface ReaderOptions {
   readonly view: StateView
-  readonly person: Person
+  readonly person: User
   readonly past: StateView | undefined
   /** Set by `asOf`, which also passes on `seesAll` because that is costly to compute. */
   readonly moment?: { readonly seq: number; readonly seesAll: boolean }
@@ -85,14 +99,14 @@ class RoleReader implements Reader {
   readonly isStrict: boolean
   readonly #view: StateView
   readonly #past: StateView | undefined
-  readonly #person: Person
+  readonly #user: User
   readonly #seq: number | undefined
 
   constructor({ view, person, past, moment }: ReaderOptions) {
     this.#seq = moment?.seq
     this.#view = view
     this.#past = past
-    this.#person = person
+    this.#user = person
     this.isStrict = isStrict(view)
     this.seesAll =
       moment?.seesAll ??
@@ -102,20 +116,20 @@ class RoleReader implements Reader {
   }
 
   readonly asOf = (moment: number | Address<'job'>): RoleReader => {
-    const [view, past, person] = [this.#view, this.#past, this.#person]
+    const [view, past, person] = [this.#view, this.#past, this.#user]
     const seq = typeof moment === 'number' ? moment : (contextAt(past ?? view, moment)?.createdSeq ?? 0)
     return new RoleReader({ view, person, past, moment: { seq, seesAll: this.seesAll } })
   }
 
   readonly may = (role: Role, path: string): boolean => {
     const namespaces = namespacesOf(this.#view, path)
-    return namespaces.length === 0 || isAtLeast(roleIn(namespaces, this.#person), role)
+    return namespaces.length === 0 || isAtLeast(roleIn(namespaces, this.#user), role)
   }
 
   readonly #isViewer = (path: string): boolean => this.may('viewer', path)
 
   readonly visibilityOf = (path: string): DeploymentVisibility =>
-    this.#isViewer(path) ? 'all' : isSharedWith(this.#view, this.#person, path) ? 'shared' : 'none'
+    this.#isViewer(path) ? 'all' : isSharedWith(this.#view, this.#user, path) ? 'shared' : 'none'
 
   readonly seesOffer = (name: string): boolean => {
     const offer = offerAt(this.#view, name)
@@ -126,39 +140,39 @@ class RoleReader implements Reader {
   #isOffered(name: string): boolean {
     const owner = ownerOf(this.#view, addressNamed('offer', name))
     return (
-      isFor(this.#person, offerAt(this.#view, name)?.spec ?? {}) ||
+      isOwnerOrInTeams(this.#user, offerAt(this.#view, name)?.spec ?? {}) ||
       (owner !== undefined && this.#isViewer(owner))
     )
   }
 
   readonly isSelf = (principal: string): boolean =>
-    isPerson(principal) && personOf(this.#view, principal).identity === this.#person.identity
+    isUser(principal) && userOf(this.#view, principal).identity === this.#user.identity
 
   readonly seesJob = (job: JobContext): boolean => {
     const subjects = [...jobSubjects(job), ...job.groups.map(groupAddress)]
-    if (subjects.some(this.asOf(job.createdSeq).sees)) return true
+    if (subjects.some(this.asOf(job.createdSeq).mayList)) return true
     return (subjects.length === 0 && !this.isStrict) || this.isSelf(job.by)
   }
 
-  readonly sees = (text: string): boolean => {
+  readonly mayList = (text: string): boolean => {
     const address = text as Address
     const kind = kindOf(address)
     if (hasKind(address, 'alert')) return this.#seesAlert(address)
-    if (kind === 'lock') return this.sees(restOf(address))
-    const access = this.#accessAsWhole(address)
+    if (kind === 'lock') return this.mayList(pathAfterKind(address))
+    const access = this.#allOrNothingAccess(address)
     if (access !== undefined) return access
     if (kind === 'job') {
       const job = contextAt(this.#past ?? this.#view, address as Address<'job'>)
       return job === undefined ? !this.isStrict : this.seesJob(job)
     }
-    if (kind === 'token') return this.reads(address)
+    if (kind === 'token') return this.mayReadText(address)
     const scopes = this.#scopesOf(address)
-    if (OWNABLE_KINDS.has(kind) && scopes.length > 0) return this.reads(address)
+    if (OWNABLE_KINDS.has(kind) && scopes.length > 0) return this.mayReadText(address)
     if (kind === 'source') return this.seesAll
     if (!this.isStrict || kind === 'cluster') return true
     if (kind === 'policy')
-      return builtInPolicies.has(restOf(address)) && this.#view.get(address) === undefined
-    if (kind === 'team') return this.#person.teams.has(restOf(address))
+      return builtInPolicies.has(pathAfterKind(address)) && this.#view.get(address) === undefined
+    if (kind === 'team') return this.#user.teams.has(pathAfterKind(address))
     if (IDENTITY_KINDS.has(kind)) return this.isSelf(address)
     return scopes.length > 0 && scopes.every(({ listedBy }) => listedBy.some(this.#isViewer))
   }
@@ -168,14 +182,14 @@ class RoleReader implements Reader {
     const subject = subjectOfAlert(address)
     const isPlain = this.isClusterWide(subject) || subject.startsWith('node/')
     const seq = this.#seq ?? contextAt(this.#view, address)?.raisedSeq ?? 0
-    if (!isPlain) return this.asOf(seq).reads(subject)
-    return this.sees(subject) && !(this.isStrict && subject === CLUSTER)
+    if (!isPlain) return this.asOf(seq).mayReadText(subject)
+    return this.mayList(subject) && !(this.isStrict && subject === CLUSTER)
   }
 
-  readonly reads = (text: string): boolean => {
+  readonly mayReadText = (text: string): boolean => {
     const address = text as Address
-    if (hasKind(address, 'alert')) return this.sees(address)
-    const access = this.#accessAsWhole(address)
+    if (hasKind(address, 'alert')) return this.mayList(address)
+    const access = this.#allOrNothingAccess(address)
     if (access !== undefined || this.seesAll) return access ?? true
     if (hasKind(address, 'job')) return this.#readsJob(contextAt(this.#past ?? this.#view, address))
     if (hasKind(address, 'token') && this.isSelf(contextAt(this.#view, address)?.by ?? '')) return true
@@ -186,15 +200,17 @@ class RoleReader implements Reader {
   #readsJob(job: JobContext | undefined): boolean {
     if (job === undefined) return false
     const subjects = jobSubjects(job).filter(address => !this.isClusterWide(address))
-    return this.isSelf(job.by) || (subjects.length > 0 && subjects.every(this.asOf(job.createdSeq).reads))
+    return (
+      this.isSelf(job.by) || (subjects.length > 0 && subjects.every(this.asOf(job.createdSeq).mayReadText))
+    )
   }
 
   /** Requests, offers and resources at a path are visible in full or not at all. Undefined for other kinds. */
-  #accessAsWhole(address: Address): boolean | undefined {
-    if (hasKind(address, 'proposal')) return maySeeRequest(this.#view, address, this.#person, this.may)
-    const offer = OF_OFFER.exec(address)?.[1]
+  #allOrNothingAccess(address: Address): boolean | undefined {
+    if (hasKind(address, 'proposal')) return maySeeRequest(this.#view, address, this.#user, this.may)
+    const offer = OFFER_ADDRESS_PATTERN.exec(address)?.[1]
     if (offer !== undefined) return this.seesOffer(offer)
-    const path = AT_PATHS.has(kindOf(address)) ? `/${restOf(address)}` : address
+    const path = PATH_ADDRESSED_KINDS.has(kindOf(address)) ? `/${pathAfterKind(address)}` : address
     return isPath(path) ? this.#isViewer(path) : undefined
   }
 
@@ -209,11 +225,11 @@ class RoleReader implements Reader {
     if (OWNABLE_KINDS.has(kind)) return this.#scopesOf(address).length === 0
     if (kind === 'alert') return this.isClusterWide(subjectOfAlert(address))
     const isScoped = GROUP_KINDS.has(kind) || ['job', 'node', 'token'].includes(kind)
-    return !isScoped && this.#accessAsWhole(address) === undefined
+    return !isScoped && this.#allOrNothingAccess(address) === undefined
   }
 
   readonly mentionsHidden = (data: CborValue | undefined): boolean => {
-    if (typeof data === 'string') return this.#namesHidden(data as Address)
+    if (typeof data === 'string') return this.#mentionsHidden(data as Address)
     if (typeof data !== 'object' || data === null || data instanceof Uint8Array) return false
     return Object.entries(data).some(
       ([key, value]) =>
@@ -222,11 +238,11 @@ class RoleReader implements Reader {
   }
 
   /** Arbitrary text can look like an address, so a resource that does not exist hides nothing. */
-  #namesHidden(text: Address): boolean {
+  #mentionsHidden(text: Address): boolean {
     if (!text.includes('/')) return false
-    const access = this.#accessAsWhole(text)
+    const access = this.#allOrNothingAccess(text)
     if (access !== undefined) return !access
-    return !IDENTITY_KINDS.has(kindOf(text)) && this.#view.get(text) !== undefined && !this.sees(text)
+    return !IDENTITY_KINDS.has(kindOf(text)) && this.#view.get(text) !== undefined && !this.mayList(text)
   }
 }
 
@@ -239,10 +255,10 @@ type Audience = Pick<OfferSpec, 'for' | 'owner'>
 
 /** Whether the catalog of a principal has an offer. */
 export function isOfferedTo(view: StateView, principal: string, offer: Audience): boolean {
-  return !isPerson(principal) || isFor(personOf(view, principal), offer)
+  return !isUser(principal) || isOwnerOrInTeams(userOf(view, principal), offer)
 }
 
-function isFor(person: Person, { for: teams = [EVERYONE], owner = '' }: Audience): boolean {
+function isOwnerOrInTeams(person: User, { for: teams = [EVERYONE], owner = '' }: Audience): boolean {
   return person.isOperator || [...teams, owner].some(team => person.teams.has(team))
 }
 
@@ -251,8 +267,8 @@ function offerAt(view: StateView, name: string) {
 }
 
 /** A new share takes effect only after the approval gate. Removing a share takes effect immediately. */
-function isSharedWith(view: StateView, { teams }: Person, path: string): boolean {
-  const stack = contextAt(view, stackAddress(path))
+function isSharedWith(view: StateView, { teams }: User, path: string): boolean {
+  const stack = contextAt(view, deploymentStateAddress(path))
   if (stack === undefined) return false
   const { declared, applied } = stack
   return (declared.spec.share ?? []).some(
@@ -267,14 +283,14 @@ function isSharedWith(view: StateView, { teams }: Person, path: string): boolean
 function maySeeRequest(
   view: StateView,
   address: Address<'proposal'>,
-  person: Person,
+  person: User,
   may: Reader['may'],
 ): boolean {
   const request = view.get(address)
   if (request === undefined) return false
   const { authors, base, affects = [] } = contextOf(request)
   const paths = requestPaths(view, { base })
-  if (authors.some(by => personOf(view, by).identity === person.identity)) return true
+  if (authors.some(by => userOf(view, by).identity === person.identity)) return true
   if (affects.some(path => may('publisher', path))) return true
   if (paths.length === 0) return false
   const governed = paths.filter(path => namespacesOf(view, path).length > 0)
@@ -284,7 +300,7 @@ function maySeeRequest(
 /** Returns the paths at which a principal has a role. `/` covers everything that no Namespace governs. */
 export function rolesOf(view: StateView, principal: string, isReader: boolean): readonly RoleAt[] {
   const governed = namespacePaths(view)
-  const person = personOf(view, principal)
+  const person = userOf(view, principal)
   const everywhere: RoleAt = { path: '/', role: isReader ? 'viewer' : 'admin' }
   if ((governed.length === 0 && !isStrict(view)) || person.isOperator) return [everywhere]
   return governed.flatMap(path => {
@@ -297,20 +313,20 @@ export function rolesOf(view: StateView, principal: string, isReader: boolean): 
  * Returns the first declared ConfigSet whose path the principal may not view. The response must not depend on the
  * stored content, or "nothing to change" would confirm a guessed value.
  */
-export function hiddenFrom(
+export function firstHiddenSet(
   view: StateView,
   principal: string,
   declared: readonly ManifestDocument[],
 ): ConfigSetDocument | undefined {
-  if (!isPerson(principal)) return undefined
+  if (!isUser(principal)) return undefined
   const reader = readerOf(view, principal)
   return declared
     .filter(document => document.kind === 'ConfigSet')
     .find(({ path }) => !reader.may('viewer', path))
 }
 
-export function hiddenAt(view: StateView, principal: string, path: string): boolean {
-  return isPerson(principal) && !readerOf(view, principal).may('viewer', path)
+export function isPathHidden(view: StateView, principal: string, path: string): boolean {
+  return isUser(principal) && !readerOf(view, principal).may('viewer', path)
 }
 
 /** Creates the error for a denied read. */
@@ -325,23 +341,26 @@ export function viewDenied(what: string): KonorError {
  * Returns the paths at which a request's authors need a role: those that it changes, and those that govern its
  * documents.
  */
-export function requestPaths(view: StateView, { base }: Pick<Wording, 'base'>): readonly string[] {
+export function requestPaths(view: StateView, { base }: Pick<RequestDraft, 'base'>): readonly string[] {
   const paths = Object.keys(base).flatMap(address =>
     address.startsWith('configset/')
-      ? [`/${restOf(address as Address)}`]
-      : governing(view, address as Address),
+      ? [`/${pathAfterKind(address as Address)}`]
+      : governingPaths(view, address as Address),
   )
   return [...new Set(paths)]
 }
 
 /** Returns the paths whose publishers review a change request. */
-export function reviewPaths(view: StateView, wording: Pick<Wording, 'base' | 'affects'>): readonly string[] {
+export function reviewPaths(
+  view: StateView,
+  wording: Pick<RequestDraft, 'base' | 'affects'>,
+): readonly string[] {
   return [...new Set([...requestPaths(view, wording), ...(wording.affects ?? [])])]
 }
 
 /** Nothing governs a document that does not exist yet. */
-function governing(view: StateView, address: Address): readonly string[] {
-  if (kindOf(address) === 'group') return groupPaths(view, restOf(address))
+function governingPaths(view: StateView, address: Address): readonly string[] {
+  if (kindOf(address) === 'group') return groupPaths(view, pathAfterKind(address))
   const owner = ownerOf(view, address)
   return owner === undefined ? [] : [owner]
 }
@@ -352,18 +371,18 @@ function governing(view: StateView, address: Address): readonly string[] {
  */
 function resourcePaths(view: StateView, address: Address, seq?: number): ResourcePaths | undefined {
   const kind = kindOf(address)
-  const [name = '', part] = restOf(address).split('/')
-  if (GROUP_KINDS.has(kind)) return ofGroup(view, name, seq, kind === 'sub' ? undefined : Number(part))
-  if (kind === 'token') return ofToken(view, name)
+  const [name = '', part] = pathAfterKind(address).split('/')
+  if (GROUP_KINDS.has(kind)) return pathsOfGroup(view, name, seq, kind === 'sub' ? undefined : Number(part))
+  if (kind === 'token') return pathsOfToken(view, name)
   const { createdSeq = 0 } = (view.get(address)?.snapshot.context ?? {}) as { readonly createdSeq?: number }
   if (seq !== undefined && createdSeq > seq) return undefined
-  if (kind === 'node') return ofNode(view, name)
+  if (kind === 'node') return pathsOfNode(view, name)
   const owner = ownerOf(view, address)
   return owner === undefined ? undefined : only([owner])
 }
 
 /** Free text can quote the values of every layer, including layers that only an earlier revision had. */
-function ofGroup(
+function pathsOfGroup(
   view: StateView,
   name: string,
   seq = Infinity,
@@ -379,18 +398,18 @@ function ofGroup(
 }
 
 /** A node belongs to the Namespace that its token bound, or else to its groups. */
-function ofNode(view: StateView, name: string): ResourcePaths | undefined {
+function pathsOfNode(view: StateView, name: string): ResourcePaths | undefined {
   const node = contextAt(view, nodeAddress(name))
   if (node === undefined) return undefined
-  const groups = Object.keys(node.groups).flatMap(group => ofGroup(view, group)?.listedBy ?? [])
+  const groups = Object.keys(node.groups).flatMap(group => pathsOfGroup(view, group)?.listedBy ?? [])
   const owner = node.bound?.namespace
   return owner === undefined ? only(orRoot(groups)) : { listedBy: [owner, ...groups], readBy: [owner] }
 }
 
 /** A token that binds labels outside any Namespace has no paths. Neither has the token of a forgotten group. */
-function ofToken(view: StateView, id: string): ResourcePaths | undefined {
+function pathsOfToken(view: StateView, id: string): ResourcePaths | undefined {
   const { group, binds, createdSeq = 0 } = contextAt(view, tokenAddress(id)) ?? {}
-  const groupPaths = group === undefined ? [] : ofGroup(view, group, createdSeq)?.listedBy
+  const groupPaths = group === undefined ? [] : pathsOfGroup(view, group, createdSeq)?.listedBy
   if (groupPaths === undefined) return undefined
   const paths = [...groupPaths, ...(binds?.namespace === undefined ? [] : [binds.namespace])]
   return paths.length === 0 ? undefined : only(paths)

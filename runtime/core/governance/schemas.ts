@@ -1,7 +1,7 @@
 import { addressNamed } from '../../../actors/vocabulary/address.ts'
-import { contextOf, isIn } from '../kernel/actor-record.ts'
+import { contextOf, isInState } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
-import { type Entries, type ManifestDocument, plainOf } from '../manifest/manifest-document.ts'
+import { type Entries, type ManifestDocument, plainDocumentsOfKind } from '../manifest/manifest-document.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
@@ -22,7 +22,7 @@ export function schemaFor(
   path: string,
   together: readonly ManifestDocument[] = [],
 ): SchemaAt | undefined {
-  const declared = plainOf(together, 'namespace').map(
+  const declared = plainDocumentsOfKind(together, 'namespace').map(
     ({ name, spec }) => [name, spec as NamespaceSpec] as const,
   )
   const at = schemaPathFor(namespacesOf(view, path, new Map(declared)), path)
@@ -35,10 +35,10 @@ function schemaAt(
   path: string,
   together: readonly ManifestDocument[],
 ): SchemaSpec['schema'] | undefined {
-  const declared = plainOf(together, 'schema').find(({ name }) => name === path)
+  const declared = plainDocumentsOfKind(together, 'schema').find(({ name }) => name === path)
   if (declared !== undefined) return (declared.spec as unknown as SchemaSpec).schema
   const record = view.get(addressNamed('schema', path))
-  if (record === undefined || isIn(record, 'deleted')) return undefined
+  if (record === undefined || isInState(record, 'deleted')) return undefined
   return (contextOf(record).spec as unknown as SchemaSpec).schema
 }
 
@@ -80,8 +80,8 @@ export function preexistingProblems(
     const key = entryOf(pointer)
     const isSame = (version: Entries): boolean =>
       pointer === '' || sameValue(version[key] ?? null, entries[key] ?? null)
-    const isThere = ({ version, problems }: (typeof known)[number]): boolean =>
+    const isPreexisting = ({ version, problems }: (typeof known)[number]): boolean =>
       isSame(version) && problems.some(one => one.pointer === pointer && one.message === message)
-    return !isUnchecked(problem) && known.some(isThere)
+    return !isUnchecked(problem) && known.some(isPreexisting)
   }
 }

@@ -3,7 +3,7 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { Entries, ManifestDocument } from '../manifest/manifest-document.ts'
 import type { Evaluate } from '../manifest/evaluation.ts'
-import { hasNotes } from '../manifest/schema-notes.ts'
+import { hasAnnotations } from '../manifest/schema-notes.ts'
 import { sameValue } from '../planner/resolve-bundle.ts'
 import { isSealed, type SealedValue } from '../../lib/sealing/sealed-value.ts'
 import type { Seals } from '../../lib/sealing/seals.ts'
@@ -45,7 +45,7 @@ export interface SealEntriesOptions {
  */
 export function sealEntries(options: SealEntriesOptions, entries: Entries): Entries {
   const encrypted = encryptedIn(options, entries)
-  const wasSealed = sealedBefore(options)
+  const wasSealed = wasSealedPredicate(options)
   // An unchanged value is already in its stored form, unless the schema marks it or the caller renews its seal.
   const keys =
     options.sealed === 'renew'
@@ -76,7 +76,7 @@ function sealEntry(options: SealEntriesOptions, entry: string, value: CborValue)
  * Returns a predicate for entries that were sealed, whose next values must be sealed too. A key that is new to the
  * path may still be sealed in a running version. A renewal or an undo leaves plaintext values in plaintext.
  */
-function sealedBefore({
+function wasSealedPredicate({
   before,
   liveEntries,
   unseal = [],
@@ -134,7 +134,7 @@ function encryptedAt(
   { at, schema }: SchemaAt,
   keys: readonly string[],
 ): ReadonlySet<string> {
-  if (!hasNotes(schema)) return new Set()
+  if (!hasAnnotations(schema)) return new Set()
   const notes = evaluate({ kind: 'notes', subject: path, input: { schema, keys } })
   if (!('exceeded' in notes)) return new Set(keys.filter((_, index) => notes[index]?.isEncrypted))
   // Fail closed, because the write could store a secret in plaintext.
@@ -148,7 +148,7 @@ function encryptedAt(
  * Returns a Namespace's webhooks in their stored form, with sealed URLs. An existing webhook retains its ciphertext,
  * so a repeated apply is a no-op. Throws `KONOR_SEAL_KEY_UNKNOWN` and `KONOR_ENGINE_INVALID`.
  */
-export function sealNotify(
+export function sealWebhooks(
   seals: Seals,
   before: readonly NotifySpec[],
   given: readonly NotifySpec[],

@@ -7,7 +7,7 @@ import type { StateView } from '../kernel/kernel-state.ts'
 /** The last sync result of `source/NAME` is a plain document at `sync/NAME`. Manifests cannot declare this kind. */
 export const SYNC_KIND = 'sync'
 
-export interface Synced {
+export interface SyncState {
   /** The last commit that was read completely. */
   readonly commit?: string
   /** The documents that the source owns, by address. */
@@ -25,7 +25,7 @@ export interface OwnedDocument extends Omit<FromSource, 'name'> {
   readonly reason?: string
 }
 
-export function syncedOf(view: StateView, source: string): Synced {
+export function syncStateOf(view: StateView, source: string): SyncState {
   const spec = contextAt(view, documentAddress(SYNC_KIND, source))?.spec
   return { documents: {}, problems: [], ...spec }
 }
@@ -34,7 +34,7 @@ export function syncedOf(view: StateView, source: string): Synced {
 export function owningSource(view: StateView, address: string): (OwnedDocument & FromSource) | undefined {
   const owners = view.list(documentKind(SYNC_KIND)).flatMap(record => {
     const { name, spec } = contextOf(record)
-    const owned = (spec as Partial<Synced>).documents?.[address]
+    const owned = (spec as Partial<SyncState>).documents?.[address]
     return owned === undefined ? [] : [{ name, ...owned }]
   })
   return owners.find(({ gone }) => gone === undefined) ?? owners[0]

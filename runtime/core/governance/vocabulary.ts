@@ -67,9 +67,9 @@ export interface Reader {
   /** Hides only another user's job that changes no group and concerns only hidden resources. */
   readonly seesJob: (job: JobContext) => boolean
   /** Whether the caller may list the resource at an address, with its name and state. */
-  sees(address: string): boolean
+  mayList(address: string): boolean
   /** Whether the caller may also read its free text: rejection reasons, crash output, check findings and messages. */
-  reads(address: string): boolean
+  mayReadText(address: string): boolean
   /** Whether no Namespace governs the resource, as with API keys and policies without an owner. */
   isClusterWide(address: string): boolean
   /** Whether a principal is the same user as the caller. */

@@ -5,7 +5,7 @@ import type { Claims } from '../governance/claim-rules.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import { outboundFetch } from '../../lib/ports/node/outbound-fetch.ts'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
-import { isPersonName } from '../../../actors/vocabulary/names.ts'
+import { isUserName } from '../../../actors/vocabulary/names.ts'
 import type {
   IdentityProvider,
   OidcSettings,
@@ -190,13 +190,13 @@ export class OidcProvider implements IdentityProvider {
   }
 
   #unreachable(thrown: unknown): KonorError {
-    const why = reasonOf(thrown)
+    const why = failureReason(thrown)
     return new KonorError('KONOR_API_PROVIDER_AWAY', `cannot verify your identity with ${this.name}: ${why}`)
   }
 }
 
 /** Returns the innermost cause, because `ECONNREFUSED` is more useful than `fetch failed`. */
-export function reasonOf(thrown: unknown): string {
+export function failureReason(thrown: unknown): string {
   let found = thrown
   while (found instanceof Error && found.cause instanceof Error) found = found.cause
   const { code, message } = found as { readonly code?: unknown; readonly message?: unknown }
@@ -212,7 +212,7 @@ function userFromClaims(claims: Claims, nameClaim: string): VerifiedToken {
       `the token has no ${nameClaim} claim for the user name (found ${has}): check --oidc-name-claim`,
     )
   }
-  if (typeof named !== 'string' || !isPersonName(named))
+  if (typeof named !== 'string' || !isUserName(named))
     throw refused(
       `the ${nameClaim} claim is not a valid user name: expected at most 256 characters, without spaces or slashes`,
     )

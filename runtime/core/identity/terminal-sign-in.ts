@@ -3,7 +3,7 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import { outboundFetch } from '../../lib/ports/node/outbound-fetch.ts'
 import type { TerminalClient } from './identity-provider.ts'
-import { CLOCK_SKEW_SECONDS, reasonOf, TIMEOUT_SECONDS } from './oidc-provider.ts'
+import { CLOCK_SKEW_SECONDS, failureReason, TIMEOUT_SECONDS } from './oidc-provider.ts'
 
 /** The tokens that a provider issued to a terminal. */
 export interface Tokens {
@@ -28,7 +28,7 @@ export interface BrowserSignIn {
   finish(answer: string): Promise<Tokens>
 }
 
-export interface SignInChoices {
+export interface TerminalSignInOptions {
   /** If false, does not request `offline_access`, even if the provider supports it. */
   readonly offlineAccess?: boolean | undefined
   /**
@@ -71,7 +71,7 @@ export class TerminalSignIn {
     config: client.Configuration,
     terminal: TerminalClient,
     clock: Clock,
-    choices: SignInChoices,
+    choices: TerminalSignInOptions,
   ) {
     const { offlineAccess = true, consent = false } = choices
     this.#config = config
@@ -89,7 +89,7 @@ export class TerminalSignIn {
   static async discover(
     terminal: TerminalClient,
     clock: Clock,
-    choices: SignInChoices = {},
+    choices: TerminalSignInOptions = {},
   ): Promise<TerminalSignIn> {
     const { clientId, clientSecret } = terminal
     const issuer = new URL(terminal.issuer)
@@ -214,9 +214,9 @@ async function callProvider<Answer>(host: string, call: () => Promise<Answer>): 
   try {
     return await call()
   } catch (thrown) {
-    const error = refusalIn(thrown)
+    const error = oauthErrorCodeOf(thrown)
     if (error === undefined)
-      throw new KonorError('KONOR_API_PROVIDER_AWAY', `cannot sign in at ${host}: ${reasonOf(thrown)}`)
+      throw new KonorError('KONOR_API_PROVIDER_AWAY', `cannot sign in at ${host}: ${failureReason(thrown)}`)
     const advice = Object.hasOwn(ADVICE, error) ? `: ${ADVICE[error]}` : ''
     throw new KonorError('KONOR_CLI_LOGIN', `${host} denied the sign-in (${error})${advice}`, {
       details: { error },
@@ -224,7 +224,7 @@ async function callProvider<Answer>(host: string, call: () => Promise<Answer>): 
   }
 }
 
-function refusalIn(thrown: unknown): string | undefined {
+function oauthErrorCodeOf(thrown: unknown): string | undefined {
   if (thrown instanceof client.WWWAuthenticateChallengeError) return 'invalid_client'
   const isRefusal =
     thrown instanceof client.AuthorizationResponseError ||

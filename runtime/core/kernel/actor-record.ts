@@ -2,7 +2,7 @@ import { type Address, hasKind } from '../../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { ActorEvent } from '../../../actors/vocabulary/instruction.ts'
 import type { ActorKind, Contexts } from './contexts.ts'
-import { type StatechartMachine, storedOf } from './machine.ts'
+import { type StatechartMachine, toStoredSnapshot } from './machine.ts'
 import type { Snapshot } from './step.ts'
 
 /** A journaled timer. The actor receives `event` when journal time reaches `dueMs`. */
@@ -76,13 +76,13 @@ export function liveContexts<Kind extends ActorKind>(
 }
 
 /** Returns an actor's state value, such as `operating` or `{ lifecycle: 'operating', … }`. */
-export function valueOf(record: ActorRecord): CborValue {
+export function stateValueOf(record: ActorRecord): CborValue {
   return record.snapshot.value as CborValue
 }
 
 /** Whether the actor is in the named top-level state. */
-export function isIn(record: ActorRecord, state: string, child?: string): boolean {
-  const value = valueOf(record)
+export function isInState(record: ActorRecord, state: string, child?: string): boolean {
+  const value = stateValueOf(record)
   if (child !== undefined) return (value as Readonly<Record<string, unknown>> | null)?.[state] === child
   return typeof value === 'string'
     ? value === state
@@ -94,7 +94,7 @@ export function isIn(record: ActorRecord, state: string, child?: string): boolea
  * version.
  */
 export function storedRecord(record: ActorRecord): CborValue {
-  const { value, context, done } = storedOf(record.snapshot)
+  const { value, context, done } = toStoredSnapshot(record.snapshot)
   return [
     record.address,
     record.machine.chart.name,

@@ -10,16 +10,16 @@ import type { KeyContext } from '../../../actors/key/statechart.ts'
 import type { KeyringContext } from '../../../actors/keyring/statechart.ts'
 import type { LockContext } from '../../../actors/lock/statechart.ts'
 import type { NodeContext } from '../../../actors/node/statechart.ts'
-import type { PersonContext } from '../../../actors/person/statechart.ts'
+import type { UserContext } from '../../../actors/person/statechart.ts'
 import type { DeclaredPolicyContext } from '../../../actors/policy/statechart.ts'
 import type { RequestContext } from '../../../actors/request/statechart.ts'
 import type { ReceiptContext } from '../../../actors/receipt/statechart.ts'
 import type { ReceiverContext } from '../../../actors/receiver/statechart.ts'
 import type { RolloutContext } from '../../../actors/rollout/context.ts'
-import type { StackContext } from '../../../actors/stack/context.ts'
+import type { DeploymentContext } from '../../../actors/stack/context.ts'
 import type { SubscriptionContext } from '../../../actors/subscription/statechart.ts'
 import type { TokenContext } from '../../../actors/token/statechart.ts'
-import type { TurnContext } from '../../../actors/turn/statechart.ts'
+import type { UpgradeStepContext } from '../../../actors/turn/statechart.ts'
 import type { UpgradeContext } from '../../../actors/upgrade/context.ts'
 import type { PolicyContext as PolicyRunContext } from '../../../policies/vocabulary/context.ts'
 import type { WaitContext } from '../../../actors/wait/statechart.ts'
@@ -40,7 +40,7 @@ export interface Contexts {
   readonly keyring: KeyringContext
   readonly lock: LockContext
   readonly node: NodeContext
-  readonly person: PersonContext
+  readonly person: UserContext
   readonly policy: DeclaredPolicyContext
   readonly 'policy-run': PolicyRunContext
   readonly receiver: ReceiverContext
@@ -48,10 +48,10 @@ export interface Contexts {
   readonly proposal: RequestContext
   readonly request: ReceiptContext
   readonly rollout: RolloutContext
-  readonly stack: StackContext
+  readonly stack: DeploymentContext
   readonly sub: SubscriptionContext
   readonly token: TokenContext
-  readonly turn: TurnContext
+  readonly turn: UpgradeStepContext
   readonly upgrade: UpgradeContext
   readonly wait: WaitContext
   // Plain documents of every kind share one statechart.

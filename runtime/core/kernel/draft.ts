@@ -86,7 +86,7 @@ export class Draft implements StateView {
   set(record: ActorRecord): void {
     const before = this.get(record.address)
     if (before === undefined) this.#adjustCount(record.address, 1)
-    this.#indexes?.note(record.address, before, record)
+    this.#indexes?.update(record.address, before, record)
     this.#actors.set(record.address, record)
   }
 
@@ -122,7 +122,7 @@ export class Draft implements StateView {
   delete(address: Address): void {
     const before = this.get(address)
     if (before !== undefined) this.#adjustCount(address, -1)
-    this.#indexes?.note(address, before, undefined)
+    this.#indexes?.update(address, before, undefined)
     this.#actors.set(address, null)
   }
 

@@ -2,7 +2,7 @@ import { type Address, kindOf } from '../../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
 import type { ActorEvent, Instruction, Stamp } from '../../../actors/vocabulary/instruction.ts'
-import { type ActorRecord, type Deadline, isDone, valueOf } from './actor-record.ts'
+import { type ActorRecord, type Deadline, isDone, stateValueOf } from './actor-record.ts'
 import type { StatechartRegistry } from './machine.ts'
 import { Draft } from './draft.ts'
 import type { Audit, FoldResult, Input, Output, Reply, CommandHandler } from './input.ts'
@@ -155,7 +155,7 @@ class Fold {
     if (record === undefined) return this.#rejectUnhandled(to, event, 'not-found')
     const step = record.machine.step(record.snapshot, event, this.#at)
     if (!step.handled)
-      return this.#rejectUnhandled(to, event, isDone(record) ? 'ended' : stateText(valueOf(record)))
+      return this.#rejectUnhandled(to, event, isDone(record) ? 'ended' : stateText(stateValueOf(record)))
     this.#settle(record.address, record.machine, step, record.deadlines)
   }
 

@@ -151,13 +151,13 @@ export class KernelState implements StateView {
     }
     const before = actors.get(record.address)
     if (before === undefined) this.#sorted.delete(kind)
-    this.#indexes.note(record.address, before, record)
+    this.#indexes.update(record.address, before, record)
     actors.set(record.address, record)
   }
 
   delete(address: Address): void {
     const kind = kindOf(address)
-    this.#indexes.note(address, this.get(address), undefined)
+    this.#indexes.update(address, this.get(address), undefined)
     if (this.#kinds.get(kind)?.delete(address) === true) this.#sorted.delete(kind)
   }
 
@@ -233,20 +233,21 @@ export class IndexTables {
     let table = this.#tables.get(index)
     if (table === undefined) {
       table = new Map()
-      for (const change of this.#changesSoFar(index.kind)) noteIn(table, index, change)
+      for (const change of this.#changesSoFar(index.kind)) updateIndexTable(table, index, change)
       this.#tables.set(index, table)
     }
     return table.get(key) ?? NO_ENTRY
   }
 
-  note(address: Address, before: ActorRecord | undefined, after: ActorRecord | undefined): void {
+  update(address: Address, before: ActorRecord | undefined, after: ActorRecord | undefined): void {
     if (this.#tables.size === 0) return
     const kind = kindOf(address)
-    for (const [index, table] of this.#tables) if (index.kind === kind) noteIn(table, index, [before, after])
+    for (const [index, table] of this.#tables)
+      if (index.kind === kind) updateIndexTable(table, index, [before, after])
   }
 }
 
-function noteIn(table: Table, index: ActorIndex, [before, after]: Change): void {
+function updateIndexTable(table: Table, index: ActorIndex, [before, after]: Change): void {
   if (before !== undefined) count(table, index, before, -1)
   if (after !== undefined) count(table, index, after, 1)
 }

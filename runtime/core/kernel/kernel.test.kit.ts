@@ -3,7 +3,7 @@ import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.
 import { defineStatechart } from '../../../actors/vocabulary/statechart.ts'
 import { FOLD_VERSION } from '../../../actors/vocabulary/fold-version.ts'
 import { emit, type Instruction, spawn, send } from '../../../actors/vocabulary/instruction.ts'
-import { valueOf } from './actor-record.ts'
+import { stateValueOf } from './actor-record.ts'
 import { createStatechartRegistry } from './machine.ts'
 import type { Draft } from './draft.ts'
 import { effectDoneCommand, timerDueCommand } from './fold.ts'
@@ -156,7 +156,7 @@ export class TestKernel {
   }
 
   state(address: string): CborValue {
-    return valueOf(this.record(address))
+    return stateValueOf(this.record(address))
   }
 
   has(address: string): boolean {

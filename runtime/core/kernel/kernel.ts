@@ -20,17 +20,17 @@ export type FoldableRecord = Omit<JournalRecord, 'id' | 'prevHash' | 'hash'>
  */
 export class Kernel {
   readonly #context: FoldContext
-  readonly #trail: Trail | undefined
+  readonly #stateHistory: StateHistory | undefined
   #state: KernelState
 
   /** With `trail`, the kernel retains earlier states for `past`. */
   constructor(
     statecharts: StatechartRegistry,
     commands: Readonly<Record<string, CommandHandler>>,
-    trail?: Trail,
+    trail?: StateHistory,
   ) {
     this.#context = { statecharts, commands }
-    this.#trail = trail
+    this.#stateHistory = trail
     this.#state = new KernelState()
   }
 
@@ -54,8 +54,8 @@ export class Kernel {
   }
 
   /** Returns a kernel in the nearest retained state at or before record `seq`. */
-  past(seq: number): Kernel | undefined {
-    const state = this.#trail?.before(seq)
+  forkAtOrBefore(seq: number): Kernel | undefined {
+    const state = this.#stateHistory?.before(seq)
     return state && this.#forkAt(state)
   }
 
@@ -91,7 +91,7 @@ export class Kernel {
   commit(draft: Draft, position: Position): void {
     draft.mergeInto(this.#state)
     this.#state.position = position
-    this.#trail?.note(this.#state, draft.changedCount)
+    this.#stateHistory?.recordAdvance(this.#state, draft.changedCount)
   }
 
   /**
@@ -135,15 +135,15 @@ export class Kernel {
 }
 
 /** Number of actor changes between two retained states. Refolding that many takes a few tenths of a second. */
-const TRAIL_STEP_CHANGES = 4_000
+const HISTORY_STEP_CHANGES = 4_000
 /** Maximum number of earlier actor versions that a trail retains in memory. */
-const TRAIL_CHANGES_MAX = 64_000
+const HISTORY_CHANGES_MAX = 64_000
 
 /**
  * Retains earlier states of a kernel at intervals. A historical read folds from the nearest one instead of from a
  * checkpoint that may be thousands of records older. The states share unchanged actors.
  */
-export class Trail {
+export class StateHistory {
   /** Oldest first, each with the number of changes since the previous one. */
   readonly #states: { readonly state: KernelState; readonly changes: number }[] = []
   readonly #stepChanges: number
@@ -151,13 +151,13 @@ export class Trail {
   #changes = 0
   #sinceLast = 0
 
-  constructor(stepChanges = TRAIL_STEP_CHANGES, changesMax = TRAIL_CHANGES_MAX) {
+  constructor(stepChanges = HISTORY_STEP_CHANGES, changesMax = HISTORY_CHANGES_MAX) {
     this.#stepChanges = stepChanges
     this.#changesMax = changesMax
   }
 
   /** Records that `state` advanced by one record, which changed `changed` actors. */
-  note(state: KernelState, changed: number): void {
+  recordAdvance(state: KernelState, changed: number): void {
     this.#sinceLast += changed
     if (this.#sinceLast < this.#stepChanges) return
     this.#states.push({ state: state.copy(), changes: this.#sinceLast })

@@ -3,7 +3,7 @@ import test from 'ava'
 import * as fc from 'fast-check'
 import type { Address } from '../../../actors/vocabulary/address.ts'
 import { type Statechart, defineStatechart } from '../../../actors/vocabulary/statechart.ts'
-import { createMachineOf, storedOf } from './machine.ts'
+import { createMachineOf, toStoredSnapshot } from './machine.ts'
 import type { ActorStep } from './step.ts'
 
 /** Regular runs use a tenth of the inputs. `KONOR_TEST=full` uses all. */
@@ -121,11 +121,11 @@ test('a snapshot restored from plain data behaves like the original', t => {
     }),
   )
   const { snapshot } = machine.start(null, at, self)
-  const restored = machine.restore(structuredClone(storedOf(snapshot)))
+  const restored = machine.restore(structuredClone(toStoredSnapshot(snapshot)))
   const [one, other] = [snapshot, restored].map(from => machine.step(from, { type: 'GO' }, at).snapshot)
-  t.deepEqual(one && storedOf(one), other && storedOf(other))
+  t.deepEqual(one && toStoredSnapshot(one), other && toStoredSnapshot(other))
   t.is(other?.status, 'done')
-  const ended = machine.restore({ ...storedOf(restored), done: true })
+  const ended = machine.restore({ ...toStoredSnapshot(restored), done: true })
   t.false(machine.step(ended, { type: 'GO' }, at).handled, 'a finished actor receives no events')
 })
 
@@ -244,7 +244,7 @@ test('a cached step matches the step that XState computes', t => {
   const events = ['GO', 'AGAIN', 'STAY', 'REST', 'HOME', 'INTO', 'SAY', 'ANYWHERE', 'UNKNOWN', ...after]
   const short = createMachineOf(allTransitions)
   const long = createMachineOf(allTransitions, { shortcuts: false })
-  const plain = ({ snapshot, ...step }: ActorStep) => ({ ...step, stored: storedOf(snapshot) })
+  const plain = ({ snapshot, ...step }: ActorStep) => ({ ...step, stored: toStoredSnapshot(snapshot) })
   const journey = fc.array(fc.constantFrom(...events, 'END'), { maxLength: 30 })
   fc.assert(
     fc.property(journey, fc.boolean(), (types, isStored) => {
@@ -252,10 +252,10 @@ test('a cached step matches the step that XState computes', t => {
       let other = long.start(null, at, self)
       t.deepEqual(plain(one), plain(other))
       for (const [index, type] of types.entries()) {
-        const from = isStored ? short.restore(structuredClone(storedOf(one.snapshot))) : one.snapshot
+        const from = isStored ? short.restore(structuredClone(toStoredSnapshot(one.snapshot))) : one.snapshot
         one = short.step(from, { type }, { ...at, seq: index })
         other = long.step(
-          isStored ? long.restore(storedOf(from)) : other.snapshot,
+          isStored ? long.restore(toStoredSnapshot(from)) : other.snapshot,
           { type },
           { ...at, seq: index },
         )
@@ -308,7 +308,7 @@ test('cached startup matches XState, including eventless transitions and immedia
     createMachineOf(eventlessStart),
     createMachineOf(eventlessStart, { shortcuts: false }),
   ]
-  const plain = ({ snapshot, ...step }: ActorStep) => ({ ...step, stored: storedOf(snapshot) })
+  const plain = ({ snapshot, ...step }: ActorStep) => ({ ...step, stored: toStoredSnapshot(snapshot) })
   for (const input of [2, 12, 3, 2, 12, 3, 14, 5, 4]) {
     const [one, other] = [short, long].map(machine => machine.start(input, at, self))
     if (one === undefined || other === undefined) return t.fail()

@@ -51,7 +51,7 @@ export function createMachineOf(chart: AnyStatechart, { shortcuts = true } = {})
       const cached = moves?.initialMove && startFromCache(chart, moves, { input, at, self })
       if (cached !== undefined) return cached
       const initial = run(scope => machine.getInitialSnapshot(scope, { input, at, self }))
-      moves?.learnInitialMove(machine, initial.snapshot, microsteps)
+      moves?.learnInitialTransition(machine, initial.snapshot, microsteps)
       return initial
     },
     step(snapshot, event, at) {
@@ -61,13 +61,13 @@ export function createMachineOf(chart: AnyStatechart, { shortcuts = true } = {})
       if (cached !== undefined) return cached
       const after = run(scope => machine.transition(snapshot, stamped as never, scope))
       // XState returns the same object if no transition ran. Calling `can` first would evaluate guards twice.
-      if (after.snapshot === snapshot && executed.length === 0) return { ...after, handled: false }
+      if (after.snapshot === snapshot && executedActions.length === 0) return { ...after, handled: false }
       moves?.learn(snapshot, microsteps)
       return after
     },
     restore: stored =>
       machine.resolveState({
-        value: inOrderOf(chart.config, stored.value) as string,
+        value: restoreRegionOrder(chart.config, stored.value) as string,
         context: stored.context,
         status: stored.done ? 'done' : 'active',
       }),
@@ -78,16 +78,16 @@ export function createMachineOf(chart: AnyStatechart, { shortcuts = true } = {})
  * Restores the statechart's region order in a stored state value, which has canonical CBOR order. Parallel regions act
  * in the order of the value, so an actor would otherwise send messages in a different order after a restart.
  */
-function inOrderOf(state: StateConfig | undefined, value: CborValue | undefined): CborValue {
+function restoreRegionOrder(state: StateConfig | undefined, value: CborValue | undefined): CborValue {
   if (value === undefined || value === null || typeof value !== 'object') return value ?? null
   const members = value as Readonly<Record<string, CborValue>>
   const ordered: Record<string, CborValue> = {}
   for (const [name, child] of Object.entries(state?.states ?? {}))
-    if (Object.hasOwn(members, name)) ordered[name] = inOrderOf(child, members[name])
+    if (Object.hasOwn(members, name)) ordered[name] = restoreRegionOrder(child, members[name])
   return ordered
 }
 
-export function storedOf(snapshot: Snapshot): StoredSnapshot {
+export function toStoredSnapshot(snapshot: Snapshot): StoredSnapshot {
   return {
     value: snapshot.value as CborValue,
     context: snapshot.context as CborValue,
@@ -105,7 +105,7 @@ interface ExecutedAction {
 /**
  * The actions of the current transition. One shared array suffices, because a fold is synchronous and not reentrant.
  */
-const executed: ExecutedAction[] = []
+const executedActions: ExecutedAction[] = []
 /** The microsteps of the current transition. All but the first are eventless. */
 let microsteps: Microstep[] = []
 
@@ -128,17 +128,17 @@ const scope = {
     _unregister: noop,
   },
   actionExecutor(action: ExecutedAction) {
-    executed.push(action)
+    executedActions.push(action)
   },
 } as unknown as Scope
 
 function run(transition: (scope: Scope) => Snapshot): ActorStep {
-  executed.length = 0
+  executedActions.length = 0
   microsteps = []
   const snapshot = transition(scope)
   const instructions: Instruction[] = []
   const timers: TimerChange[] = []
-  for (const action of executed) collectAction(action, instructions, timers)
+  for (const action of executedActions) collectAction(action, instructions, timers)
   return { snapshot, instructions, timers, handled: true }
 }
 

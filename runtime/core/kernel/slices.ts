@@ -5,7 +5,7 @@ export type Sliced<Result> = Generator<void, Result, void>
 export type YieldControl = () => Promise<void>
 
 /** Lets a caller accept either a sliced computation or its finished result. */
-export function* sliced<Result extends object>(work: Result | Sliced<Result>): Sliced<Result> {
+export function* asSliced<Result extends object>(work: Result | Sliced<Result>): Sliced<Result> {
   return Symbol.iterator in work ? yield* work as Sliced<Result> : work
 }
 

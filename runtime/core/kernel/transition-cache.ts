@@ -16,11 +16,11 @@ interface Configuration {
   readonly nodes: readonly StateNode[]
   readonly value: AnyMachineSnapshot['value']
   readonly status: AnyMachineSnapshot['status']
-  readonly moves: Map<Transition, Move>
+  readonly moves: Map<Transition, CachedTransition>
 }
 
 /** The context-independent result of one transition from one configuration. */
-export interface Move {
+export interface CachedTransition {
   /** Exit, transition and entry actions, in that order. */
   readonly actions: readonly Action[]
   readonly to: Configuration
@@ -34,7 +34,7 @@ export interface Microstep {
 }
 
 /** The move into an actor's initial states. */
-export interface InitialMove extends Move {
+export interface InitialTransition extends CachedTransition {
   /** The initial snapshot. Only the context differs between actors. */
   readonly from: AnyMachineSnapshot
 }
@@ -47,18 +47,18 @@ export interface InitialMove extends Move {
 export class TransitionCache {
   readonly #configurations = new Map<string, Configuration>()
   readonly #byNodes = new WeakMap<readonly StateNode[], Configuration>()
-  #initialMove: InitialMove | undefined
+  #initialTransition: InitialTransition | undefined
 
-  get initialMove(): InitialMove | undefined {
-    return this.#initialMove
+  get initialMove(): InitialTransition | undefined {
+    return this.#initialTransition
   }
 
   /** A targetless transition, the most common kind, needs no earlier XState run. */
-  find(from: AnyMachineSnapshot, transition: Transition): Move | undefined {
+  find(from: AnyMachineSnapshot, transition: Transition): CachedTransition | undefined {
     return this.findNext(this.#configurationOf(from), transition)
   }
 
-  findNext(configuration: Configuration, transition: Transition): Move | undefined {
+  findNext(configuration: Configuration, transition: Transition): CachedTransition | undefined {
     const known = configuration.moves.get(transition)
     if (known !== undefined || transition.target !== undefined || transition.reenter) return known
     if (transition.actions.length === 0) return undefined
@@ -68,7 +68,7 @@ export class TransitionCache {
   }
 
   /** Caches the initial move, and the eventless transitions that followed it. */
-  learnInitialMove(
+  learnInitialTransition(
     machine: AnyStateMachine,
     initial: AnyMachineSnapshot,
     microsteps: readonly Microstep[],
@@ -76,7 +76,7 @@ export class TransitionCache {
     const from = microsteps.length === 0 ? initial : initialSnapshotOf(machine)
     if (from.status !== 'active') return
     const to = this.#configurationOf(from)
-    this.#initialMove ??= { actions: entriesOf(to.nodes), to, from }
+    this.#initialTransition ??= { actions: entriesOf(to.nodes), to, from }
     this.learn(from, microsteps)
   }
 
@@ -177,7 +177,7 @@ export function stepFromCache(
   const [only] = selected
   if (only !== undefined) {
     const move = moves.find(snapshot, only)
-    return move && runMoves(chart, moves, move, snapshot, event)
+    return move && runCachedTransitions(chart, moves, move, snapshot, event)
   }
   const isAtRest = eventless(chart, snapshot._nodes, snapshot.context as never, event) === undefined
   return isAtRest ? { snapshot, instructions: [], timers: [], handled: false } : undefined
@@ -187,22 +187,22 @@ export function stepFromCache(
  * Replays cached moves with a new context, without recomputing the entry and exit sets or the configuration. It runs
  * the actions in the same order and on the same context as XState, and then follows any enabled eventless transitions.
  */
-function runMoves(
+function runCachedTransitions(
   chart: AnyStatechart,
   moves: TransitionCache,
-  first: Move,
+  first: CachedTransition,
   snapshot: Snapshot,
   event: ActorEvent,
 ): ActorStep | undefined {
   const step = { instructions: [], timers: [] }
   let context = snapshot.context as never
   let made = 0
-  for (let move: Move | undefined = first; move !== undefined;) {
+  for (let move: CachedTransition | undefined = first; move !== undefined;) {
     if (++made > EVENTLESS_MAX) return undefined
-    const changed = runMove(chart, move, context, event, step)
+    const changed = runCachedTransition(chart, move, context, event, step)
     if (changed === undefined) return undefined
     context = changed.context
-    const { nodes, value, status }: Move['to'] = move.to
+    const { nodes, value, status }: CachedTransition['to'] = move.to
     const next: Transition | 'several' | undefined =
       status === 'active' ? eventless(chart, nodes, context, event) : undefined
     if (next === undefined) {
@@ -215,9 +215,9 @@ function runMoves(
 }
 
 /** Runs the actions of a move. Appends their instructions and timers to the step, and returns the new context. */
-function runMove(
+function runCachedTransition(
   chart: AnyStatechart,
-  move: Move,
+  move: CachedTransition,
   before: never,
   event: ActorEvent,
   { instructions, timers }: { readonly instructions: Instruction[]; readonly timers: TimerChange[] },
@@ -247,7 +247,7 @@ function runMove(
 /** Selects the enabled eventless transition as XState does: the first one in the innermost state. */
 function eventless(
   chart: AnyStatechart,
-  nodes: Move['to']['nodes'],
+  nodes: CachedTransition['to']['nodes'],
   context: never,
   event: ActorEvent,
 ): Transition | 'several' | undefined {
@@ -295,7 +295,7 @@ export function startFromCache(
   try {
     const context = { ...(chart.initialContext(input, at, self) as object) }
     const event = { type: 'SPAWNED', at } as unknown as ActorEvent
-    return runMoves(chart, moves, birth, { ...birth.from, context } as Snapshot, event)
+    return runCachedTransitions(chart, moves, birth, { ...birth.from, context } as Snapshot, event)
   } catch {
     return undefined
   }

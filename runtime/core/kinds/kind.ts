@@ -4,7 +4,7 @@ import type { DocumentKind } from '../manifest/document-kind.ts'
 import type { Schema } from '../manifest/json-schema.ts'
 import type { ReferenceRule } from '../manifest/references.ts'
 import type { Column } from './column.ts'
-import type { Part } from './part.ts'
+import type { DescribeSection } from './part.ts'
 
 /**
  * Describes one resource kind: its manifest format, names and display. Manifest parsing, REST routes, the OpenAPI
@@ -26,7 +26,7 @@ export interface Kind<View = unknown> extends DocumentKind {
   nameOf(view: View): string
   readonly columns: readonly Column<View>[]
   /** What `konor describe` shows in addition to the columns. */
-  readonly parts: readonly Part[]
+  readonly parts: readonly DescribeSection[]
 }
 
 /** Handlers and summaries for `GET /api/v1/PLURAL`, and for `GET` and `DELETE /api/v1/PLURAL/{name}`. */

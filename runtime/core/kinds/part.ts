@@ -1,7 +1,7 @@
 import type { Column } from './column.ts'
 
 /** An extra section in `konor describe`: a table, or data as YAML. */
-export interface Part {
+export interface DescribeSection {
   readonly title: string
   /** Reads from a list below the resource's route instead of the resource. `newest` reads only the first page. */
   readonly below?: { readonly list: string; readonly newest: boolean }
@@ -11,25 +11,25 @@ export interface Part {
 }
 
 /** A table of data in the resource itself. */
-export function tableOf<View, Row>(
+export function tableSection<View, Row>(
   title: string,
   of: (view: View) => readonly Row[],
   columns: readonly Column<Row>[],
-): Part {
-  return { title, of: of as Part['of'], columns }
+): DescribeSection {
+  return { title, of: of as DescribeSection['of'], columns }
 }
 
 /** A table of the list at `ROUTE/list`, either in full or only the newest page. */
-export function tableBelow<Row>(
+export function listSection<Row>(
   title: string,
   list: string,
   columns: readonly Column<Row>[],
   { newest } = { newest: false },
-): Part {
+): DescribeSection {
   return { title, below: { list, newest }, of: view => view, columns }
 }
 
 /** A section that prints data as YAML. */
-export function dataOf<View>(title: string, of: (view: View) => unknown): Part {
-  return { title, of: of as Part['of'] }
+export function yamlSection<View>(title: string, of: (view: View) => unknown): DescribeSection {
+  return { title, of: of as DescribeSection['of'] }
 }

@@ -11,7 +11,7 @@ import type { Problem } from '../manifest/problems.ts'
 import type { ReferenceRule } from '../manifest/references.ts'
 import type { Column } from './column.ts'
 import { defineKind, type Kind, type KindAction } from './kind.ts'
-import { dataOf } from './part.ts'
+import { yamlSection } from './part.ts'
 
 /** Defines a kind that has no behavior. `Spec` is the type that its schema describes. */
 export interface PlainKind<Spec> {
@@ -73,7 +73,7 @@ export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
   const nameOf = (view: DocumentView): string => String(view[namedBy])
   const [always, optional] = splitByRequired(properties, required)
   // Includes `kind` so that a view can be reapplied.
-  const named = (reads: StateReads, view: DocumentView): DocumentView => ({
+  const withKind = (reads: StateReads, view: DocumentView): DocumentView => ({
     kind,
     ...view,
     ...(status && { status: status.of(reads, nameOf(view)) as CborValue }),
@@ -108,9 +108,9 @@ export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
     routes: {
       list(control, page) {
         const { items, next } = control.documents(singular, page)
-        return { items: items.map(one => named(control, one)), next }
+        return { items: items.map(one => withKind(control, one)), next }
       },
-      one: (control, name) => named(control, control.document(singular, name)),
+      one: (control, name) => withKind(control, control.document(singular, name)),
       summaries: { list: `List ${plural}`, one: `Get one ${kind}`, remove: `Delete one ${kind}` },
     },
     references,
@@ -128,7 +128,7 @@ export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
       namespaceColumn,
     ],
     parts: [
-      dataOf('Spec', (view: DocumentView) =>
+      yamlSection('Spec', (view: DocumentView) =>
         Object.fromEntries(
           Object.entries(view).filter(([name]) => name in properties && !properties[name]?.['deprecated']),
         ),

@@ -1,10 +1,10 @@
 // Returns the references that a job adds. Existing references were authorized when they were added.
 
-import { addressNamed, configSetAddress, kindOf, restOf } from '../../../actors/vocabulary/address.ts'
+import { addressNamed, configSetAddress, kindOf, pathAfterKind } from '../../../actors/vocabulary/address.ts'
 import { policyAddress, groupAddress } from '../../../actors/vocabulary/addresses.ts'
 import { checksNamedBy } from '../../../policies/kit/check-options.ts'
 import { referencedPolicies } from '../../../policies/resolve-policy.ts'
-import { hiddenAt, viewDenied } from '../governance/reader.ts'
+import { isPathHidden, viewDenied } from '../governance/reader.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import {
   addressOfDocument,
@@ -29,7 +29,8 @@ export function addedReferences(view: StateView, documents: readonly ManifestDoc
 /** Drafts and previews declare nothing, so their authors only need to see the referenced Rules and Schemas. */
 export function refuseHidden(view: StateView, principal: string, references: readonly Reference[]): void {
   const hidden = references.find(
-    ({ to }) => ['rule', 'schema'].includes(kindOf(to)) && hiddenAt(view, principal, `/${restOf(to)}`),
+    ({ to }) =>
+      ['rule', 'schema'].includes(kindOf(to)) && isPathHidden(view, principal, `/${pathAfterKind(to)}`),
   )
   if (hidden !== undefined) throw viewDenied(hidden.to)
 }

@@ -4,7 +4,7 @@ import test from 'ava'
 import type { Delivery } from '../../../actors/alert/statechart.ts'
 import { alertAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { contextOf, valueOf } from '../kernel/actor-record.ts'
+import { contextOf, stateValueOf } from '../kernel/actor-record.ts'
 import { decodeOutputs } from '../kernel/record-codec.ts'
 import { encodeState } from '../kernel/state-codec.ts'
 import { MemoryJournal } from '../../journal/memory-journal.ts'
@@ -61,7 +61,7 @@ async function startLeader(journal = new MemoryJournal()) {
       submit('alert', { change: 'clear', kind: 'flapping', subject: SUBJECT, reason: 'calm', targets }),
     settle: (key: string, event: object) => submit('effect', { key, event }),
     owed: () => [...leader.view.effects().values()],
-    state: () => valueOf(leader.view.get(ADDRESS) ?? missing()),
+    state: () => stateValueOf(leader.view.get(ADDRESS) ?? missing()),
     context: () => contextOf(leader.view.get(ADDRESS) ?? missing()),
     async outputTypes() {
       const types: string[] = []

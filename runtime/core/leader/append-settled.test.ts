@@ -1,7 +1,7 @@
 import test from 'ava'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { AppendRequest, Journal } from '../../journal/journal.ts'
-import { appendSettled } from './create-leader.ts'
+import { appendAndResolve } from './create-leader.ts'
 
 const REQUEST = { expectedSeq: 0, records: [{ id: 'r1' }], blobs: [] } as unknown as AppendRequest
 
@@ -18,27 +18,29 @@ const full = new KonorError('KONOR_JOURNAL_FULL', 'no room')
 const unexpectedFind = (): Promise<number> => Promise.reject(new Error('there is no reason to check'))
 
 test('an ambiguous append is resolved by finding its record ID', async t => {
-  await t.notThrowsAsync(appendSettled(journalOf(undefined, unexpectedFind), REQUEST))
+  await t.notThrowsAsync(appendAndResolve(journalOf(undefined, unexpectedFind), REQUEST))
   await t.notThrowsAsync(
-    appendSettled(
+    appendAndResolve(
       journalOf(ambiguous, async () => 1),
       REQUEST,
     ),
   )
   await t.throwsAsync(
-    appendSettled(
+    appendAndResolve(
       journalOf(ambiguous, async () => undefined),
       REQUEST,
     ),
     { code: 'KONOR_JOURNAL_IO' },
   )
-  await t.throwsAsync(appendSettled(journalOf(full, unexpectedFind), REQUEST), { code: 'KONOR_JOURNAL_FULL' })
+  await t.throwsAsync(appendAndResolve(journalOf(full, unexpectedFind), REQUEST), {
+    code: 'KONOR_JOURNAL_FULL',
+  })
 })
 
 test('an append stays ambiguous if the lookup fails', async t => {
   const silent = (): Promise<number> =>
     Promise.reject(new KonorError('KONOR_JOURNAL_IO', 'the log does not answer'))
-  const error = await t.throwsAsync(appendSettled(journalOf(ambiguous, silent), REQUEST), {
+  const error = await t.throwsAsync(appendAndResolve(journalOf(ambiguous, silent), REQUEST), {
     instanceOf: KonorError,
   })
   t.is(error?.code, 'KONOR_JOURNAL_AMBIGUOUS')

@@ -3,7 +3,7 @@ import { operandsOf, transitionsIn, typeOf } from '../../../actors/vocabulary/st
 import type { NamedRef, StateConfig } from '../../../actors/vocabulary/statechart.ts'
 import type { PolicyContext } from '../../../policies/vocabulary/context.ts'
 import { requirementOf } from '../../../policies/vocabulary/guards.ts'
-import { type ActorRecord, contextOf, isDone, valueOf } from '../kernel/actor-record.ts'
+import { type ActorRecord, contextOf, isDone, stateValueOf } from '../kernel/actor-record.ts'
 
 /** Returns whether a policy needs a user to continue, because it is paused or awaits promotion. */
 export function awaitsUser(run: ActorRecord<'policy-run'>): boolean {
@@ -27,7 +27,7 @@ function accepts(states: readonly StateConfig[], control: string): boolean {
 export function activeStates(record: ActorRecord): readonly StateConfig[] {
   const states: StateConfig[] = []
   let parent: StateConfig = record.machine.chart.config
-  for (const name of namesOf(valueOf(record))) {
+  for (const name of namesOf(stateValueOf(record))) {
     const state = parent.states?.[name]
     if (state === undefined) break
     states.unshift(state)
@@ -45,12 +45,12 @@ function namesOf(value: CborValue | undefined): readonly string[] {
 
 /** Returns the names of the guards on a state's eventless transitions. */
 export function guardsOf({ always }: StateConfig): readonly string[] {
-  return transitionsIn(always).flatMap(({ guard }) => (guard === undefined ? [] : awaitedIn(guard)))
+  return transitionsIn(always).flatMap(({ guard }) => (guard === undefined ? [] : awaitedGuards(guard)))
 }
 
 /** A policy does not wait for a negated guard. */
-function awaitedIn(guard: NamedRef): readonly string[] {
-  return typeOf(guard) === 'not' ? [] : (operandsOf(guard)?.flatMap(awaitedIn) ?? [typeOf(guard)])
+function awaitedGuards(guard: NamedRef): readonly string[] {
+  return typeOf(guard) === 'not' ? [] : (operandsOf(guard)?.flatMap(awaitedGuards) ?? [typeOf(guard)])
 }
 
 function awaitsNodes(states: readonly StateConfig[], context: PolicyContext): boolean {

@@ -3,7 +3,7 @@ import { Draft } from '../kernel/draft.ts'
 import type { StateView, Position } from '../kernel/kernel-state.ts'
 import { BlobCache } from './blobs.ts'
 import type { PendingRecord } from './fold-ahead.ts'
-import type { FoldedStep, StepListener, LeaderOptions, Folded } from './leader.ts'
+import type { FoldedStep, StepListener, LeaderOptions, FoldedRecord } from './leader.ts'
 import type { Registry } from './module.ts'
 
 type BaseOptions = Pick<LeaderOptions, 'registry' | 'kernel' | 'journal' | 'logger'>
@@ -16,7 +16,7 @@ export abstract class BaseLeader {
   readonly registry: Registry
   protected readonly blobs = new BlobCache()
   readonly #options: BaseOptions
-  readonly #foldedListeners = new Set<(folded: Folded) => void>()
+  readonly #foldedListeners = new Set<(folded: FoldedRecord) => void>()
   readonly #stepListeners: StepListener[] = []
 
   constructor(options: BaseOptions) {
@@ -36,7 +36,7 @@ export abstract class BaseLeader {
     return this.blobs.load(digest, missing => this.#options.journal.getBlob(missing))
   }
 
-  onFolded(listener: (folded: Folded) => void): () => void {
+  onFolded(listener: (folded: FoldedRecord) => void): () => void {
     this.#foldedListeners.add(listener)
     return () => this.#foldedListeners.delete(listener)
   }
@@ -45,7 +45,7 @@ export abstract class BaseLeader {
     this.#stepListeners.push(listener)
   }
 
-  protected notifyFolded(folded: Folded): void {
+  protected notifyFolded(folded: FoldedRecord): void {
     for (const listener of this.#foldedListeners) this.#guarded(folded.seq, () => listener(folded))
   }
 

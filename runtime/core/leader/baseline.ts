@@ -15,7 +15,7 @@ import type { Preparation } from './preparation.ts'
 import { changedKeys, withEdit } from '../manifest/edit-entries.ts'
 import type { EntryChange } from '../contract/writes.ts'
 import { jobsInGroup } from './commands/waits.ts'
-import { contextAt, contextOf, isIn, liveAt } from '../kernel/actor-record.ts'
+import { contextAt, contextOf, isInState, liveAt } from '../kernel/actor-record.ts'
 import {
   changeOfJob,
   entriesOfVersion,
@@ -136,7 +136,7 @@ function isHead(pin: Pin, head: VersionEntry): boolean {
 /** Returns the open job that delivers a job's changes: that job, or the one that took it over. */
 export function successorOf(view: StateView, id: string): JobContext | undefined {
   let record = liveAt(view, jobAddress(id))
-  while (record !== undefined && isIn(record, 'following'))
+  while (record !== undefined && isInState(record, 'following'))
     record = liveAt(view, jobAddress(contextOf(record).supersededBy ?? ''))
   return record && contextOf(record)
 }
@@ -210,7 +210,7 @@ function versionsDiffer(path: string, running: readonly RunningGroup[]): KonorEr
   )
 }
 
-export interface PathHeld {
+export interface HeldPath {
   readonly path: string
   readonly pinned: number | null
   readonly head: number
@@ -220,10 +220,10 @@ export interface PathHeld {
  * Returns a group's held paths, sorted. A path whose head is in the candidate is not held. A group has no held paths
  * before its first commit.
  */
-export function pathsHeld(
+export function heldPaths(
   view: StateView,
   { sets, committed, candidate }: Pick<GroupContext, 'sets' | 'committed' | 'candidate'>,
-): readonly PathHeld[] {
+): readonly HeldPath[] {
   if (committed === null) return []
   return sets.toSorted().flatMap(path => {
     const head = setAt(view, path)?.head

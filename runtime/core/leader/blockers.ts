@@ -1,12 +1,12 @@
-import { type Address, kindOf, restOf } from '../../../actors/vocabulary/address.ts'
+import { type Address, kindOf, pathAfterKind } from '../../../actors/vocabulary/address.ts'
 import { requestAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { personOf } from '../governance/person.ts'
-import { contextOf, isIn } from '../kernel/actor-record.ts'
+import { userOf } from '../governance/person.ts'
+import { contextOf, isInState } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { StepBlockers } from '../contract/request-views.ts'
 import { authorizeCommand, type RegisteredState } from './commands/authorize.ts'
-import { lacksApprovals, whyNotPublishAs, whyNotStep } from './commands/requests.ts'
+import { lacksApprovals, whyPublisherRefused, whyStepRefused } from './commands/requests.ts'
 
 const STEPS = ['submit', 'approve', 'reject', 'withdraw'] as const
 
@@ -15,15 +15,15 @@ export function stepBlockers(view: StateView, principal: string, id: string): St
   const record = view.get(requestAddress(id))
   if (record === undefined) return {}
   const request = contextOf(record)
-  const person = personOf(view, principal)
-  const isApproved = isIn(record, 'approved')
+  const person = userOf(view, principal)
+  const isApproved = isInState(record, 'approved')
   const lacking = isApproved ? lacksApprovals(view, request) : undefined
   const refusals = [
-    ...STEPS.map(step => [step, whyNotStep(view, person, request, { step, id })] as const),
-    ['publish', whyNotPublishAs(view, person, request, 'publisher') ?? lacking] as const,
+    ...STEPS.map(step => [step, whyStepRefused(view, person, request, { step, id })] as const),
+    ['publish', whyPublisherRefused(view, person, request, 'publisher') ?? lacking] as const,
   ]
   const found = refusals.flatMap(([step, why]) => (why === undefined ? [] : [[step, why.message]]))
-  const isAgreed = request.approvals.some(({ by }) => personOf(view, by).identity === person.identity)
+  const isAgreed = request.approvals.some(({ by }) => userOf(view, by).identity === person.identity)
   return {
     ...(isApproved && lacking === undefined ? { approve: 'the request already has enough approvals' } : {}),
     ...(isAgreed ? { approve: 'you have already approved this request' } : {}),
@@ -36,7 +36,7 @@ export function stepBlockers(view: StateView, principal: string, id: string): St
  * undefined if the action is allowed.
  */
 export function blockerAt(state: RegisteredState, principal: string, about: string): string | undefined {
-  const name = restOf(about as Address)
+  const name = pathAfterKind(about as Address)
   const probe = PROBE_INPUTS[kindOf(about as Address)]?.(name)
   if (probe === undefined) return undefined
   const refusal = authorizeCommand(state, { ...probe, by: principal, scopes: [] })

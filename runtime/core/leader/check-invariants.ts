@@ -8,7 +8,7 @@ import {
   rolloutAddress,
 } from '../../../actors/vocabulary/addresses.ts'
 import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
-import { type ActorRecord, contextOf, isDone, isIn } from '../kernel/actor-record.ts'
+import { type ActorRecord, contextOf, isDone, isInState } from '../kernel/actor-record.ts'
 import type { Input, Output } from '../kernel/input.ts'
 import type { KernelState } from '../kernel/kernel-state.ts'
 
@@ -45,7 +45,7 @@ export function invariantHistoryOf(state: KernelState): InvariantHistory {
   const locks = state.list('lock').map(contextOf)
   const legacySteady = state
     .list('group')
-    .filter(record => isIn(record, 'steady') && isRejected(state, record))
+    .filter(record => isInState(record, 'steady') && isRejected(state, record))
   return {
     groups: new Map(groups),
     locks: new Map(locks.map(lock => [lock.resource, grantOrderOf(lock)])),
@@ -133,7 +133,7 @@ function checkGroups(
 function countedSubscriptionsOf(state: KernelState, group: string): readonly SubscriptionContext[] {
   return state
     .listBelow(`sub/${group}/`)
-    .filter(record => isIn(record, 'following'))
+    .filter(record => isInState(record, 'following'))
     .map(contextOf)
 }
 
@@ -208,7 +208,7 @@ function checkCohort(
 function isRejected(state: KernelState, group: ActorRecord<'group'>): boolean | undefined {
   const { name, tracked } = contextOf(group)
   const rollout = tracked === null ? undefined : state.get(rolloutAddress(name, tracked))
-  if (rollout === undefined || !isIn(rollout, 'tracked')) return undefined
+  if (rollout === undefined || !isInState(rollout, 'tracked')) return undefined
   const wanted = contextOf(rollout)
   return countedSubscriptionsOf(state, name).some(one => phaseIn(one, wanted) === 'rejected')
 }
@@ -220,10 +220,10 @@ function checkVerdicts(state: KernelState, legacySteady: InvariantHistory['legac
     const rejected = isRejected(state, record)
     assertInvariant(
       5,
-      rejected !== false || !isIn(record, 'degraded'),
+      rejected !== false || !isInState(record, 'degraded'),
       `${name} is degraded, and no node rejects ${tracked}`,
     )
-    if (rejected !== true || !isIn(record, 'steady')) {
+    if (rejected !== true || !isInState(record, 'steady')) {
       legacySteady.delete(name)
       continue
     }
@@ -233,7 +233,7 @@ function checkVerdicts(state: KernelState, legacySteady: InvariantHistory['legac
   }
 }
 
-const HOLDING = ['compiling', 'admitting', 'rolling'] as const
+const LOCK_HOLDING_STATES = ['compiling', 'admitting', 'rolling'] as const
 
 /** Returns a lock's holder, followed by the waiting jobs in grant order. */
 function grantOrderOf({ holder, queue }: LockContext): readonly string[] {
@@ -242,7 +242,7 @@ function grantOrderOf({ holder, queue }: LockContext): readonly string[] {
 
 function isRolling(state: KernelState, job: string): boolean {
   const record = state.get(jobAddress(job))
-  return record !== undefined && isIn(record, 'rolling') && contextOf(record).sharesGroups === true
+  return record !== undefined && isInState(record, 'rolling') && contextOf(record).sharesGroups === true
 }
 
 function checkLocks(state: KernelState, history: InvariantHistory['locks']): void {
@@ -260,7 +260,7 @@ function checkLocks(state: KernelState, history: InvariantHistory['locks']): voi
       `${resource}: a job overtook the waiting jobs`,
     )
     history.set(resource, line)
-    assertInvariant(9, (holder !== null) === isIn(record, 'held'), `${resource} is held and free`)
+    assertInvariant(9, (holder !== null) === isInState(record, 'held'), `${resource} is held and free`)
     for (const job of line) {
       const found = state.get(`job/${job}` as ActorRecord['address'])
       assertInvariant(
@@ -284,10 +284,15 @@ function checkLocks(state: KernelState, history: InvariantHistory['locks']): voi
   for (const record of state.list('job')) {
     const { id, kind, locks, outcomes, onFailure, sharesGroups } = contextOf(record)
     // The check above covers the candidates of a job that shares its groups.
-    if (kind === 'rollback' || sharesGroups === true || !HOLDING.some(name => isIn(record, name))) continue
+    if (
+      kind === 'rollback' ||
+      sharesGroups === true ||
+      !LOCK_HOLDING_STATES.some(name => isInState(record, name))
+    )
+      continue
     const isReleasing = state.position.foldVersion >= SINCE.groupsReleasedEarly && onFailure === 'keep'
     const ended =
-      isReleasing && isIn(record, 'rolling') ? outcomes.filter(one => one.outcome !== 'pending') : []
+      isReleasing && isInState(record, 'rolling') ? outcomes.filter(one => one.outcome !== 'pending') : []
     for (const resource of locks) {
       if (ended.some(({ group }) => resource === `group/${group}`)) continue
       const lock = state.get(lockAddress(resource))
@@ -362,7 +367,7 @@ export function checkFinalState(state: KernelState): void {
       `${record.address} never ends: ${JSON.stringify(record.snapshot.value)}`,
     )
   for (const record of state.list('lock'))
-    assertInvariant(1, isIn(record, 'free'), `${record.address} is still held`)
+    assertInvariant(1, isInState(record, 'free'), `${record.address} is still held`)
   assertInvariant(1, state.effectCount() === 0, 'the outbox is not empty')
   const cluster = state.list('cluster')[0]
   if (cluster !== undefined)

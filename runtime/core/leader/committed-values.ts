@@ -3,7 +3,7 @@ import type { GroupContext, GroupRevision } from '../../../actors/group/context.
 import type { Pin } from '../../../actors/vocabulary/revision.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { Reader } from '../governance/vocabulary.ts'
-import { contextAt, isIn } from '../kernel/actor-record.ts'
+import { contextAt, isInState } from '../kernel/actor-record.ts'
 import { configSetAddress } from '../../../actors/vocabulary/address.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { groupsLayering } from './state-queries.ts'
@@ -36,8 +36,8 @@ export function sourceGroups(view: StateView, path: string, reader: Reader): rea
     const revision = finishedRevision(view, group)
     const pin = revision?.pins[path]
     if (revision === null || pin === undefined) return []
-    const flaw = flawOf(view, group, revision)
-    if (flaw !== undefined) throw cannotPromote(path, `${groupLabel(reader, group.name)} ${flaw}`)
+    const obstacle = whyNotPromotable(view, group, revision)
+    if (obstacle !== undefined) throw cannotPromote(path, `${groupLabel(reader, group.name)} ${obstacle}`)
     return [{ group, revision, pin }]
   })
   if (found.length === 0) throw cannotPromote(path, 'no group has finished a rollout of it')
@@ -47,11 +47,11 @@ export function sourceGroups(view: StateView, path: string, reader: Reader): rea
 /** A policy can still roll a revision back between its commit and the end of its rollout. */
 function finishedRevision(view: StateView, group: GroupContext): GroupRevision | null {
   const record = view.get(groupAddress(group.name))
-  const isUnfinished = record !== undefined && isIn(record, 'rolling') && group.candidate === null
+  const isUnfinished = record !== undefined && isInState(record, 'rolling') && group.candidate === null
   return isUnfinished ? group.previous : group.committed
 }
 
-function flawOf(
+function whyNotPromotable(
   view: StateView,
   group: GroupContext,
   { revision, adopted }: GroupRevision,
@@ -63,12 +63,12 @@ function flawOf(
   // A degraded group leaves that state as soon as its next rollout starts.
   const rejected = contextAt(view, rolloutAddress(group.name, revision))?.counts.rejected ?? 0
   const isDegraded =
-    record !== undefined && (isIn(record, 'degraded') || (!isIn(record, 'steady') && rejected > 0))
+    record !== undefined && (isInState(record, 'degraded') || (!isInState(record, 'steady') && rejected > 0))
   return isDegraded ? 'is degraded, because a node rejected its committed revision' : undefined
 }
 
 export function groupLabel(reader: Reader, name: string): string {
-  return reader.sees(groupAddress(name)) ? `group ${name}` : 'a group that you cannot view'
+  return reader.mayList(groupAddress(name)) ? `group ${name}` : 'a group that you cannot view'
 }
 
 export function cannotPromote(path: string, why: string): KonorError {

@@ -19,7 +19,7 @@ import { contextOf } from '../kernel/actor-record.ts'
 import { deltaHint } from './documents-to-changes.ts'
 import { BlobsNeeded } from './leader.ts'
 import { groupNamed, groupsLayering, isVersionRunning, pathsOf } from './state-queries.ts'
-import { refuseTooFar, refuseTooWide } from './job-limits.ts'
+import { refuseTooManyNodes, refuseTooWide } from './job-limits.ts'
 import { isRolledBack, runningGroups } from './baseline.ts'
 import { ownerField } from '../governance/access.ts'
 import type { DeclareBody } from './commands/declare-body.ts'
@@ -146,7 +146,7 @@ function* compileUnordered(
         immediate === undefined && groupNamed(view, group)?.committed
           ? head
           : pins.firstPinFor(group, upstreamAfter(view, groups, group), path, head)),
-    needsRevision: immediate && needsImmediateRevision(view, declaredBy(request), request.withdrawn),
+    needsRevision: immediate && needsImmediateRevision(view, declaredGroupNames(request), request.withdrawn),
   }
   const needed = retry === undefined ? digestsNeeded(desired, observed) : digestsOfGroup(retry, observed)
   const stored = entriesIn(preparation, needed)
@@ -158,7 +158,7 @@ function* compileUnordered(
   // Waves and bakes for a bundle that every node already runs would only delay the next change.
   if (request.skipsPolicyIfSame === true && keepsEveryBundle(regular))
     return yield* compilePlanSliced({ ...desired, policyFor: () => eventualPolicy() }, observed, entriesOf)
-  if (immediate !== 'undo') refuseTooFar(view, regular.groupPlans)
+  if (immediate !== 'undo') refuseTooManyNodes(view, regular.groupPlans)
   return immediate === 'urgent'
     ? yield* compilePlanSliced({ ...desired, policyFor: urgentPolicy }, observed, entriesOf)
     : regular
@@ -191,7 +191,7 @@ function observedFor(view: StateView, request: CompileRequest): Observed {
 function withLayers(observed: Observed, request: CompileRequest): Observed {
   const { delivery, layersOf } = request
   if (delivery?.job.immediate === undefined && layersOf === undefined) return observed
-  const declared = declaredBy(request)
+  const declared = declaredGroupNames(request)
   const groups = Object.entries(observed.groups).map(([name, group]) => {
     const { sets, layering } = layersOf?.(name) ?? (declared.has(name) ? group : (group.committed ?? group))
     return [name, { ...group, sets, layering }] as const
@@ -243,7 +243,7 @@ function keepsEveryBundle({ plan }: Compiled): boolean {
   return plan.groups.every(({ base, generation }) => base?.digest === generation.digest)
 }
 
-function declaredBy({ documents, relayered }: CompileRequest): ReadonlySet<string> {
+function declaredGroupNames({ documents, relayered }: CompileRequest): ReadonlySet<string> {
   return new Set([...relayered, ...documents.flatMap(one => (one.kind === 'Group' ? one.name : []))])
 }
 
@@ -286,17 +286,17 @@ export function observe(
   const heads: Record<string, Head> = {}
   const observed: Record<string, ObservedGroup> = {}
   const policies: Record<string, ResolvedPolicy> = {}
-  const noteHead = (path: string): void => {
+  const observeHead = (path: string): void => {
     const head = Object.hasOwn(heads, path) ? undefined : headOf(view, path)
     if (head !== undefined) heads[path] = head
   }
-  const notePolicy = (name: string): void => {
+  const observePolicy = (name: string): void => {
     const resolved = Object.hasOwn(policies, name) ? undefined : policyNamed(view, name, upcoming)
     if (resolved !== undefined) policies[name] = resolved
   }
   // A document may name a policy from an earlier job. The built-in names serve as suggestions for a typo.
-  for (const name of named.size === 0 ? [] : [...builtInPolicies.keys(), ...named]) notePolicy(name)
-  for (const path of [...paths, ...listed]) noteHead(path)
+  for (const name of named.size === 0 ? [] : [...builtInPolicies.keys(), ...named]) observePolicy(name)
+  for (const path of [...paths, ...listed]) observeHead(path)
   const unpinned = new Set(listed)
   const affected = [
     ...[...groups].flatMap(name => groupNamed(view, name) ?? []),
@@ -304,8 +304,8 @@ export function observe(
   ]
   for (const group of new Set(affected)) {
     observed[group.name] = observedGroup(group)
-    notePolicy(group.policy)
-    for (const path of pathsOf(group)) noteHead(path)
+    observePolicy(group.policy)
+    for (const path of pathsOf(group)) observeHead(path)
     for (const path of group.sets) if (group.committed?.pins[path] === undefined) unpinned.add(path)
   }
   const runningVersions = runningVersionsOf(view, heads, unpinned)

@@ -15,7 +15,7 @@ import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import type { GroupReport, ProcessReport, Progress } from '../../../actors/vocabulary/report.ts'
 import { MemoryJournal } from '../../journal/memory-journal.ts'
 import type { Journal } from '../../journal/journal.ts'
-import { contextOf, valueOf } from '../kernel/actor-record.ts'
+import { contextOf, stateValueOf } from '../kernel/actor-record.ts'
 import type { Input } from '../kernel/input.ts'
 import type { Kernel } from '../kernel/kernel.ts'
 import { parseManifests } from '../manifest/parse-manifests.ts'
@@ -289,7 +289,7 @@ export class TestCore {
 
   job(id: string): JobContext & { readonly state: string } {
     const record = this.record(jobAddress(id))
-    const value = valueOf(record)
+    const value = stateValueOf(record)
     const state =
       typeof value === 'string'
         ? value
@@ -300,7 +300,7 @@ export class TestCore {
   }
 
   stateOf(address: Address): unknown {
-    return valueOf(this.record(address))
+    return stateValueOf(this.record(address))
   }
 
   record<Kind extends string>(address: Address<Kind>) {

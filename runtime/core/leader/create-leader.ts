@@ -2,7 +2,7 @@ import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { type CommandOrder, compareOrder } from '../../../actors/vocabulary/command-order.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { newTimeline } from '../../journal/new-timeline.ts'
-import { undecided } from '../contract/problem.ts'
+import { outcomeUnknownError } from '../contract/problem.ts'
 import type { Input, Reply } from '../kernel/input.ts'
 import type { Seals } from '../../lib/sealing/seals.ts'
 import type { AppendRequest, Journal } from '../../journal/journal.ts'
@@ -10,7 +10,7 @@ import { NeededBlobs } from './blobs.ts'
 import { DeadlineTimer, type DueDeadline, JournalClock } from './deadline-timer.ts'
 import { FACTS_PER_RECORD_MAX, FoldAhead, type PendingRecord, type WaitingInput } from './fold-ahead.ts'
 import { systemInput } from './input-of.ts'
-import type { LeaderOptions, Recorded, RunningLeader } from './leader.ts'
+import type { LeaderOptions, RecordedInput, RunningLeader } from './leader.ts'
 import { Evaluations, KeyedMutex } from './evaluations.ts'
 import type { Preparation, Prepare, Prepared } from './preparation.ts'
 import { runYielding, runAtOnce } from '../kernel/slices.ts'
@@ -23,7 +23,7 @@ const CONTROLS_WAITING_MAX = 1_000
 /** Maximum number of inputs per append (group commit). */
 const BATCH_MAX = 512
 /** A request that changes this many actors gets its reply in a later turn than its commit. */
-const WIDE_CHANGES_MIN = 1_000
+const LARGE_REQUEST_CHANGES_MIN = 1_000
 const LOST_ROLE = 'this central stopped being the leader while it wrote'
 
 /** Starts the leader. The journal's head must already have this leader's epoch. */
@@ -36,7 +36,7 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
   readonly #deadlines: DeadlineTimer
   readonly #time: JournalClock
   readonly #queue: WaitingInput[] = []
-  readonly #turns = new KeyedMutex()
+  readonly #mutex = new KeyedMutex()
   #order: CommandOrder
   #running: Promise<void> | undefined
   #stopped: KonorError | undefined
@@ -54,7 +54,7 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
       limit: FACTS_PER_RECORD_MAX,
       onDue: due => this.#foldDue(due),
     })
-    for (const record of options.kernel.state.actors()) this.#deadlines.note(record)
+    for (const record of options.kernel.state.actors()) this.#deadlines.track(record)
   }
 
   get seals(): Seals {
@@ -73,15 +73,15 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
     return this.#queue.length
   }
 
-  submit(prepare: Prepare, isControl = false): Promise<Recorded> {
+  submit(prepare: Prepare, isControl = false): Promise<RecordedInput> {
     const extraCapacity = isControl ? CONTROLS_WAITING_MAX : 0
     if (this.evaluator === undefined) return this.#enqueue(false, prepare, extraCapacity)
     const evaluations = new Evaluations(this.evaluator)
     const attempt = () => this.#enqueue(false, given => evaluations.prepare(given, prepare), extraCapacity)
-    return evaluations.settle(attempt, this.#turns)
+    return evaluations.settle(attempt, this.#mutex)
   }
 
-  submitFact(input: Input, rebuild = (): Input => input): Promise<Recorded> {
+  submitFact(input: Input, rebuild = (): Input => input): Promise<RecordedInput> {
     return this.#enqueue(true, () => ({ input: rebuild() }))
   }
 
@@ -136,7 +136,7 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
     await this.#running
   }
 
-  #enqueue(fact: boolean, prepare: WaitingInput['prepare'], extraCapacity = 0): Promise<Recorded> {
+  #enqueue(fact: boolean, prepare: WaitingInput['prepare'], extraCapacity = 0): Promise<RecordedInput> {
     if (this.#stopped !== undefined) return Promise.reject(this.#stopped)
     if (this.#queue.length >= INPUTS_WAITING_MAX + extraCapacity) return Promise.reject(queueFull())
     return new Promise((resolve, reject) => {
@@ -220,7 +220,7 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
     const fresh = [...load.blobs.values()]
     const startedMs = this.#options.clock.monotonicMs()
     try {
-      await appendSettled(journal, {
+      await appendAndResolve(journal, {
         expectedSeq: this.position.seq,
         records: pending.map(record => record.draft),
         blobs: fresh,
@@ -231,7 +231,7 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
       const isConflict = isKonorError(cause, 'KONOR_JOURNAL_CONFLICT')
       const rejection = isConflict
         ? noLeader('another central has written to the journal')
-        : this.#explain(cause)
+        : this.#toAppendError(cause)
       for (const { replies, refused } of pending)
         for (const { waiting } of [...replies, ...refused]) waiting.reject(rejection)
       // Nothing was written, and the next batch may be smaller.
@@ -245,7 +245,7 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
     }
     // The records are durable, but another central may be the leader now. Callers must get the outcome from that
     // central.
-    if (this.#isDeposed) throw undecided(LOST_ROLE)
+    if (this.#isDeposed) throw outcomeUnknownError(LOST_ROLE)
     this.#options.onAppended?.({
       durationMs: this.#options.clock.monotonicMs() - startedMs,
       bytes: pending.reduce(
@@ -259,7 +259,7 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
     const last = pending.at(-1)
     if (last !== undefined) kernel.commit(draft, last.position)
     faults.hit('engine.before-reply')
-    const wide = pending.filter(isWideRequest)
+    const wide = pending.filter(isLargeRequest)
     for (const record of pending) {
       if (!wide.includes(record)) sendReplies(record)
       this.#publish(record)
@@ -271,15 +271,15 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
   }
 
   /** An append that outlasted the leader may have been stored. */
-  #explain(cause: unknown): unknown {
+  #toAppendError(cause: unknown): unknown {
     const isOpen = isKonorError(cause, 'KONOR_JOURNAL_AMBIGUOUS') && this.#stopped !== undefined
-    return isOpen || isKonorError(cause, 'KONOR_JOURNAL_CLOSED') ? undecided(LOST_ROLE) : cause
+    return isOpen || isKonorError(cause, 'KONOR_JOURNAL_CLOSED') ? outcomeUnknownError(LOST_ROLE) : cause
   }
 
   #publish({ position, outputs, changed, draft }: PendingRecord): void {
     for (const address of changed) {
       const record = this.view.get(address)
-      if (record !== undefined) this.#deadlines.note(record)
+      if (record !== undefined) this.#deadlines.track(record)
     }
     const { timeline, seq } = position
     this.notifyFolded({ timeline, seq, wallMs: draft.wallMs, outputs, changed })
@@ -336,7 +336,7 @@ function queueFull(): KonorError {
  * - The search fails: the outcome is unknown and must not be reported as a failure. Throws `KONOR_JOURNAL_AMBIGUOUS`,
  *   and the leader stops.
  */
-export async function appendSettled(journal: Journal, request: AppendRequest): Promise<void> {
+export async function appendAndResolve(journal: Journal, request: AppendRequest): Promise<void> {
   try {
     await journal.append(request)
   } catch (cause) {
@@ -356,8 +356,8 @@ async function wasStored(journal: Journal, { records: [first] }: AppendRequest):
   }
 }
 
-function isWideRequest({ changed, replies }: PendingRecord): boolean {
-  return changed.size >= WIDE_CHANGES_MIN && replies.some(({ waiting }) => !waiting.fact)
+function isLargeRequest({ changed, replies }: PendingRecord): boolean {
+  return changed.size >= LARGE_REQUEST_CHANGES_MIN && replies.some(({ waiting }) => !waiting.fact)
 }
 
 function sendReplies({ position: { timeline, seq }, replies, refused }: PendingRecord): void {

@@ -46,7 +46,7 @@ test('every deadline fires when due and never early, despite moves, cancellation
         if (inMs === undefined) dueMs.delete(address)
         else {
           dueMs.set(address, time.nowMs() + inMs)
-          timer.note({
+          timer.track({
             address,
             deadlines: { after: { dueMs: time.nowMs() + inMs } },
           } as unknown as ActorRecord)

@@ -30,7 +30,7 @@ function setup() {
 
 test('a deadline that could not be folded fires again after the retry delay', t => {
   const { clock, told: fired, timer, time } = setup()
-  timer.note(rolloutDueAt(time.nowMs()))
+  timer.track(rolloutDueAt(time.nowMs()))
   timer.arm()
   clock.advanceBy(0)
   const [due] = fired
@@ -44,13 +44,13 @@ test('a deadline that could not be folded fires again after the retry delay', t 
 
 test('a deadline that is rescheduled before its retry fires at the new time', t => {
   const { clock, told: fired, timer, time } = setup()
-  timer.note(rolloutDueAt(time.nowMs()))
+  timer.track(rolloutDueAt(time.nowMs()))
   timer.arm()
   clock.advanceBy(0)
   const [due] = fired
   if (due === undefined) return t.fail()
   const rescheduledMs = time.nowMs() + 10 * DEADLINE_RETRY_MS
-  timer.note(rolloutDueAt(rescheduledMs))
+  timer.track(rolloutDueAt(rescheduledMs))
   timer.retryLater(due)
   clock.advanceBy(10 * DEADLINE_RETRY_MS)
   t.deepEqual(

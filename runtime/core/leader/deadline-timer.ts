@@ -31,8 +31,8 @@ export class DeadlineTimer {
     })
   }
 
-  note(record: ActorRecord): void {
-    this.#queue.note(record)
+  track(record: ActorRecord): void {
+    this.#queue.track(record)
   }
 
   /** Schedules the timer for the earliest deadline. Call it after `note`. */
@@ -75,25 +75,25 @@ export interface DueDeadline {
 class DeadlineQueue {
   readonly #heap = new MinHeap(isBefore)
   /** The due time of each queued deadline, so that a frequently changing actor adds no duplicates. */
-  readonly #noted = new Map<string, number>()
+  readonly #dueTimes = new Map<string, number>()
 
   /** Queues the deadlines of a new or changed actor. */
-  note(record: ActorRecord): void {
+  track(record: ActorRecord): void {
     for (const timer of Object.keys(record.deadlines)) {
       const deadline = record.deadlines[timer]
-      if (deadline !== undefined) this.#note({ dueMs: deadline.dueMs, address: record.address, timer })
+      if (deadline !== undefined) this.#enqueue({ dueMs: deadline.dueMs, address: record.address, timer })
     }
   }
 
   /** Requeues a deadline that could not be folded, unless it was rescheduled meanwhile. */
   putBack(due: DueDeadline, dueMs: number): void {
-    if (!this.#noted.has(keyOf(due))) this.#note({ ...due, dueMs })
+    if (!this.#dueTimes.has(keyOf(due))) this.#enqueue({ ...due, dueMs })
   }
 
-  #note(due: DueDeadline): void {
+  #enqueue(due: DueDeadline): void {
     const key = keyOf(due)
-    if (this.#noted.get(key) === due.dueMs) return
-    this.#noted.set(key, due.dueMs)
+    if (this.#dueTimes.get(key) === due.dueMs) return
+    this.#dueTimes.set(key, due.dueMs)
     this.#heap.push(due)
   }
 
@@ -111,8 +111,8 @@ class DeadlineQueue {
       this.#heap.pop()
       const key = keyOf(first)
       // Skip a stale entry. The deadline was rescheduled and has a newer entry.
-      if (this.#noted.get(key) !== first.dueMs) continue
-      this.#noted.delete(key)
+      if (this.#dueTimes.get(key) !== first.dueMs) continue
+      this.#dueTimes.delete(key)
       due.push(first)
     }
     return due

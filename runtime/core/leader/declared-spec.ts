@@ -7,7 +7,7 @@ import { type Digest, digestOf } from '../../../actors/vocabulary/canonical/dige
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { specOfLayers } from '../../../actors/vocabulary/layering.ts'
-import { isPerson } from '../governance/person.ts'
+import { isUser } from '../governance/person.ts'
 import { readerOf, viewDenied } from '../governance/reader.ts'
 import { contextAt } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
@@ -42,7 +42,7 @@ export function refuseChangedSpec(
     throw new KonorError('KONOR_ENGINE_INVALID', 'ifSpec requires exactly one manifest, a Group or a Policy')
   const address = addressNamed(document.kind.toLowerCase(), document.name)
   // Authorize first, because a match would confirm a guess about a hidden resource.
-  if (isPerson(principal) && !readerOf(view, principal).sees(address)) throw viewDenied(address)
+  if (isUser(principal) && !readerOf(view, principal).mayList(address)) throw viewDenied(address)
   const found = specDigestOf(view, document.kind, document.name)
   if (found === expected) return
   throw new KonorError('KONOR_ENGINE_VERSION_MOVED', `${address} was changed or deleted after you read it`, {

@@ -12,10 +12,10 @@ import { type Digest, digestOf, digestOfBytes } from '../../../actors/vocabulary
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { ownerField } from '../governance/access.ts'
-import { notifyIn } from '../governance/notify.ts'
-import { type SealEntriesOptions, sealEntries, sealNotify } from '../governance/seal-entries.ts'
+import { webhooksOf } from '../governance/notify.ts'
+import { type SealEntriesOptions, sealEntries, sealWebhooks } from '../governance/seal-entries.ts'
 import type { Blob } from '../../journal/journal.ts'
-import { contextOf, isIn, liveAt } from '../kernel/actor-record.ts'
+import { contextOf, isInState, liveAt } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { canonicalForm, mapInBlob, cacheDecoded } from '../manifest/canonical-entries.ts'
 import {
@@ -24,7 +24,7 @@ import {
   type Labels,
   type ManifestDocument,
   type PlainDocument,
-  plainOf,
+  plainDocumentsOfKind,
 } from '../manifest/manifest-document.ts'
 import { referencesOf } from '../manifest/references.ts'
 import { sameValue } from '../planner/resolve-bundle.ts'
@@ -83,7 +83,7 @@ export function declaredSet({ view, blob }: Preparation, path: string): Declared
 }
 
 /** Returns the change and blobs that make `entries` the head of a path, or undefined if they already are. */
-export function changeOf(
+export function prepareSetChange(
   path: string,
   head: DeclaredSet,
   entries: Entries,
@@ -169,7 +169,7 @@ export function versionOfKey({ versions }: DeclaredSet, key: string): number {
 /** Returns a plain document's current declaration, or undefined if there is none. */
 export function declaredDocument(view: StateView, kind: string, name: string): DocumentContext | undefined {
   const record = view.get(documentAddress(kind, name))
-  return record === undefined || isIn(record, 'deleted') ? undefined : contextOf(record)
+  return record === undefined || isInState(record, 'deleted') ? undefined : contextOf(record)
 }
 
 /**
@@ -179,7 +179,7 @@ export function declaredDocument(view: StateView, kind: string, name: string): D
 export function documentChanges(view: StateView, documents: readonly ManifestDocument[]): DocumentChange[] {
   const together = new Set(documents.map(addressOfDocument))
   return documents.flatMap(document => {
-    refuseDangling(view, document, together)
+    refuseDanglingReferences(view, document, together)
     if (document.kind !== 'Plain') return []
     const { of: kind, name, labels, spec } = document
     const digest = documentDigest(document)
@@ -213,7 +213,7 @@ export function offerBlobs(
   changes: readonly DocumentChange[],
 ): Blob[] {
   const offers = new Set(changes.flatMap(({ kind, name }) => (kind === 'offer' ? [name] : [])))
-  return plainOf(documents, 'offer').flatMap(document => {
+  return plainDocumentsOfKind(documents, 'offer').flatMap(document => {
     if (!offers.has(document.name)) return []
     const bytes = encodeCanonical(documentContent(document))
     return [{ digest: digestOfBytes(bytes), bytes }]
@@ -236,7 +236,11 @@ export function plannedDocuments(
     .sort((a, b) => (a.address < b.address ? -1 : 1))
 }
 
-function refuseDangling(view: StateView, document: ManifestDocument, together: ReadonlySet<Address>): void {
+function refuseDanglingReferences(
+  view: StateView,
+  document: ManifestDocument,
+  together: ReadonlySet<Address>,
+): void {
   if (document.kind === 'ConfigSet') return
   const owner = document.namespace === undefined ? [] : [addressNamed('namespace', document.namespace)]
   const named = document.kind === 'Plain' ? referencesOf(document.references, document.spec) : []
@@ -255,7 +259,7 @@ function refuseDangling(view: StateView, document: ManifestDocument, together: R
 /** Returns whether a resource exists and was not deleted. */
 export function isDeclared(view: StateView, address: string): boolean {
   const record = liveAt(view, address as Address)
-  return record !== undefined && !isIn(record, 'deleted')
+  return record !== undefined && !isInState(record, 'deleted')
 }
 
 /**
@@ -270,7 +274,7 @@ export function sealedDocuments(
   const { view, seals, evaluate } = preparation
   const mode = sealed === undefined ? {} : { sealed }
   return documents.map(document => {
-    if (document.kind === 'Plain') return sealedPlain(preparation, document, sealed)
+    if (document.kind === 'Plain') return sealPlainDocument(preparation, document, sealed)
     if (document.kind !== 'ConfigSet') return document
     const { path, unseal } = document
     const before = declaredSet(preparation, path).entries
@@ -291,16 +295,16 @@ export function sealedDocuments(
 }
 
 /** The only secrets in plain documents are the webhook URLs of Namespaces. */
-export function sealedPlain(
+export function sealPlainDocument(
   { view, seals }: Pick<Preparation, 'view' | 'seals'>,
   document: PlainDocument,
   sealed?: SealEntriesOptions['sealed'],
 ): PlainDocument {
   const { of: kind, name, spec } = document
-  const notify = notifyIn(kind, spec)
+  const notify = webhooksOf(kind, spec)
   if (notify.length === 0) return document
-  const before = notifyIn(kind, declaredDocument(view, kind, name)?.spec ?? {})
-  const after = sealNotify(seals, before, notify, sealed)
+  const before = webhooksOf(kind, declaredDocument(view, kind, name)?.spec ?? {})
+  const after = sealWebhooks(seals, before, notify, sealed)
   if (after.every(({ url }, index) => url === notify[index]?.url)) return document
   return { ...document, spec: { ...spec, notify: after as unknown as CborValue } }
 }

@@ -12,7 +12,7 @@ import {
 import { BlobsNeeded } from './leader.ts'
 import { authorizeCommand } from './commands/authorize.ts'
 import type { Preparation, Prepare, Prepared } from './preparation.ts'
-import { type Sliced, sliced } from '../kernel/slices.ts'
+import { type Sliced, asSliced } from '../kernel/slices.ts'
 
 /** Maximum number of times that a request is prepared again because the state changed during its evaluation. */
 const ROUNDS_MAX = 32
@@ -80,7 +80,7 @@ export class Evaluations {
   *prepare<Result extends Prepared>(preparation: Preparation, prepare: Prepare<Result>): Sliced<Result> {
     let made: Result
     try {
-      made = yield* sliced(prepare({ ...preparation, evaluate: this.#startAttempt() }))
+      made = yield* asSliced(prepare({ ...preparation, evaluate: this.#startAttempt() }))
     } catch (thrown) {
       throw this.#failureOf(thrown)
     }

@@ -14,11 +14,11 @@ import type { Output, Reply, FoldResult } from '../kernel/input.ts'
 import type { Position } from '../kernel/kernel-state.ts'
 import { encodeInputs, encodeOutputs } from '../kernel/record-codec.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { BlobsNeeded, type FoldedStep, type LeaderOptions, type Recorded } from './leader.ts'
+import { BlobsNeeded, type FoldedStep, type LeaderOptions, type RecordedInput } from './leader.ts'
 import type { NeededBlobs } from './blobs.ts'
 import { evaluateInline } from '../manifest/evaluation.ts'
 import type { Preparation, Prepare, Prepared } from './preparation.ts'
-import { type Sliced, sliced } from '../kernel/slices.ts'
+import { type Sliced, asSliced } from '../kernel/slices.ts'
 
 /** Soft size limit of one append. The rest of the batch goes into the next append. */
 const BATCH_BYTES_MAX = 32 * 1024 * 1024
@@ -26,7 +26,7 @@ const BATCH_BYTES_MAX = 32 * 1024 * 1024
 export const FACTS_PER_RECORD_MAX = 1_024
 
 /** A change with this many blobs affects many groups. Its planning, fold and encoding get separate slices. */
-const WIDE_BLOBS_MIN = 100
+const MANY_BLOBS_MIN = 100
 
 /** An input that waits to be folded. */
 export interface WaitingInput {
@@ -34,7 +34,7 @@ export interface WaitingInput {
   /** The blobs that were loaded so that it can be prepared. */
   needed?: NeededBlobs
   readonly prepare: Prepare
-  resolve(recorded: Recorded): void
+  resolve(recorded: RecordedInput): void
   reject(cause: unknown): void
 }
 
@@ -115,7 +115,7 @@ export class FoldAhead {
     const prepared: PreparedWaiting[] = []
     for (const waiting of together) {
       try {
-        prepared.push({ waiting, ...(yield* sliced(waiting.prepare(this.#preparationOf(waiting)))) })
+        prepared.push({ waiting, ...(yield* asSliced(waiting.prepare(this.#preparationOf(waiting)))) })
       } catch (thrown) {
         if (thrown instanceof BlobsNeeded) return thrown
         this.#refuse(waiting, thrown)
@@ -155,7 +155,7 @@ export class FoldAhead {
   /** Returns false, and folds nothing, if the record does not fit in this append. */
   *#foldRecord(prepared: readonly PreparedWaiting[]): Sliced<boolean> {
     const blobs = prepared.flatMap(one => one.blobs ?? [])
-    const isWide = blobs.length >= WIDE_BLOBS_MIN
+    const isWide = blobs.length >= MANY_BLOBS_MIN
     if (isWide) yield
     const { kernel, clock, random } = this.#options
     const { timeline, epoch } = this.#leaderState.order

@@ -32,7 +32,7 @@ async function follow(log: TestSharedLog, stalledMs = 0) {
     leaseMs: LEASE_MS,
   })
   let outcome: unknown = 'follows'
-  const silent = follower.untilSilent().then(
+  const silent = follower.followUntilLeaderless().then(
     () => (outcome = 'silent'),
     (error: unknown) => (outcome = error),
   )

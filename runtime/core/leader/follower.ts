@@ -7,7 +7,7 @@ import { decodeInputs, decodeOutputs } from '../kernel/record-codec.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 import type { Random } from '../../lib/ports/random.ts'
-import type { Folded, Leader, Recorded } from './leader.ts'
+import type { FoldedRecord, Leader, RecordedInput } from './leader.ts'
 import { ElectionTimer } from './lease.ts'
 import type { Registry } from './module.ts'
 import { BaseLeader } from './base-leader.ts'
@@ -58,23 +58,29 @@ export class Follower extends BaseLeader implements Leader {
    * Follows the journal until there is no leader, then stops folding so that this central can claim. Rejects if the
    * journal cannot be followed, if the outputs diverge (`KONOR_KERNEL_DIVERGED`), or if `stop` is called.
    */
-  untilSilent(): Promise<void> {
+  followUntilLeaderless(): Promise<void> {
     const { clock, random, leaseMs, journal } = this.#options
     return new Promise((resolve, reject) => {
       const settle = (act: () => void): void => {
         this.#stopFollowing()
         act()
       }
-      const ask = (): Promise<unknown> => this.#probeJournal()
-      const silence = new ElectionTimer({ clock, random, leaseMs, ask, onSilent: () => settle(resolve) })
+      const probe = (): Promise<unknown> => this.#probeJournal()
+      const silence = new ElectionTimer({
+        clock,
+        random,
+        leaseMs,
+        ask: probe,
+        onSilent: () => settle(resolve),
+      })
       // There has never been a leader.
-      if (this.position.epoch === 0) silence.vacant()
-      const broken = (error: unknown): void => settle(() => reject(error as Error))
+      if (this.position.epoch === 0) silence.onLeaderResigned()
+      const onBroken = (error: unknown): void => settle(() => reject(error as Error))
       let isOver = false
       let lastBeat: FinalHeartbeat | undefined
       const onLeaderActivity = (): void => {
         const { epoch, seq } = this.position
-        if (lastBeat?.epoch === epoch && seq >= lastBeat.lastSeq) silence.vacant()
+        if (lastBeat?.epoch === epoch && seq >= lastBeat.lastSeq) silence.onLeaderResigned()
         else silence.reset()
       }
       const unfollow = journal.follow(this.position.seq + 1, {
@@ -83,17 +89,17 @@ export class Follower extends BaseLeader implements Leader {
           try {
             this.#fold(record)
           } catch (error) {
-            return broken(error)
+            return onBroken(error)
           }
           onLeaderActivity()
         },
-        onBeat: (epoch, lastSeq) => {
+        onHeartbeat: (epoch, lastSeq) => {
           // Ignore heartbeats from a deposed leader.
           if (isOver || epoch < this.position.epoch) return
           if (lastSeq !== undefined) lastBeat = { epoch, lastSeq }
           onLeaderActivity()
         },
-        onBroken: error => isOver || broken(error),
+        onBroken: error => isOver || onBroken(error),
       })
       this.#stopFollowing = () => {
         isOver = true
@@ -101,22 +107,22 @@ export class Follower extends BaseLeader implements Leader {
         unfollow()
         this.#stopFollowing = () => {}
       }
-      this.#stop = () => broken(stopping())
+      this.#stop = () => onBroken(stoppingError())
     })
   }
 
-  /** Stops following. `untilSilent` rejects. */
+  /** Stops following. `followUntilLeaderless` rejects. */
   stop(): void {
     this.#stop()
   }
 
   #stop: () => void = () => {}
 
-  submit(): Promise<Recorded> {
+  submit(): Promise<RecordedInput> {
     return Promise.reject(this.refusal())
   }
 
-  submitFact(): Promise<Recorded> {
+  submitFact(): Promise<RecordedInput> {
     return Promise.reject(this.refusal())
   }
 
@@ -147,14 +153,14 @@ export class Follower extends BaseLeader implements Leader {
   #fold(record: JournalRecord): void {
     const { kernel, logger } = this.#options
     const { seq, timeline, epoch, wallMs } = record
-    if (seq !== this.position.seq + 1) throw gap(seq, this.position.seq)
+    if (seq !== this.position.seq + 1) throw sequenceGapError(seq, this.position.seq)
     const isClaim = epoch > this.position.epoch || timeline > this.position.timeline
     const changed = new Set(kernel.replay(record).changed())
     if (isClaim) {
       this.#leader = claimantOf(record)
       logger.info({ timeline, epoch, leader: this.#leader }, 'following a new leader')
     }
-    const folded: Folded = { timeline, seq, wallMs, outputs: decodeOutputs(record.outputs), changed }
+    const folded: FoldedRecord = { timeline, seq, wallMs, outputs: decodeOutputs(record.outputs), changed }
     const changes = [...changed].map(address => ({ address, after: this.view.get(address) }))
     this.notifyStep({ record, changes, outputs: folded.outputs }, this.view)
     this.notifyFolded(folded)
@@ -168,11 +174,11 @@ function claimantOf({ payload }: JournalRecord): string | undefined {
   return typeof central === 'string' ? central : undefined
 }
 
-function gap(seq: number, after: number): KonorError {
+function sequenceGapError(seq: number, after: number): KonorError {
   const message = `the journal returned record ${seq} after record ${after}`
   return corruptJournal(message, { seq })
 }
 
-function stopping(): KonorError {
+function stoppingError(): KonorError {
   return new KonorError('KONOR_ENGINE_NO_LEADER', 'this central is stopping')
 }

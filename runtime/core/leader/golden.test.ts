@@ -12,14 +12,14 @@ import type { ManifestDocument } from '../manifest/manifest-document.ts'
 import { ADMIN, declare, SYSTEM, TestCore } from './core.test.kit.ts'
 import { recordApprovals, recordHistory, recordUsers, recordRequests } from './golden-requests.test.kit.ts'
 import { prepareApply, prepareEntries } from './prepare-apply.ts'
-import { playDeliveries } from '../../platform/deployments/controllers/played-deliveries.test.kit.ts'
+import { runDeliveryScenario } from '../../platform/deployments/controllers/played-deliveries.test.kit.ts'
 import { recordEnvironments, recordLinkFaults, recordStops } from './golden-environments.test.kit.ts'
 import {
-  playAdoption,
-  playDriftChecks,
-  playReferences,
+  runAdoptionScenario,
+  runDriftCheckScenario,
+  runReferenceScenario,
 } from '../../platform/deployments/controllers/played-platform.test.kit.ts'
-import { playUpgrades } from '../../platform/deployments/controllers/played-upgrades.test.kit.ts'
+import { runUpgradeScenario } from '../../platform/deployments/controllers/played-upgrades.test.kit.ts'
 import { recordStacks } from './stack-scenario.test.kit.ts'
 import { type ClusterAction, PRELUDE, ScenarioRunner } from './scenario.test.kit.ts'
 import { REGISTRY } from '../../modules.ts'
@@ -363,11 +363,11 @@ async function generateJournal(): Promise<string> {
   await recordRequests(core)
   await recordHistory(core)
   await recordApprovals(core)
-  await playReferences(core)
-  await playDriftChecks(core)
-  await playAdoption(core)
-  await playUpgrades(core)
-  await playDeliveries(core)
+  await runReferenceScenario(core)
+  await runDriftCheckScenario(core)
+  await runAdoptionScenario(core)
+  await runUpgradeScenario(core)
+  await runDeliveryScenario(core)
   await recordEnvironments(core)
   await recordStops(core)
   // By now, only the `leads` team may change that group.

@@ -3,7 +3,11 @@
 import type { JobContext } from '../../../actors/job/context.ts'
 import { durationMs } from '../../../actors/vocabulary/duration.ts'
 import { EvidencePlanner } from './soak-evidence.ts'
-import { stoppedLayerNeeds, stoppedNeeds, upstreamParts } from './stopped-changes.ts'
+import {
+  upstreamsOfStoppedLayerChanges,
+  upstreamsOfStoppedChanges,
+  upstreamParts,
+} from './stopped-changes.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { cycleThrough, UPSTREAM_GROUPS_MAX, upstreamOf } from '../kinds/group/order.ts'
 import { type OrderedGroup, orderOf, withOrder } from '../planner/order.ts'
@@ -54,8 +58,8 @@ export function ordered(
   const order = orderOf(compiled.groupPlans, lookUp, plan => [
     // If this job starts first, it also delivers the earlier jobs' part of the first revision.
     ...(earlier.get(plan.group) ?? []).flatMap(job => upstreamParts(job, plan.group)),
-    ...stoppedNeeds(preparation, plan, compiled),
-    ...stoppedLayerNeeds(preparation.view, plan, compiled, lookUp),
+    ...upstreamsOfStoppedChanges(preparation, plan, compiled),
+    ...upstreamsOfStoppedLayerChanges(preparation.view, plan, compiled, lookUp),
   ])
   if (order.length === 0) return { ...compiled, order }
   const evidence = new EvidencePlanner(preparation, compiled)

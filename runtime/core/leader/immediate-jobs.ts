@@ -39,7 +39,7 @@ export function mayEndFreeze(preparation: Preparation, { caller }: JobRequest): 
  * Returns whether every group of a path ran these keys' values of a version before. Restoring a version that was
  * rejected or stopped is a new change.
  */
-export function ranBefore(
+export function didAllGroupsRun(
   preparation: Preparation,
   { path, version }: { readonly path: string; readonly version: number },
   entries: Entries,
@@ -60,8 +60,8 @@ export function ranBefore(
       .slice(0, 2)
       .map(pin => changedKeys(pinnedEntries(preparation, pin), entries))
     if ([...keys].every(key => differing.some(one => !one.has(key)))) return 'ran'
-    const isYounger = pins.every(pin => pin.version > version)
-    return isYounger && !isRefused && stoppedJob(view, job, name) === undefined ? 'younger' : 'new'
+    const areAllPinsNewer = pins.every(pin => pin.version > version)
+    return areAllPinsNewer && !isRefused && stoppedJob(view, job, name) === undefined ? 'younger' : 'new'
   })
   return !verdicts.includes('new') && (verdicts.length === 0 || verdicts.includes('ran'))
 }

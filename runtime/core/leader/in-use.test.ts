@@ -1,6 +1,6 @@
 import test from 'ava'
 import { addressNamed } from '../../../actors/vocabulary/address.ts'
-import { isIn } from '../kernel/actor-record.ts'
+import { isInState } from '../kernel/actor-record.ts'
 import { ADMIN, declare, TestCore } from './core.test.kit.ts'
 import { foldedAs } from './folded-as.test.kit.ts'
 import { plainJob, prepareDeleteDocument, prepareDeleteSet } from './prepare-apply.ts'
@@ -46,7 +46,7 @@ test("old journals that deleted a ConfigSet's only Namespace replay unchanged", 
   await t.throwsAsync(remove, { code: 'KONOR_ENGINE_IN_USE' })
   const isDeleted = async (foldVersion: number) => {
     const record = (await foldedAs(foldVersion, core)).state.get(addressNamed('namespace', '/a'))
-    return record !== undefined && isIn(record, 'deleted')
+    return record !== undefined && isInState(record, 'deleted')
   }
   t.deepEqual([await isDeleted(4), await isDeleted(5)], [true, false])
   await core.stop()

@@ -1,4 +1,4 @@
-import { type ActorRecord, contextOf, isDone, isIn, valueOf } from '../kernel/actor-record.ts'
+import { type ActorRecord, contextOf, isDone, isInState, stateValueOf } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 
 type Invariants = Readonly<Record<string, boolean>>
@@ -11,15 +11,16 @@ export function checkInvariants(view: StateView): void {
 
 function check(record: ActorRecord, invariants: Invariants): void {
   for (const [what, holds] of Object.entries(invariants))
-    if (!holds) throw new Error(`${record.address} in ${JSON.stringify(valueOf(record))} breaks: ${what}`)
+    if (!holds)
+      throw new Error(`${record.address} in ${JSON.stringify(stateValueOf(record))} breaks: ${what}`)
 }
 
 function ofGroup(record: ActorRecord<'group'>): Invariants {
   const group = contextOf(record)
   const { previous, committed, candidate, lastRevision } = group
   const revisions = [previous, committed, candidate].flatMap(one => one?.revision ?? [])
-  const isRolling = isIn(record, 'rolling')
-  const isPaused = (valueOf(record) as { readonly rolling?: string }).rolling === 'paused'
+  const isRolling = isInState(record, 'rolling')
+  const isPaused = (stateValueOf(record) as { readonly rolling?: string }).rolling === 'paused'
   return {
     'revisions rise': revisions.every((one, index) => one < (revisions[index + 1] ?? lastRevision + 1)),
     'what is committed is tracked': group.tracked === (committed?.revision ?? null),
@@ -28,20 +29,21 @@ function ofGroup(record: ActorRecord<'group'>): Invariants {
     'offline nodes are nodes': group.offline >= 0 && group.offline <= group.nodes,
     'a holder while it rolls': (group.holder !== null) === isRolling,
     'a candidate only while it rolls': candidate === null || isRolling,
-    'a reason while paused or degraded': (group.reason !== null) === (isPaused || isIn(record, 'degraded')),
-    'restoring has used up its target': !isIn(record, 'restoring') || group.restoreTo === null,
+    'a reason while paused or degraded':
+      (group.reason !== null) === (isPaused || isInState(record, 'degraded')),
+    'restoring has used up its target': !isInState(record, 'restoring') || group.restoreTo === null,
   }
 }
 
 function ofJob(record: ActorRecord<'job'>): Invariants {
   const { kind, held, locks, plan, outcomes, ...job } = contextOf(record)
-  const implies = (state: string, holds: boolean): boolean => !isIn(record, state) || holds
+  const implies = (state: string, holds: boolean): boolean => !isInState(record, state) || holds
   return {
     'no more held than asked for': held >= 0 && held <= locks.length,
     'no group twice': new Set(outcomes.map(({ group }) => group)).size === outcomes.length,
     'going back under all or nothing': job.isGoingBack !== true || job.onFailure === 'rollback-all',
     'finished when it ended': (job.finishedAtMs !== null) === isDone(record),
-    'an error when it failed': job.error === null || isIn(record, 'failed'),
+    'an error when it failed': job.error === null || isInState(record, 'failed'),
     'waits for a lock': implies(
       'locking',
       (held < locks.length || job.lost !== undefined) && outcomes.length === 0,

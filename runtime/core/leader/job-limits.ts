@@ -3,7 +3,7 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { GroupPlan, ResolvedPolicy } from '../../../actors/vocabulary/group-plan.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { planBytesOf } from '../planner/plan.ts'
-import { bundleBytesOf, groupNamed, groupsLayering, pathsOf, widthOf } from './state-queries.ts'
+import { bundleBytesOf, groupNamed, groupsLayering, pathsOf, planWidthOf } from './state-queries.ts'
 
 /** Maximum number of groups per ConfigSet. A change starts in all of them at once, while other writes wait. */
 export const SET_GROUPS_MAX = 10_000
@@ -38,13 +38,13 @@ export function refuseTooWide(
   if (declared.length === 0) return
   const planOf = new Map(plans.map(plan => [plan.group, plan]))
   for (const [path, { groups, planBytes, cause, joining }] of growthOf(view, declared)) {
-    const { count, weight } = widthOf(view, path)
+    const { count, weight } = planWidthOf(view, path)
     const last = joining.at(-1) ?? cause
     if (groups > 0 && count + groups > SET_GROUPS_MAX)
       throw tooWide(last, path, 'concern %s groups', count + groups, { SET_GROUPS_MAX })
     if (planBytes > 0 && weight + planBytes > SET_PLAN_BYTES_MAX)
       throw tooWide(cause, path, 'have a plan of about %s bytes', weight + planBytes, { SET_PLAN_BYTES_MAX })
-    const bytes = bundleBytesPastBound(
+    const bytes = bundleBytesOverLimit(
       view,
       path,
       joining.flatMap(name => planOf.get(name) ?? []),
@@ -58,16 +58,16 @@ function growthOf(view: StateView, declared: readonly Declared[]): ReadonlyMap<s
   const growths = new Map<string, Growth>()
   for (const group of declared) {
     const before = groupNamed(view, group.name)
-    const had = before === undefined ? new Set<string>() : pathsOf(before)
+    const previousPaths = before === undefined ? new Set<string>() : pathsOf(before)
     const has = new Set(group.sets)
     const [bytesBefore, bytes] = [before === undefined ? 0 : planBytesOf(before), planBytesOf(group)]
-    for (const path of new Set([...had, ...has])) {
+    for (const path of new Set([...previousPaths, ...has])) {
       const growth = growths.get(path) ?? { groups: 0, planBytes: 0, cause: group.name, joining: [] }
-      const more = (has.has(path) ? bytes : 0) - (had.has(path) ? bytesBefore : 0)
-      growth.groups += Number(has.has(path)) - Number(had.has(path))
+      const more = (has.has(path) ? bytes : 0) - (previousPaths.has(path) ? bytesBefore : 0)
+      growth.groups += Number(has.has(path)) - Number(previousPaths.has(path))
       growth.planBytes += more
       if (more > 0) growth.cause = group.name
-      if (!had.has(path)) growth.joining.push(group.name)
+      if (!previousPaths.has(path)) growth.joining.push(group.name)
       growths.set(path, growth)
     }
   }
@@ -75,7 +75,7 @@ function growthOf(view: StateView, declared: readonly Declared[]): ReadonlyMap<s
 }
 
 /** Returns the total size of a ConfigSet's distinct bundles if the joining groups add new ones and exceed the limit. */
-function bundleBytesPastBound(
+function bundleBytesOverLimit(
   view: StateView,
   path: string,
   joining: readonly GroupPlan[],
@@ -108,10 +108,10 @@ function tooWide(
 }
 
 /** Throws `KONOR_PLAN_TOO_FAR` if a plan reaches more nodes than one of its groups' policies allows. */
-export function refuseTooFar(view: StateView, plans: readonly GroupPlan[]): void {
+export function refuseTooManyNodes(view: StateView, plans: readonly GroupPlan[]): void {
   const reached = plans.reduce((sum, { group }) => sum + (groupNamed(view, group)?.nodes ?? 0), 0)
   for (const { group, policy } of plans) {
-    const max = greatestReachOf(policy)
+    const max = maxNodesOf(policy)
     if (max === undefined || reached <= max) continue
     const message = `this change reaches ${reached} nodes, but policy ${policy.name} of group ${group} allows at most ${max}`
     throw new KonorError('KONOR_PLAN_TOO_FAR', message, { details: { group, max, found: reached } })
@@ -119,9 +119,9 @@ export function refuseTooFar(view: StateView, plans: readonly GroupPlan[]): void
 }
 
 /** Returns the smallest `maxNodes` in a policy chain. */
-function greatestReachOf({ options, then }: ResolvedPolicy): number | undefined {
+function maxNodesOf({ options, then }: ResolvedPolicy): number | undefined {
   const own = options['maxNodes']
-  const next = then === undefined ? undefined : greatestReachOf(then)
+  const next = then === undefined ? undefined : maxNodesOf(then)
   if (typeof own !== 'number') return next
   return next === undefined ? own : Math.min(own, next)
 }

@@ -25,7 +25,7 @@ export interface Change {
   readonly whole?: { readonly digest: Digest; readonly entries: Entries } | undefined
 }
 
-type Reading = Pick<Preparation, 'view' | 'blob'>
+type StateReader = Pick<Preparation, 'view' | 'blob'>
 
 const OPEN_BY_PATH: ActorIndex<'job'> = {
   kind: 'job',
@@ -104,12 +104,12 @@ export function versionOfJob(view: StateView, job: string, path: string): Versio
   return versionsAt(view, path).findLast(one => one.job === job)
 }
 
-export function entriesOfVersion(reading: Reading, version: VersionEntry | undefined): Entries {
+export function entriesOfVersion(reading: StateReader, version: VersionEntry | undefined): Entries {
   return version === undefined || version.deleted ? NO_ENTRIES : pinnedEntries(reading, version)
 }
 
 /** Returns what an open job delivers of one of its paths. */
-export function changeOfJob(reading: Reading, job: JobContext, path: string): Change {
+export function changeOfJob(reading: StateReader, job: JobContext, path: string): Change {
   if (job.scope === undefined) return declaredChange(reading, job, path)
   const { keys, whole } = job.scope.paths.find(one => one.path === path) ?? { keys: [] }
   return {
@@ -120,7 +120,7 @@ export function changeOfJob(reading: Reading, job: JobContext, path: string): Ch
 
 /** Returns the change that a job itself declared: its edit, or the difference that its version made. */
 export function declaredChange(
-  reading: Reading,
+  reading: StateReader,
   job: Pick<JobContext, 'id' | 'edits'>,
   path: string,
 ): Change {

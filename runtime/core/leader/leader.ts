@@ -20,14 +20,14 @@ import type { Preparation, Prepare, Prepared } from './preparation.ts'
 import type { YieldControl } from '../kernel/slices.ts'
 
 /** The result of an input whose record is durable. */
-export interface Recorded {
+export interface RecordedInput {
   readonly body: CborValue
   readonly timeline: number
   readonly seq: number
 }
 
 /** The outputs and changes of a durable record, for streams, links and waiting readers. */
-export interface Folded {
+export interface FoldedRecord {
   readonly timeline: number
   readonly seq: number
   readonly wallMs: number
@@ -63,14 +63,14 @@ export interface Leader {
    * Controls have reserved queue capacity, because one may end the overload. An input that needs the evaluator leaves
    * the queue meanwhile, so later inputs may overtake it.
    */
-  submit(prepare: Prepare, isControl?: boolean): Promise<Recorded>
+  submit(prepare: Prepare, isControl?: boolean): Promise<RecordedInput>
   /**
    * Like `submit`, for facts that may share a record (reports, liveness, timers). A slow append can make a queued fact
    * stale, so `rebuild` recreates it at fold time.
    */
-  submitFact(input: Input, rebuild?: () => Input): Promise<Recorded>
+  submitFact(input: Input, rebuild?: () => Input): Promise<RecordedInput>
   /** Called after each durable batch, in order. */
-  onFolded(listener: (folded: Folded) => void): () => void
+  onFolded(listener: (folded: FoldedRecord) => void): () => void
   /** Called for each durable record, in order. Unlike `onFolded`, it shows the states within a batch. */
   onStep?(listener: StepListener): void
   getBlob(digest: Digest): Promise<Uint8Array | undefined>

@@ -1,7 +1,7 @@
 import { derivedRing } from '../../lib/sealing/key-ring.ts'
 import { Seals } from '../../lib/sealing/seals.ts'
 import test from 'ava'
-import { undecided } from '../contract/problem.ts'
+import { outcomeUnknownError } from '../contract/problem.ts'
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { noFaults } from '../../lib/ports/fault-points.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'
@@ -79,7 +79,7 @@ test('a later claim deposes a leader immediately, and its pending append is not 
   const { release } = await startLeader(log)
   t.is(causes.length, 1)
   answer()
-  t.like(await t.throwsAsync(pending), { code: undecided('').code })
+  t.like(await t.throwsAsync(pending), { code: outcomeUnknownError('').code })
   t.deepEqual(published, [])
   release()
 })

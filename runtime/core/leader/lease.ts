@@ -20,7 +20,7 @@ export interface LeaseOptions {
  * Returns a function that stops it.
  */
 export function holdLease({ leader, journal, clock, random, logger, leaseMs }: LeaseOptions): () => void {
-  let cancelBeat: CancelTimer = () => {}
+  let cancelHeartbeat: CancelTimer = () => {}
   let isOver = false
   let confirmedEpoch = 0
   /**
@@ -28,11 +28,16 @@ export function holdLease({ leader, journal, clock, random, logger, leaseMs }: L
    * outranks no other leader.
    */
   const heldEpoch = (): number => Math.max(confirmedEpoch, leader.position.epoch)
-  const electionTimer = new ElectionTimer({ clock, random, leaseMs, onSilent: () => lose(cutOff()) })
+  const electionTimer = new ElectionTimer({
+    clock,
+    random,
+    leaseMs,
+    onSilent: () => lose(journalUnreachableError()),
+  })
 
   const unfollow = journal.follow(leader.position.seq + 1, {
     onRecord: ({ timeline, epoch }) => onEpochSeen(timeline, epoch),
-    onBeat: epoch => onEpochSeen(leader.order.timeline, epoch),
+    onHeartbeat: epoch => onEpochSeen(leader.order.timeline, epoch),
     onBroken: lose,
   })
 
@@ -41,7 +46,7 @@ export function holdLease({ leader, journal, clock, random, logger, leaseMs }: L
     const { order } = leader
     // The leader may see its own claim before the append is acknowledged.
     const isOwn = epoch === order.epoch || epoch === heldEpoch()
-    if (timeline > order.timeline || (!isOwn && epoch > heldEpoch())) return lose(outranked(epoch))
+    if (timeline > order.timeline || (!isOwn && epoch > heldEpoch())) return lose(newerLeaderError(epoch))
     if (!isOwn) return
     confirmedEpoch = epoch
     electionTimer.reset()
@@ -53,30 +58,30 @@ export function holdLease({ leader, journal, clock, random, logger, leaseMs }: L
     leader.depose(cause)
   }
 
-  function beat(): void {
-    journal.beat(heldEpoch()).catch((cause: unknown) => {
+  function sendHeartbeat(): void {
+    journal.sendHeartbeat(heldEpoch()).catch((cause: unknown) => {
       logger.debug({ err: cause }, 'cannot send the leader heartbeat')
     })
-    cancelBeat = clock.startTimer(leaseMs, beat)
+    cancelHeartbeat = clock.startTimer(leaseMs, sendHeartbeat)
   }
 
   function stop(): void {
     isOver = true
-    cancelBeat()
+    cancelHeartbeat()
     electionTimer.stop()
     unfollow()
   }
 
-  beat()
+  sendHeartbeat()
   return stop
 }
 
-function outranked(epoch: number): KonorError {
+function newerLeaderError(epoch: number): KonorError {
   const message = `another central is the leader in epoch ${epoch}`
   return new KonorError('KONOR_ENGINE_NO_LEADER', message, { details: { epoch } })
 }
 
-function cutOff(): KonorError {
+function journalUnreachableError(): KonorError {
   return new KonorError(
     'KONOR_ENGINE_NO_LEADER',
     'the journal is not responding, so this central is stepping down',
@@ -133,7 +138,7 @@ export class ElectionTimer {
   }
 
   /** Fires after a short jitter, because the leader has resigned. */
-  vacant(): void {
+  onLeaderResigned(): void {
     const { random, leaseMs, onSilent } = this.#options
     this.#generation++
     this.#wait(random.fraction() * VACANT_LEASES_MAX * leaseMs, onSilent)

@@ -8,7 +8,7 @@ import type { StateView } from '../kernel/kernel-state.ts'
 import type { Kind } from '../kinds/kind.ts'
 import type { Command, FoldHooks } from './commands/command.ts'
 import type { ApplyHooks } from './preparation.ts'
-import { Trail, Kernel } from '../kernel/kernel.ts'
+import { StateHistory, Kernel } from '../kernel/kernel.ts'
 
 /** A journal replays only with every module that wrote to it, so a released module must stay registered. */
 export interface CoreModule {
@@ -41,5 +41,5 @@ export interface Registry<Module extends CoreModule = CoreModule> {
   /** The commands as the kernel runs them: each is authorized before it is applied. */
   readonly handlers: Readonly<Record<string, CommandHandler>>
   /** Creates a kernel with an empty state. */
-  createKernel(trail?: Trail): Kernel
+  createKernel(trail?: StateHistory): Kernel
 }

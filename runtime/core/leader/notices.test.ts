@@ -2,7 +2,7 @@ import test from 'ava'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import { ADMIN, TestCore } from './core.test.kit.ts'
-import { NOTICES_WAITING_MAX } from './commands/requests.ts'
+import { NOTIFICATIONS_WAITING_MAX } from './commands/requests.ts'
 
 test('unreachable webhooks do not fill the outbox, and dropped notifications are reported', async t => {
   const core = await TestCore.start()
@@ -16,7 +16,7 @@ test('unreachable webhooks do not fill the outbox, and dropped notifications are
   const wording = { content: plan, base: { 'configset/app': 0 }, plan, problems: [] } as unknown as CborValue
   await core.submit(ADMIN, 'propose', { step: 'create', id: 'r', title: '', wording })
   // All of these inputs are folded before the first delivery finishes.
-  const steps = Array.from({ length: NOTICES_WAITING_MAX / notify.length + 1 }, () => [
+  const steps = Array.from({ length: NOTIFICATIONS_WAITING_MAX / notify.length + 1 }, () => [
     core.submit(ADMIN, 'propose', { step: 'submit', id: 'r', wording }),
     core.submit(ADMIN, 'propose', { step: 'reject', id: 'r' }),
   ])

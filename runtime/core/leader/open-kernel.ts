@@ -1,7 +1,7 @@
 import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import { corruptJournal } from '../../journal/journal-errors.ts'
 import type { Checkpoint, Journal } from '../../journal/journal.ts'
-import { type Kernel, Trail } from '../kernel/kernel.ts'
+import { type Kernel, StateHistory } from '../kernel/kernel.ts'
 import { decodeOutputs } from '../kernel/record-codec.ts'
 import { type Logger, silentLogger } from '../../lib/ports/logger.ts'
 import type { Registry } from './module.ts'
@@ -41,17 +41,17 @@ async function foldFrom(
   checkpoint: Checkpoint | undefined,
   headSeq: number,
 ): Promise<OpenedKernel | undefined> {
-  const kernel = registry.createKernel(new Trail())
+  const kernel = registry.createKernel(new StateHistory())
   if (checkpoint !== undefined) {
     if (digestOfBytes(checkpoint.state) !== checkpoint.stateHash) return undefined
     kernel.restore(checkpoint.state)
     if (kernel.position.seq !== checkpoint.seq) return undefined
   }
   const fromSeq = kernel.position.seq
-  let vouched = checkpoint === undefined
+  let isAttested = checkpoint === undefined
   for await (const record of journal.read(fromSeq + 1, headSeq)) {
     kernel.replay(record)
-    vouched ||= decodeOutputs(record.outputs).some(
+    isAttested ||= decodeOutputs(record.outputs).some(
       ({ type, data }) =>
         type === 'journal.checkpoint' &&
         data['seq'] === checkpoint?.seq &&
@@ -63,5 +63,5 @@ async function foldFrom(
     const message = `the journal's last record is ${headSeq}, but it returned no record after ${seq}`
     throw corruptJournal(message, { seq: seq + 1 })
   }
-  return vouched ? { kernel, fromSeq, replayed: headSeq - fromSeq } : undefined
+  return isAttested ? { kernel, fromSeq, replayed: headSeq - fromSeq } : undefined
 }

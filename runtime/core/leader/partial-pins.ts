@@ -81,7 +81,7 @@ export class PartialPins {
   readonly pinFor = (group: string, path: string, running: Pin, head: Pin): Pin => {
     if (running.digest === head.digest) return head
     const { view } = this.#preparation
-    const pending = this.#othersAt(path).filter(job => mayStillDeliver(view, job, group))
+    const pending = this.#otherJobsAt(path).filter(job => mayStillDeliver(view, job, group))
     const coalesces =
       pending.length > 0 && this.#delivery.coalesces(group) && this.#hasOwnPart(path, running, head)
     const joining = coalesces ? pending.filter(job => job.plan?.order === undefined) : []
@@ -98,7 +98,8 @@ export class PartialPins {
    */
   firstPinFor(group: string, upstream: readonly string[], path: string, head: Pin): Pin {
     const { view } = this.#preparation
-    const passing = upstream.length === 0 ? [] : this.#othersAt(path).filter(job => isPassing(job, upstream))
+    const passing =
+      upstream.length === 0 ? [] : this.#otherJobsAt(path).filter(job => canExtendDownstream(job, upstream))
     const behind = passing.flatMap(job => job.groups.filter(name => mayStillDeliver(view, job, name)))
     // While the job waited, an upstream group may have rolled back a later change, or begun its soak.
     const hasWaited = this.#delivery.job.createdSeq !== Infinity
@@ -129,7 +130,7 @@ export class PartialPins {
     return differs
   }
 
-  #othersAt(path: string): readonly JobContext[] {
+  #otherJobsAt(path: string): readonly JobContext[] {
     const { job, ended } = this.#delivery
     const others =
       this.#others.get(path) ??
@@ -206,7 +207,7 @@ function pinBefore(view: StateView, job: JobContext, path: string): readonly Pin
 }
 
 /** A job that started before fold version 16 cannot take another group. */
-function isPassing(job: JobContext, upstream: readonly string[]): boolean {
+function canExtendDownstream(job: JobContext, upstream: readonly string[]): boolean {
   const canGrow = job.outcomes.length === 0 || job.hasOwnWaits === true
   const isRegular = job.kind === 'apply' && job.skipsWait !== true && job.isGoingBack !== true
   return canGrow && isRegular && upstream.some(group => job.groups.includes(group))

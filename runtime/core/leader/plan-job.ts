@@ -3,7 +3,7 @@
 import type { JobContext, JobInput } from '../../../actors/job/context.ts'
 import { jobAddress } from '../../../actors/vocabulary/addresses.ts'
 import { isSameLayering } from '../../../actors/vocabulary/layering.ts'
-import { isIn } from '../kernel/actor-record.ts'
+import { isInState } from '../kernel/actor-record.ts'
 import { canonicalForm } from '../manifest/canonical-entries.ts'
 import { changedKeys } from '../manifest/edit-entries.ts'
 import type { Entries, ManifestDocument } from '../manifest/manifest-document.ts'
@@ -13,7 +13,13 @@ import { sameAt, valueIn } from './committed-values.ts'
 import { type CompiledJob, compileJobSliced, type CompileRequest } from './compile-job.ts'
 import { declaredSet } from './documents-to-changes.ts'
 import type { PathRequest } from './edited-set.ts'
-import { isRevert, mayEndFreeze, ranBefore, refuseUnexplainedUrgency, settleField } from './immediate-jobs.ts'
+import {
+  isRevert,
+  mayEndFreeze,
+  didAllGroupsRun,
+  refuseUnexplainedUrgency,
+  settleField,
+} from './immediate-jobs.ts'
 import {
   changeOfJob,
   entriesOfVersion,
@@ -87,7 +93,7 @@ export function intentOf(
   const exact = exactChanges(preparation, changes, asked, layers.length === 0 && restored.length === 0)
   const isUndo = restored.every(one => {
     const { entries = NO_ENTRIES, replaced = new Set<string>() } = exact.get(one.path) ?? {}
-    return asked.get(one.path)?.written?.length === 0 && ranBefore(preparation, one, entries, replaced)
+    return asked.get(one.path)?.written?.length === 0 && didAllGroupsRun(preparation, one, entries, replaced)
   })
   if (request.options.urgent === true) return { ...intent, changes: exact, immediate: 'urgent' }
   return isUndo ? { ...intent, changes: exact, immediate: 'undo' } : intent
@@ -214,7 +220,7 @@ function newJobOf(
   ])
   const isRolling = ({ id }: JobContext): boolean => {
     const record = preparation.view.get(jobAddress(id))
-    return record !== undefined && isIn(record, 'rolling')
+    return record !== undefined && isInState(record, 'rolling')
   }
   return {
     changes: new Map([...intent.changes].filter(([path]) => touched.has(path))),

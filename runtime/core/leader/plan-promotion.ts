@@ -19,7 +19,7 @@ import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { Role, Reader } from '../governance/vocabulary.ts'
 import { checkPaths } from './commands/role-checks.ts'
-import { personOf } from '../governance/person.ts'
+import { userOf } from '../governance/person.ts'
 import { KonorError, isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { contextAt } from '../kernel/actor-record.ts'
 import { configSetAddress } from '../../../actors/vocabulary/address.ts'
@@ -28,7 +28,7 @@ import { NO_ENTRIES } from '../planner/observed.ts'
 import { changedKeys } from '../manifest/edit-entries.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { mergedValue, sameValue } from '../planner/resolve-bundle.ts'
-import { hasOtherKeys, keyOfName, withPart } from './promoted-value.ts'
+import { hasOtherKeys, keyOfName, withPromotedPart } from './promoted-value.ts'
 import { completingGroups } from '../governance/merged-values.ts'
 import { groupsLayering } from './state-queries.ts'
 import { editedSet } from './edited-set.ts'
@@ -81,7 +81,7 @@ export function planPromotion(
     )
   const before = targetEntries(preparation, promotion)
   const isSame = sameAt(seals, to)
-  const { copy, kept } = copier(preparation, promotion)
+  const { copy, kept } = createValueCopier(preparation, promotion)
   const changes = keys.flatMap((key): EntryDiff[] => {
     const [value, old] = [valueIn(committed, key), valueIn(before, key)]
     const after = value === undefined ? undefined : copy(key, selected.get(key) ?? [], value, old)
@@ -121,7 +121,7 @@ export function planPromotion(
  * Returns the function that computes a key's value at the target. If a group merges the target deeply, a map merges
  * into the target's map. `kept` then collects the keys whose map has more than the source's.
  */
-function copier({ view, seals }: Preparation, { from, to }: Promotion) {
+function createValueCopier({ view, seals }: Preparation, { from, to }: Promotion) {
   const isDeep = completingGroups(view, groupsLayering(view, to), to).some(
     ({ layering }) => layering?.merge === 'deep',
   )
@@ -132,7 +132,9 @@ function copier({ view, seals }: Preparation, { from, to }: Promotion) {
     let result = old === undefined ? undefined : seals.openLayered([to], key, old)
     for (const name of names) {
       result =
-        name === key ? combine(result, source) : withPart(result, source, name.slice(key.length + 1), combine)
+        name === key
+          ? combine(result, source)
+          : withPromotedPart(result, source, name.slice(key.length + 1), combine)
       if (result === undefined) throw noValue(from, [name])
     }
     if (hasOtherKeys(result, source)) kept.push(key)
@@ -154,7 +156,7 @@ function noValue(path: string, names: readonly string[]): KonorError {
 function requireRoleAt(view: StateView, principal: string, path: string, role: Role, what: string): void {
   if (readerOf(view, principal).may(role, path)) return
   const { message = 'permission denied', details = {} } =
-    checkPaths(view, personOf(view, principal), [path], role) ?? {}
+    checkPaths(view, userOf(view, principal), [path], role) ?? {}
   throw new KonorError('KONOR_ENGINE_DENIED', `${what}: ${message}`, { details })
 }
 

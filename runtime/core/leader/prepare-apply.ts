@@ -3,8 +3,8 @@ import { addressNamed } from '../../../actors/vocabulary/address.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { traceIdOf } from '../../../actors/vocabulary/trace-id.ts'
 import type { EntryChange } from '../contract/writes.ts'
-import { isPerson } from '../governance/person.ts'
-import { hiddenFrom } from '../governance/reader.ts'
+import { isUser } from '../governance/person.ts'
+import { firstHiddenSet } from '../governance/reader.ts'
 import { samePlaintext, type SealEntriesOptions } from '../governance/seal-entries.ts'
 import type { Blob } from '../../journal/journal.ts'
 import type { ManifestDocument } from '../manifest/manifest-document.ts'
@@ -15,7 +15,7 @@ import { type CompiledJob, declaredPolicies, headOf } from './compile-job.ts'
 import { intentOf, planJob, type JobIntent } from './plan-job.ts'
 import { lockOf } from '../../../actors/job/locks.ts'
 import {
-  changeOf,
+  prepareSetChange,
   declaredDocument,
   declaredGroups,
   declaredSet,
@@ -135,7 +135,7 @@ export function* prepareApplySliced(
     { declared, compiled: compiled.compiled, pathRequests },
     changedPaths,
   )
-  refuseMovedPlan(compiled, request, regular => prepareApply(preparation, regular, given, pathRequests))
+  refuseChangedPlan(compiled, request, regular => prepareApply(preparation, regular, given, pathRequests))
   const input = declareInput(request, {
     ...body,
     job: jobOf(request, orders.length > 0 && orders.length === given.length ? 'deploy' : 'apply', compiled, {
@@ -172,13 +172,13 @@ function authorizedReferences(
   request: JobRequest,
   given: readonly ManifestDocument[],
 ): readonly AddedReference[] | Prepared {
-  const hidden = hiddenFrom(preparation.view, request.caller.principal, given)
+  const hidden = firstHiddenSet(preparation.view, request.caller.principal, given)
   if (hidden !== undefined)
     return prepareDenied(request, { sets: [firstChangeOf(hidden.path, {}, hidden.labels).change] })
   // Authorize before any evaluation, because the error of a Rule or Schema would reveal its content.
   const references = addedReferences(preparation.view, given)
   const { caller, action } = request
-  const isReadOnlyPreview = isPerson(caller.principal) && !caller.scopes.includes('admin')
+  const isReadOnlyPreview = isUser(caller.principal) && !caller.scopes.includes('admin')
   if (action === DRAFT_ACTION || isReadOnlyPreview)
     refuseHidden(preparation.view, caller.principal, references)
   else if (authorizeCommand(preparation, prepareDenied(request, { references }).input))
@@ -203,7 +203,7 @@ function newVersions(
     if (document.kind !== 'ConfigSet') continue
     const { path, entries, labels } = document
     const head = declaredSet(preparation, path)
-    const changed = changeOf(path, head, entries, labels, samePlaintext(preparation.seals, path))
+    const changed = prepareSetChange(path, head, entries, labels, samePlaintext(preparation.seals, path))
     if (changed === undefined) {
       if (redeclared.includes(path)) changes.push(repeatedChangeOf(path, head))
       else unchanged.add(document)
@@ -253,9 +253,9 @@ export function* prepareEntriesSliced(
   const { path, from, isRollback } = change
   const named = documentAt(path, {}, change.set)
   // Authorize first, because even a version conflict would reveal a hidden path.
-  if (hiddenFrom(preparation.view, request.caller.principal, [named]) !== undefined)
+  if (firstHiddenSet(preparation.view, request.caller.principal, [named]) !== undefined)
     return prepareApply(preparation, request, [named])
-  refuseMovedVersion(change, declaredSet(preparation, path))
+  refuseChangedVersion(change, declaredSet(preparation, path))
   // Throws if the groups would end up with different baselines, before their rollouts are rolled back.
   if (request.options.supersede === true && request.options.urgent !== true && from === undefined)
     baselineOf(preparation, path, { without: 'open', edit: change })
@@ -280,14 +280,15 @@ export function prepareDeleteSet(
   ifVersion: number | undefined,
   force = true,
 ): Prepared {
-  if (hiddenFrom(preparation.view, request.caller.principal, [documentAt(path, {}, {})]) !== undefined)
+  if (firstHiddenSet(preparation.view, request.caller.principal, [documentAt(path, {}, {})]) !== undefined)
     return prepareDenied(request, { sets: [{ path, base: 0, declare: null }] })
   const head = headOf(preparation.view, path)
   if (head === undefined || 'tombstone' in head) {
     throw new KonorError('KONOR_ENGINE_NOT_FOUND', `ConfigSet ${path} not found`, { details: { path } })
   }
   for (const hook of preparation.registry.applyHooks) hook.validateSetDeletion?.(preparation, path)
-  if (ifVersion !== undefined && ifVersion !== head.version) throw moved(path, ifVersion, head.version)
+  if (ifVersion !== undefined && ifVersion !== head.version)
+    throw versionConflictError(path, ifVersion, head.version)
   const removal = { documents: [], touched: [], removed: [path], relayered: [] }
   const { compiled, job, body } = runAtOnce(
     planJob(preparation, request, intentOf(preparation, request, [], removal), removal),
@@ -312,7 +313,8 @@ export function prepareDeleteDocument(
   const base = declaredDocument(view, kind, name)?.head.version
   if (base === undefined)
     throw new KonorError('KONOR_ENGINE_NOT_FOUND', `${kind} ${name} not found`, { details: { kind, name } })
-  if (ifVersion !== undefined && ifVersion !== base) throw moved(addressNamed(kind, name), ifVersion, base)
+  if (ifVersion !== undefined && ifVersion !== base)
+    throw versionConflictError(addressNamed(kind, name), ifVersion, base)
   const input = declareInput(request, {
     job: plainJob(request, 'apply', [], []),
     documents: [{ kind, name, base, declare: null }],
@@ -335,14 +337,14 @@ export function jobOf(
   { id, caller, options }: JobRequest,
   kind: JobKind,
   compiled: CompiledJob | undefined,
-  moved: Pick<JobInput, 'touched' | 'relayered'> & Partial<JobInput>,
+  versionConflictError: Pick<JobInput, 'touched' | 'relayered'> & Partial<JobInput>,
 ): JobInput {
   const plan = compiled?.compiled.plan
   const groups = [...(plan?.groups ?? []).map(({ group }) => group), ...(plan?.unchanged ?? [])].sort()
   // An immediate job would interrupt the holder of an unchanged group for nothing.
   const unlocked = new Set([
     ...(compiled?.plan.order ?? []).map(({ group }) => group),
-    ...(moved.immediate === undefined ? [] : (plan?.unchanged ?? [])),
+    ...(versionConflictError.immediate === undefined ? [] : (plan?.unchanged ?? [])),
   ])
   return {
     id,
@@ -350,10 +352,10 @@ export function jobOf(
     by: caller.principal,
     trace: traceIdOf(caller.traceparent) ?? null,
     ...(caller.message === undefined ? {} : { message: caller.message }),
-    ...moved,
+    ...versionConflictError,
     groups,
-    planDigest: moved.immediate === undefined ? (options.planDigest ?? null) : null,
-    onFailure: moved.onFailure ?? options.onFailure ?? 'keep',
+    planDigest: versionConflictError.immediate === undefined ? (options.planDigest ?? null) : null,
+    onFailure: versionConflictError.onFailure ?? options.onFailure ?? 'keep',
     locks: groups.filter(group => !unlocked.has(group)).map(lockOf),
     plan: compiled === undefined ? null : packPlan(compiled.plan),
     restore: null,
@@ -361,7 +363,7 @@ export function jobOf(
 }
 
 /** An urgent job also accepts the digest of the same change at its regular pace, which is what reviewers saw. */
-function refuseMovedPlan(
+function refuseChangedPlan(
   { plan }: CompiledJob,
   request: JobRequest,
   prepare: (request: JobRequest) => unknown,
@@ -374,14 +376,15 @@ function refuseMovedPlan(
   })
 }
 
-function refuseMovedVersion({ path, ifMatch }: EntryChange, head: DeclaredSet): void {
+function refuseChangedVersion({ path, ifMatch }: EntryChange, head: DeclaredSet): void {
   if (ifMatch === undefined) return
   const { version, key } = ifMatch
   const found = key === undefined ? (head.deleted ? 0 : head.version) : versionOfKey(head, key)
-  if (found !== version) throw moved(key === undefined ? path : `${path}/${key}`, version, found)
+  if (found !== version)
+    throw versionConflictError(key === undefined ? path : `${path}/${key}`, version, found)
 }
 
-function moved(what: string, expected: number, found: number): KonorError {
+function versionConflictError(what: string, expected: number, found: number): KonorError {
   return new KonorError('KONOR_ENGINE_VERSION_MOVED', `${what} is at version ${found}, not ${expected}`, {
     details: { path: what, expected, found },
   })

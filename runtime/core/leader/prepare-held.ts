@@ -2,7 +2,7 @@ import type { JobInput } from '../../../actors/job/context.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
-import { jobDeliveringHead, pathsHeld } from './baseline.ts'
+import { jobDeliveringHead, heldPaths } from './baseline.ts'
 import { type CompiledJob, compileJob, type CompileRequest } from './compile-job.ts'
 import { pinnedEntries } from './committed-values.ts'
 import { type Change, changeOfJob, jobsChanging, mayStillDeliver, names, pathScopesOf } from './job-scope.ts'
@@ -31,7 +31,7 @@ export function prepareRetry(
   skipsWait?: true,
 ): Prepared {
   const found = existingGroup(preparation.view, group)
-  const held = pathsHeld(preparation.view, found).map(({ path }) => path)
+  const held = heldPaths(preparation.view, found).map(({ path }) => path)
   const isUnderWay = found.holder !== null && held.length === 0
   // During a rollout, retry only the held paths. The candidate may still be rejected and must not be retried.
   const touched = found.holder === null ? found.sets : held
@@ -127,7 +127,7 @@ function versionsToKeep(view: StateView, group: GroupContext) {
       details: { group: group.name },
     })
   if (group.holder !== null) throw refuse(`job ${group.holder} is still rolling out`)
-  const held = pathsHeld(view, group)
+  const held = heldPaths(view, group)
   const kept = held.flatMap(({ path, pinned }) => (pinned === null ? [] : [{ path, version: pinned }]))
   const [first] = held
   if (first === undefined) throw refuse('no path is held')

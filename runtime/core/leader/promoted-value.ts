@@ -23,7 +23,7 @@ export function keyOfName(name: string, has: (key: string) => boolean): string |
  * Returns `target` with the part of `source` that a dotted name selects, or undefined if `source` lacks that part.
  * `combine` joins the two values of the part.
  */
-export function withPart(
+export function withPromotedPart(
   target: CborValue | undefined,
   source: CborValue | undefined,
   name: string,
@@ -34,7 +34,8 @@ export function withPart(
   if (key === undefined) return undefined
   const map: Entries = isMergeable(target) ? target : {}
   const [old, value] = [valueIn(map, key), source[key] ?? null]
-  const part = key === name ? combine(old, value) : withPart(old, value, name.slice(key.length + 1), combine)
+  const part =
+    key === name ? combine(old, value) : withPromotedPart(old, value, name.slice(key.length + 1), combine)
   return part === undefined ? undefined : { ...map, [key]: part }
 }
 
@@ -47,7 +48,7 @@ export function hasOtherKeys(merged: CborValue | undefined, source: CborValue | 
 }
 
 /** Whether each part of a promoted map is either the source's value or one that the target has already. */
-export function comesFrom(
+export function isFromSourceOrTarget(
   promoted: CborValue | undefined,
   source: CborValue | undefined,
   target: CborValue | undefined,
@@ -55,6 +56,9 @@ export function comesFrom(
   if (!isMergeable(promoted) || !isMergeable(source)) return false
   return Object.entries(promoted).every(([key, value]) => {
     const [own, old] = [valueIn(source, key), isMergeable(target) ? valueIn(target, key) : undefined]
-    return [own, old].some(one => one !== undefined && sameValue(one, value)) || comesFrom(value, own, old)
+    return (
+      [own, old].some(one => one !== undefined && sameValue(one, value)) ||
+      isFromSourceOrTarget(value, own, old)
+    )
   })
 }

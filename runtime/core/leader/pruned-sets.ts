@@ -1,4 +1,4 @@
-import { groupAddress, stackAddress } from '../../../actors/vocabulary/addresses.ts'
+import { groupAddress, deploymentStateAddress } from '../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { PruneOptions } from '../contract/writes.ts'
 import { isMassDeletion } from '../governance/mass-deletion.ts'
@@ -40,12 +40,12 @@ export function prunedSets(
   const gone = present.filter(({ path }) => !declared.has(path))
   const paths = gone.map(({ path }) => path)
   refuseTooMany(prune, paths, present.length)
-  refuseListed(view, paths, documents, group => reader.sees(groupAddress(group)))
+  refuseSetsInUse(view, paths, documents, group => reader.mayList(groupAddress(group)))
   return gone.map(({ path, head }) => ({ path, base: head.version, declare: null }))
 }
 
 function isOfDeployment(view: StateView, path: string): boolean {
-  const record = view.get(stackAddress(path))
+  const record = view.get(deploymentStateAddress(path))
   return record !== undefined && (!isDone(record) || contextOf(record).outputs.keys.length > 0)
 }
 
@@ -62,7 +62,7 @@ function refuseTooMany({ prefix, isForced }: PruneOptions, paths: readonly strin
 }
 
 /** A group that the job declares counts with its new list, so one commit can remove a ConfigSet and its last use. */
-function refuseListed(
+function refuseSetsInUse(
   view: StateView,
   paths: readonly string[],
   documents: readonly ManifestDocument[],

@@ -1,7 +1,7 @@
 import { type Calendar, calendarAt } from '../../lib/calendar/calendar-at.ts'
 import type { GroupRevision } from '../../../actors/group/context.ts'
 import { nodeAddress, rolloutAddress, jobAddress } from '../../../actors/vocabulary/addresses.ts'
-import { contextOf, isDone, isIn, contextAt } from '../kernel/actor-record.ts'
+import { contextOf, isDone, isInState, contextAt } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { RolloutContext } from '../../../actors/rollout/context.ts'
@@ -28,7 +28,7 @@ import { agreedBaseline, baselineOf } from './baseline.ts'
 import { packPlan } from './commands/declare-body.ts'
 import { pinnedEntries } from './committed-values.ts'
 import { type CompiledJob, compileJob, type CompileRequest, sharedOutcomes } from './compile-job.ts'
-import { changeOf, declaredSet } from './documents-to-changes.ts'
+import { prepareSetChange, declaredSet } from './documents-to-changes.ts'
 import { documentAt } from './edited-set.ts'
 import { changeOfJob, jobsRelayering, layersOfJob, names, pathsOfJob, withValuesOf } from './job-scope.ts'
 import type { Preparation } from './preparation.ts'
@@ -155,10 +155,10 @@ function selectCohort(view: StateView, group: string, revision: number): CohortS
   if (record === undefined || isDone(record)) return undefined
   const nodes = view
     .listBelow(`sub/${group}/`)
-    .filter(one => isIn(one, 'following'))
+    .filter(one => isInState(one, 'following'))
     .map(one => contextOf(one))
   const labelsOf = (node: string) => contextAt(view, nodeAddress(node))?.labels ?? {}
-  return chooseFor(contextOf(record), nodes, labelsOf, affectedTest(view, group))
+  return chooseCohort(contextOf(record), nodes, labelsOf, affectedTest(view, group))
 }
 
 /** Returns a test for nodes whose bundle the candidate changes. Without overrides, all nodes are alike. */
@@ -175,7 +175,7 @@ function affectedTest(view: StateView, group: string): ((node: string) => boolea
  * @param nodes The nodes that the group counts, each with the status last sent to the group. The rollout receives all
  * later changes.
  */
-export function chooseFor(
+export function chooseCohort(
   rollout: RolloutContext,
   nodes: readonly { readonly node: string; readonly told: CountedNode }[],
   labelsOf: (node: string) => Readonly<Record<string, string>>,
@@ -290,7 +290,7 @@ function rebaseEdits(preparation: Preparation, { edits = [], groups }: JobContex
   return edits.flatMap(({ path }) => {
     const entries = agreedBaseline(() => baselineOf(preparation, path, { among: groups }))
     const head = declaredSet(preparation, path)
-    const changed = entries && changeOf(path, head, entries, head.labels)
+    const changed = entries && prepareSetChange(path, head, entries, head.labels)
     if (entries === undefined || changed === undefined || changed.change.declare === null) return []
     const document = documentAt(path, head.labels, entries)
     return [{ document, redeclared: { path, declare: changed.change.declare }, blobs: changed.blobs }]

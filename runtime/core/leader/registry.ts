@@ -1,5 +1,5 @@
 import { customStatechartNamed } from '../../../policies/kit/policy-statechart.ts'
-import { Kernel, type Trail } from '../kernel/kernel.ts'
+import { Kernel, type StateHistory } from '../kernel/kernel.ts'
 import { type StatechartRegistry, createStatechartRegistry } from '../kernel/machine.ts'
 import { CORE_KINDS } from '../kinds/kinds.ts'
 import { CORE_STATECHARTS } from './statecharts.ts'
@@ -27,7 +27,7 @@ export function createRegistry<Module extends CoreModule>(modules: readonly Modu
 
   // Machines are stateless and slow to compile, so all kernels share them.
   let machines: StatechartRegistry | undefined
-  const createKernel = (trail?: Trail): Kernel => {
+  const createKernel = (trail?: StateHistory): Kernel => {
     machines ??= createStatechartRegistry(statecharts, { statechartNamed: customStatechartNamed })
     return new Kernel(machines, handlers, trail)
   }

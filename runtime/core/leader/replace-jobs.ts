@@ -9,7 +9,7 @@ import {
 } from '../../../actors/job/context.ts'
 import { groupAddress } from '../../../actors/vocabulary/addresses.ts'
 import { includesVersion } from '../../../actors/vocabulary/revision.ts'
-import { isIn } from '../kernel/actor-record.ts'
+import { isInState } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { changedKeys } from '../manifest/edit-entries.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
@@ -83,7 +83,7 @@ export function replacementFor(preparation: Preparation, own: NewJob): Replaceme
       changes.set(path, unionOf([changeOfJob(preparation, job, path), changes.get(path) ?? []].flat()))
     for (const group of layersOfJob(job)) layers.add(group)
   }
-  if (own.isImmediate || ended.length + replans.size > 0) addCarriers(preparation, own, replans)
+  if (own.isImmediate || ended.length + replans.size > 0) addDeliveringJobs(preparation, own, replans)
   for (const { id } of ended) replans.delete(id)
   const reduced = own.isImmediate ? [] : withoutWaitingKeys(preparation, own, changes, ended)
   const repeatsWaiting = reduced.length > 0
@@ -104,7 +104,8 @@ function mayTakeOver(view: StateView, own: NewJob, job: JobContext): boolean {
 function isStoppedIn(view: StateView, job: JobContext, name: string): boolean {
   const [record, group] = [view.get(groupAddress(name)), groupNamed(view, name)]
   if (record === undefined || group === undefined) return false
-  if (mayStillDeliver(view, job, name)) return group.holder === job.id && isIn(record, 'rolling', 'paused')
+  if (mayStillDeliver(view, job, name))
+    return group.holder === job.id && isInState(record, 'rolling', 'paused')
   const { outcome = 'pending' } = outcomeIn(job.outcomes, name) ?? {}
   if (outcome !== 'pending' && isFailure(outcome)) return true
   return pathsOfJob(job).some(path => {
@@ -204,7 +205,7 @@ export function undeliveredKeys(
 }
 
 /** Adds the jobs whose plans may contain a replaced value. A job also delivers the changes queued behind it. */
-function addCarriers(preparation: Preparation, own: NewJob, replans: Map<string, Replan>): void {
+function addDeliveringJobs(preparation: Preparation, own: NewJob, replans: Map<string, Replan>): void {
   const { view } = preparation
   const groupsOf = new Map<string, Set<string>>()
   const add = (job: string, ...groups: string[]): unknown =>

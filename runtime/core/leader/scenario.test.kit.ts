@@ -3,7 +3,7 @@ import { CLUSTER, groupAddress } from '../../../actors/vocabulary/addresses.ts'
 import { type Digest, digestOf, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { GroupReport, ProgressPhase } from '../../../actors/vocabulary/report.ts'
-import { contextOf, isDone, isIn } from '../kernel/actor-record.ts'
+import { contextOf, isDone, isInState } from '../kernel/actor-record.ts'
 import type { Input } from '../kernel/input.ts'
 import { ADMIN, NODE, SYSTEM, type TestCore } from './core.test.kit.ts'
 import { inputOf } from './input-of.ts'
@@ -214,7 +214,7 @@ export class ScenarioRunner {
       for (const name of GROUPS) {
         const record = this.core.leader.view.get(groupAddress(name))
         if (record === undefined) continue
-        if (isIn(record, 'rolling'))
+        if (isInState(record, 'rolling'))
           await this.#refusable(this.#perform({ do: 'control', group: name, action: 'resume' }))
         for (const one of NODES) {
           for (const phase of ['staged', 'applied'] as const) {
@@ -390,6 +390,6 @@ export class ScenarioRunner {
 
   get frozen(): boolean {
     const record = this.core.leader.view.get(CLUSTER)
-    return record !== undefined && isIn(record, 'frozen')
+    return record !== undefined && isInState(record, 'frozen')
   }
 }

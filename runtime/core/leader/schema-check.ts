@@ -3,26 +3,26 @@ import { groupAddress } from '../../../actors/vocabulary/addresses.ts'
 import { isSameLayering, pathsFor } from '../../../actors/vocabulary/layering.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import type { Caller } from '../contract/caller.ts'
-import { mayBlock } from '../governance/access.ts'
+import { mayBeBlockedByLayers } from '../governance/access.ts'
 import {
   completingGroups,
-  completionsOf,
+  completedEntriesByVariant,
   type EntriesAt,
   hasProblem,
   keysNamedBy,
   layersOf,
   type NamedLayers,
   schemasOf,
-  unsolved,
+  unresolvedProblems,
   valuesUnder,
   type Variant,
-  variantsAmong,
-  variantsLayering,
+  distinctVariants,
+  variantsWithLayer,
   variantText,
   withinLimits,
   withUnknownSealed,
 } from '../governance/merged-values.ts'
-import { isPerson } from '../governance/person.ts'
+import { isUser } from '../governance/person.ts'
 import { readerOf } from '../governance/reader.ts'
 import {
   isSchemaUnchanged,
@@ -53,7 +53,7 @@ import { groupNamed, groupsLayering } from './state-queries.ts'
 const WARNINGS_MAX = 20
 
 /** The problems of one variant's merged values with one schema. */
-interface Misfit {
+interface SchemaViolation {
   readonly variant: Variant
   readonly schema: SchemaAt
   readonly values: EffectiveEntries
@@ -104,18 +104,18 @@ export class SchemaCheck {
     const blocking = new Set(groups.filter(group => this.#mayBlock(group)))
     // The groups that can block the job come first, so that no other group represents them or uses up the limits.
     const variants = this.#distinct(
-      variantsAmong([...blocking, ...groups.filter(group => !blocking.has(group))]).filter(
+      distinctVariants([...blocking, ...groups.filter(group => !blocking.has(group))]).filter(
         variant => this.#isAffected(variant) && (blocking.has(variant.group) || this.#isVisible(variant)),
       ),
     )
     const validated = withinLimits(variants, this.#declared)
-    for (const misfit of validated.flatMap(one => this.#misfitsOf(one))) {
-      const caused = mayRefuseMerges ? this.#causedAmong(misfit) : []
+    for (const violation of validated.flatMap(one => this.#violationsOf(one))) {
+      const caused = mayRefuseMerges ? this.#problemsCausedByJob(violation) : []
       if (caused.length > 0) {
-        const { text, problems } = this.#describe({ ...misfit, problems: caused })
+        const { text, problems } = this.#describe({ ...violation, problems: caused })
         throw schemaRefusal(text, problems, {})
       }
-      if (this.#isVisible(misfit.variant)) warnings.push(this.#describe(misfit).text)
+      if (this.#isVisible(violation.variant)) warnings.push(this.#describe(violation).text)
     }
     const skipped = `only the first ${validated.length} combinations of layers were validated against their schemas`
     return [...warnings.slice(0, WARNINGS_MAX), ...(variants.length > validated.length ? [skipped] : [])]
@@ -127,19 +127,22 @@ export class SchemaCheck {
     const own = schema === undefined ? [] : this.#ownProblems(schema, path, entries, entries)
     const found = new Map([[path, own]])
     if (own.length > 0) return found
-    const variants = variantsLayering(this.#groupsOf(path), path).filter(
+    const variants = variantsWithLayer(this.#groupsOf(path), path).filter(
       one => one.paths.length > 1 && this.#isVisible(one),
     )
     for (const variant of withinLimits(this.#distinct(variants), this.#declared)) {
-      const misfit = this.#misfitsOf(variant).find(one => one.schema.at === schema?.at)
-      if (misfit !== undefined) found.set(variantText(variant), this.#describe(misfit).problems)
+      const violation = this.#violationsOf(variant).find(one => one.schema.at === schema?.at)
+      if (violation !== undefined) found.set(variantText(variant), this.#describe(violation).problems)
     }
     return found
   }
 
   #mayBlock({ name, sets }: NamedLayers): boolean {
     const { view } = this.#preparation
-    return this.#relayered.has(name) || sets.some(path => this.#sets.has(path) && mayBlock(view, name, path))
+    return (
+      this.#relayered.has(name) ||
+      sets.some(path => this.#sets.has(path) && mayBeBlockedByLayers(view, name, path))
+    )
   }
 
   #isAffected({ group, paths }: Variant): boolean {
@@ -193,18 +196,18 @@ export class SchemaCheck {
   #mayOpen(schema: SchemaAt, path: string): boolean {
     const { principal, scopes } = this.#caller
     const isOwnSchema = this.#isUnder(schema)(path)
-    if (isOwnSchema && (!isPerson(principal) || isSchemaUnchanged(this.#preparation.view, path, schema)))
+    if (isOwnSchema && (!isUser(principal) || isSchemaUnchanged(this.#preparation.view, path, schema)))
       return true
     const reveal = inputOf(this.#caller, 'reveal', { path, keys: [] })
     return scopes.includes('admin') && authorizeCommand(this.#preparation, reveal) === undefined
   }
 
   /** Returns the entries as a schema sees them, before or after the job. */
-  #seenBy(schema: SchemaAt, when: 'before' | 'after'): EntriesAt {
+  #entriesForSchema(schema: SchemaAt, when: 'before' | 'after'): EntriesAt {
     return path => {
-      const [stored, opened] =
+      const [stored, decrypt] =
         when === 'before' ? [this.#stored, this.#before] : [this.#declared, this.#after]
-      return opened(path) === stored(path) || this.#mayOpen(schema, path) ? opened(path) : stored(path)
+      return decrypt(path) === stored(path) || this.#mayOpen(schema, path) ? decrypt(path) : stored(path)
     }
   }
 
@@ -213,15 +216,15 @@ export class SchemaCheck {
     const schema = this.#schemaOf(path)
     if (schema === undefined) return []
     const { view, seals } = this.#preparation
-    const opened = (entries: Entries): Entries =>
+    const decrypt = (entries: Entries): Entries =>
       this.#mayOpen(schema, path) ? seals.openKnown(path, entries) : entries
-    const [entries, head] = [this.#seenBy(schema, 'after')(path), this.#head(path)]
-    const all = this.#ownProblems(schema, path, entries, opened(head ?? NO_ENTRIES))
+    const [entries, head] = [this.#entriesForSchema(schema, 'after')(path), this.#head(path)]
+    const all = this.#ownProblems(schema, path, entries, decrypt(head ?? NO_ENTRIES))
     if (all.length === 0) return []
     // A job that also changes the schema must fix the old values.
     const versions =
       head !== undefined && isSchemaUnchanged(view, path, schema)
-        ? [head, ...liveVersions(this.#preparation, path)].map(opened)
+        ? [head, ...liveVersions(this.#preparation, path)].map(decrypt)
         : []
     const isPreexisting = preexistingProblems(entries, versions, one =>
       this.#ownProblems(schema, path, one, one),
@@ -239,26 +242,27 @@ export class SchemaCheck {
     const problems = this.#problemsOf(schema, entries, before, path)
     if (problems.length === 0) return problems
     const { view } = this.#preparation
-    const variants = variantsLayering(completingGroups(view, this.#groupsOf(path), path), path)
+    const variants = variantsWithLayer(completingGroups(view, this.#groupsOf(path), path), path)
     if (variants.some(({ paths }) => paths.length === 1)) return problems
     this.#load(variants)
-    const entriesAt: EntriesAt = one => (one === path ? entries : this.#seenBy(schema, 'after')(one))
+    const entriesAt: EntriesAt = one =>
+      one === path ? entries : this.#entriesForSchema(schema, 'after')(one)
     // A preview of a new schema must not report the gaps that a sealed layer may fill.
     const isNew = !isSchemaUnchanged(view, path, schema)
     const completions = withinLimits(variants, this.#declared).flatMap(variant =>
-      completionsOf([variant], entries, entriesAt).map(values =>
+      completedEntriesByVariant([variant], entries, entriesAt).map(values =>
         isNew ? withUnknownSealed(values, layersOf(variant.group, variant.labels, entriesAt)) : values,
       ),
     )
-    return unsolved(
+    return unresolvedProblems(
       problems,
       completions.map(one => this.#problemsOf(schema, one, before, path)),
     )
   }
 
-  #misfitsOf(variant: Variant): readonly Misfit[] {
+  #violationsOf(variant: Variant): readonly SchemaViolation[] {
     return schemasOf(variant.paths, this.#schemaOf).flatMap(schema => {
-      const layers = layersOf(variant.group, variant.labels, this.#seenBy(schema, 'after'))
+      const layers = layersOf(variant.group, variant.labels, this.#entriesForSchema(schema, 'after'))
       const values = valuesUnder(schema, layers, this.#isUnder(schema))
       const problems = this.#problemsOf(schema, withUnknownSealed(valuesOf(values), layers))
       return problems.length === 0 ? [] : { variant, schema, values, problems }
@@ -266,11 +270,16 @@ export class SchemaCheck {
   }
 
   /** Returns the problems that are new, and that the job's author is responsible for. */
-  #causedAmong({ variant: { group, labels, paths }, schema, values, problems }: Misfit): readonly Problem[] {
+  #problemsCausedByJob({
+    variant: { group, labels, paths },
+    schema,
+    values,
+    problems,
+  }: SchemaViolation): readonly Problem[] {
     const isUnder = this.#isUnder(schema)
     const isRelayered = this.#relayered.has(group.name)
     const earlier = isRelayered ? groupNamed(this.#preparation.view, group.name) : group
-    const entriesAt = this.#seenBy(schema, 'before')
+    const entriesAt = this.#entriesForSchema(schema, 'before')
     const before = earlier && valuesUnder(schema, layersOf(earlier, labels, entriesAt), isUnder)
     const known = new Set(earlier === undefined ? [] : pathsFor(earlier, labels))
     // A ConfigSet that predates its schema may still be added to a group.
@@ -285,14 +294,17 @@ export class SchemaCheck {
       if (group.layering === undefined && top !== undefined && !isUnder(top)) return false
       const isChanged = (path: string): boolean =>
         this.#sets.has(path) &&
-        mayBlock(this.#preparation.view, group.name, path) &&
+        mayBeBlockedByLayers(this.#preparation.view, group.name, path) &&
         (isUnder(path) || path === top) &&
         (problem.pointer === '' || this.#changedKeys(path).has(key))
       return (isRelayered || paths.some(isChanged)) && !hasProblem(old, problem)
     })
   }
 
-  #describe({ variant, schema, problems: all }: Misfit): { text: string; problems: readonly Problem[] } {
+  #describe({ variant, schema, problems: all }: SchemaViolation): {
+    text: string
+    problems: readonly Problem[]
+  } {
     if (!this.#isVisible(variant))
       return {
         text: 'the merged values of a group that you cannot view do not match their schema',
@@ -316,7 +328,7 @@ export class SchemaCheck {
   }
 
   #isVisible({ group, paths }: Variant): boolean {
-    const isListed = this.#relayered.has(group.name) || this.#reader.sees(groupAddress(group.name))
+    const isListed = this.#relayered.has(group.name) || this.#reader.mayList(groupAddress(group.name))
     return isListed && paths.every(path => this.#reader.may('viewer', path))
   }
 

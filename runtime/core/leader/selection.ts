@@ -81,14 +81,14 @@ export function joinedVia(view: StateView, group: string, node: string): 'token'
  * Returns the generation of the key that a group's nodes use to share its values. It starts at the sequence number
  * that created the group, so a key from an earlier group with this name decrypts nothing.
  */
-export function rekeyedOf(view: StateView, group: string): number {
+export function peerKeyGenerationOf(view: StateView, group: string): number {
   const { createdSeq = 0, rekeyed = 0 } = groupNamed(view, group) ?? {}
   return createdSeq + rekeyed
 }
 
 /** Returns the nodes that join and leave each group under these declarations. Groups without changes are omitted. */
 export function movesOf(view: StateView, groups: readonly SelectorDeclaration[]): readonly NodeMoves[] {
-  return reselecting(view, groups).flatMap(({ name: group, selector }) => {
+  return groupsWithChangedSelector(view, groups).flatMap(({ name: group, selector }) => {
     const before = groupNamed(view, group)?.selector
     const joining = nodesSelected(view, selector)
       .map(({ name }) => name)
@@ -101,7 +101,7 @@ export function movesOf(view: StateView, groups: readonly SelectorDeclaration[])
 }
 
 /** Returns the groups whose selector these declarations change or remove. */
-export function reselecting<Group extends SelectorDeclaration>(
+export function groupsWithChangedSelector<Group extends SelectorDeclaration>(
   view: StateView,
   groups: readonly Group[],
 ): readonly Group[] {
@@ -113,7 +113,7 @@ export function plannedSelectors(
   view: StateView,
   groups: readonly SelectorDeclaration[],
 ): readonly JobDocument[] {
-  return reselecting(view, groups).map(({ name, selector }) => ({
+  return groupsWithChangedSelector(view, groups).map(({ name, selector }) => ({
     address: groupAddress(name),
     version: 0,
     digest: digestOf([groupNamed(view, name)?.selector ?? null, selector ?? null]),
@@ -132,12 +132,15 @@ export function departureWarningsOf(moves: readonly NodeMoves[]): readonly strin
 /**
  * Returns warnings for selectors that match no node. Nodes may join later, but a typo would silently deploy nothing.
  */
-export function idleSelectors(view: StateView, documents: readonly ManifestDocument[]): readonly string[] {
+export function unmatchedSelectorWarnings(
+  view: StateView,
+  documents: readonly ManifestDocument[],
+): readonly string[] {
   return documents.flatMap(document => {
     if (document.kind !== 'Group') return []
     const selector = selectorOf(document)
     if (selector === undefined || nodesSelected(view, selector).length > 0)
-      return idleOverrides(view, document)
+      return unmatchedOverrideWarnings(view, document)
     return (
       `group ${document.name} selects ${labelsText(selector)}, which matches no node. Selectors match only labels from the join token ` +
       '(konor token create --label), not labels from konor agent --label'
@@ -146,7 +149,7 @@ export function idleSelectors(view: StateView, documents: readonly ManifestDocum
 }
 
 /** A group without nodes gets no warning, because none of its overrides can match yet. */
-function idleOverrides(view: StateView, { name, layering }: GroupDocument): readonly string[] {
+function unmatchedOverrideWarnings(view: StateView, { name, layering }: GroupDocument): readonly string[] {
   if (layering?.overrides === undefined) return []
   const nodes = view
     .listBelow(`sub/${name}/`)

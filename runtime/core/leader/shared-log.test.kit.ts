@@ -41,7 +41,7 @@ export class TestSharedLog {
   beat(epoch: number, lastSeq?: number): void {
     this.beats.push(epoch)
     for (const { follower, of } of this.#followers)
-      if (!(of as TestSharedJournal).isCutOff) follower.onBeat(epoch, lastSeq)
+      if (!(of as TestSharedJournal).isCutOff) follower.onHeartbeat(epoch, lastSeq)
   }
 }
 
@@ -87,7 +87,7 @@ export class TestSharedJournal extends MemoryJournal implements SharedJournal {
     return this.#log.follow(this, fromSeq, follower)
   }
 
-  async beat(epoch: number, lastSeq?: number): Promise<void> {
+  async sendHeartbeat(epoch: number, lastSeq?: number): Promise<void> {
     if (!this.isCutOff) this.#log.beat(epoch, lastSeq)
   }
 }

@@ -1,15 +1,15 @@
 // What upstream groups can prove about a change: which of them have processes, and which keys those would run.
 
-import { orderIn } from '../../../actors/job/order.ts'
+import { orderOfGroup } from '../../../actors/job/order.ts'
 import { jobAddress, nodeAddress } from '../../../actors/vocabulary/addresses.ts'
 import { durationMs, isDuration } from '../../../actors/vocabulary/duration.ts'
-import type { After, GroupOrder, SoakEvidence } from '../../../actors/vocabulary/group-order.ts'
+import type { AfterSpec, GroupOrder, SoakEvidence } from '../../../actors/vocabulary/group-order.ts'
 import type { GroupPlan } from '../../../actors/vocabulary/group-plan.ts'
 import { trustedLabels, variantName } from '../../../actors/vocabulary/layering.ts'
 import type { NodeLabels } from '../../../actors/vocabulary/node-labels.ts'
 import { chainOf } from '../../../policies/resolve-policy.ts'
 import { MAX_RESTARTS_DEFAULT } from '../../../policies/kit/bake-options.ts'
-import { contextAt, contextOf, isIn } from '../kernel/actor-record.ts'
+import { contextAt, contextOf, isInState } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { changedKeys } from '../manifest/edit-entries.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
@@ -39,16 +39,16 @@ interface KeyChange {
 }
 
 /** The token labels of each node of a group that has a process, even if it is down or the node is absent. */
-type Hosts = readonly (NodeLabels | undefined)[]
+type ProcessNodeLabels = readonly (NodeLabels | undefined)[]
 
-function hostsOf(view: StateView, group: string): Hosts {
+function processNodeLabelsOf(view: StateView, group: string): ProcessNodeLabels {
   return view
     .listBelow(`sub/${group}/`)
-    .filter(record => !isIn(record, 'draining') && (contextOf(record).programs ?? 'none') !== 'none')
+    .filter(record => !isInState(record, 'draining') && (contextOf(record).programs ?? 'none') !== 'none')
     .map(record => contextAt(view, nodeAddress(contextOf(record).node))?.bound)
 }
 
-function stackOf(preparation: Preparation, { sets, pins, layering }: PinVector): LayerStack {
+function layerStackOf(preparation: Preparation, { sets, pins, layering }: PinVector): LayerStack {
   const layers = sets.map(path => ({
     path,
     entries: pins[path] ? pinnedEntries(preparation, pins[path]) : NO_ENTRIES,
@@ -60,7 +60,7 @@ function stackOf(preparation: Preparation, { sets, pins, layering }: PinVector):
 function keysInEffect(
   preparation: Preparation,
   stack: LayerStack,
-  hosts: Hosts,
+  hosts: ProcessNodeLabels,
   change: KeyChange,
 ): ReadonlySet<string> {
   const { path, before, after } = change
@@ -100,7 +100,7 @@ export class EvidencePlanner {
   readonly #preparation: Preparation
   readonly #explanations: ReadonlyMap<string, GroupExplanation>
   readonly #plans: ReadonlyMap<string, GroupPlan>
-  readonly #hosts = new Map<string, Hosts>()
+  readonly #hosts = new Map<string, ProcessNodeLabels>()
 
   constructor(
     preparation: Preparation,
@@ -112,7 +112,7 @@ export class EvidencePlanner {
   }
 
   /** @param later Set if the group has no revision yet, and an earlier job delivers its first. */
-  complete(order: GroupOrder, after: After | undefined, later?: Delivery): GroupOrder {
+  complete(order: GroupOrder, after: AfterSpec | undefined, later?: Delivery): GroupOrder {
     // A first revision has nothing to fall back to, so it waits for no evidence.
     if (this.#plans.get(order.group)?.base === null && later === undefined) return order
     const upstream = order.upstream.map(({ group }) => group)
@@ -142,10 +142,10 @@ export class EvidencePlanner {
     const keys = changes.flatMap(change => {
       if (!hasProcess) return change.keys
       const users = upstream.filter(name =>
-        this.#stackOf(name).layers.some(({ path }) => path === change.path),
+        this.#layerStackOf(name).layers.some(({ path }) => path === change.path),
       )
       const tested = users.map(name =>
-        keysInEffect(this.#preparation, this.#stackOf(name), this.#hostsOf(name), change),
+        keysInEffect(this.#preparation, this.#layerStackOf(name), this.#hostsOf(name), change),
       )
       return users.length === 0 ? [] : change.keys.filter(key => !tested.some(one => one.has(key)))
     })
@@ -168,17 +168,17 @@ export class EvidencePlanner {
     }
   }
 
-  #hostsOf(group: string): Hosts {
-    const hosts = this.#hosts.get(group) ?? hostsOf(this.#preparation.view, group)
+  #hostsOf(group: string): ProcessNodeLabels {
+    const hosts = this.#hosts.get(group) ?? processNodeLabelsOf(this.#preparation.view, group)
     this.#hosts.set(group, hosts)
     return hosts
   }
 
-  #stackOf(group: string): LayerStack {
+  #layerStackOf(group: string): LayerStack {
     const planned = this.#explanations.get(group)
     if (planned !== undefined)
       return { layers: planned.after, layering: planned.layering, seals: this.#preparation.seals }
-    return stackOf(
+    return layerStackOf(
       this.#preparation,
       groupNamed(this.#preparation.view, group)?.committed ?? { sets: [], pins: {} },
     )
@@ -202,13 +202,13 @@ function hiddenKeys(preparation: Preparation, id: string, group: string): readon
   const job = contextAt(view, jobAddress(id))
   const running = groupNamed(view, group)?.committed
   if (job === undefined || !running) return []
-  const order = orderIn(job, group)
+  const order = orderOfGroup(job, group)
   const hidden = (order?.evidence?.groups ?? []).flatMap(name => {
     const { committed, candidate, runTime } = groupNamed(view, name) ?? {}
     const now = candidate && candidate.revision === runTime?.candidate ? candidate : committed
     const planned = job.plan?.groups.find(one => one.group === name)
     if (!now || planned === undefined) return []
-    const hosts = hostsOf(view, name)
+    const hosts = processNodeLabelsOf(view, name)
     return pathsOfJob(job).flatMap(path => {
       const [old, pin] = [running.pins[path], planned.pins[path]]
       if (old === undefined || pin === undefined || hosts.length === 0) return []
@@ -221,7 +221,7 @@ function hiddenKeys(preparation: Preparation, id: string, group: string): readon
         keys: [...changedKeys(before, after)].filter(key => names(own, key)),
       }
       const [then, still] = [planned, now].map(one =>
-        keysInEffect(preparation, stackOf(preparation, one), hosts, change),
+        keysInEffect(preparation, layerStackOf(preparation, one), hosts, change),
       )
       return [...(then ?? [])].filter(key => still?.has(key) !== true)
     })

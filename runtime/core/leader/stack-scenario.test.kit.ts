@@ -1,5 +1,5 @@
-import type { StackEvent } from '../../../actors/stack/context.ts'
-import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
+import type { DeploymentEvent } from '../../../actors/stack/context.ts'
+import { deploymentStateAddress } from '../../../actors/vocabulary/addresses.ts'
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
 import { type ChangeAction, countChanges } from '../../../actors/vocabulary/engine-plan.ts'
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
@@ -51,13 +51,13 @@ export async function stackScenario(core: TestCore): Promise<(action: StackActio
   const { leader, clock } = core
   const path = STACK_PATH
   const random = new SeededRandom('stacks')
-  const stack = () => contextAt(leader.view, stackAddress(path))
+  const stack = () => contextAt(leader.view, deploymentStateAddress(path))
   const manifest = (kind: string, metadata: object, spec: object) =>
     JSON.stringify({ apiVersion: 'konorkestra/v1', kind, metadata, spec })
   await core.apply(
     `${manifest('Offer', { name: 'db' }, OFFER)}\n---${declare('v', 'eventual', '/stacks/base', 'users')}`,
   )
-  const fact = (event: StackEvent) =>
+  const fact = (event: DeploymentEvent) =>
     leader.submit(() => ({ input: factsInput({ path, task: stack()?.task?.id ?? '', events: [event] }) }))
   const report = async (result: TaskResult) => {
     const { task, runner } = stack() ?? {}

@@ -1,21 +1,21 @@
 // Describes a wait that lacks evidence. Views and alerts use the same words.
 
 import { idleGroups } from '../../../actors/wait/statechart.ts'
-import { type ActorRecord, contextOf, isIn } from '../kernel/actor-record.ts'
+import { type ActorRecord, contextOf, isInState } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { waitOf } from './commands/waits.ts'
 import { keysText } from './committed-values.ts'
 
 /** Whether a wait lacks evidence, and only a repair upstream or `skip-wait` lets it continue. */
 export function isWaitPaused(record: ActorRecord<'wait'>): boolean {
-  return isIn(record, 'untested') || isIn(record, 'stalled', 'paused')
+  return isInState(record, 'untested') || isInState(record, 'stalled', 'paused')
 }
 
 /** Names the evidence that a wait lacks. */
 export function missingEvidence(record: ActorRecord<'wait'>): string {
   const wait = contextOf(record)
   const { untested = [], hidden = [] } = wait
-  if (isIn(record, 'untested')) return `no upstream process can run ${keysText(untested)}`
+  if (isInState(record, 'untested')) return `no upstream process can run ${keysText(untested)}`
   const idle = idleGroups(wait)
   return idle.length > 0
     ? `no process in ${idle.join(', ')} is up, healthy and running it`

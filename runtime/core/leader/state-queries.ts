@@ -94,7 +94,7 @@ export function isVersionRunning(view: StateView, path: string, version: number)
 }
 
 /** Returns the number of groups that a change to a path affects, and their bytes in its plan. */
-export function widthOf(view: StateView, path: string): Total {
+export function planWidthOf(view: StateView, path: string): Total {
   return view.totalUnder(BY_SET, path)
 }
 

@@ -1,7 +1,11 @@
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { AnyStatechart } from '../../../actors/vocabulary/statechart.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
-import { ACTION_MEANINGS, GUARD_MEANINGS, type Meaning } from '../../../policies/vocabulary/meanings.ts'
+import {
+  ACTION_DESCRIPTIONS,
+  GUARD_DESCRIPTIONS,
+  type Description,
+} from '../../../policies/vocabulary/meanings.ts'
 import type { PolicyDefinition } from '../../../policies/vocabulary/policy-definition.ts'
 import { drawStatechart, tabulateStatechart } from '../drawing/draw-statechart.ts'
 import { REGISTRY } from '../../modules.ts'
@@ -41,13 +45,13 @@ function policyPage(): string {
   return [
     '## Vocabulary',
     '',
-    ...meaningsOf('guard', GUARD_MEANINGS),
-    ...meaningsOf('action', ACTION_MEANINGS),
+    ...meaningsOf('guard', GUARD_DESCRIPTIONS),
+    ...meaningsOf('action', ACTION_DESCRIPTIONS),
     ...[...builtInPolicies.values()].flatMap(onePolicy),
   ].join('\n')
 }
 
-function meaningsOf(what: string, meanings: Readonly<Record<string, Meaning>>): string[] {
+function meaningsOf(what: string, meanings: Readonly<Record<string, Description>>): string[] {
   const rows = Object.entries(meanings)
     .filter(([, { isDeprecated }]) => !isDeprecated)
     .map(([name, { means, params = {} }]) => {

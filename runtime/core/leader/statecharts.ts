@@ -10,8 +10,8 @@ import { keyStatechart } from '../../../actors/key/statechart.ts'
 import { keyringStatechart } from '../../../actors/keyring/statechart.ts'
 import { lockStatechart } from '../../../actors/lock/statechart.ts'
 import { nodeStatechart } from '../../../actors/node/statechart.ts'
-import { noticeStatechart } from '../../../actors/notice/statechart.ts'
-import { personStatechart } from '../../../actors/person/statechart.ts'
+import { requestNotificationStatechart } from '../../../actors/notice/statechart.ts'
+import { userStatechart } from '../../../actors/person/statechart.ts'
 import { policyStatechart } from '../../../actors/policy/statechart.ts'
 import { requestStatechart } from '../../../actors/request/statechart.ts'
 import { receiptStatechart, timedReceiptStatechart } from '../../../actors/receipt/statechart.ts'
@@ -19,7 +19,7 @@ import { receiverStatechart } from '../../../actors/receiver/statechart.ts'
 import { rolloutStatechart } from '../../../actors/rollout/statechart.ts'
 import { subscriptionStatechart } from '../../../actors/subscription/statechart.ts'
 import { tokenStatechart } from '../../../actors/token/statechart.ts'
-import { turnStatechart } from '../../../actors/turn/statechart.ts'
+import { upgradeStepStatechart } from '../../../actors/turn/statechart.ts'
 import type { AnyStatechart } from '../../../actors/vocabulary/statechart.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
 import { earlierPolicies } from '../../../policies/earlier-versions.ts'
@@ -43,8 +43,8 @@ export const CORE_STATECHARTS: readonly AnyStatechart[] = [
   keyringStatechart,
   lockStatechart,
   nodeStatechart,
-  noticeStatechart,
-  personStatechart,
+  requestNotificationStatechart,
+  userStatechart,
   policyStatechart,
   requestStatechart,
   timedReceiptStatechart,
@@ -53,7 +53,7 @@ export const CORE_STATECHARTS: readonly AnyStatechart[] = [
   rolloutStatechart,
   subscriptionStatechart,
   tokenStatechart,
-  turnStatechart,
+  upgradeStepStatechart,
   waitStatechart,
   ...POLICY_STATECHARTS,
 ]

@@ -6,7 +6,7 @@ import { noFaults } from '../../lib/ports/fault-points.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'
 import { SeededRandom } from '../../lib/ports/seeded-random.ts'
 import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
-import type { Folded, Leader, Recorded } from './leader.ts'
+import type { FoldedRecord, Leader, RecordedInput } from './leader.ts'
 import { startStepRunner, type StepExecutor, type StepRunner } from './step-runner.ts'
 import type { Preparation, Prepared } from './preparation.ts'
 
@@ -23,7 +23,7 @@ class Outbox {
   readonly #owed = new Map<string, Effect>()
   /** The effects that really happened, regardless of the response. */
   readonly #happened = new Set<string>()
-  #listeners = new Set<(folded: Folded) => void>()
+  #listeners = new Set<(folded: FoldedRecord) => void>()
   #runner: StepRunner | undefined
   readonly #position = { seq: 0 }
   #life = 0
@@ -52,13 +52,13 @@ class Outbox {
   lead(): void {
     this.#runner?.stop()
     const life = ++this.#life
-    const listeners = new Set<(folded: Folded) => void>()
+    const listeners = new Set<(folded: FoldedRecord) => void>()
     this.#listeners = listeners
     const leader = {
       view: { effects: () => this.#owed },
       position: this.#position,
       submit: (prepare: (preparation: Preparation) => Prepared) => this.#write(life, prepare),
-      onFolded: (listener: (folded: Folded) => void) => {
+      onFolded: (listener: (folded: FoldedRecord) => void) => {
         listeners.add(listener)
         return () => listeners.delete(listener)
       },
@@ -82,10 +82,10 @@ class Outbox {
 
   #fold(): void {
     this.#position.seq++
-    for (const listener of this.#listeners) listener({} as Folded)
+    for (const listener of this.#listeners) listener({} as FoldedRecord)
   }
 
-  async #write(life: number, prepare: (preparation: Preparation) => Prepared): Promise<Recorded> {
+  async #write(life: number, prepare: (preparation: Preparation) => Prepared): Promise<RecordedInput> {
     await this.#pause(life)
     const { key, event } = prepare({} as Preparation).input.body as { key: string; event: { type: string } }
     if (this.isFull) throw new KonorError('KONOR_JOURNAL_FULL', 'there is no room')

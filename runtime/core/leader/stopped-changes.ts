@@ -4,7 +4,7 @@ import { isSameLayering, type Layered, layersDigest } from '../../../actors/voca
 import { isFailure } from '../../../actors/job/context.ts'
 import { isDone } from '../kernel/actor-record.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
-import { orderIn } from '../../../actors/job/order.ts'
+import { orderOfGroup } from '../../../actors/job/order.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { groupNamed } from './state-queries.ts'
 import type { Compiled } from '../planner/planning.ts'
@@ -16,7 +16,7 @@ import { jobAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { GroupPlan } from '../../../actors/vocabulary/group-plan.ts'
 import { configSetAddress } from '../../../actors/vocabulary/address.ts'
 import { entriesAt } from './baseline.ts'
-import { needsOf } from '../planner/order.ts'
+import { neededVersions } from '../planner/order.ts'
 import { includesVersion } from '../../../actors/vocabulary/revision.ts'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 
@@ -29,7 +29,7 @@ export function stoppedJob(
   const record = id === undefined ? undefined : view.get(jobAddress(id))
   if (record === undefined) return undefined
   const job = contextOf(record)
-  if (orderIn(job, group) === undefined) return undefined
+  if (orderOfGroup(job, group) === undefined) return undefined
   const end = outcomeIn(job.outcomes, group)
   // A job that was cancelled in the queue has no outcomes.
   return (end === undefined ? isDone(record) : end.outcome === 'aborted' && end.revision === null)
@@ -41,7 +41,7 @@ export function stoppedJob(
  * One job may change a path of its own in each environment. If it is stopped, a later version of the downstream path
  * can still contain its values. Such a plan needs the upstream groups to run their part of the stopped job.
  */
-export function stoppedNeeds(
+export function upstreamsOfStoppedChanges(
   preparation: Preparation,
   { group, pins }: GroupPlan,
   { explanations }: Compiled,
@@ -67,7 +67,7 @@ export function stoppedNeeds(
 }
 
 /** Like `stoppedNeeds`, for a plan that contains part of a stopped change of `sets`, `merge` or `overrides`. */
-export function stoppedLayerNeeds(
+export function upstreamsOfStoppedLayerChanges(
   view: StateView,
   plan: GroupPlan,
   { groupPlans }: Compiled,
@@ -106,7 +106,8 @@ function undeliveredRelayerings(view: StateView, group: string): readonly JobCon
   return jobs
     .slice(delivered + 1)
     .filter(
-      job => orderIn(job, group) !== undefined && (outcomeIn(job.outcomes, group)?.revision ?? null) === null,
+      job =>
+        orderOfGroup(job, group) !== undefined && (outcomeIn(job.outcomes, group)?.revision ?? null) === null,
     )
 }
 
@@ -132,11 +133,11 @@ function isCarried(stopped: Entries, running: Entries, planned: Entries): boolea
 
 /** Returns what a job needs each of a group's upstream groups to run. */
 export function upstreamParts(job: JobContext, group: string): readonly Upstream[] {
-  return (orderIn(job, group)?.upstream ?? []).map(({ group: name }) => {
+  return (orderOfGroup(job, group)?.upstream ?? []).map(({ group: name }) => {
     const pins = planIn(job, name)?.pins ?? {}
     return {
       group: name,
-      needs: job.touched.flatMap(path => (pins[path] === undefined ? [] : needsOf(path, pins[path]))),
+      needs: job.touched.flatMap(path => (pins[path] === undefined ? [] : neededVersions(path, pins[path]))),
     }
   })
 }

@@ -9,7 +9,7 @@ import { ROOT, NODE, TestCore } from './core.test.kit.ts'
 import { PROPOSALS_PER_PERSON_MAX } from './commands/request-limits.ts'
 import { whyTokenInvalid } from './commands/token-validity.ts'
 import { TOKENS_PER_PERSON_MAX } from './commands/tokens.ts'
-import { rekeyedOf } from './selection.ts'
+import { peerKeyGenerationOf } from './selection.ts'
 
 const DAY_MS = 86_400_000
 const GROUP = [
@@ -47,12 +47,12 @@ async function cluster(t: ExecutionContext, documents = [...GROUP, NAMESPACE, TE
 test('a token cannot join a recreated group, and that group has a new peer key', async t => {
   const { core, apply, token, redeem, refused } = await cluster(t)
   const old = await token(ROOT)
-  const keyBefore = rekeyedOf(core.leader.view, 'bank')
+  const keyBefore = peerKeyGenerationOf(core.leader.view, 'bank')
   await core.deleteGroup('bank')
   await apply(...GROUP)
   await refused(old, /its group bank was deleted/)
   await t.notThrowsAsync(redeem(await token(ROOT)))
-  t.true(rekeyedOf(core.leader.view, 'bank') > keyBefore)
+  t.true(peerKeyGenerationOf(core.leader.view, 'bank') > keyBefore)
 })
 
 test('revoking a key invalidates its tokens, even if a new key reuses the name', async t => {

@@ -1,6 +1,6 @@
 import test from 'ava'
 import { nodeAddress } from '../../../actors/vocabulary/addresses.ts'
-import { contextOf, valueOf } from '../kernel/actor-record.ts'
+import { contextOf, stateValueOf } from '../kernel/actor-record.ts'
 import { ADMIN, declare, TestCore } from './core.test.kit.ts'
 
 test('an undrained node counts again and is up to date once it has applied', async t => {
@@ -8,7 +8,7 @@ test('an undrained node counts again and is up to date once it has applied', asy
   await core.apply(declare('one', 'strong'))
   await core.join('web', 'n1', 'n2')
   await core.applied('web', 1, 'n1', 'n2')
-  const lifecycle = () => (valueOf(core.record(nodeAddress('n2'))) as { lifecycle: string }).lifecycle
+  const lifecycle = () => (stateValueOf(core.record(nodeAddress('n2'))) as { lifecycle: string }).lifecycle
 
   await core.submit(ADMIN, 'drain-node', { node: 'n2' })
   t.is(core.group('web').nodes, 1)

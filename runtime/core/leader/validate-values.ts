@@ -1,7 +1,7 @@
 import { type CborValue, isCborMap } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { pathsFor } from '../../../actors/vocabulary/layering.ts'
-import { mayBlock } from '../governance/access.ts'
+import { mayBeBlockedByLayers } from '../governance/access.ts'
 import { flagIn } from '../manifest/flags/flag.ts'
 import type { Entries, ManifestDocument } from '../manifest/manifest-document.ts'
 import { changedKeys } from '../manifest/edit-entries.ts'
@@ -63,7 +63,7 @@ function refuseFlagsAsText(
   const texts = keys.filter(key => isMistakenFlag(plain(path, entries, key)))
   if (texts.length === 0) return
   const stacks = compiled.explanations.flatMap(({ group, after, layering }) => {
-    if (!mayBlock(preparation.view, group, path)) return []
+    if (!mayBeBlockedByLayers(preparation.view, group, path)) return []
     const index = after.findIndex(layer => layer.path === path)
     // An earlier override may apply to other nodes.
     const common = pathsFor({ sets: after.map(layer => layer.path), layering })

@@ -29,7 +29,7 @@ export function checkEntries(
   const problems: Problem[] = []
   for (const key of keys) {
     const steps = [...at, key]
-    const message = faultOfKey(key)
+    const message = entryKeyProblem(key)
     if (message !== undefined) problems.push({ pointer: pointerOf(steps), message })
     // Central issued this ciphertext, and later decrypts it to verify that it belongs at this key.
     if (!isSealed(entries[key])) checkValue(entries[key], steps, 0, problems)
@@ -74,12 +74,12 @@ function checkValue(value: unknown, steps: Step[], depth: number, problems: Prob
 }
 
 function checkScalar(value: unknown, steps: readonly Step[], problems: Problem[]): void {
-  const fault = scalarFault(value)
+  const fault = scalarProblem(value)
   if (fault !== undefined)
     problems.push({ pointer: pointerOf(steps), message: `expected a JSON value, found ${fault}` })
 }
 
-function scalarFault(value: unknown): string | undefined {
+function scalarProblem(value: unknown): string | undefined {
   switch (typeof value) {
     case 'string':
       return value.isWellFormed() ? undefined : 'a string with a lone surrogate'
@@ -142,7 +142,7 @@ const RESERVED: readonly string[] = [SECRET_KEY, SEALED_KEY, ORDER_KEY, '__proto
  * Returns why an entry key is invalid, or undefined. The rules are permissive because existing files use keys such as
  * `DB_HOST`, `nameOverride` and `Logging:LogLevel:Default`, and renaming a key would break the process that reads it.
  */
-function faultOfKey(key: string): string | undefined {
+function entryKeyProblem(key: string): string | undefined {
   if (key === '.' || key === '..') return `the key ${key} is not allowed, because it cannot be used in a URL`
   if (RESERVED.includes(key)) return `the key ${key} is reserved`
   const fits = key !== '' && key.length <= ENTRY_KEY_LENGTH_MAX && key === key.trim()

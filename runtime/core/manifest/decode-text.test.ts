@@ -1,5 +1,5 @@
 import test from 'ava'
-import { decodeText, EncodingFault } from './decode-text.ts'
+import { decodeText, EncodingError } from './decode-text.ts'
 
 const TEXT = 'city: Zürich\nnote: 水\n'
 
@@ -14,7 +14,7 @@ test('decodes UTF-8 and UTF-16, with or without a byte order mark', t => {
 
 test('rejects other encodings and reports the line and byte', t => {
   const error = t.throws(() => decodeText(Buffer.from('a: é\nb: ü!\n', 'latin1')), {
-    instanceOf: EncodingFault,
+    instanceOf: EncodingError,
   })
   t.regex(error?.message ?? '', /line 1 has the byte 0xE9, which is "é" in Windows-1252/)
   t.throws(() => decodeText(Uint8Array.of(0, 5, 22, 7, 0xff)), { message: /binary files are not supported/ })

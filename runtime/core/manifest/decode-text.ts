@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer'
 
 /** A file has an unsupported encoding. The message reads as a suffix to the file name. */
-export class EncodingFault extends Error {}
+export class EncodingError extends Error {}
 
 /** The first bytes of each format, in hex. */
 const COMPRESSED: readonly (readonly [signature: RegExp, what: string])[] = [
@@ -16,25 +16,26 @@ const COMPRESSED: readonly (readonly [signature: RegExp, what: string])[] = [
 ]
 const SIGNATURE_BYTES = 265
 
-const MARKS: readonly (readonly [mark: readonly number[], encoding: string])[] = [
+const BYTE_ORDER_MARKS: readonly (readonly [mark: readonly number[], encoding: string])[] = [
   [[0xff, 0xfe], 'utf-16le'],
   [[0xfe, 0xff], 'utf-16be'],
 ]
 
 /**
- * Decodes UTF-8, or UTF-16 as saved by Windows programs, and strips the byte order mark. Throws `EncodingFault` for a
+ * Decodes UTF-8, or UTF-16 as saved by Windows programs, and strips the byte order mark. Throws `EncodingError` for a
  * legacy code page, because decoding it would be a guess.
  */
 export function decodeText(bytes: Uint8Array): string {
   const compressed = compressionOf(bytes)
-  if (compressed !== undefined) throw new EncodingFault(`is ${compressed}: unpack it first`)
+  if (compressed !== undefined) throw new EncodingError(`is ${compressed}: unpack it first`)
   const encoding =
-    MARKS.find(([mark]) => mark.every((byte, at) => bytes[at] === byte))?.[1] ?? guessEncoding(bytes)
-  if (encoding === 'utf-8' && !isUtf8(bytes)) throw new EncodingFault(faultOf(bytes))
+    BYTE_ORDER_MARKS.find(([mark]) => mark.every((byte, at) => bytes[at] === byte))?.[1] ??
+    guessEncoding(bytes)
+  if (encoding === 'utf-8' && !isUtf8(bytes)) throw new EncodingError(describeEncodingProblem(bytes))
   try {
     return new TextDecoder(encoding, { fatal: true }).decode(bytes)
   } catch {
-    throw new EncodingFault(`is truncated or invalid ${encoding.toUpperCase()}: save it as UTF-8`)
+    throw new EncodingError(`is truncated or invalid ${encoding.toUpperCase()}: save it as UTF-8`)
   }
 }
 
@@ -63,8 +64,8 @@ function guessEncoding(bytes: Uint8Array): string {
  */
 const WINDOWS_1252 = '€?‚ƒ„…†‡ˆ‰Š‹Œ?Ž??‘’“”•–—˜™š›œ?žŸ'
 
-function faultOf(bytes: Uint8Array): string {
-  const at = firstFault(bytes)
+function describeEncodingProblem(bytes: Uint8Array): string {
+  const at = firstInvalidOffset(bytes)
   if (bytes.includes(0)) return 'is not UTF-8 text: binary files are not supported'
   const line = bytes.subarray(0, at).filter(byte => byte === 0x0a).length + 1
   const byte = bytes[at] ?? 0
@@ -77,7 +78,7 @@ function faultOf(bytes: Uint8Array): string {
 }
 
 /** Returns the offset of the first invalid UTF-8 byte. */
-function firstFault(bytes: Uint8Array): number {
+function firstInvalidOffset(bytes: Uint8Array): number {
   const text = new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes)
   return Buffer.byteLength(text.slice(0, text.indexOf('\uFFFD')))
 }

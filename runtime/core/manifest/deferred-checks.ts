@@ -12,7 +12,7 @@ import type { ReadDocument } from './read-document.ts'
 const FIELD_LINES_MAX = 200
 
 /** Returns checks that report no problems and append their work to `deferred`. */
-export function deferringChecks(
+export function createDeferredChecks(
   read: ReadDocument,
   deferred: DeferredCheck[],
 ): Pick<Checks, 'rule' | 'schema'> {

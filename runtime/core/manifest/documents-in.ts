@@ -36,7 +36,8 @@ function viewAsDocument(read: ReadDocument): readonly ReadDocument[] {
   const { value } = read
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return [read]
   if ('kind' in value) return ['apiVersion' in value || !('updatedAt' in value) ? read : plain(read, value)]
-  if (isText(value['path']) && isWhole(value)) return [configSet(read, value, value['items'] as Fields[])]
+  if (isText(value['path']) && hasAllEntries(value))
+    return [configSet(read, value, value['items'] as Fields[])]
   if (isText(value['path']) && isText(value['uses']) && 'latest' in value) return [deployment(read, value)]
   if (!isText(value['name'])) return [read]
   if (Array.isArray(value['sets']) && 'committed' in value) return [group(read, value)]
@@ -49,7 +50,7 @@ function viewAsDocument(read: ReadDocument): readonly ReadDocument[] {
 const isText = (value: unknown): value is string => typeof value === 'string'
 
 /** Returns true if the view has all entries of a path. Applying one page would delete the keys on the other pages. */
-function isWhole({ items, next = null }: Fields): boolean {
+function hasAllEntries({ items, next = null }: Fields): boolean {
   return Array.isArray(items) && next === null && items.every(isEntry)
 }
 

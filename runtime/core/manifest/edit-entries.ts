@@ -39,20 +39,20 @@ export function withEdit(
 export function editedBytes(entries: Uint8Array, set: CanonicalMap, remove: readonly string[]): Uint8Array {
   if (remove.length === 0) return mergedBytes(entries, canonicalBytes(set))
   const removed = encodeCanonical(Object.fromEntries(remove.map(key => [key, null])))
-  const rest = withOrders(subtractMaps(entries, removed), subtractMaps(ordersIn(entries), removed))
+  const rest = withKeyOrders(subtractMaps(entries, removed), subtractMaps(keyOrdersIn(entries), removed))
   return mergedBytes(rest, canonicalBytes(set))
 }
 
 /** Returns the canonical bytes of two layers. `over` wins where both have a key. */
 export function mergedBytes(base: Uint8Array, over: Uint8Array): Uint8Array {
   const merged = overlayMaps(base, over)
-  const orders = ordersIn(base)
+  const orders = keyOrdersIn(base)
   if (orders === EMPTY) return merged
-  return withOrders(merged, overlayMaps(subtractMaps(orders, over), ordersIn(over)))
+  return withKeyOrders(merged, overlayMaps(subtractMaps(orders, over), keyOrdersIn(over)))
 }
 
 export function countKeys(entries: Uint8Array): number {
-  return sizeOfMap(entries) - (ordersIn(entries) === EMPTY ? 0 : 1)
+  return sizeOfMap(entries) - (keyOrdersIn(entries) === EMPTY ? 0 : 1)
 }
 
 /** By the newer entries, and then by the older. All groups that layer a ConfigSet ask for the same pair. */
@@ -71,18 +71,18 @@ export function changedKeys(before: CanonicalMap, after: CanonicalMap): Readonly
 function keysBetween(before: Uint8Array, after: Uint8Array): ReadonlySet<string> {
   const keys = keysInDelta(before, mapDelta(before, after))
   if (!keys.has(ORDER_KEY)) return keys
-  const [old, updated] = [ordersIn(before), ordersIn(after)]
+  const [old, updated] = [keyOrdersIn(before), keyOrdersIn(after)]
   if (old === updated) return keys
   return new Set([...keys, ...keysInDelta(old, mapDelta(old, updated))].filter(key => key !== ORDER_KEY))
 }
 
 /** Returns the map under `ORDER_KEY`. See `withWrittenOrder`. */
-function ordersIn(entries: Uint8Array): Uint8Array {
+function keyOrdersIn(entries: Uint8Array): Uint8Array {
   const orders = valueInMap(entries, ORDER_KEY)
   return orders !== undefined && (orders[0] ?? 0) >> 5 === 5 ? orders : EMPTY
 }
 
-function withOrders(entries: Uint8Array, orders: Uint8Array): Uint8Array {
+function withKeyOrders(entries: Uint8Array, orders: Uint8Array): Uint8Array {
   if (sizeOfMap(orders) > 0) return overlayMaps(entries, mapOfEntry(ORDER_KEY, orders))
-  return ordersIn(entries) === EMPTY ? entries : subtractMaps(entries, ONLY_ORDER)
+  return keyOrdersIn(entries) === EMPTY ? entries : subtractMaps(entries, ONLY_ORDER)
 }

@@ -1,4 +1,4 @@
-import { totalOf } from '../../../actors/stack/context.ts'
+import { totalChanges } from '../../../actors/stack/context.ts'
 import {
   evaluateRules,
   mayRead,
@@ -38,20 +38,25 @@ export function evaluateOrderRules(input: OrderRulesInput): readonly RuleResult[
   return expressions.map(expression => {
     const index = applicable.indexOf(expression)
     if (index < 0) return true
-    return unseenOutput(expression, references) ?? unseenChanges(expression, plan) ?? answers[index] ?? true
+    return (
+      sensitiveOutputResult(expression, references) ??
+      unlistedChangesResult(expression, plan) ??
+      answers[index] ??
+      true
+    )
   })
 }
 
 /** A sensitive output stays a reference until it reaches the runner, and would pass every `!=`. */
-function unseenOutput(expression: string, references: readonly FieldPath[]): RuleResult | undefined {
+function sensitiveOutputResult(expression: string, references: readonly FieldPath[]): RuleResult | undefined {
   const place = references.find(one => mayRead(expression, one))
   return place && { fault: `${place.join('.')} is a sensitive output, which rules cannot read` }
 }
 
 /** A runner lists a limited number of changes. The change that a rule checks for may be among the unlisted ones. */
-function unseenChanges(expression: string, plan: RulePlanInput | undefined): RuleResult | undefined {
+function unlistedChangesResult(expression: string, plan: RulePlanInput | undefined): RuleResult | undefined {
   if (plan === undefined) return undefined
-  const [total, named] = [totalOf(plan.counts), plan.changes.length]
+  const [total, named] = [totalChanges(plan.counts), plan.changes.length]
   if (named >= total || !mayRead(expression, ['plan', 'changes'])) return undefined
   return { fault: `the plan has ${total} changes, but only ${named} are listed by name` }
 }

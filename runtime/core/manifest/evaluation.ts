@@ -9,11 +9,16 @@ import type { Entries } from './manifest-document.ts'
 import type { Problem } from './problems.ts'
 import { checkRule } from './rule-examples.ts'
 import type { RuleResult } from './rule-expression.ts'
-import type { EntryNotes } from './schema-notes.ts'
-import { checkValueSchema, schemaViolationsOf, notesWithinTime, uncheckedProblem } from './value-schema.ts'
+import type { EntryAnnotations } from './schema-notes.ts'
+import {
+  checkValueSchema,
+  schemaViolationsOf,
+  annotationsWithinTime,
+  uncheckedProblem,
+} from './value-schema.ts'
 
 /** The evaluation was stopped. The text describes the exceeded limit. */
-export interface Exceeded {
+export interface LimitExceeded {
   readonly exceeded: string
 }
 
@@ -22,8 +27,11 @@ interface Signatures {
   rule: { input: RuleSpec; output: readonly Problem[] }
   schema: { input: { schema: Schema; at: readonly Step[] }; output: readonly Problem[] }
   misfits: { input: { schema: Schema; entries: Entries; before: Entries }; output: readonly Problem[] }
-  notes: { input: { schema: Schema; keys: readonly string[] }; output: readonly EntryNotes[] | Exceeded }
-  order: { input: OrderRulesInput; output: readonly RuleResult[] | Exceeded }
+  notes: {
+    input: { schema: Schema; keys: readonly string[] }
+    output: readonly EntryAnnotations[] | LimitExceeded
+  }
+  order: { input: OrderRulesInput; output: readonly RuleResult[] | LimitExceeded }
 }
 
 export type TaskKind = keyof Signatures
@@ -79,7 +87,7 @@ const DEFINITIONS: { readonly [Kind in TaskKind]: Definition<Kind> } = {
   },
   notes: {
     run: ({ schema, keys }) =>
-      notesWithinTime(schema, keys) ?? { exceeded: 'a pattern in the schema takes too long' },
+      annotationsWithinTime(schema, keys) ?? { exceeded: 'a pattern in the schema takes too long' },
     assumed: ({ keys }) => keys.map(() => ({ isEncrypted: true, rotationDays: undefined })),
     stopped: (_, exceeded) => ({ exceeded }),
   },

@@ -6,7 +6,7 @@ import { groupAddress, policyAddress } from '../../../actors/vocabulary/addresse
 import type { YamlWarning } from './read-document.ts'
 import type { ReferenceRule } from './references.ts'
 import type { Layering } from '../../../actors/vocabulary/layering.ts'
-import type { After } from '../../../actors/vocabulary/group-order.ts'
+import type { AfterSpec } from '../../../actors/vocabulary/group-order.ts'
 
 /** The entries of one ConfigSet. Values are JSON, and `{ $secret: "…" }` anywhere in a value is an opaque reference. */
 export type Entries = Readonly<Record<string, CborValue>>
@@ -55,7 +55,7 @@ export interface GroupDocument {
   /** The Namespace whose nodes are selected. Defaults to the cluster's own nodes. */
   readonly nodesOf?: string
   /** The groups that must run a change before this group receives it. */
-  readonly after?: After
+  readonly after?: AfterSpec
   readonly origin: DocumentOrigin
 }
 
@@ -133,7 +133,10 @@ export function addressOfDocument(document: ManifestDocument): Address {
   }
 }
 
-export function plainOf(documents: readonly ManifestDocument[], kind: string): readonly PlainDocument[] {
+export function plainDocumentsOfKind(
+  documents: readonly ManifestDocument[],
+  kind: string,
+): readonly PlainDocument[] {
   return documents.filter(
     (document): document is PlainDocument => document.kind === 'Plain' && document.of === kind,
   )

@@ -18,7 +18,7 @@ function nearestName(text: string, candidates: Iterable<string>): string | undef
 }
 
 /** Returns ` (did you mean "…"?)`, or an empty string. */
-export function hintFor(text: string, candidates: Iterable<string>): string {
+export function didYouMean(text: string, candidates: Iterable<string>): string {
   const nearest = nearestName(text, candidates)
   return nearest === undefined ? '' : ` (did you mean "${nearest}"?)`
 }

@@ -48,7 +48,7 @@ export function referencesIn(values: Values): {
 }
 
 /** Replaces each reference with the result of `valueOf`. */
-export function withNeeds(
+export function resolveReferences(
   values: Values,
   needs: readonly OutputReference[],
   valueOf: (need: OutputReference) => CborValue,

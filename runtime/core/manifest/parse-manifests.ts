@@ -1,7 +1,7 @@
 import { isFlagEntry } from './flags/flag.ts'
 import { FlagBudget } from './flags/check-flag.ts'
 import { whitespaceHint } from './normalize-source.ts'
-import { deferringChecks } from './deferred-checks.ts'
+import { createDeferredChecks } from './deferred-checks.ts'
 import { YAML_WARNINGS_MAX, DOCUMENTS_MAX, refuseTooManyBytes, tooLarge } from './manifest-bounds.ts'
 import type { DeferredCheck, ManifestDocument, ManifestSource } from './manifest-document.ts'
 import { Problems, refusalOf } from './problems.ts'
@@ -65,7 +65,7 @@ function validate(
   const { asides = [] } = read
   const warnings = asides.length === 0 ? {} : { asides: asides.slice(0, YAML_WARNINGS_MAX) }
   const deferred: DeferredCheck[] = []
-  const checks = deferChecks ? deferringChecks(read, deferred) : {}
+  const checks = deferChecks ? createDeferredChecks(read, deferred) : {}
   const validated = validateDocument(read.value, { file, line: read.lineOf(''), ...warnings }, kinds, checks)
   if ('document' in validated) {
     const { document } = validated

@@ -1,11 +1,11 @@
 import { countChanges, type ResourceChange } from '../../../actors/vocabulary/engine-plan.ts'
 import type { RuleExample, RuleSpec } from './document-kind.ts'
 import type { Problem } from './problems.ts'
-import { evaluateRules, expressionFault, mayRead, planFacts, type RuleFacts } from './rule-expression.ts'
+import { evaluateRules, expressionProblem, mayRead, planFacts, type RuleFacts } from './rule-expression.ts'
 
 /** Validates a rule's expression and reports the first example that fails. */
 export function checkRule({ expression, examples = [] }: RuleSpec): readonly Problem[] {
-  const fault = expressionFault(expression)
+  const fault = expressionProblem(expression)
   if (fault !== undefined)
     return [{ pointer: '/spec/expression', message: `invalid CEL expression: ${fault}` }]
   for (const [index, example] of examples.entries()) {

@@ -3,7 +3,7 @@ import test from 'ava'
 import type { RuleExample } from './document-kind.ts'
 import { parseManifests } from './parse-manifests.ts'
 import { exampleProblem } from './rule-examples.ts'
-import { expressionFault, mayRead } from './rule-expression.ts'
+import { expressionProblem, mayRead } from './rule-expression.ts'
 import { KINDS } from '../../kinds.ts'
 
 const allows = (expression: string, given: Partial<RuleExample>) =>
@@ -20,11 +20,11 @@ test('a rule compares integers and floats by value, and any string can be a fiel
 })
 
 test('an invalid expression is reported with its position', t => {
-  t.regex(expressionFault('true &&\n 1 +* 2') ?? '', /line 2, column 5/)
-  t.regex(expressionFault('true && order.size') ?? '', /order, at column 9/)
-  t.regex(expressionFault('!has(deployment.wiht.public)') ?? '', /no field wiht.*"with"/)
-  t.regex(expressionFault('1 + 1') ?? '', /type int/)
-  t.truthy(expressionFault('('.repeat(4_000)))
+  t.regex(expressionProblem('true &&\n 1 +* 2') ?? '', /line 2, column 5/)
+  t.regex(expressionProblem('true && order.size') ?? '', /order, at column 9/)
+  t.regex(expressionProblem('!has(deployment.wiht.public)') ?? '', /no field wiht.*"with"/)
+  t.regex(expressionProblem('1 + 1') ?? '', /type int/)
+  t.truthy(expressionProblem('('.repeat(4_000)))
 })
 
 test('a rule that fails to evaluate reports why', t => {

@@ -1,14 +1,14 @@
 import { createRequire } from 'node:module'
 import type * as Cel from '@marcbachmann/cel-js'
 import type { ChangeCounts, ResourceChange } from '../../../actors/vocabulary/engine-plan.ts'
-import { hintFor } from './nearest-name.ts'
+import { didYouMean } from './nearest-name.ts'
 import { withinTime } from './value-schema.ts'
 import type { PlanNote } from '../../../actors/vocabulary/engine-plan.ts'
 
 /** Time limit for all rules on one operation. */
 const RULES_MS_MAX = 500
 const COMPILED_MAX = 1_000
-const FAULT_LENGTH_MAX = 300
+const PROBLEM_LENGTH_MAX = 300
 
 /** The variables of a rule, with their fields. */
 const RULE_VARIABLES = {
@@ -59,7 +59,7 @@ export function planFacts({ counts, changes, notes = [] }: RulePlanInput, deleti
 }
 
 /** Returns why the expression is invalid, with the position, or undefined if it is valid. */
-export function expressionFault(expression: string): string | undefined {
+export function expressionProblem(expression: string): string | undefined {
   const made = compile(expression)
   return 'fault' in made ? made.fault : undefined
 }
@@ -67,8 +67,9 @@ export function expressionFault(expression: string): string | undefined {
 /** Returns true if an expression may read this field path, a part of it, or an ancestor. */
 export function mayRead(expression: string, place: Chain): boolean {
   const made = compile(expression)
-  const meets = (chain: Chain): boolean => chain.every((name, index) => name === (place[index] ?? name))
-  return 'chains' in made && made.chains.some(meets)
+  const overlapsPath = (chain: Chain): boolean =>
+    chain.every((name, index) => name === (place[index] ?? name))
+  return 'chains' in made && made.chains.some(overlapsPath)
 }
 
 /** Evaluates each expression. On a timeout, the results end with a fault for the expression that timed out. */
@@ -157,7 +158,7 @@ function unknownField([variable = '', field]: Chain): string | undefined {
   if (field === undefined || !Object.hasOwn(RULE_VARIABLES, variable)) return undefined
   const fields: readonly string[] = RULE_VARIABLES[variable as Variable]
   if (fields.includes(field)) return undefined
-  return `${variable} has no field ${field}, only ${fields.join(', ')}${hintFor(field, fields)}`
+  return `${variable} has no field ${field}, only ${fields.join(', ')}${didYouMean(field, fields)}`
 }
 
 function withPosition(expression: string, thrown: unknown): string {
@@ -170,5 +171,5 @@ function withPosition(expression: string, thrown: unknown): string {
 
 function summaryOf(thrown: unknown): string {
   const { summary, message } = thrown as Error & { readonly summary?: string }
-  return (summary ?? message).slice(0, FAULT_LENGTH_MAX)
+  return (summary ?? message).slice(0, PROBLEM_LENGTH_MAX)
 }

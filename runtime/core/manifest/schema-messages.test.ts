@@ -1,12 +1,12 @@
 import { Ajv2020 } from 'ajv/dist/2020.js'
 import test from 'ava'
-import { budget, duration, reach } from '../../../policies/kit/option-schemas.ts'
+import { budget, duration, waveSize } from '../../../policies/kit/option-schemas.ts'
 import { problemsOf } from './schema-messages.ts'
 
 const ajv = new Ajv2020({ allErrors: true, verbose: true })
 const validate = ajv.compile({
   type: 'object',
-  properties: { waves: { type: 'array', items: reach }, bake: duration, failureBudget: budget },
+  properties: { waves: { type: 'array', items: waveSize }, bake: duration, failureBudget: budget },
 })
 
 function messagesFor(value: unknown): string[] {

@@ -1,6 +1,6 @@
 import { type ErrorObject } from 'ajv'
 import type { Schema } from './json-schema.ts'
-import { hintFor } from './nearest-name.ts'
+import { didYouMean } from './nearest-name.ts'
 import type { Problem } from './problems.ts'
 import { pointerOf } from './json-pointer.ts'
 
@@ -49,7 +49,7 @@ function ofNearestBranch(
 }
 
 export function unknownFieldText(field: string, known: readonly string[]): string {
-  return `unknown field; expected one of ${known.join(', ')}${hintFor(field, known)}`
+  return `unknown field; expected one of ${known.join(', ')}${didYouMean(field, known)}`
 }
 
 /** Converts one error into a problem at the most helpful pointer. */

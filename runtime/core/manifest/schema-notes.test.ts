@@ -1,6 +1,6 @@
 import test from 'ava'
 import type { Schema } from './json-schema.ts'
-import { notesOf, sealsAnything } from './schema-notes.ts'
+import { annotationsOf, sealsAnything } from './schema-notes.ts'
 
 const sealed = { 'x-confman-encrypted': true }
 const inPin = { properties: { pin: sealed } }
@@ -20,7 +20,7 @@ test('an encryption annotation seals a value from any applicable subschema', t =
     },
     'in a schema that refers to itself': { allOf: [{ $ref: '#' }], ...inPin },
   }
-  for (const [how, schema] of Object.entries(schemas)) t.true(notesOf(schema, 'pin').isEncrypted, how)
+  for (const [how, schema] of Object.entries(schemas)) t.true(annotationsOf(schema, 'pin').isEncrypted, how)
 })
 
 test('an annotation that does not apply to a value does not seal it', t => {
@@ -31,12 +31,12 @@ test('an annotation that does not apply to a value does not seal it', t => {
     'named, so no other': { properties: { pin: {} }, additionalProperties: sealed },
     'only defined': { properties: { pin: {} }, $defs: { secret: sealed } },
   }
-  for (const [how, schema] of Object.entries(schemas)) t.false(notesOf(schema, 'pin').isEncrypted, how)
+  for (const [how, schema] of Object.entries(schemas)) t.false(annotationsOf(schema, 'pin').isEncrypted, how)
   t.false(sealsAnything({ properties: { pin: { 'x-confman-rotation-days': 3 } } }))
 })
 
 test('the shortest rotation period wins', t => {
   const aged = (days: number) => ({ properties: { pin: { 'x-confman-rotation-days': days } } })
-  t.is(notesOf({ allOf: [aged(90), aged(30)] }, 'pin').rotationDays, 30)
-  t.is(notesOf(aged(90), 'limit').rotationDays, undefined)
+  t.is(annotationsOf({ allOf: [aged(90), aged(30)] }, 'pin').rotationDays, 30)
+  t.is(annotationsOf(aged(90), 'limit').rotationDays, undefined)
 })

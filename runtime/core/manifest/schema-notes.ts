@@ -22,27 +22,27 @@ export const DATA: ReadonlySet<string> = new Set(['const', 'default', 'enum', 'e
 const IN_PLACE = ['allOf', 'anyOf', 'oneOf', 'if', 'then', 'else', 'not', 'dependentSchemas'] as const
 
 /** A schema's annotations for one entry. */
-export interface EntryNotes {
+export interface EntryAnnotations {
   /** Whether the value is sealed at rest. Marking any part seals the whole value. */
   readonly isEncrypted: boolean
   /** The maximum age in days. */
   readonly rotationDays: number | undefined
 }
 
-const NO_NOTES: EntryNotes = { isEncrypted: false, rotationDays: undefined }
-const noted = new WeakMap<Schema, boolean>()
+const NO_ANNOTATIONS: EntryAnnotations = { isEncrypted: false, rotationDays: undefined }
+const hasAnnotationsCache = new WeakMap<Schema, boolean>()
 
 export function sealsAnything(schema: Schema): boolean {
-  return hasNotes(schema) && keywordValues(schema, schema, ENCRYPTED).includes(true)
+  return hasAnnotations(schema) && keywordValues(schema, schema, ENCRYPTED).includes(true)
 }
 
 /** Returns true if the schema has any encryption or rotation annotation. Most have none. */
-export function hasNotes(schema: Schema): boolean {
-  const known = noted.get(schema)
+export function hasAnnotations(schema: Schema): boolean {
+  const known = hasAnnotationsCache.get(schema)
   if (known !== undefined) return known
   const found =
     keywordValues(schema, schema, ENCRYPTED).length + keywordValues(schema, schema, ROTATION_DAYS).length > 0
-  noted.set(schema, found)
+  hasAnnotationsCache.set(schema, found)
   return found
 }
 
@@ -50,8 +50,8 @@ export function hasNotes(schema: Schema): boolean {
  * Returns the annotations for an entry, regardless of its value. An annotation in any branch or condition always seals
  * the entry, so that a value that matches no branch is not stored in plaintext.
  */
-export function notesOf(schema: Schema, entry: string): EntryNotes {
-  if (!hasNotes(schema)) return NO_NOTES
+export function annotationsOf(schema: Schema, entry: string): EntryAnnotations {
+  if (!hasAnnotations(schema)) return NO_ANNOTATIONS
   const schemas = schemasOf(schema, schema, entry, new Set())
   const days = schemas.flatMap(one => keywordValues(schema, one, ROTATION_DAYS))
   return {
@@ -70,7 +70,7 @@ function schemasOf(root: Schema, node: unknown, entry: string, seen: Set<unknown
     .filter(([pattern]) => new RegExp(pattern, 'u').test(entry))
     .map(([, one]) => one)
   const rest = named.length + alike.length > 0 ? [] : [additionalProperties]
-  const more = [...IN_PLACE.flatMap(name => partsOf(node[name], name)), ...referredBy(root, node)]
+  const more = [...IN_PLACE.flatMap(name => subschemasOf(node[name], name)), ...referredBy(root, node)]
   return [
     ...named,
     ...alike,
@@ -80,7 +80,7 @@ function schemasOf(root: Schema, node: unknown, entry: string, seen: Set<unknown
   ]
 }
 
-function partsOf(member: unknown, name: string): readonly unknown[] {
+function subschemasOf(member: unknown, name: string): readonly unknown[] {
   if (Array.isArray(member)) return member
   return name === 'dependentSchemas' && isMap(member) ? Object.values(member) : [member]
 }

@@ -5,7 +5,7 @@ import type { Checks, DocumentKind } from './document-kind.ts'
 import { problemsOf } from './schema-messages.ts'
 import type { Schema } from './json-schema.ts'
 import type { DocumentOrigin, Labels, ManifestDocument } from './manifest-document.ts'
-import { hintFor } from './nearest-name.ts'
+import { didYouMean } from './nearest-name.ts'
 import type { Problem } from './problems.ts'
 import { checkRule } from './rule-examples.ts'
 import { documentSchema } from './schemas.ts'
@@ -80,7 +80,7 @@ function unknownKind(named: string, served: readonly string[]): Validated {
     const message = `the kind ${named} is not supported yet; expected one of ${served.join(', ')}`
     return { unavailable: { pointer: '/kind', message } }
   }
-  const hint = hintFor(named, [...served, ...FUTURE_KINDS])
+  const hint = didYouMean(named, [...served, ...FUTURE_KINDS])
   return refused('/kind', `unknown kind; expected one of ${served.join(', ')}${hint}`)
 }
 

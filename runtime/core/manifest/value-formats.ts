@@ -2,13 +2,13 @@ import { domainToASCII } from 'node:url'
 import type { Format } from 'ajv'
 import { fullFormats } from 'ajv-formats/dist/formats.js'
 
-interface Timed {
+interface ComparableFormat {
   readonly validate: (text: string) => boolean
   readonly compare: (one: string, other: string) => number | undefined
 }
 
 const known = fullFormats as unknown as Readonly<
-  Record<'date' | 'time' | 'date-time', Timed> & Record<'ipv4' | 'ipv6', RegExp>
+  Record<'date' | 'time' | 'date-time', ComparableFormat> & Record<'ipv4' | 'ipv6', RegExp>
 >
 
 /**

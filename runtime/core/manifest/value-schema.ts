@@ -9,8 +9,8 @@ import type { Problem } from './problems.ts'
 import {
   ALLOWED,
   DEPRECATED,
-  type EntryNotes,
-  notesOf,
+  type EntryAnnotations,
+  annotationsOf,
   DATA,
   ENCRYPTED,
   NAMES,
@@ -19,7 +19,7 @@ import {
   ROTATION_DAYS,
 } from './schema-notes.ts'
 import { validatorOf } from './value-validator.ts'
-import { editDistance, hintFor } from './nearest-name.ts'
+import { editDistance, didYouMean } from './nearest-name.ts'
 import { eachSchema, isOneResource, isSchema } from './schema-parts.ts'
 import { FORMAT_NAMES } from './value-formats.ts'
 
@@ -28,7 +28,7 @@ export const CHECK_MS_MAX = 500
 
 const TOO_SLOW = 'takes too long to validate: check the schema for a slow pattern'
 const UNCHECKED = 'cannot be checked: '
-const ENDLESS = `${UNCHECKED}the schema has a circular reference`
+const CIRCULAR_SCHEMA = `${UNCHECKED}the schema has a circular reference`
 
 /** The `x-confman-` keywords, each with a validator for its value. */
 const EXTENSION_KEYWORDS: Readonly<Record<string, (value: unknown) => string | undefined>> = {
@@ -75,7 +75,7 @@ export function uncheckedProblem(why: string): Problem {
 
 /** Returns the problems that make a schema unusable for validating entries. */
 export function checkValueSchema(schema: Schema, at: readonly Step[]): readonly Problem[] {
-  const faults = faultsIn(schema, at)
+  const faults = unenforcedKeywordProblems(schema, at)
   if (faults.length > 0) return faults
   try {
     validatorOf(schema)
@@ -113,14 +113,17 @@ export function schemaViolationsOf(schema: Schema, entries: Entries, before: Ent
 }
 
 /** Returns the annotations of each key, or undefined if a pattern in the schema takes too long. */
-export function notesWithinTime(schema: Schema, keys: readonly string[]): readonly EntryNotes[] | undefined {
-  return withinTime(CHECK_MS_MAX, () => keys.map(key => notesOf(schema, key)))
+export function annotationsWithinTime(
+  schema: Schema,
+  keys: readonly string[],
+): readonly EntryAnnotations[] | undefined {
+  return withinTime(CHECK_MS_MAX, () => keys.map(key => annotationsOf(schema, key)))
 }
 
 /** Errors are stored and shown to other users, so they must not reveal the contents of a value that will be sealed. */
 function redactSealedPointer(schema: Schema, violation: Problem): Problem {
   const [, entry = '', ...inside] = violation.pointer.split('/')
-  if (inside.length === 0 || !notesOf(schema, entryOf(violation.pointer)).isEncrypted) return violation
+  if (inside.length === 0 || !annotationsOf(schema, entryOf(violation.pointer)).isEncrypted) return violation
   return { pointer: `/${entry}`, message: 'part of this value does not match the schema' }
 }
 
@@ -136,7 +139,7 @@ function runValidator(validate: ValidateFunction, entries: Entries): boolean | s
     return fits ?? TOO_SLOW
   } catch (thrown) {
     if ((thrown as Error).name !== 'RangeError') throw thrown
-    return ENDLESS
+    return CIRCULAR_SCHEMA
   }
 }
 
@@ -160,7 +163,7 @@ export function withinTime<Result>(timeoutMs: number, work: () => Result): Resul
 }
 
 /** Finds schema keywords that would not be enforced, and suggests a replacement for each. */
-function faultsIn(schema: Schema, at: readonly Step[]): readonly Problem[] {
+function unenforcedKeywordProblems(schema: Schema, at: readonly Step[]): readonly Problem[] {
   const found = [...extensionProblemsIn(schema, at)]
   const isOne = isOneResource(schema)
   eachSchema(schema, at, (part, here) => {
@@ -170,16 +173,16 @@ function faultsIn(schema: Schema, at: readonly Step[]): readonly Problem[] {
           ? 'is not supported together with "contains"'
           : name === '$dynamicRef' && !isOne
             ? 'is not supported when subschemas have their own "$id": use "$ref"'
-            : faultOf(name, value)
+            : keywordProblem(name, value)
       if (message !== undefined) found.push({ pointer: pointerOf([...here, name]), message })
     }
   })
   return found
 }
 
-function faultOf(name: string, value: unknown): string | undefined {
+function keywordProblem(name: string, value: unknown): string | undefined {
   if (name === 'format' && typeof value === 'string' && !FORMAT_NAMES.has(value))
-    return `unknown format; expected one of ${[...FORMAT_NAMES].sort().join(', ')}${hintFor(value, FORMAT_NAMES)}`
+    return `unknown format; expected one of ${[...FORMAT_NAMES].sort().join(', ')}${didYouMean(value, FORMAT_NAMES)}`
   if (name === '$schema' && !/^https:\/\/json-schema\.org\/draft\/2020-12\/schema#?$/.test(String(value)))
     return 'expected https://json-schema.org/draft/2020-12/schema, or no "$schema"'
   if (Object.hasOwn(OBSOLETE_KEYWORDS, name) && value !== false)

@@ -109,17 +109,19 @@ function rewriteForAjv(schema: Schema): Schema {
 
 function withPlainReferences({ $dynamicRef, $dynamicAnchor, ...rest }: Schema): Schema {
   const named = $dynamicAnchor === undefined ? rest : { ...rest, $anchor: $dynamicAnchor }
-  return $dynamicRef === undefined ? named : also(named, { $ref: $dynamicRef })
+  return $dynamicRef === undefined ? named : withAllOf(named, { $ref: $dynamicRef })
 }
 
 /** `then` and `else` stay so that references to them resolve. They have no effect without `if`. */
 function withExpandedCondition({ if: condition, ...rest }: Schema): Schema {
   if (condition === undefined) return rest
   const { then = true, else: otherwise = true } = rest
-  return also(rest, { anyOf: [{ allOf: [condition, then] }, { allOf: [{ not: condition }, otherwise] }] })
+  return withAllOf(rest, {
+    anyOf: [{ allOf: [condition, then] }, { allOf: [{ not: condition }, otherwise] }],
+  })
 }
 
-function also(schema: Schema, more: Schema): Schema {
+function withAllOf(schema: Schema, more: Schema): Schema {
   return { ...schema, allOf: [...((schema['allOf'] as readonly unknown[] | undefined) ?? []), more] }
 }
 

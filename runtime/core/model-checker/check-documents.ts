@@ -1,14 +1,14 @@
 import type {
-  PlayedScenario,
+  ScenarioRun,
   PoliciesVerdict,
   PolicyVerdict,
-  PromiseVerdict,
-  Scene,
+  GuaranteeVerdict,
+  StateSketch,
 } from '../contract/verdict-views.ts'
 import type { PolicyDocument } from '../manifest/manifest-document.ts'
 import { resolvePolicy } from '../../../policies/resolve-policy.ts'
 import type { Scenario } from '../../../policies/vocabulary/policy-definition.ts'
-import { sceneOf } from './scene.ts'
+import { sketchState } from './scene.ts'
 import { runScenario, type ScenarioResult } from './run-scenario.ts'
 import { modelCheckPolicy, type ModelCheckOptions } from './model-check-policy.ts'
 import { type YieldControl, runYielding } from '../kernel/slices.ts'
@@ -27,7 +27,7 @@ export async function modelCheckDocuments(
   const found = policies.map(({ verdict }) => verdict)
   return {
     verdict: found.find(one => one === 'refuted') ?? found.find(one => one === 'bounded') ?? 'proved',
-    promises: policies.length === 1 ? (policies[0]?.promises ?? []) : policies.flatMap(named),
+    promises: policies.length === 1 ? (policies[0]?.promises ?? []) : policies.flatMap(withPolicyName),
     policies,
   }
 }
@@ -44,7 +44,7 @@ export async function checkDocuments(
   const policies: PolicyVerdict[] = []
   for (const [index, verdict] of found.policies.entries()) {
     const document = documents[index]
-    const scenarios: PlayedScenario[] = []
+    const scenarios: ScenarioRun[] = []
     if (document !== undefined)
       for (const scenario of document.scenarios ?? [])
         scenarios.push(await traceScenario(document, scenario, yieldControl))
@@ -57,13 +57,13 @@ async function traceScenario(
   document: PolicyDocument,
   scenario: Scenario,
   yieldControl: YieldControl,
-): Promise<PlayedScenario> {
+): Promise<ScenarioRun> {
   const trace: string[] = []
-  const scenes: Scene[] = []
+  const scenes: StateSketch[] = []
   const played = runScenario(policyOf(document), scenario, undefined, (sentence, play) => {
     if (trace.length === TRACED_SENTENCES_MAX) return
     trace.push(sentence)
-    scenes.push(sceneOf(play))
+    scenes.push(sketchState(play))
   })
   return { ...(await runYielding(played, yieldControl)), story: trace, scenes }
 }
@@ -87,6 +87,6 @@ function policyOf(document: PolicyDocument) {
   return resolved
 }
 
-function named({ policy, promises }: PolicyVerdict): readonly PromiseVerdict[] {
+function withPolicyName({ policy, promises }: PolicyVerdict): readonly GuaranteeVerdict[] {
   return promises.map(promise => ({ ...promise, name: `${policy}: ${promise.name}` }))
 }

@@ -10,15 +10,15 @@ import { createMachineOf, type StatechartMachine } from '../kernel/machine.ts'
 import { childPath, typeOf } from '../../../actors/vocabulary/statechart-parts.ts'
 
 /** The parts of a statechart that the search did not cover. States are identified by path. */
-export interface Gaps {
+export interface CoverageGaps {
   /** States that no transition leads to. */
   readonly orphans: readonly string[]
   /** States that have incoming transitions but were never entered. Their behavior is unchecked. */
-  readonly unplayed: readonly string[]
+  readonly unenteredStates: readonly string[]
   /** Guards on a commit transition that were evaluated but never true. */
-  readonly untried: readonly string[]
+  readonly neverTrueGuards: readonly string[]
   /** Messages about guards that did not evaluate both ways, and about states that the options disable. */
-  readonly remarks: readonly string[]
+  readonly warnings: readonly string[]
 }
 
 interface WatchedGuard {
@@ -63,7 +63,7 @@ export class Coverage {
     })
   }
 
-  gaps(): Gaps {
+  gaps(): CoverageGaps {
     const all = edgesOf(this.#statechart.config)
     const edges = all.filter(({ to }) => to !== '')
     // If the options disable every state that requests checks, there is never a verdict.
@@ -85,12 +85,12 @@ export class Coverage {
     const optional = left.filter(path => linked.has(path) && !expected.has(path))
     return {
       orphans: left.filter(path => !linked.has(path)),
-      unplayed: left.filter(path => linked.has(path) && expected.has(path)),
-      untried: guards
+      unenteredStates: left.filter(path => linked.has(path) && expected.has(path)),
+      neverTrueGuards: guards
         .filter(({ commits, outcomes }) => commits && outcomes.has(false) && !outcomes.has(true))
         .map(({ name, where }) => `the guard ${name} in ${where}`),
-      remarks: [
-        ...guards.flatMap(remarkOn),
+      warnings: [
+        ...guards.flatMap(guardWarnings),
         ...optional.map(path => `with these options, no run reaches the state ${path}`),
       ],
     }
@@ -123,7 +123,7 @@ export class Coverage {
 }
 
 /** A guard that was never evaluated follows a transition that is always taken. */
-function remarkOn({ name, where, outcomes }: WatchedGuard): readonly string[] {
+function guardWarnings({ name, where, outcomes }: WatchedGuard): readonly string[] {
   if (outcomes.size === 2) return []
   const what = outcomes.size === 0 ? 'evaluated' : String(!outcomes.has(true))
   return [`the guard ${name} in ${where} was never ${what}`]

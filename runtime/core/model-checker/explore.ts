@@ -3,7 +3,7 @@ import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Outstanding } from '../../../actors/vocabulary/counts.ts'
 import type { ActorEvent } from '../../../actors/vocabulary/instruction.ts'
 import type { ChecksVerdict } from '../../../policies/vocabulary/context.ts'
-import type { Scene } from '../contract/verdict-views.ts'
+import type { StateSketch } from '../contract/verdict-views.ts'
 import type { TestNode } from './test-groups.ts'
 import {
   delayOf,
@@ -14,11 +14,11 @@ import {
   rolloutOf,
   type RolloutHarness,
 } from './rollout-harness.ts'
-import { sceneOf } from './scene.ts'
+import { sketchState } from './scene.ts'
 
 /** A state in the search graph, with a link to the trace that reaches it. */
 export interface SearchNode {
-  readonly play: ModelState
+  readonly model: ModelState
   readonly from: SearchNode | undefined
   readonly words: string
   /** Number of lines in the trace. */
@@ -36,7 +36,7 @@ export interface Edge {
 }
 
 export interface ExploreOptions extends KeyOptions {
-  readonly momentsMax: number
+  readonly statesMax: number
   /** Called for every step, even one into a known state, because the step itself may commit. */
   onStep(step: SearchNode): void
   /** Called once per distinct state. */
@@ -49,8 +49,8 @@ export interface ExploreOptions extends KeyOptions {
  * Explores all reachable states of a policy. Each state gets its simplest trace: fewest faults first, then shortest.
  */
 export class Exploration {
-  readonly moments: SearchNode[] = []
-  /** Whether the search stopped at `momentsMax` with states left to explore. */
+  readonly states: SearchNode[] = []
+  /** Whether the search stopped at `statesMax` with states left to explore. */
   isBounded = false
   readonly #harness: RolloutHarness
   readonly #options: ExploreOptions
@@ -62,25 +62,25 @@ export class Exploration {
   }
 
   /** Explores one test group. Yields periodically, so that it does not block central's event loop. */
-  *play(group: readonly TestNode[], opening: string): Generator<void, void, void> {
+  *model(group: readonly TestNode[], opening: string): Generator<void, void, void> {
     if (this.isBounded) return
     const first = this.#step(undefined, { words: opening }, () => this.#harness.begin(group))
     // Queues indexed by trace length: steps with the current number of faults, and steps with one more.
     let due: (() => void)[][] = []
     let later: (() => void)[][] = []
     const expand = (now: SearchNode): void => {
-      for (const move of now.play.ending === 'undone' ? [] : movesOf(this.#harness, now.play))
-        ((move.isTrouble === true ? later : due)[now.length] ??= []).push(() => {
-          const step = this.#step(now, move, () => move.make(now.play))
+      for (const move of now.model.ending === 'undone' ? [] : movesOf(this.#harness, now.model))
+        ((move.isFault === true ? later : due)[now.length] ??= []).push(() => {
+          const step = this.#step(now, move, () => move.make(now.model))
           if (step !== undefined)
-            now.next.push({ move, to: this.#note(step, expand), begun: step.play.begun })
+            now.next.push({ move, to: this.#addState(step, expand), begun: step.model.begun })
         })
     }
-    if (first !== undefined) this.#note(first, expand)
+    if (first !== undefined) this.#addState(first, expand)
     for (let steps = 0; due.length > 0; [due, later] = [later, []])
       for (let length = 0; length < due.length; length++)
         for (const take of due[length] ?? []) {
-          this.isBounded = this.moments.length > this.#options.momentsMax
+          this.isBounded = this.states.length > this.#options.statesMax
           if (this.isBounded) return
           take()
           if (++steps % 128 === 0) yield
@@ -89,33 +89,33 @@ export class Exploration {
 
   #step(
     from: SearchNode | undefined,
-    { words, isTrouble }: Pick<ModelMove, 'words' | 'isTrouble'>,
+    { words, isFault }: Pick<ModelMove, 'words' | 'isFault'>,
     make: () => ModelState,
   ): SearchNode | undefined {
     try {
-      const isCalm = from?.isFaultFree !== false && isTrouble !== true
+      const isFaultFree = from?.isFaultFree !== false && isFault !== true
       const step = {
-        play: make(),
+        model: make(),
         from,
         words,
-        isFaultFree: isCalm,
+        isFaultFree,
         length: (from?.length ?? 0) + 1,
         next: [],
       }
       this.#options.onStep(step)
       return step
     } catch (thrown) {
-      this.#options.onFault(from, words, faultOf(thrown))
+      this.#options.onFault(from, words, describeThrown(thrown))
       return undefined
     }
   }
 
-  #note(step: SearchNode, onNew: (state: SearchNode) => void): SearchNode {
-    const key = keyOf(step.play, this.#options)
+  #addState(step: SearchNode, onNew: (state: SearchNode) => void): SearchNode {
+    const key = keyOf(step.model, this.#options)
     const known = this.#known.get(key)
     if (known !== undefined) return known
     this.#known.set(key, step)
-    this.moments.push(step)
+    this.states.push(step)
     this.#options.onState(step)
     onNew(step)
     return step
@@ -125,7 +125,7 @@ export class Exploration {
 export interface CounterexampleTrace {
   /** The lines of the trace. */
   readonly story: readonly string[]
-  readonly scenes: readonly Scene[]
+  readonly scenes: readonly StateSketch[]
 }
 
 /** Returns the trace to a state, followed by the lines that describe the violation. */
@@ -134,12 +134,12 @@ export function traceOf(last: SearchNode | undefined, ...end: readonly string[])
   for (let at = last; at !== undefined; at = at.from) steps.unshift(at)
   return {
     story: [...steps.map(({ words }) => words), ...end],
-    scenes: steps.map(({ play }) => sceneOf(play)),
+    scenes: steps.map(({ model }) => sketchState(model)),
   }
 }
 
 /** Returns the last trace line for a step that threw. A real central would discard that input. */
-export function faultOf(thrown: unknown): string {
+export function describeThrown(thrown: unknown): string {
   if (isKonorError(thrown, 'KONOR_POLICY_REFUTED')) return thrown.message
   const message = thrown instanceof Error ? thrown.message : String(thrown)
   if (/infinite loop/i.test(message))
@@ -153,7 +153,7 @@ export interface ModelMove {
   readonly words: string
   readonly by: 'node' | 'time' | 'answer' | 'person'
   /** Whether a node or process fails or recovers. Traces avoid such steps where possible. */
-  readonly isTrouble?: boolean
+  readonly isFault?: boolean
   /** Set for a user's move. */
   readonly control?: string
   /** Set for a response to `check`. */
@@ -191,7 +191,7 @@ function nodeMoves(stage: RolloutHarness, play: ModelState, one: ModelNode): rea
   })
   const fault = (words: string, make: ModelMove['make']): ModelMove => ({
     ...move(words, make),
-    isTrouble: true,
+    isFault: true,
   })
   if (counted.offline) return [fault('comes online', now => stage.liveness(now, node, false))]
   const offer = offerTo(play, one)
@@ -201,7 +201,7 @@ function nodeMoves(stage: RolloutHarness, play: ModelState, one: ModelNode): rea
       : [fault('goes offline', now => stage.liveness(now, node, true))]
   if (counted.programs === 'missing')
     faults.push(fault('has its process again', now => stage.program(now, node, 'running')))
-  else if (one.isFragile === true)
+  else if (one.mayRestart === true)
     faults.push(fault('loses its process', now => stage.program(now, node, 'missing')))
   if (offer === 'nothing' || phase === 'applied' || phase === 'rejected') return faults
   const runs = counted.programs === 'running' ? 'applies it' : 'receives it'
@@ -216,11 +216,11 @@ function nodeMoves(stage: RolloutHarness, play: ModelState, one: ModelNode): rea
  * These moves also cover an unhealthy process, which owes its acknowledgement or uptime until it recovers or fails.
  */
 function processMoves(stage: RolloutHarness, { node, counted }: ModelNode, mayRun: boolean): ModelMove[] {
-  const owing = (words: string, owes: Outstanding | undefined): ModelMove => ({
+  const outstandingMove = (words: string, owes: Outstanding | undefined): ModelMove => ({
     words: `${node} ${words}`,
     by: 'node',
-    isTrouble: owes !== undefined,
-    make: now => stage.owes(now, node, owes),
+    isFault: owes !== undefined,
+    make: now => stage.setOutstanding(now, node, owes),
   })
   const phase = counted.progress?.phase
   if (counted.owes === 'uptime') {
@@ -228,14 +228,14 @@ function processMoves(stage: RolloutHarness, { node, counted }: ModelNode, mayRu
     const crashes = {
       words: `${node} exceeds maxRestarts`,
       by: 'node',
-      isTrouble: true,
+      isFault: true,
       make: fails,
     } as const
-    return [owing('completes the bake', undefined), crashes]
+    return [outstandingMove('completes the bake', undefined), crashes]
   }
-  if (phase === 'applied') return [owing('restarts its process', 'uptime')]
+  if (phase === 'applied') return [outstandingMove('restarts its process', 'uptime')]
   const mayHang = mayRun && (phase === undefined || phase === 'staged')
-  return mayHang ? [owing('has a process that hangs', 'acknowledgement')] : []
+  return mayHang ? [outstandingMove('has a process that hangs', 'acknowledgement')] : []
 }
 
 function responseMoves(stage: RolloutHarness, question: 'check' | 'calendar'): readonly ModelMove[] {
@@ -282,7 +282,7 @@ export function keyOf(play: ModelState, { wavesMax, keepsLabels }: KeyOptions): 
   const { wave = 0, offered, verdict, calendar, heard, pauseReason, counts: known } = policyOf(play)
   const isForAll = cohort?.members === null
   const nodes = play.nodes
-    .map(({ node, labels, counted, ran, isFragile, isUnstable }) => {
+    .map(({ node, labels, counted, ran, mayRestart, isUnstable }) => {
       const isChosen = isForAll || cohort?.members?.includes(node) === true
       const kind = isForAll || (isChosen && !keepsLabels) ? '' : JSON.stringify(labels)
       return [
@@ -290,7 +290,7 @@ export function keyOf(play: ModelState, { wavesMax, keepsLabels }: KeyOptions): 
         counted.offline,
         counted.programs,
         counted.owes,
-        isFragile,
+        mayRestart,
         isUnstable,
         isChosen,
         ran,

@@ -14,7 +14,7 @@ export function findNonTermination(all: readonly SearchNode[]): Counterexample |
   const isAutomatic = ({ move }: Edge): boolean => move.by === 'time' || move.by === 'answer'
   const stuck = firstUnableToReach(resting, all, isAutomatic)
   if (stuck !== undefined) return [followCycle(stuck), 'and the rollout never ends']
-  for (const verdict of all.some(({ play }) => play.pendingRequests.includes('check')) ? VERDICTS : []) {
+  for (const verdict of all.some(({ model }) => model.pendingRequests.includes('check')) ? VERDICTS : []) {
     const looping = firstUnableToReach(
       resting,
       all,
@@ -57,7 +57,7 @@ function followCycle(stuck: SearchNode): SearchNode {
 export function findStuckPause(all: readonly SearchNode[]): Counterexample | undefined {
   for (const from of all)
     for (const { move, to } of from.next) {
-      const isPaused = rolloutOf(to.play).paused && to.play.ending === null
+      const isPaused = rolloutOf(to.model).paused && to.model.ending === null
       if (move.control === 'RESUME' && isPaused && !to.next.some(edge => edge.move.control === 'RESUME'))
         return [
           { ...to, from, words: move.words },
@@ -83,10 +83,10 @@ function firstUnableToReach(
  * Returns whether the rollout has ended or a user can advance it. A control only counts if it leads to another state.
  */
 function isAtRest(now: SearchNode): boolean {
-  const { play, next } = now
-  if (play.run.status === 'done' || play.ending === 'undone') return true
+  const { model, next } = now
+  if (model.run.status === 'done' || model.ending === 'undone') return true
   const advances = (to: SearchNode): boolean =>
-    rolloutOf(play).paused || !isDeepStrictEqual(to.play.run.value, play.run.value)
+    rolloutOf(model).paused || !isDeepStrictEqual(to.model.run.value, model.run.value)
   return next.some(
     ({ move: { control }, to }) =>
       to !== now && (control === 'PROMOTE' || (control === 'RESUME' && advances(to))),

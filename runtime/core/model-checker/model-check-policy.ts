@@ -1,25 +1,25 @@
-import { appliedOf, type Counts, failedOf, held } from '../../../actors/vocabulary/counts.ts'
+import { appliedOf, type Counts, failedOf, countHavingRevision } from '../../../actors/vocabulary/counts.ts'
 import type { ResolvedPolicy } from '../../../actors/vocabulary/group-plan.ts'
 import { bakeRulesOf } from '../../../policies/kit/bake-options.ts'
 import { machineNamed } from '../../../policies/kit/policy-statechart.ts'
 import {
   budgetOf,
   decidingCounts,
-  hasAnswered,
+  haveAllResponded,
   requiredNodeCount,
 } from '../../../policies/vocabulary/guards.ts'
 import { policyMachines } from '../leader/statecharts.ts'
-import type { PolicyWarning, PromiseVerdict, Verification } from '../contract/verdict-views.ts'
+import type { PolicyWarning, GuaranteeVerdict, Verification } from '../contract/verdict-views.ts'
 import { testGroupsFor, openingOf } from './test-groups.ts'
-import { Coverage, type Gaps } from './coverage.ts'
+import { Coverage, type CoverageGaps } from './coverage.ts'
 import { findPostponedDeadline, findStuckPause, findNonTermination } from './liveness.ts'
-import { Exploration, faultOf, type SearchNode, type CounterexampleTrace, traceOf } from './explore.ts'
+import { Exploration, describeThrown, type SearchNode, type CounterexampleTrace, traceOf } from './explore.ts'
 import { type ModelState, policyOf, rolloutOf, RolloutHarness } from './rollout-harness.ts'
 
 export interface ModelCheckOptions {
   /** Number of nodes, from 3 to 5. A policy that uses more labels gets one node for each. */
   readonly nodes?: number
-  readonly momentsMax?: number
+  readonly statesMax?: number
 }
 
 /** The guarantees that every policy must meet. */
@@ -39,7 +39,7 @@ export type GuaranteeName = keyof typeof POLICY_GUARANTEES
 const NODES = 4
 const NODES_MIN = 3
 const MODEL_STATES_MAX = 50_000
-const NO_GAPS: Gaps = { orphans: [], unplayed: [], untried: [], remarks: [] }
+const NO_GAPS: CoverageGaps = { orphans: [], unenteredStates: [], neverTrueGuards: [], warnings: [] }
 
 /**
  * Model-checks a policy: explores every interleaving of node events, deadlines, responses and user actions, in each
@@ -48,7 +48,7 @@ const NO_GAPS: Gaps = { orphans: [], unplayed: [], untried: [], remarks: [] }
  */
 export function* modelCheckPolicy(
   policy: ResolvedPolicy,
-  { nodes = NODES, momentsMax = MODEL_STATES_MAX }: ModelCheckOptions = {},
+  { nodes = NODES, statesMax = MODEL_STATES_MAX }: ModelCheckOptions = {},
 ): Generator<void, Verification, void> {
   const { chart } = policyMachines().machineOf(policy.chart)
   const coverage = new Coverage(chart)
@@ -56,14 +56,14 @@ export function* modelCheckPolicy(
   const checker = new GuaranteeChecker(harness, policy)
   const { all, keepsLabels } = testGroupsFor([chart.config, { ...policy.options, then: null }], nodes)
   const exploration = new Exploration(harness, {
-    momentsMax,
+    statesMax,
     keepsLabels,
     wavesMax: Math.max(0, ...Object.values(policy.options).map(one => (Array.isArray(one) ? one.length : 0))),
     onStep: step => checker.step(step),
-    onState: moment => checker.moment(moment),
+    onState: moment => checker.checkState(moment),
     onFault: (after, ...end) => checker.fault(after, ...end),
   })
-  for (const group of all) yield* exploration.play(group, openingOf(group, nodes))
+  for (const group of all) yield* exploration.model(group, openingOf(group, nodes))
   // Skip coverage for built-in statecharts. Options disable parts of them, and the author cannot change that.
   const gaps = machineNamed(policy.chart) === undefined ? NO_GAPS : coverage.gaps()
   return checker.verdict(exploration, gaps)
@@ -93,67 +93,67 @@ class GuaranteeChecker {
   }
 
   step(step: SearchNode): void {
-    const { play } = step
-    if (play.nodes.length === 0) return
+    const { model } = step
+    if (model.nodes.length === 0) return
     this.#checkBake(step)
-    const rollout = rolloutOf(play)
+    const rollout = rolloutOf(model)
     this.#seen.activated ||= rollout.activate
-    this.#seen.handedOver ||= play.ending === 'handed-over'
-    if (play.committedOn === null) return
+    this.#seen.handedOver ||= model.ending === 'handed-over'
+    if (model.committedOn === null) return
     // A policy that omits a wave can still commit in a one-node group, so require more nodes.
-    this.#seen.committed ||= step.isFaultFree && play.nodes.length >= NODES_MIN
+    this.#seen.committed ||= step.isFaultFree && model.nodes.length >= NODES_MIN
     const counts = decidingCounts(rollout)
-    if (!isCommitJustified(play, play.committedOn))
+    if (!isCommitJustified(model, model.committedOn))
       return this.#refute('commits-on-proof', step, commitsWith(counts))
-    if (2 * (held(counts) - counts.rejected) >= counts.nodes - counts.offline) return
+    if (2 * (countHavingRevision(counts) - counts.rejected) >= counts.nodes - counts.offline) return
     const message =
       'the policy can commit when fewer than half of the nodes have the candidate, and the rest then get it all at once'
     this.#early ??= { message, ...traceOf(step, commitsWith(counts)) }
   }
 
-  moment(now: SearchNode): void {
-    const { play } = now
-    if (play.run.status === 'done') {
-      const left = leftOpen(play, this.#hasNext)
+  checkState(now: SearchNode): void {
+    const { model } = now
+    if (model.run.status === 'done') {
+      const left = describeUndecided(model, this.#hasNext)
       return left === undefined
         ? undefined
         : this.#refute('leaves-nobody-behind', now, `the policy ends, and ${left}`)
     }
     try {
-      const aborted = this.#harness.send(play, { type: 'ABORT' })
+      const aborted = this.#harness.send(model, { type: 'ABORT' })
       if (aborted.ending !== 'undone' || aborted.run.status !== 'done')
         this.#refute('abort-works', now, 'a user aborts it, but it continues')
     } catch (thrown) {
-      this.#refute('abort-works', now, 'a user aborts it', faultOf(thrown))
+      this.#refute('abort-works', now, 'a user aborts it', describeThrown(thrown))
     }
   }
 
-  verdict({ moments, isBounded }: Exploration, gaps: Gaps): Verification {
+  verdict({ states, isBounded }: Exploration, gaps: CoverageGaps): Verification {
     // States after a failed step or beyond the bound are unknown, and must not count as dead ends.
     const isWhole = !isBounded && !this.#hasFaulted
-    if (isWhole) this.#checkLiveness(moments, gaps)
+    if (isWhole) this.#checkLiveness(states, gaps)
     if (gaps.orphans.length > 0)
       this.#refute('uses-every-state', undefined, `no transition leads to ${statesNamed(gaps.orphans)}`)
     const bounded = isBounded
-      ? `no violation in the first ${moments.length} states, but the search is incomplete`
+      ? `no violation in the first ${states.length} states, but the search is incomplete`
       : uncheckedReason(gaps)
     const otherwise = bounded === undefined && isWhole ? 'proved' : 'bounded'
-    const promises = (Object.keys(POLICY_GUARANTEES) as GuaranteeName[]).map((name): PromiseVerdict => {
+    const promises = (Object.keys(POLICY_GUARANTEES) as GuaranteeName[]).map((name): GuaranteeVerdict => {
       const trace = this.#broken.get(name)
       const guarantee = { name, means: POLICY_GUARANTEES[name] }
       return trace
         ? { ...guarantee, verdict: 'refuted', counterExample: trace.story, scenes: trace.scenes }
         : { ...guarantee, verdict: otherwise }
     })
-    if (this.#broken.size > 0) return { verdict: 'refuted', promises, moments: moments.length }
+    if (this.#broken.size > 0) return { verdict: 'refuted', promises, moments: states.length }
     const warnings = [
       ...[this.#early, this.#timedBake].filter(warning => warning !== undefined),
-      ...(isWhole ? gaps.remarks : []).map(message => ({ message })),
+      ...(isWhole ? gaps.warnings : []).map(message => ({ message })),
     ]
     return {
       verdict: otherwise,
       promises,
-      moments: moments.length,
+      moments: states.length,
       ...(bounded === undefined ? {} : { bounded }),
       ...(warnings.length === 0 ? {} : { warnings }),
     }
@@ -161,7 +161,7 @@ class GuaranteeChecker {
 
   /** A policy without `offered-baked` does not guarantee a bake. It gets a warning if it advances on a deadline. */
   #checkBake(step: SearchNode): void {
-    const { cutShort } = step.play
+    const { cutShort } = step.model
     if (cutShort === undefined) return
     const end = `it advances, but a process on ${cutShort.node} has not completed the bake`
     if (this.#hasBake) return this.#refute('bakes-hold', step, end)
@@ -170,7 +170,7 @@ class GuaranteeChecker {
     if (cutShort.isByDeadline) this.#timedBake ??= { message, ...traceOf(step, end) }
   }
 
-  #checkLiveness(moments: readonly SearchNode[], { unplayed }: Gaps): void {
+  #checkLiveness(moments: readonly SearchNode[], { unenteredStates }: CoverageGaps): void {
     const [stuck, late] = [findNonTermination(moments), findPostponedDeadline(moments)]
     if (stuck !== undefined) this.#refute('always-ends', ...stuck)
     if (late !== undefined) this.#refute('deadlines-hold', ...late)
@@ -181,7 +181,7 @@ class GuaranteeChecker {
     const never = activated
       ? `no run with ${NODES_MIN} or more nodes that stay online ends in \`commit\``
       : 'no run reaches `activate`, so no node runs the candidate before the decision'
-    const missed = unplayed.length > 0 ? [`no run reaches ${statesNamed(unplayed)}`] : []
+    const missed = unenteredStates.length > 0 ? [`no run reaches ${statesNamed(unenteredStates)}`] : []
     this.#refute('can-succeed', undefined, never, ...missed)
   }
 
@@ -195,8 +195,8 @@ function isCommitJustified(play: ModelState, offered: Counts): boolean {
   const counts = decidingCounts(rolloutOf(play))
   const { options } = policyOf(play)
   const needed = requiredNodeCount(counts, options['quorum'] ?? 'majority', options['floor'] ?? 0)
-  if (held(counts) - counts.rejected >= Math.max(1, needed)) return true
-  return hasAnswered(offered) && failedOf(offered) <= budgetOf(offered, options['failureBudget'] ?? 0)
+  if (countHavingRevision(counts) - counts.rejected >= Math.max(1, needed)) return true
+  return haveAllResponded(offered) && failedOf(offered) <= budgetOf(offered, options['failureBudget'] ?? 0)
 }
 
 function commitsWith(counts: Counts): string {
@@ -206,7 +206,7 @@ function commitsWith(counts: Counts): string {
 }
 
 /** Describes what a finished policy has left undecided, if anything. */
-function leftOpen({ ending, rollout, nodes }: ModelState, hasNext: boolean): string | undefined {
+function describeUndecided({ ending, rollout, nodes }: ModelState, hasNext: boolean): string | undefined {
   if (ending === 'handed-over' && !hasNext) return 'it has no next policy: `proceed` needs the option `then`'
   if (rollout.value === 'committed') return 'it never marks the rollout as finished'
   if (ending !== null) return undefined
@@ -219,9 +219,9 @@ function statesNamed(paths: readonly string[]): string {
   return `the ${paths.length === 1 ? 'state' : 'states'} ${paths.join(', ')}`
 }
 
-function uncheckedReason({ unplayed, untried: [untried] }: Gaps): string | undefined {
-  if (unplayed.length > 0)
-    return `no run reaches ${statesNamed(unplayed)}, so the behavior there is unchecked`
+function uncheckedReason({ unenteredStates, neverTrueGuards: [untried] }: CoverageGaps): string | undefined {
+  if (unenteredStates.length > 0)
+    return `no run reaches ${statesNamed(unenteredStates)}, so the behavior there is unchecked`
   return (
     untried &&
     `${untried} leads to a commit but was never true, for example because it needs more nodes than the check uses`

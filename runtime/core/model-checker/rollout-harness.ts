@@ -11,7 +11,7 @@ import type { ActorEvent, Instruction, Stamp } from '../../../actors/vocabulary/
 import type { ProgressPhase } from '../../../actors/vocabulary/report.ts'
 import type { PolicyContext } from '../../../policies/vocabulary/context.ts'
 import { candidateFor } from '../leader/candidate-for.ts'
-import { chooseFor } from '../leader/pure-steps.ts'
+import { chooseCohort } from '../leader/pure-steps.ts'
 import { policyMachines } from '../leader/statecharts.ts'
 import type { StatechartMachine } from '../kernel/machine.ts'
 import type { Snapshot, ActorStep } from '../kernel/step.ts'
@@ -28,7 +28,7 @@ export interface ModelNode extends TestNode {
 export type PendingRequest = 'check' | 'calendar'
 
 /** The outcome for the candidate. */
-export type Ending = 'committed' | 'undone' | 'handed-over'
+export type CandidateOutcome = 'committed' | 'undone' | 'handed-over'
 
 /** An immutable state of a modeled rollout. */
 export interface ModelState {
@@ -40,7 +40,7 @@ export interface ModelState {
   /** Time since the start. Only scenarios use it. */
   readonly nowMs: number
   readonly pendingRequests: readonly PendingRequest[]
-  readonly ending: Ending | null
+  readonly ending: CandidateOutcome | null
   /** The counts of the offered nodes, if the policy committed in the last step. */
   readonly committedOn: Counts | null
   /** Whether a user has promoted the current wave, which deliberately ends its bake. */
@@ -84,7 +84,7 @@ interface Timing {
   /** Deadlines that the step canceled or restarted, and the one that fired. */
   readonly ended: ReadonlySet<string>
   /** The deadline that triggered the step, if any. */
-  readonly came: string | undefined
+  readonly firedDeadline: string | undefined
 }
 
 const DIGEST = digestOf('candidate')
@@ -150,7 +150,7 @@ export class RolloutHarness {
    * Sets what a node's processes still owe: an acknowledgement (they hang), uptime (they restarted), or nothing (they
    * completed the bake).
    */
-  owes(play: ModelState, node: string, owes: Outstanding | undefined): ModelState {
+  setOutstanding(play: ModelState, node: string, owes: Outstanding | undefined): ModelState {
     return this.#change(play, node, counted => ({
       ...counted,
       ...(owes !== undefined && {
@@ -185,7 +185,7 @@ export class RolloutHarness {
     const draft = this.#draftOf(play)
     const due = draft.deadlines.get(deadline)
     draft.endDeadline(deadline)
-    draft.came = deadline
+    draft.firedDeadline = deadline
     if (due !== undefined) {
       draft.nowMs = Math.max(draft.nowMs, due.dueMs)
       draft.send(RUN, due.event)
@@ -247,8 +247,8 @@ export function offerTo(play: ModelState, { node, counted }: ModelNode): 'nothin
     applyTimeoutMs: 0,
     activate: rollout.activate && !rollout.paused,
   }
-  const wish = { candidate, cohort: rollout.cohort, isHeld: rollout.paused }
-  const offered = candidateFor(wish, { node, active: counted.active, progress: counted.progress }, null)
+  const wanted = { candidate, cohort: rollout.cohort, isHeld: rollout.paused }
+  const offered = candidateFor(wanted, { node, active: counted.active, progress: counted.progress }, null)
   return offered === null ? 'nothing' : offered.activate ? 'run' : 'stage'
 }
 
@@ -278,10 +278,10 @@ class Draft {
   #committedOn: Counts | null = null
   readonly #begun: string[] = []
   readonly #ended = new Set<string>()
-  came: string | undefined
+  firedDeadline: string | undefined
   isPromoted: boolean
   #cutShort: string | undefined
-  #ending: Ending | null
+  #ending: CandidateOutcome | null
 
   constructor(
     rolloutMachine: StatechartMachine,
@@ -308,7 +308,11 @@ class Draft {
       rollout: this.#rollout,
       run: this.#run,
       nodes: this.nodes,
-      deadlines: orderDeadlines(this.deadlines, { begun: this.#begun, ended: this.#ended, came: this.came }),
+      deadlines: orderDeadlines(this.deadlines, {
+        begun: this.#begun,
+        ended: this.#ended,
+        firedDeadline: this.firedDeadline,
+      }),
       nowMs: this.nowMs,
       pendingRequests: [...this.pendingRequests],
       ending: this.#ending,
@@ -317,7 +321,7 @@ class Draft {
       cutShort:
         this.#cutShort === undefined
           ? undefined
-          : { node: this.#cutShort, isByDeadline: this.came !== undefined },
+          : { node: this.#cutShort, isByDeadline: this.firedDeadline !== undefined },
       begun: this.#begun,
     }
   }
@@ -342,7 +346,7 @@ class Draft {
 
   #deliver(to: Address, event: ActorEvent): readonly Instruction[] {
     if (to === ROLLOUT) {
-      if (event.type !== 'SUB_CHANGED' && event.type !== 'CHOSEN') this.#note(event)
+      if (event.type !== 'SUB_CHANGED' && event.type !== 'CHOSEN') this.#recordEvent(event)
       const step = this.#rolloutMachine.step(this.#rollout, event, AT)
       this.#rollout = step.snapshot
       return this.#withoutSideEffects(step.instructions)
@@ -386,7 +390,7 @@ class Draft {
   /** Node selection is deterministic, so the response is immediate. */
   #choose(): readonly Instruction[] {
     const labelsOf = (name: string) => this.nodes.find(({ node }) => node === name)?.labels ?? {}
-    const chosen = chooseFor(
+    const chosen = chooseCohort(
       this.#rollout.context as RolloutContext,
       this.nodes.map(({ node, counted }) => ({ node, told: counted })),
       labelsOf,
@@ -395,7 +399,7 @@ class Draft {
     return [{ do: 'tell', to: ROLLOUT, event }]
   }
 
-  #note({ type }: ActorEvent): void {
+  #recordEvent({ type }: ActorEvent): void {
     if (ADVANCES.has(type) && !this.isPromoted)
       this.#cutShort ??= this.nodes.find(({ counted }) => counted.owes === 'uptime' && !counted.offline)?.node
     if (type === 'OFFER') this.isPromoted = false
@@ -421,11 +425,11 @@ function orderDeadlines(
   running: ReadonlyMap<string, ModelDeadline>,
   timing: Timing,
 ): Record<string, ModelDeadline> {
-  const { begun, ended, came } = timing
+  const { begun, ended, firedDeadline } = timing
   /** The remaining time of a deadline at this step, if known. */
   const leftMs = (id: string, { delayMs, laterMs, carried }: ModelDeadline): number | undefined => {
     if (begun.includes(id)) return delayMs
-    return came === undefined || carried >= CARRIED_MAX ? undefined : laterMs[came]
+    return firedDeadline === undefined || carried >= CARRIED_MAX ? undefined : laterMs[firedDeadline]
   }
   const placed = (id: string, one: ModelDeadline): ModelDeadline => {
     const isNew = begun.includes(id)

@@ -20,9 +20,9 @@ function endOf<Result>(steps: Generator<void, Result, void>): Result {
   return step.value
 }
 
-function played(states: Readonly<Record<string, object>>, momentsMax?: number): ScenarioResult {
+function played(states: Readonly<Record<string, object>>, eventsMax?: number): ScenarioResult {
   const scenario = { name: 'long', given: 3, steps: [{ when: '9999d pass' }] }
-  return endOf(runScenario(policyOf(states), scenario, momentsMax))
+  return endOf(runScenario(policyOf(states), scenario, eventsMax))
 }
 
 test('a scenario with an event every millisecond for years stops at the event limit', t => {

@@ -21,7 +21,7 @@ const EVENTS_MAX = 20_000
 export function* runScenario(
   policy: ResolvedPolicy,
   scenario: Scenario,
-  momentsMax = EVENTS_MAX,
+  eventsMax = EVENTS_MAX,
   onSentence: (sentence: string, play: ModelState) => void = () => {},
 ): Generator<void, ScenarioResult, void> {
   const { name, given, steps } = scenario
@@ -40,7 +40,7 @@ export function* runScenario(
       try {
         for (const state of runWhen(harness, play, sentence)) {
           play = state
-          if (++moments > momentsMax) return failed(sentence, tooLong(momentsMax))
+          if (++moments > eventsMax) return failed(sentence, tooLong(eventsMax))
           yield
         }
       } catch (thrown) {
@@ -58,8 +58,8 @@ export function* runScenario(
   return { name, passed: true }
 }
 
-function tooLong(momentsMax: number): string {
-  return `the scenario exceeds ${momentsMax} events: use shorter durations or fewer nodes`
+function tooLong(eventsMax: number): string {
+  return `the scenario exceeds ${eventsMax} events: use shorter durations or fewer nodes`
 }
 
 function failureOf(judge: () => string | undefined): string | undefined {
@@ -155,8 +155,8 @@ const THENS: readonly (readonly [string, Then])[] = [
     (play, [who = '']) => {
       const offered = play.nodes.filter(one => offerTo(play, one) !== 'nothing').map(({ node }) => node)
       const wanted = /^[0-9]/.test(who) ? Number.parseInt(who, 10) : play.nodes.length
-      const isSo = who.startsWith('n') ? offered.includes(who) : offered.length === wanted
-      return isSo ? undefined : offeredText(play)
+      const isSatisfied = who.startsWith('n') ? offered.includes(who) : offered.length === wanted
+      return isSatisfied ? undefined : offeredText(play)
     },
   ],
   [
@@ -294,8 +294,8 @@ function offeredText(play: ModelState): string {
   return `${offeredCount(play)} of ${play.nodes.length} nodes are offered it`
 }
 
-function statusUnless(play: ModelState, isSo: boolean): string | undefined {
-  return isSo ? undefined : statusOf(play)
+function statusUnless(play: ModelState, isSatisfied: boolean): string | undefined {
+  return isSatisfied ? undefined : statusOf(play)
 }
 
 function statusOf(play: ModelState): string {
@@ -326,5 +326,5 @@ function bake(
 ): Iterable<ModelState> {
   const can = ({ counted }: ModelNode): boolean =>
     counted.progress?.phase === 'applied' && counted.owes !== owes
-  return each(play, who, isOffered, can, (now, node) => harness.owes(now, node, owes))
+  return each(play, who, isOffered, can, (now, node) => harness.setOutstanding(now, node, owes))
 }

@@ -15,10 +15,10 @@ import { modelCheckPolicy } from './model-check-policy.ts'
 
 type Options = Readonly<Record<string, CborValue>>
 
-function verified(machine: StateConfig, options: Options = {}, momentsMax?: number): Verification {
+function verified(machine: StateConfig, options: Options = {}, statesMax?: number): Verification {
   const policy = resolvePolicy({ name: 'mine', uses: 'machine', with: options, machine })
   if (policy === undefined) throw new TypeError('a machine is a policy')
-  const steps = modelCheckPolicy(policy, { nodes: 3, ...(momentsMax === undefined ? {} : { momentsMax }) })
+  const steps = modelCheckPolicy(policy, { nodes: 3, ...(statesMax === undefined ? {} : { statesMax }) })
   for (;;) {
     const step = steps.next()
     if (step.done === true) return step.value

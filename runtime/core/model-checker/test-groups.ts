@@ -9,7 +9,7 @@ export interface TestNode {
   /** Defaults to a running process. */
   readonly programs?: ProcessPresence
   /** Its process may exit and return. */
-  readonly isFragile?: boolean
+  readonly mayRestart?: boolean
   /** Its process may hang, restart or crash in a loop. Such a node never goes offline, which keeps the search small. */
   readonly isUnstable?: boolean
 }
@@ -57,7 +57,7 @@ export function testGroupsFor(definition: unknown, size: number): TestGroups {
     [],
     pair.map(one => ({ ...one, programs: 'none' as const })),
     pair.map((one, place) => (place === 0 ? one : { ...one, programs: 'none' as const })),
-    pair.map(one => ({ ...one, isFragile: true })),
+    pair.map(one => ({ ...one, mayRestart: true })),
     pair.map(one => ({ ...one, isUnstable: true })),
   ]
   return { all: distinct(all), keepsLabels: spread.length > 0 }

@@ -34,10 +34,10 @@ export async function verifiedPolicies(
     const found = document.kind === 'Policy' && verdicts.find(({ policy }) => policy === document.name)
     if (!found) return document
     const { bounded, warnings = [] } = found
-    const remarks = warnings.map(({ message, story: trace }) =>
+    const warningTexts = warnings.map(({ message, story: trace }) =>
       trace ? `${message}: ${trace.join('; ')}` : message,
     )
-    return { ...document, ...(bounded === undefined ? {} : { bounded }), remarks }
+    return { ...document, ...(bounded === undefined ? {} : { bounded }), remarks: warningTexts }
   })
 }
 

@@ -1,7 +1,7 @@
 import type { ResolvedPolicy } from '../../../actors/vocabulary/group-plan.ts'
 import { resolvePolicy } from '../../../policies/resolve-policy.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { hintFor } from '../manifest/nearest-name.ts'
+import { didYouMean } from '../manifest/nearest-name.ts'
 import type { Pin } from '../../../actors/vocabulary/revision.ts'
 import {
   affectedGroups,
@@ -83,9 +83,9 @@ export function* compilePlanSliced(
 function policiesAfter(desired: Desired, observed: Observed): Map<string, ResolvedPolicy> {
   const policies = new Map(Object.entries(observed.policies))
   const documents = desired.documents.filter(document => document.kind === 'Policy')
-  const named = (name: string) => documents.find(one => one.name === name) ?? observed.policies[name]
+  const policyNamed = (name: string) => documents.find(one => one.name === name) ?? observed.policies[name]
   for (const document of documents) {
-    const resolved = resolvePolicy(document, named)
+    const resolved = resolvePolicy(document, policyNamed)
     if (resolved !== undefined) policies.set(document.name, resolved)
   }
   return policies
@@ -180,7 +180,7 @@ function policyRef(
 ): ResolvedPolicy {
   const found = policies.get(name)
   if (found !== undefined) return found
-  const hint = hintFor(name, [...policies.keys()].sort())
+  const hint = didYouMean(name, [...policies.keys()].sort())
   const message = `Group ${group} refers to policy ${name}, which does not exist${hint}`
   throw new KonorError('KONOR_PLAN_POLICY_UNKNOWN', message, { details: { group, policy: name } })
 }
@@ -218,7 +218,7 @@ interface AdvancedPins extends PinVector {
 function advancePins(advance: PinAdvance): AdvancedPins {
   const { declared, relayered, current, touched } = advance
   const { pinFor = (_, __, ___, head) => head, firstPinFor = (_, __, head) => head } = advance
-  const sets = relayered ? declared : presentOrder(advance)
+  const sets = relayered ? declared : runningOrder(advance)
   const pins: Record<string, Pin> = {}
   for (const path of sets) {
     const running = current.pins[path]
@@ -229,12 +229,12 @@ function advancePins(advance: PinAdvance): AdvancedPins {
   const involved = [...new Set([...declared, ...current.sets])].sort(compareText)
   const isFree = (path: string): boolean =>
     touched.has(path) || (relayered && Object.hasOwn(pins, path) !== Object.hasOwn(current.pins, path))
-  const layering = relayered ? advance.layering : presentLayering(advance)
+  const layering = relayered ? advance.layering : runningLayering(advance)
   return { sets, layering, pins, touched: involved.filter(isFree), held: heldOf(advance, involved, pins) }
 }
 
 /** Returns the running order, with each newly touched ConfigSet inserted at its declared position. */
-function presentOrder({ declared, current, touched }: PinAdvance): string[] {
+function runningOrder({ declared, current, touched }: PinAdvance): string[] {
   const order = current.sets.filter(path => declared.includes(path) || !touched.has(path))
   for (const path of declared) {
     if (!touched.has(path) || order.includes(path)) continue
@@ -248,7 +248,7 @@ function presentOrder({ declared, current, touched }: PinAdvance): string[] {
  * Returns the running rules, except that a touched path applies to the nodes that it is declared for. After a
  * rollback, an edit of an override must not reach all nodes.
  */
-function presentLayering({ layering, current, touched }: PinAdvance): Layering | undefined {
+function runningLayering({ layering, current, touched }: PinAdvance): Layering | undefined {
   const [declared, running] = [layering?.overrides ?? [], current.layering?.overrides ?? []]
   const of = (all: readonly Override[], path: string): Digest =>
     digestOf(all.filter(({ set }) => set === path))

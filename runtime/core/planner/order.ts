@@ -1,14 +1,14 @@
 import type { Layered } from '../../../actors/vocabulary/layering.ts'
 import { durationMs } from '../../../actors/vocabulary/duration.ts'
-import type { After, GroupOrder, Upstream } from '../../../actors/vocabulary/group-order.ts'
+import type { AfterSpec, GroupOrder, Upstream } from '../../../actors/vocabulary/group-order.ts'
 import type { GroupPlan } from '../../../actors/vocabulary/group-plan.ts'
 import { includesVersion, type Pin, type Pins } from '../../../actors/vocabulary/revision.ts'
 import { upstreamOf } from '../kinds/group/order.ts'
-import { type Plan, sealPlan } from './plan.ts'
+import { type Plan, finalizePlan } from './plan.ts'
 
 /** A group as it will be declared after the job, with what it runs now. */
 export interface OrderedGroup extends Layered {
-  readonly after: After | undefined
+  readonly after: AfterSpec | undefined
   /** Undefined before the first commit. */
   readonly pins: Pins | undefined
 }
@@ -37,7 +37,7 @@ export function orderOf(
     const received = Object.entries(pins)
       .filter(([path, { digest }]) => running?.[path]?.digest !== digest)
       .sort(([a], [b]) => (a < b ? -1 : 1))
-      .flatMap(([path, pin]) => needsOf(path, pin, running?.[path]))
+      .flatMap(([path, pin]) => neededVersions(path, pin, running?.[path]))
     const upstream = upstreamOf(group, name => groupNamed(name)?.after?.groups ?? []).flatMap(
       (name): Upstream[] => {
         const { sets = [] } = groupNamed(name) ?? {}
@@ -56,7 +56,11 @@ export function orderOf(
 }
 
 /** Returns the versions that a group with this pin runs. Those of a partial pin that it already ran are omitted. */
-export function needsOf(path: string, { version, digest, plus }: Pin, running?: Pin): Upstream['needs'] {
+export function neededVersions(
+  path: string,
+  { version, digest, plus }: Pin,
+  running?: Pin,
+): Upstream['needs'] {
   const versions =
     plus === undefined ? [version] : [version, ...plus].filter(one => !includesVersion(running, one))
   return versions.map(one => ({ path, version: one, digest }))
@@ -75,5 +79,5 @@ export function withOrder(plan: Plan, order: readonly GroupOrder[]): Plan {
     const needs = groups.flatMap(group => stepIds.get(`group/${group}`) ?? [])
     return { ...step, needs, after: { groups, soakMs: found.soakMs } }
   })
-  return sealPlan({ ...body, steps: orderedSteps })
+  return finalizePlan({ ...body, steps: orderedSteps })
 }

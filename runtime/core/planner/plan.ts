@@ -102,7 +102,7 @@ export interface PlannedStep extends StepBody {
 }
 
 /** Adds the digest and the steps' effect keys to a plan body. */
-export function sealPlan(body: PlanBody): Plan {
+export function finalizePlan(body: PlanBody): Plan {
   const digest = digestOf(planValue(body))
   const steps = body.steps.map(step => ({ ...step, effectKey: effectKeyOf(digest, step) }))
   return { ...body, digest, steps }

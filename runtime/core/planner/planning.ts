@@ -19,7 +19,7 @@ import {
   type PlannedGroup,
   type PlannedHead,
   type StepBody,
-  sealPlan,
+  finalizePlan,
 } from './plan.ts'
 import { type VariantDiff, type ResolvedVariants, resolveVariants, diffVariants } from './resolve-variants.ts'
 import type { Layering } from '../../../actors/vocabulary/layering.ts'
@@ -106,7 +106,7 @@ export function* finishPlan(planning: Planning): Sliced<Compiled> {
     if (groups.length % GROUPS_PER_SLICE === 0) yield
   }
   const { documents = [] } = planning
-  const plan = sealPlan({
+  const plan = finalizePlan({
     v: PLAN_VERSION,
     kind: planning.kind,
     heads: planning.heads,

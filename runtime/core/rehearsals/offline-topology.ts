@@ -1,4 +1,4 @@
-import type { Amount, Reach } from '../../../actors/vocabulary/cohort.ts'
+import type { Amount, WaveSize } from '../../../actors/vocabulary/cohort.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
 import type { ManifestDocument } from '../manifest/manifest-document.ts'
@@ -9,8 +9,8 @@ import {
   REHEARSAL_NODES_MAX,
   type RehearsalChange,
   type RehearsalTopology,
-  shapesOf,
-  orderedAmong,
+  rehearsalChangeOf,
+  restrictGroupOrder,
 } from './rehearsal-spec.ts'
 import { referencedPolicies } from '../../../policies/resolve-policy.ts'
 
@@ -43,7 +43,7 @@ export function offlineTopology(
         details: { bound: 'REHEARSAL_NODES_MAX', max: REHEARSAL_NODES_MAX },
       },
     )
-  const declared = shapesOf(documents)
+  const declared = rehearsalChangeOf(documents)
   const { policies } = declared
   const nameless: GroupShape = { name: DEFAULT_GROUP_NAME, sets: declared.paths, policy: firstOf(policies) }
   const groups = declared.groups.length === 0 && declared.paths.length > 0 ? [nameless] : declared.groups
@@ -51,7 +51,7 @@ export function offlineTopology(
     throw new KonorError('KONOR_REHEARSAL_NOTHING', 'the manifests contain no ConfigSet or Group')
   const byName = new Map(groups.map(group => [group.name, group]))
   const before = (name: string): readonly string[] => byName.get(name)?.after?.groups ?? []
-  const chosen = orderedAmong(groups, new Set(byName.keys()), before).map(group => ({
+  const chosen = restrictGroupOrder(groups, new Set(byName.keys()), before).map(group => ({
     ...group,
     policy: policy ?? group.policy,
   }))
@@ -63,7 +63,7 @@ export function offlineTopology(
       )
   const layered = new Set(chosen.flatMap(({ sets }) => sets))
   const moved = declared.paths.filter(path => layered.has(path))
-  const reaches = policies.flatMap(shape => reachesIn([shape.with, shape.machine]))
+  const reaches = policies.flatMap(shape => labelSelectorsIn([shape.with, shape.machine]))
   const membership = Object.fromEntries(chosen.map(({ name }) => [name, processes]))
   return {
     topology: {
@@ -82,12 +82,14 @@ export function offlineTopology(
 
 type Labels = NonNullable<NodeShape['labels']>
 
-type ByLabels = Exclude<Reach, Amount>
+type ByLabels = Exclude<WaveSize, Amount>
 
 /** Finds the label selectors in a policy. Synthetic nodes have only the labels that these use. */
-function reachesIn(part: unknown): readonly ByLabels[] {
+function labelSelectorsIn(part: unknown): readonly ByLabels[] {
   if (typeof part !== 'object' || part === null) return []
-  return 'where' in part || 'perLabel' in part ? [part as ByLabels] : Object.values(part).flatMap(reachesIn)
+  return 'where' in part || 'perLabel' in part
+    ? [part as ByLabels]
+    : Object.values(part).flatMap(labelSelectorsIn)
 }
 
 function labelsAt(index: number, reaches: readonly ByLabels[]): Labels {

@@ -65,7 +65,7 @@ export interface LimitCheck {
 export interface RehearsalReport {
   readonly schema: number
   readonly identity: RehearsalIdentity
-  readonly scene: RehearsedScene
+  readonly scene: RehearsedScope
   /** Where the cluster differs from the rehearsal's assumptions, and what the rehearsal therefore cannot show. */
   readonly notes: readonly string[]
   /** Number of requested seeds. */
@@ -89,7 +89,7 @@ export interface RehearsalReport {
 }
 
 /** Maximum number of names per list in a report. The rest are only counted. */
-export const SCENE_NAMES_MAX = 20
+export const SCOPE_NAMES_MAX = 20
 
 export interface BoundedNames {
   readonly names: readonly string[]
@@ -97,7 +97,7 @@ export interface BoundedNames {
 }
 
 /** The scope of a rehearsal: what the change affects, and which nodes are unavailable. */
-export interface RehearsedScene {
+export interface RehearsedScope {
   /** Groups whose content or rules change. */
   readonly groups: BoundedNames
   readonly paths: BoundedNames
@@ -105,7 +105,10 @@ export interface RehearsedScene {
   readonly away: BoundedNames
 }
 
-export function sceneOf({ topology, change }: Pick<RehearsalSpec, 'topology' | 'change'>): RehearsedScene {
+export function rehearsedScopeOf({
+  topology,
+  change,
+}: Pick<RehearsalSpec, 'topology' | 'change'>): RehearsedScope {
   const paths = new Set(change.paths)
   const redeclared = new Set(change.groups.map(({ name }) => name))
   const moved = topology.groups.filter(
@@ -120,5 +123,5 @@ export function sceneOf({ topology, change }: Pick<RehearsalSpec, 'topology' | '
 }
 
 function bounded(names: readonly string[]): BoundedNames {
-  return { names: names.slice(0, SCENE_NAMES_MAX), count: names.length }
+  return { names: names.slice(0, SCOPE_NAMES_MAX), count: names.length }
 }

@@ -2,7 +2,7 @@ import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.
 import type { StateConfig } from '../../../actors/vocabulary/statechart.ts'
 import type { PresetName } from '../../network/gossip/core/config.ts'
 import type { ManifestDocument } from '../manifest/manifest-document.ts'
-import type { After } from '../../../actors/vocabulary/group-order.ts'
+import type { AfterSpec } from '../../../actors/vocabulary/group-order.ts'
 import { type GroupsBefore, upstreamOf } from '../kinds/group/order.ts'
 
 /** Maximum nodes and seeds per rehearsal, so that one machine can finish it while a user waits. */
@@ -74,7 +74,7 @@ export interface GroupShape {
   readonly sets: readonly string[]
   /** Name of a declared or built-in policy. */
   readonly policy: string
-  readonly after?: After
+  readonly after?: AfterSpec
 }
 
 export interface NodeShape {
@@ -123,7 +123,7 @@ export interface RehearsalSpec {
 }
 
 /** Extracts the structure of manifests without any value: names, layers, policy options and statecharts. */
-export function shapesOf(documents: readonly ManifestDocument[]): RehearsalChange {
+export function rehearsalChangeOf(documents: readonly ManifestDocument[]): RehearsalChange {
   return {
     policies: documents.flatMap(document => (document.kind === 'Policy' ? [policyShape(document)] : [])),
     groups: documents.flatMap(document =>
@@ -146,7 +146,7 @@ export function shapesOf(documents: readonly ManifestDocument[]): RehearsalChang
  * Restricts the order of groups to those in a rehearsal. A group then comes directly after the included groups that
  * came before it indirectly.
  */
-export function orderedAmong(
+export function restrictGroupOrder(
   groups: readonly GroupShape[],
   included: ReadonlySet<string>,
   before: GroupsBefore,

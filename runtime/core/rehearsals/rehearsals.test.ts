@@ -4,7 +4,7 @@ import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
 import type { RehearsalOutcome, Rehearser } from './rehearsal-outcome.ts'
 import type { RehearsalTopology } from './rehearsal-spec.ts'
 import { CENTRAL_SEEDS_MAX, REHEARSAL_WALL_MS_MAX, Rehearsals, REHEARSALS_KEPT_MAX } from './rehearsals.ts'
-import { SCENE_NAMES_MAX } from './rehearsal-report.ts'
+import { SCOPE_NAMES_MAX } from './rehearsal-report.ts'
 
 const TOPOLOGY: RehearsalTopology = {
   policies: [],
@@ -49,7 +49,7 @@ function rehearsalsWith(rehearser: Rehearser, clock = new VirtualClock(), topolo
       identity: principal.replace('-ci', ''),
       isOperator: principal === 'key/admin',
     }),
-    sceneOf: async () => ({ topology, change, notes: ['web is rolling'] }),
+    setupOf: async () => ({ topology, change, notes: ['web is rolling'] }),
     newId: () => `r${++ids}`,
     clock,
     logger: silentLogger,
@@ -146,7 +146,7 @@ test('--reject and --slow require a process, and nodes without one get a note', 
 
 test('a report lists changed resources and unavailable nodes, with a limit on names', async t => {
   const manual = manualRehearser()
-  const away = Array.from({ length: SCENE_NAMES_MAX + 5 }, (_, index) => {
+  const away = Array.from({ length: SCOPE_NAMES_MAX + 5 }, (_, index) => {
     return { name: `lost${index}`, liveness: 'offline' as const, groups: { web: 1 } }
   })
   const nodes = [...TOPOLOGY.nodes, ...away]
@@ -159,8 +159,8 @@ test('a report lists changed resources and unavailable nodes, with a limit on na
   t.like(report, { runs: 1, wanted: 2, notes: ['web is rolling'] })
   t.deepEqual(report?.scene.groups, { names: ['web'], count: 1 })
   t.deepEqual(report?.scene.paths, { names: ['/web'], count: 1 })
-  t.is(report?.scene.away.count, SCENE_NAMES_MAX + 5)
-  t.is(report?.scene.away.names.length, SCENE_NAMES_MAX)
+  t.is(report?.scene.away.count, SCOPE_NAMES_MAX + 5)
+  t.is(report?.scene.away.names.length, SCOPE_NAMES_MAX)
 })
 
 test('only the owner and operators can read or cancel a rehearsal', async t => {

@@ -14,7 +14,7 @@ import {
   type InjectedFault,
 } from './rehearsal-spec.ts'
 import type { Rehearser } from './rehearsal-outcome.ts'
-import { reportOf, assumptionNotes } from './report-of.ts'
+import { buildRehearsalReport, assumptionNotes } from './report-of.ts'
 import {
   defaultFaults,
   processNotes,
@@ -41,7 +41,7 @@ const SEEDS_DEFAULT = 100
  * The part of the cluster that a change affects, without values, and notes on where it differs from the rehearsal's
  * assumptions.
  */
-export interface RehearsalScene {
+export interface RehearsalSetup {
   readonly topology: RehearsalTopology
   readonly change: RehearsalChange
   readonly notes: readonly string[]
@@ -59,7 +59,7 @@ export interface RehearsalsOptions {
   readonly callerOf: (principal: string) => RehearsalCaller
   readonly rehearser: Rehearser
   /** Returns the current state of the cluster that these manifests affect. Throws the same errors as applying them. */
-  readonly sceneOf: (sources: readonly ManifestSource[], principal: string) => Promise<RehearsalScene>
+  readonly setupOf: (sources: readonly ManifestSource[], principal: string) => Promise<RehearsalSetup>
   readonly newId: () => string
   readonly clock: Clock
   readonly logger: Logger
@@ -118,7 +118,7 @@ export class Rehearsals {
     const seeds = seedsOf(request)
     this.#preparing.add(identity)
     try {
-      const scene = await this.#options.sceneOf(sources, principal)
+      const scene = await this.#options.setupOf(sources, principal)
       refuseTooLarge(scene.topology)
       return this.#launch(scene, seeds, request, { by: principal, owner: identity })
     } finally {
@@ -135,12 +135,12 @@ export class Rehearsals {
 
   /** Throws `KONOR_ENGINE_NOT_FOUND` if the rehearsal does not exist or belongs to another caller. */
   get(id: string, principal: string): RehearsalView {
-    return this.#of(id, principal).view
+    return this.#find(id, principal).view
   }
 
   /** Cancels a rehearsal, unless it has already ended. Resolves when its threads have exited. */
   async cancel(id: string, principal: string): Promise<RehearsalView> {
-    const tracked = this.#of(id, principal)
+    const tracked = this.#find(id, principal)
     tracked.stop.abort()
     await tracked.finished
     return tracked.view
@@ -162,7 +162,7 @@ export class Rehearsals {
   }
 
   #launch(
-    { topology, change, notes }: RehearsalScene,
+    { topology, change, notes }: RehearsalSetup,
     seeds: readonly number[],
     request: RehearsalRequest,
     { by, owner }: { readonly by: string; readonly owner: string },
@@ -225,7 +225,7 @@ export class Rehearsals {
       logger.error({ err: error, rehearsal: tracked.view.id }, 'rehearsal failed')
     }
     cancelTimer()
-    const report = reportOf(tally, { spec, seeds, version, limits, notes: tracked.view.notes })
+    const report = buildRehearsalReport(tally, { spec, seeds, version, limits, notes: tracked.view.notes })
     const ended = failure === undefined && tally.runs === seeds.length ? 'done' : 'cancelled'
     const state: RehearsalState = failure === undefined ? ended : 'failed'
     const error = failure === undefined ? {} : { error: errorOf(failure) }
@@ -237,7 +237,7 @@ export class Rehearsals {
     for (const listener of this.#listeners.get(tracked.view.id) ?? []) listener()
   }
 
-  #of(id: string, principal: string): TrackedRehearsal {
+  #find(id: string, principal: string): TrackedRehearsal {
     const tracked = this.#tracked.get(id)
     if (tracked !== undefined && isVisibleTo(this.#options.callerOf(principal), tracked)) return tracked
     throw new KonorError('KONOR_ENGINE_NOT_FOUND', `rehearsal ${id} not found on this central`, {

@@ -1,12 +1,12 @@
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import type { RehearsalLimits } from './rehearsal-limits.ts'
-import { type RehearsalIdentity, type RehearsalReport, sceneOf } from './rehearsal-report.ts'
+import { type RehearsalIdentity, type RehearsalReport, rehearsedScopeOf } from './rehearsal-report.ts'
 import type { PolicyShape, RehearsalSpec } from './rehearsal-spec.ts'
 import { injectedFaultText } from './injected-faults.ts'
 import type { Tally } from './tally.ts'
 
-interface Rehearsed {
+interface ReportInput {
   readonly spec: RehearsalSpec
   readonly seeds: readonly number[]
   readonly version: string
@@ -15,10 +15,10 @@ interface Rehearsed {
 }
 
 /** Builds the report for the seeds completed so far. */
-export function reportOf(tally: Tally, rehearsed: Rehearsed): RehearsalReport {
+export function buildRehearsalReport(tally: Tally, rehearsed: ReportInput): RehearsalReport {
   const { spec, seeds, version, limits, notes } = rehearsed
   const { schema, identity, ...totals } = tally.report(identityOf(spec, seeds, version), limits)
-  return { schema, identity, scene: sceneOf(spec), notes, wanted: seeds.length, ...totals }
+  return { schema, identity, scene: rehearsedScopeOf(spec), notes, wanted: seeds.length, ...totals }
 }
 
 /** Identifies a rehearsal by all of its inputs. */

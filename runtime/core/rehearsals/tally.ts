@@ -120,7 +120,7 @@ function reasonOf(outcomes: readonly Omit<RehearsalOutcome, 'story'>[]): ReasonC
   return { end, reason: reason ?? 'no reason given', runs: outcomes.length, endMs, because, seed }
 }
 
-const BADNESS: Readonly<Record<RehearsalEnd, number>> = {
+const SEVERITY_BY_END: Readonly<Record<RehearsalEnd, number>> = {
   failed: 3,
   'rolled-back': 2,
   paused: 1,
@@ -130,15 +130,15 @@ const BADNESS: Readonly<Record<RehearsalEnd, number>> = {
 /** Negative if `one` is worse. Compares affected share, then outcome, then duration, then seed. */
 function compareWorse(one: RehearsalOutcome, other: RehearsalOutcome): number {
   return (
-    harmOf(other) - harmOf(one) ||
-    BADNESS[other.end] - BADNESS[one.end] ||
+    affectedShareOf(other) - affectedShareOf(one) ||
+    SEVERITY_BY_END[other.end] - SEVERITY_BY_END[one.end] ||
     other.endMs - one.endMs ||
     one.seed - other.seed
   )
 }
 
 /** A node that rejected counts as affected, like one that ran a rolled-back revision, even if a quorum committed. */
-function harmOf(outcome: RehearsalOutcome): number {
+function affectedShareOf(outcome: RehearsalOutcome): number {
   return Math.max(outcome.blastRadius, shareRejected(outcome))
 }
 

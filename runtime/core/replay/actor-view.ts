@@ -1,8 +1,8 @@
 import { type Address, kindOf } from '../../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { ActorDetailView, ActorView, TimerView } from '../contract/actor-views.ts'
-import { type Json, jsonOf } from '../../journal/json-of.ts'
-import { type ActorRecord, isDone, valueOf } from '../kernel/actor-record.ts'
+import { type Json, toJson } from '../../journal/json-of.ts'
+import { type ActorRecord, isDone, stateValueOf } from '../kernel/actor-record.ts'
 
 /** Returns an actor's summary for a list. */
 export function actorView(record: ActorRecord): ActorView {
@@ -14,7 +14,7 @@ export function actorDetailView(record: ActorRecord): ActorDetailView {
   const context = redactSecrets(record.address, record.snapshot.context as CborValue)
   return {
     ...summary(record),
-    value: shown(valueOf(record)),
+    value: shown(stateValueOf(record)),
     context: shown(context),
     timers: timersOf(record),
   }
@@ -43,7 +43,7 @@ function summary(record: ActorRecord): Omit<ActorView, 'timers'> {
  * views.
  */
 function shown(value: CborValue): Json {
-  return sorted(jsonOf(value))
+  return sorted(toJson(value))
 }
 
 function sorted(value: Json | undefined): Json {
@@ -62,7 +62,7 @@ function sorted(value: Json | undefined): Json {
  * parallel ones.
  */
 export function actorState(record: ActorRecord): string {
-  return paths(valueOf(record)).join(' + ')
+  return paths(stateValueOf(record)).join(' + ')
 }
 
 function paths(value: CborValue): readonly string[] {
@@ -75,12 +75,12 @@ function paths(value: CborValue): readonly string[] {
 }
 
 /** Returns event data as JSON, with secrets and their digests redacted. */
-export function shownData(
+export function redactedData(
   address: Address,
   data: Readonly<Record<string, CborValue>>,
 ): Readonly<Record<string, Json>> {
   const shown = redactSecrets(address, data as CborValue) as Readonly<Record<string, CborValue>>
-  return Object.fromEntries(Object.entries(shown).map(([key, value]) => [key, jsonOf(value)]))
+  return Object.fromEntries(Object.entries(shown).map(([key, value]) => [key, toJson(value)]))
 }
 
 const REDACTED = '[redacted]'

@@ -4,13 +4,13 @@ import { damagedJournal } from '../../journal/journal-errors.ts'
 import type { Checkpoint } from '../../journal/journal.ts'
 import type { Kernel } from '../kernel/kernel.ts'
 import { READ_AHEAD_RECORDS, recordedHashes } from './records-ahead.ts'
-import { type Pace, Replay, type ReplayedJournal } from './replay.ts'
+import { type AfterRecord, Replay, type ReplayedJournal } from './replay.ts'
 import type { Registry } from '../leader/module.ts'
 
 export interface ReplayOptions {
   /** Replays and verifies every record from the first, instead of starting at a checkpoint. */
   readonly fromStart?: boolean
-  readonly pace?: Pace
+  readonly pace?: AfterRecord
   /** Throws `KONOR_REPLAY_TOO_LONG` if more records would have to be replayed. Default: no limit. */
   readonly recordsMax?: number
 }

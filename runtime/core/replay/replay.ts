@@ -38,7 +38,7 @@ export interface ReplayChecks {
 }
 
 /** Called and awaited after each record, so that the caller can yield. Throwing aborts the replay. */
-export type Pace = () => Promise<void> | undefined
+export type AfterRecord = () => Promise<void> | undefined
 
 /**
  * The state of a journal at one position, which can be advanced record by record. Memory use is the state plus the
@@ -48,10 +48,10 @@ export type Pace = () => Promise<void> | undefined
 export class Replay {
   readonly kernel: Kernel
   readonly #journal: ReplayedJournal
-  readonly #pace: Pace
+  readonly #pace: AfterRecord
   #checks: ReplayChecks
 
-  constructor(kernel: Kernel, journal: ReplayedJournal, pace: Pace = () => undefined) {
+  constructor(kernel: Kernel, journal: ReplayedJournal, pace: AfterRecord = () => undefined) {
     this.kernel = kernel
     this.#journal = journal
     this.#pace = pace
@@ -59,7 +59,7 @@ export class Replay {
   }
 
   /** Returns an independent replay at the same position. */
-  fork(pace?: Pace): Replay {
+  fork(pace?: AfterRecord): Replay {
     return new Replay(this.kernel.fork(), this.#journal, pace)
   }
 
@@ -153,7 +153,7 @@ function explainDivergence(
   const k = Array.from({ length: Math.max(recorded.length, got.length) }).findIndex(
     (_, index) => !same(recorded[index], got[index]),
   )
-  const [then, now] = [named(recorded[k]), named(got[k])]
+  const [then, now] = [describeOutput(recorded[k]), describeOutput(got[k])]
   const field = differingField(recorded[k], got[k])
   const what =
     field === undefined ? `${then}, but the replay produced ${now}` : `a different ${field} for ${then}`
@@ -169,13 +169,14 @@ function explainDivergence(
   })
 }
 
-function named(output: Output | undefined): string {
+function describeOutput(output: Output | undefined): string {
   return output === undefined ? 'nothing' : `${output.type} of ${output.address}`
 }
 
 /** Returns the name of the first differing data field, if the outputs otherwise match. Never exposes the values. */
 function differingField(then: Output | undefined, now: Output | undefined): string | undefined {
-  if (then === undefined || now === undefined || named(then) !== named(now)) return undefined
+  if (then === undefined || now === undefined || describeOutput(then) !== describeOutput(now))
+    return undefined
   const fields = new Set([...Object.keys(then.data), ...Object.keys(now.data)])
   return [...fields].sort().find(field => !same(then.data[field], now.data[field]))
 }

@@ -44,17 +44,17 @@ export function stateSummary({ state, checks }: Replay, limit: number): StateSum
     timers: timersIn(state),
     outbox: [...state.effects().values()].map(({ key, kind, from }) => ({ key, kind, from })),
   }
-  const cut = <Item>(list: readonly Item[]): readonly Item[] => list.slice(0, limit)
+  const truncate = <Item>(list: readonly Item[]): readonly Item[] => list.slice(0, limit)
   return {
     ...position,
     stateHash: digestOfBytes(encodeState(state)),
     checks,
     actors: actorCounts(state),
-    heads: cut(lists.heads),
-    groups: cut(lists.groups),
-    locks: cut(lists.locks),
-    timers: cut(lists.timers),
-    outbox: cut(lists.outbox),
+    heads: truncate(lists.heads),
+    groups: truncate(lists.groups),
+    locks: truncate(lists.locks),
+    timers: truncate(lists.timers),
+    outbox: truncate(lists.outbox),
     counts: {
       heads: lists.heads.length,
       groups: lists.groups.length,

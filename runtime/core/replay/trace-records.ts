@@ -5,7 +5,7 @@ import type { Json } from '../../journal/json-of.ts'
 import type { ActorRecord } from '../kernel/actor-record.ts'
 import type { Input } from '../kernel/input.ts'
 import { decodeInputs, decodeOutputs } from '../kernel/record-codec.ts'
-import { actorDetailView, actorState, shownData } from './actor-view.ts'
+import { actorDetailView, actorState, redactedData } from './actor-view.ts'
 import type { ActorChange, Replay, ReplayStep } from './replay.ts'
 
 /** An actor's state transition. Null means that the actor did not exist on that side. */
@@ -77,7 +77,7 @@ function toTraceRecord({ record, changes }: ReplayStep): TraceRecord {
     events: decodeOutputs(record.outputs).map(({ type, address, data }) => ({
       type,
       address,
-      data: shownData(address, data),
+      data: redactedData(address, data),
     })),
     changes: changedStates,
     touched: changes.length - changedStates.length,
@@ -85,7 +85,7 @@ function toTraceRecord({ record, changes }: ReplayStep): TraceRecord {
 }
 
 function toTraceInput({ route, by, body, trace }: Input): TraceRecord['inputs'][number] {
-  const about = aboutOf(body)
+  const about = subjectOf(body)
   return {
     route,
     by,
@@ -97,7 +97,7 @@ function toTraceInput({ route, by, body, trace }: Input): TraceRecord['inputs'][
 /** Fields of an input's body that identify its subject. The trace never includes the body itself. */
 const SUBJECTS = ['address', 'node', 'group', 'name', 'job', 'id', 'key']
 
-function aboutOf(body: Input['body']): string | undefined {
+function subjectOf(body: Input['body']): string | undefined {
   if (body === null || typeof body !== 'object' || Array.isArray(body)) return undefined
   const members = body as Readonly<Record<string, unknown>>
   for (const subject of SUBJECTS) if (typeof members[subject] === 'string') return members[subject]
@@ -138,7 +138,7 @@ export function traceLine(record: TraceRecord, seqWidth = 6): string {
   const moved = changes.map(({ address, from, to }) => `${address}: ${from ?? '-'} -> ${to ?? '-'}`)
   if (actor !== undefined) return `${start(seq, seqWidth, at)}  ${who}  ${what}  ${changeText(actor)}`
   const rest = touched === 0 ? [] : [`${touched} more touched`]
-  return `${start(seq, seqWidth, at)}  ${who}  ${what}  ${[...named(moved), ...rest].join('; ') || '-'}`
+  return `${start(seq, seqWidth, at)}  ${who}  ${what}  ${[...truncateNames(moved), ...rest].join('; ') || '-'}`
 }
 
 function start(seq: number, width: number, at: string | null): string {
@@ -150,7 +150,7 @@ function changeText({ before, after }: NonNullable<TraceRecord['actor']>): strin
   const states = was === is ? is : `${was} -> ${is}`
   // Every field changes when an actor is created or removed, so show only its state.
   if (before === null || after === null) return states
-  return [states, ...named(changedFields(members(before.context), members(after.context)))].join('; ')
+  return [states, ...truncateNames(changedFields(members(before.context), members(after.context)))].join('; ')
 }
 
 function changedFields(then: Members, now: Members): readonly string[] {
@@ -180,10 +180,10 @@ function counted(items: readonly string[]): string {
   const counts = new Map<string, number>()
   for (const item of items) counts.set(item, (counts.get(item) ?? 0) + 1)
   const texts = [...counts].map(([item, count]) => (count === 1 ? item : `${item} x${count}`))
-  return named(texts).join(', ') || '-'
+  return truncateNames(texts).join(', ') || '-'
 }
 
-function named(items: readonly string[]): readonly string[] {
+function truncateNames(items: readonly string[]): readonly string[] {
   return items.length <= NAMED_MAX
     ? items
     : [...items.slice(0, NAMED_MAX), `${items.length - NAMED_MAX} more`]

@@ -3,22 +3,22 @@ import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
 import type { CentralView } from '../../core/contract/fleet-views.ts'
 import { isCutOff } from '../data/api.ts'
 import { connection, listen } from '../data/live.ts'
-import { useMoment } from '../data/moment.ts'
+import { usePointInTime } from '../data/moment.ts'
 import { Needs, usePolledNeeds } from '../data/needs.ts'
 import { failOverTo, watchForFailover, otherCentrals } from '../data/other-centrals.ts'
 import { failedOverFrom, isSessionExpired, session } from '../data/session.ts'
 import { useStore } from '../data/store.ts'
-import { hasUnsent } from '../data/unsent.ts'
+import { hasUnsavedInput } from '../data/unsent.ts'
 import { useNow } from '../parts/time.tsx'
-import { span } from '../parts/format-text.ts'
+import { formatSpan } from '../parts/format-text.ts'
 import { SignInPage } from '../pages/sign-in/sign-in-page.tsx'
-import { listenToKeys } from './keys.tsx'
+import { listenForShortcuts } from './keys.tsx'
 import { Navigation } from './navigation.tsx'
 import { pageAt } from './pages.tsx'
 import { currentHref, useRoute, withQuery } from './route.ts'
 
 /** Above this luminance, black has more contrast than white. The better of the two always reaches 4.5:1 (WCAG 2). */
-const LIGHT_FROM = 0.179
+const LIGHT_LUMINANCE_MIN = 0.179
 
 export function App() {
   const who = useStore(session)
@@ -37,7 +37,7 @@ function Shell() {
   const who = useStore(session)
   useEffect(listen, [])
   useEffect(watchForFailover, [])
-  useEffect(listenToKeys, [])
+  useEffect(listenForShortcuts, [])
   // Focus the heading, so that screen readers announce the new page. A deferred effect could interrupt typing.
   useLayoutEffect(() => document.querySelector<HTMLElement>('h1')?.focus({ preventScroll: true }), [path])
   const needs = usePolledNeeds()
@@ -97,9 +97,10 @@ function UnreachableBanner() {
   if (isOut || now - disconnectedAtMs.current < BANNER_DELAY_MS) return null
   return (
     <p class="banner bad" role="status">
-      Central is unreachable. This page was last updated {span(now - lastSeenMs)} ago. Retrying automatically.
+      Central is unreachable. This page was last updated {formatSpan(now - lastSeenMs)} ago. Retrying
+      automatically.
       {others.length > 0 &&
-        (hasUnsent()
+        (hasUnsavedInput()
           ? ' This page will not fail over, because it has unsaved changes. To discard them, switch to '
           : ' If central stays unreachable, this page fails over to ')}
       <FailoverLinks centrals={others} />
@@ -163,7 +164,7 @@ function FailedOverBanner() {
 /** Marks a historical view, so that it is not mistaken for the current state. */
 function HistoricalViewBanner() {
   const route = useRoute()
-  const { seq } = useMoment()
+  const { seq } = usePointInTime()
   if (seq === undefined) return null
   return (
     <p class="banner past" role="status">
@@ -183,7 +184,10 @@ function labelColours(colour: string | undefined): { background?: string; color?
   canvas.fillRect(0, 0, 1, 1)
   const [red = 0, green = 0, blue = 0] = canvas.getImageData(0, 0, 1, 1).data
   const luminance = 0.2126 * linear(red) + 0.7152 * linear(green) + 0.0722 * linear(blue)
-  return { background: `rgb(${red} ${green} ${blue})`, color: luminance > LIGHT_FROM ? 'black' : 'white' }
+  return {
+    background: `rgb(${red} ${green} ${blue})`,
+    color: luminance > LIGHT_LUMINANCE_MIN ? 'black' : 'white',
+  }
 }
 
 function linear(byte: number): number {

@@ -1,8 +1,8 @@
 import { INSPECTOR_SECTIONS } from '../../core/contract/inspector-sections.ts'
-import { atThisMoment, navigate } from './route.ts'
+import { withPointInTime, navigate } from './route.ts'
 
 /** Global shortcuts. In addition, `g` and a letter navigate to a section. */
-export const KEYS = [
+export const SHORTCUTS = [
   {
     key: '/',
     does: 'Search everything',
@@ -21,7 +21,7 @@ export const KEYS = [
 ] as const
 
 /** Ignores keys that are typed into a field. */
-export function listenToKeys(): () => void {
+export function listenForShortcuts(): () => void {
   let isGoing = false
   const press = (event: KeyboardEvent): void => {
     const { target, key, metaKey, ctrlKey, altKey } = event
@@ -34,8 +34,8 @@ export function listenToKeys(): () => void {
       return
     const section = isGoing ? INSPECTOR_SECTIONS.find(one => one.key === key) : undefined
     isGoing = key === 'g' && !isGoing
-    if (section !== undefined) navigate(atThisMoment(section.path))
-    const known = section === undefined ? KEYS.find(one => one.key === key) : undefined
+    if (section !== undefined) navigate(withPointInTime(section.path))
+    const known = section === undefined ? SHORTCUTS.find(one => one.key === key) : undefined
     if (known === undefined) return
     event.preventDefault()
     known.press()
@@ -45,9 +45,9 @@ export function listenToKeys(): () => void {
 }
 
 /** The dialog that lists the keyboard shortcuts. */
-export function KeysHelp() {
+export function ShortcutsHelp() {
   const all = [
-    ...KEYS.map(({ key, does }) => [key, does] as const),
+    ...SHORTCUTS.map(({ key, does }) => [key, does] as const),
     ...INSPECTOR_SECTIONS.map(({ key, title }) => [`g ${key}`, title] as const),
   ]
   return (

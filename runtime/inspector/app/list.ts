@@ -13,7 +13,7 @@ export function useList<Item>(
   options: ResourceOptions<Page<Item>> = {},
   limit = LISTED_MAX,
 ): Resource<Page<Item>> {
-  return useResource<Page<Item>>(limited(path, limit), options)
+  return useResource<Page<Item>>(withLimit(path, limit), options)
 }
 
 /** Loads all items of a list. The list is incomplete while `next` is not null. */
@@ -21,7 +21,7 @@ export function useAll<Item>(
   path: string | undefined,
   options: ResourceOptions<Page<Item>> = {},
 ): Resource<Page<Item>> {
-  return useResource<Page<Item>>(path && limited(path, PAGE_ITEMS), { ...options, read: readAll })
+  return useResource<Page<Item>>(path && withLimit(path, PAGE_ITEMS), { ...options, read: readAll })
 }
 
 async function readAll<Item>(
@@ -41,6 +41,6 @@ async function readAll<Item>(
   return all
 }
 
-function limited(path: string, limit: number): string {
+function withLimit(path: string, limit: number): string {
   return `${path}${path.includes('?') ? '&' : '?'}limit=${limit}`
 }

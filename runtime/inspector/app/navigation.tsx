@@ -4,7 +4,7 @@ import { NEED_TONES } from '../../core/contract/need-kinds.ts'
 import { useNeeds } from '../data/needs.ts'
 import { session, signOut } from '../data/session.ts'
 import { useStore } from '../data/store.ts'
-import { KeysHelp } from './keys.tsx'
+import { ShortcutsHelp } from './keys.tsx'
 import { sectionOf } from './pages.tsx'
 import { useRoute } from './route.ts'
 import { Search } from './search.tsx'
@@ -49,7 +49,7 @@ export function Navigation() {
           Sign out
         </button>
         <ThemeChoice />
-        <KeysHelp />
+        <ShortcutsHelp />
       </footer>
     </nav>
   )
@@ -76,10 +76,10 @@ function SectionLink({
 function NeedsCount() {
   const items = useNeeds().data?.items ?? []
   const tones = items.map(({ kind }) => NEED_TONES[kind])
-  const gravest = (['bad', 'waits', 'warn'] as const).find(tone => tones.includes(tone))
-  if (gravest === undefined) return null
+  const mostSevere = (['bad', 'waits', 'warn'] as const).find(tone => tones.includes(tone))
+  if (mostSevere === undefined) return null
   return (
-    <span class="count" data-tone={gravest}>
+    <span class="count" data-tone={mostSevere}>
       {items.length}
       <span class="unseen"> to review</span>
     </span>

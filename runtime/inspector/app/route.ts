@@ -47,7 +47,7 @@ export function withQuery({ path, query }: Route, changes: Readonly<Record<strin
 }
 
 /** Adds the page's `at` parameter to a link, so that links from a historical view stay at that record. */
-export function atThisMoment(href: string): string {
+export function withPointInTime(href: string): string {
   const at = route.get().query.get('at')
   const { path, query } = routeOf(href)
   return at === null || query.has('at') ? href : withQuery({ path, query }, { at })
@@ -89,7 +89,7 @@ export function followLinks(): void {
     const path = withoutBase(link.pathname)
     if (path === undefined || path.startsWith('/api/') || link.hash !== '') return
     event.preventDefault()
-    navigate(link.dataset['now'] === undefined ? atThisMoment(currentHref(link)) : currentHref(link))
+    navigate(link.dataset['now'] === undefined ? withPointInTime(currentHref(link)) : currentHref(link))
     window.scrollTo(0, 0)
   })
 }

@@ -1,10 +1,10 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { FoundKind, FoundView, SearchView } from '../../core/contract/overview-views.ts'
 import { getJson, Problem, problemOf } from '../data/api.ts'
-import { useMoment } from '../data/moment.ts'
+import { usePointInTime } from '../data/moment.ts'
 import { Status } from '../parts/status.tsx'
 import { addressHref, deploymentHref, offerHref, pathHref } from '../parts/format-text.ts'
-import { atThisMoment, navigate } from './route.ts'
+import { withPointInTime, navigate } from './route.ts'
 
 /** Debounce delay for search requests. */
 const DEBOUNCE_MS = 150
@@ -31,7 +31,9 @@ interface SearchResult {
 
 function useSearchResult(text: string, limit: number): SearchResult | undefined {
   const [answer, setAnswer] = useState<SearchResult>()
-  const path = useMoment().pathAt(`/search?${new URLSearchParams({ search: text, limit: String(limit) })}`)
+  const path = usePointInTime().pathAt(
+    `/search?${new URLSearchParams({ search: text, limit: String(limit) })}`,
+  )
   useEffect(() => {
     if (text === '') return setAnswer(undefined)
     const superseded = new AbortController()
@@ -70,7 +72,7 @@ export function Search() {
     if (first === undefined) return
     type('')
     field.current?.blur()
-    navigate(atThisMoment(first.href))
+    navigate(withPointInTime(first.href))
   }, [isEntered, answer])
   const press = (event: KeyboardEvent & { readonly currentTarget: HTMLElement }): void => {
     if (event.key === 'Enter' && event.target === field.current) setEntered(true)

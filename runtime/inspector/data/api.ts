@@ -6,12 +6,12 @@ export interface ProblemBody {
   readonly title?: string
   readonly detail?: string
   readonly code?: string
-  readonly errors?: readonly Fault[]
+  readonly errors?: readonly FieldError[]
   readonly details?: { readonly job?: string; readonly role?: string; readonly needed?: string }
 }
 
 /** One validation error and its location in the request. */
-export interface Fault {
+export interface FieldError {
   readonly pointer?: string
   readonly message: string
 }
@@ -21,7 +21,7 @@ export class Problem extends Error {
   readonly status: number
   readonly code: string
   readonly errors: readonly string[]
-  readonly faults: readonly Fault[]
+  readonly fieldErrors: readonly FieldError[]
   /** The later job that an undo conflicts with. */
   readonly job: string | undefined
   /** Whether the user can propose the rejected change in a change request. */
@@ -32,7 +32,7 @@ export class Problem extends Error {
     this.status = status
     this.code = code
     this.errors = errors.map(({ message }) => message)
-    this.faults = errors
+    this.fieldErrors = errors
     this.needsRequest =
       code === 'KONOR_REQUEST_NEEDED' || (details?.role === 'editor' && details.needed === 'publisher')
     this.job = code === 'KONOR_ENGINE_UNDO_CONFLICT' ? details?.job : undefined
@@ -53,7 +53,7 @@ const API = `${BASE}/api/v1`
 /** CSRF token for writes. Central issues it with the session. */
 let csrf = ''
 
-export function useCsrf(token: string): void {
+export function setCsrfToken(token: string): void {
   csrf = token
 }
 
@@ -144,7 +144,7 @@ async function fetchApi(path: string, init: RequestInit): Promise<Response> {
 
 async function bodyOf<Body>(response: Response): Promise<Body> {
   const text = await response.text()
-  const body = parsed(text)
+  const body = parseBody(text)
   if (response.ok) return body as Body
   if (response.status === 401 && sessionManager?.hasEnded() === true)
     throw new Problem(401, {
@@ -153,7 +153,7 @@ async function bodyOf<Body>(response: Response): Promise<Body> {
   throw new Problem(response.status, (body ?? { title: text.slice(0, 200) }) as ProblemBody)
 }
 
-function parsed(text: string): unknown {
+function parseBody(text: string): unknown {
   if (text === '') return undefined
   try {
     return JSON.parse(text)

@@ -5,7 +5,7 @@ import { BASE } from './base.ts'
 import { connection, markSeen, reopenStream } from './live.ts'
 import { createStore } from './store.ts'
 import { isStillSignedIn } from './session.ts'
-import { hasUnsent } from './unsent.ts'
+import { hasUnsavedInput } from './unsent.ts'
 import type { TicketView } from '../../core/contract/session-views.ts'
 
 /** A ticket is valid for six times this interval. */
@@ -62,7 +62,7 @@ export function failOverTo({ url }: CentralView): void {
 }
 
 /** A central that only restarted responds again within this time. */
-const GONE_AFTER_MS = 2_000
+const UNREACHABLE_AFTER_MS = 2_000
 const POLL_MS = 500
 const HEALTH_TIMEOUT_MS = 3_000
 /** Maximum time that a browser needs to reopen a stream. */
@@ -84,9 +84,9 @@ export function watchForFailover(): () => void {
         reopenStream()
         await waitUntilLive(STREAM_MS_MAX)
         silentSinceMs = Date.now()
-      } else if (Date.now() - silentSinceMs >= GONE_AFTER_MS && !hasUnsent()) {
+      } else if (Date.now() - silentSinceMs >= UNREACHABLE_AFTER_MS && !hasUnsavedInput()) {
         const next = await firstReachable(otherCentrals.get())
-        if (next !== undefined && !hasUnsent()) return failOverTo(next)
+        if (next !== undefined && !hasUnsavedInput()) return failOverTo(next)
       }
       if (connection.get().state === 'away') await pause(POLL_MS)
     }

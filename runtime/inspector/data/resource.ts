@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { getJson, Problem } from './api.ts'
 import { onEvent } from './live.ts'
-import { useMoment } from './moment.ts'
+import { usePointInTime } from './moment.ts'
 
 /** Data fetched from central. The previous data stays during a refetch, to avoid flicker. */
 export interface Resource<Body> {
@@ -14,9 +14,9 @@ export interface Resource<Body> {
 /** Minimum interval between refetches, because events arrive in bursts. */
 const REFETCH_MS_MIN = 400
 /** Poll interval for data that changes without events, such as the number of nodes that applied a candidate. */
-const MOVING_MS = 1_000
+const CONTINUOUS_POLL_MS = 1_000
 /** Poll interval for work that finishes without an event, such as slow nodes after their rollout. */
-const OPEN_MS = 5_000
+const OPEN_WORK_POLL_MS = 5_000
 /**
  * Idle time per unit of request time. Requests take at most a fifth of the time, so large lists are polled less often.
  */
@@ -24,13 +24,13 @@ const IDLE_PER_REQUEST = 4
 
 export interface ResourceOptions<Body> {
   /** True while the data changes continuously. */
-  readonly isMoving?: (data: Body) => boolean
+  readonly changesContinuously?: (data: Body) => boolean
   /** True while the data shows unfinished or open-ended work that changes without events. */
   readonly isOpen?: (data: Body) => boolean
   /** The path specifies its own point in time, regardless of the page's. */
-  readonly isAtItsOwnTime?: boolean
+  readonly hasOwnPointInTime?: boolean
   /** The data spans all of history, regardless of the page's point in time. */
-  readonly isOfAllTimes?: boolean
+  readonly spansAllHistory?: boolean
   /** Custom reader for data that needs several requests. Its callback shows partial data during the first load. */
   readonly read?: Read<Body>
 }
@@ -45,10 +45,11 @@ export function useResource<Body>(
   path: string | undefined,
   options: ResourceOptions<Body> = {},
 ): Resource<Body> {
-  const { isAtItsOwnTime = false, isOfAllTimes = false } = options
-  const moment = useMoment()
-  const fetchedPath = path === undefined || isAtItsOwnTime || isOfAllTimes ? path : moment.pathAt(path)
-  const isLive = moment.seq === undefined && !isAtItsOwnTime
+  const { hasOwnPointInTime = false, spansAllHistory = false } = options
+  const pointInTime = usePointInTime()
+  const fetchedPath =
+    path === undefined || hasOwnPointInTime || spansAllHistory ? path : pointInTime.pathAt(path)
+  const isLive = pointInTime.seq === undefined && !hasOwnPointInTime
   // The options may depend on data that the page received later.
   const latest = useRef(options)
   latest.current = options
@@ -84,15 +85,15 @@ function watchPath<Body>(
   let isDue = false
   /** Historical data is immutable, so one response is enough. */
   let isSettled = false
-  const again = (inMs: number): void => {
+  const refetch = (inMs: number): void => {
     const atMs = Date.now() + inMs
     if (isSettled || document.hidden || dueMs <= atMs) return
     window.clearTimeout(timer)
     dueMs = atMs
     timer = window.setTimeout(() => void load(), inMs)
   }
-  const againSoon = (): void =>
-    again(Math.max(0, requestedMs + Math.max(REFETCH_MS_MIN, tookMs * (1 + IDLE_PER_REQUEST)) - Date.now()))
+  const scheduleRefetch = (): void =>
+    refetch(Math.max(0, requestedMs + Math.max(REFETCH_MS_MIN, tookMs * (1 + IDLE_PER_REQUEST)) - Date.now()))
   const show = (data: Body): void => update({ data, problem: undefined, atMs: Date.now() })
   const load = async (): Promise<void> => {
     dueMs = Infinity
@@ -105,17 +106,22 @@ function watchPath<Body>(
       isSettled = !isLive
       show(data)
       tookMs = Date.now() - requestedMs
-      const { isMoving, isOpen } = options.current
-      const restMs = isMoving?.(data) === true ? MOVING_MS : isOpen?.(data) === true ? OPEN_MS : undefined
-      if (restMs !== undefined) again(Math.max(restMs, tookMs * IDLE_PER_REQUEST))
+      const { changesContinuously, isOpen } = options.current
+      const restMs =
+        changesContinuously?.(data) === true
+          ? CONTINUOUS_POLL_MS
+          : isOpen?.(data) === true
+            ? OPEN_WORK_POLL_MS
+            : undefined
+      if (restMs !== undefined) refetch(Math.max(restMs, tookMs * IDLE_PER_REQUEST))
     } catch (thrown) {
       if (ended.signal.aborted) return
       if (thrown instanceof Problem) update({ problem: thrown })
-      if (!(thrown instanceof Problem) || thrown.isUnavailable) again(MOVING_MS)
+      if (!(thrown instanceof Problem) || thrown.isUnavailable) refetch(CONTINUOUS_POLL_MS)
       else isSettled = !isLive
     } finally {
       isFetching = false
-      if (isDue && !ended.signal.aborted) againSoon()
+      if (isDue && !ended.signal.aborted) scheduleRefetch()
     }
   }
   void load()
@@ -123,7 +129,7 @@ function watchPath<Body>(
     // A call without an event means "refetch everything". The pending request may then be stuck on a lost central, so
     // do not wait for it.
     if (event !== undefined && isFetching) isDue = true
-    else againSoon()
+    else scheduleRefetch()
   })
   return () => {
     unsubscribe()

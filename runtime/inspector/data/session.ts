@@ -1,11 +1,11 @@
 import { currentRoute, navigate, currentHref } from '../app/route.ts'
 import type { WhoView } from '../../core/contract/request-views.ts'
 import type { SessionView } from '../../core/contract/session-views.ts'
-import { getJson, setSessionManager, Problem, send, useCsrf } from './api.ts'
+import { getJson, setSessionManager, Problem, send, setCsrfToken } from './api.ts'
 import { BASE } from './base.ts'
 import { connection, reopenStream } from './live.ts'
 import { createStore } from './store.ts'
-import { hasUnsent } from './unsent.ts'
+import { hasUnsavedInput } from './unsent.ts'
 import { useResource } from './resource.ts'
 
 const RETRY_MS = 1_000
@@ -29,7 +29,7 @@ function startSession(found: SessionView): void {
 }
 
 function adoptSession(found: SessionView): void {
-  useCsrf(found.csrf)
+  setCsrfToken(found.csrf)
   isSessionExpired.set(false)
   session.set(found)
 }
@@ -62,7 +62,7 @@ setSessionManager({
   },
   hasEnded() {
     if (!session.get()) return false
-    if (hasUnsent()) isSessionExpired.set(true)
+    if (hasUnsavedInput()) isSessionExpired.set(true)
     else session.set(null)
     return isSessionExpired.get()
   },
@@ -71,7 +71,7 @@ setSessionManager({
 /** The identity provider's redirect path. */
 const RETURN_PATH = '/sign-in'
 /** Storage key for the page that the user wanted before the redirect. */
-const WANTED = 'konor-wanted'
+const RETURN_PAGE_KEY = 'konor-wanted'
 
 /** Why the identity provider or central rejected the sign-in. */
 export const refusedSignIn = createStore<Problem | undefined>(undefined)
@@ -101,20 +101,20 @@ export async function resumeSession(): Promise<void> {
       // The secret is used or expired. An earlier session may still be valid.
     }
   }
-  await resumeOwn()
+  await resumeStoredSession()
 }
 
 /**
  * Only an explicit response from central signs the user out. If central is restarting, the page retries until it
  * responds.
  */
-async function resumeOwn(): Promise<void> {
+async function resumeStoredSession(): Promise<void> {
   try {
     adoptSession(await getJson<SessionView>('/session'))
   } catch (thrown) {
     if (!(thrown instanceof Problem && thrown.isUnavailable)) return session.set(null)
     connection.set({ ...connection.get(), state: 'away' })
-    setTimeout(() => void resumeOwn(), RETRY_MS)
+    setTimeout(() => void resumeStoredSession(), RETRY_MS)
   }
 }
 
@@ -139,12 +139,12 @@ export async function signIn(apiKey: string): Promise<void> {
 export async function goToProvider(): Promise<void> {
   const returnTo = `${location.origin}${BASE}${RETURN_PATH}`
   const { url } = await send<{ readonly url: string }>('POST', '/sign-in', { body: { returnTo } })
-  sessionStorage.setItem(WANTED, currentHref())
+  sessionStorage.setItem(RETURN_PAGE_KEY, currentHref())
   location.assign(url)
 }
 
 async function finishProviderSignIn(returned: string): Promise<void> {
-  const wanted = sessionStorage.getItem(WANTED) ?? '/'
+  const wanted = sessionStorage.getItem(RETURN_PAGE_KEY) ?? '/'
   // The provider's parameters are single-use and must not stay in the browser history.
   navigate(wanted.startsWith(RETURN_PATH) ? '/' : wanted, { replace: true })
   try {
@@ -167,7 +167,7 @@ export async function signOut(): Promise<void> {
 }
 
 /** Returns why the user may not change the resource at an address, or undefined if no reason is known. */
-export function useBlockerAt(address: string): string | undefined {
+export function usePermissionBlocker(address: string): string | undefined {
   const path = `/whoami?about=${encodeURIComponent(address)}`
-  return useResource<WhoView>(path, { isAtItsOwnTime: true }).data?.unless
+  return useResource<WhoView>(path, { hasOwnPointInTime: true }).data?.unless
 }

@@ -1,20 +1,20 @@
 import { useEffect } from 'preact/hooks'
 
-let held = 0
+let unsavedCount = 0
 
 /** While `isHeld` is true, the page has unsaved input and does not navigate away automatically. */
-export function useUnsent(isHeld: boolean): void {
+export function useUnsavedInput(isUnsaved: boolean): void {
   useEffect(() => {
-    if (!isHeld) return undefined
-    held++
-    return () => void held--
-  }, [isHeld])
+    if (!isUnsaved) return undefined
+    unsavedCount++
+    return () => void unsavedCount--
+  }, [isUnsaved])
 }
 
 /** An open dialog or a non-empty form also counts as unsaved input. */
-export function hasUnsent(): boolean {
+export function hasUnsavedInput(): boolean {
   const isTyped = [...document.querySelectorAll<HTMLInputElement>('main form input')].some(
     ({ value }) => value !== '',
   )
-  return held > 0 || isTyped || document.querySelector('dialog[open]') !== null
+  return unsavedCount > 0 || isTyped || document.querySelector('dialog[open]') !== null
 }

@@ -1,9 +1,9 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { useMoment } from '../data/moment.ts'
+import { usePointInTime } from '../data/moment.ts'
 import { session } from '../data/session.ts'
 import { createStore, type Store, useStore } from '../data/store.ts'
-import { capital } from './format-text.ts'
+import { capitalize } from './format-text.ts'
 import { useAttempt } from './panel.tsx'
 
 export interface ActionProps {
@@ -18,8 +18,8 @@ export interface ActionProps {
   /** The equivalent CLI command, if there is one. */
   readonly command?: string | undefined
   /** Why the action is unavailable. */
-  readonly unless?: string | undefined
-  readonly isGrave?: boolean
+  readonly disabledReason?: string | undefined
+  readonly isDestructive?: boolean
   /** For an effect that loads after the dialog opens. The user cannot confirm until it is shown. */
   readonly isShown?: Store<boolean>
   readonly act: () => Promise<unknown>
@@ -30,11 +30,11 @@ export interface ActionProps {
  * the reason, because a disabled button is not reachable by keyboard.
  */
 export function Action(props: ActionProps) {
-  const { verb, object, label = capital(verb), isGrave = false } = props
-  const why = useBlocker(props.unless)
+  const { verb, object, label = capitalize(verb), isDestructive = false } = props
+  const why = useBlocker(props.disabledReason)
   const button = useRef<HTMLButtonElement>(null)
   const dialog = useRef<HTMLDialogElement>(null)
-  useEffect(() => () => leaveFocus(button.current), [])
+  useEffect(() => () => moveFocus(button.current), [])
   // Snapshot the props, because the page keeps updating behind the dialog and the user must confirm what they read.
   const [confirming, setConfirming] = useState<ActionProps>()
   const [isReasonShown, setReasonShown] = useState(false)
@@ -48,7 +48,7 @@ export function Action(props: ActionProps) {
       <button
         ref={button}
         type="button"
-        class={isGrave ? 'grave' : undefined}
+        class={isDestructive ? 'grave' : undefined}
         aria-disabled={why !== undefined}
         title={why ?? `${verb} ${object}`}
         onClick={open}
@@ -74,18 +74,18 @@ export function Action(props: ActionProps) {
  * A button often disappears after its action. Move the focus, so that keyboard users do not restart at the top of the
  * document.
  */
-function leaveFocus(button: HTMLElement | null): void {
+function moveFocus(button: HTMLElement | null): void {
   if (document.activeElement === button)
     document.querySelector<HTMLElement>('h1')?.focus({ preventScroll: true })
 }
 
 /** Returns why a write is unavailable: a historical view, a read-only key, or `unless`. */
-export function useBlocker(unless: string | undefined): string | undefined {
-  const moment = useMoment()
+export function useBlocker(disabledReason: string | undefined): string | undefined {
+  const moment = usePointInTime()
   const who = useStore(session)
   if (moment.seq !== undefined) return 'you are viewing a past state'
   if (who?.role === 'viewer') return 'your API key is read-only'
-  return unless
+  return disabledReason
 }
 
 const AT_ONCE = createStore(true)
@@ -97,11 +97,11 @@ function Confirmation({
   effect,
   command,
   act,
-  isGrave,
+  isDestructive,
   close,
 }: ActionProps & { readonly close: () => void }) {
   const [notice, attempt] = useAttempt()
-  const [isUnderWay, setUnderWay] = useState(false)
+  const [isInProgress, setUnderWay] = useState(false)
   const isRead = useStore(isShown)
   const confirm = async (): Promise<void> => {
     setUnderWay(true)
@@ -111,7 +111,7 @@ function Confirmation({
   return (
     <>
       <h2>
-        {capital(verb)} {object}?
+        {capitalize(verb)} {object}?
       </h2>
       <div>{effect}</div>
       {command !== undefined && <Copyable text={command} />}
@@ -122,11 +122,11 @@ function Confirmation({
         </button>
         <button
           type="button"
-          class={isGrave === true ? 'grave' : 'main'}
-          disabled={isUnderWay || !isRead}
+          class={isDestructive === true ? 'grave' : 'main'}
+          disabled={isInProgress || !isRead}
           onClick={confirm}
         >
-          {capital(verb)} {object}
+          {capitalize(verb)} {object}
         </button>
       </footer>
     </>
@@ -154,15 +154,15 @@ export function Copyable({ text, name = text }: { readonly text: string; readonl
   )
 }
 
-interface OnlyNowProps {
+interface LiveOnlyProps {
   /** The subject of the notice in a historical view. If omitted, there is no notice. */
   readonly what?: string
   readonly children: ComponentChildren
 }
 
 /** Wraps content that is not journaled, which a historical view cannot show. */
-export function OnlyNow({ what, children }: OnlyNowProps) {
-  const { seq } = useMoment()
+export function LiveOnly({ what, children }: LiveOnlyProps) {
+  const { seq } = usePointInTime()
   if (seq === undefined) return <>{children}</>
   return what === undefined ? null : <p class="quiet">{what} are not available for a past state.</p>
 }

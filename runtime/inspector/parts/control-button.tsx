@@ -5,7 +5,7 @@ import type { DiffView } from '../../core/contract/views.ts'
 import type { GroupView } from '../../core/contract/views.ts'
 import { getJson, Problem, problemOf, send, type Write } from '../data/api.ts'
 import { useResource } from '../data/resource.ts'
-import { useBlockerAt } from '../data/session.ts'
+import { usePermissionBlocker } from '../data/session.ts'
 import { createStore } from '../data/store.ts'
 import { Action } from './action.tsx'
 import { Value } from './redacted.tsx'
@@ -22,7 +22,7 @@ interface ControlButtonProps {
 }
 
 /** The dialog's content, and the revision or plan that the confirmation is bound to. */
-interface Seen {
+interface ConfirmationTarget {
   readonly effect: ComponentChild
   readonly write: Write
 }
@@ -32,10 +32,10 @@ interface Seen {
  * so a list can have many. Central rejects the action if the revision, wave or plan has changed since.
  */
 export function ControlButton({ verb, of }: ControlButtonProps) {
-  const seen = useRef<Seen | undefined>(undefined)
+  const seen = useRef<ConfirmationTarget | undefined>(undefined)
   const path = of.startsWith('/') ? deploymentHref(of) : groupHref(of)
   const [isShown] = useState(() => createStore(false))
-  const onLoaded = (found: Seen | undefined): void => {
+  const onLoaded = (found: ConfirmationTarget | undefined): void => {
     seen.current = found
     isShown.set(found !== undefined)
   }
@@ -46,8 +46,8 @@ export function ControlButton({ verb, of }: ControlButtonProps) {
         {...{ verb, act, isShown }}
         object={verb === 'keep' ? `the running version of ${of}` : of}
         label={verb === 'keep' ? 'Keep the running version' : undefined}
-        isGrave={verb === 'abort'}
-        unless={useBlockerAt(of.startsWith('/') ? `deployment${of}` : `group/${of}`)}
+        isDestructive={verb === 'abort'}
+        disabledReason={usePermissionBlocker(of.startsWith('/') ? `deployment${of}` : `group/${of}`)}
         command={`konor rollout ${verb} ${of}`}
         effect={<Effect {...{ verb, of, path, onLoaded }} />}
       />
@@ -70,11 +70,11 @@ export function ContinueDeployment({ of }: { readonly of: DeploymentView | undef
 
 interface EffectProps extends ControlButtonProps {
   readonly path: string
-  readonly onLoaded: (seen: Seen | undefined) => void
+  readonly onLoaded: (seen: ConfirmationTarget | undefined) => void
 }
 
 function Effect({ verb, of, path, onLoaded }: EffectProps) {
-  const [found, setFound] = useState<Seen | Problem>()
+  const [found, setFound] = useState<ConfirmationTarget | Problem>()
   useEffect(() => {
     const closed = new AbortController()
     const read = of.startsWith('/') ? readDeployment : readGroup
@@ -97,7 +97,11 @@ function Effect({ verb, of, path, onLoaded }: EffectProps) {
 /** Maximum number of keys that the dialog lists. */
 const DIALOG_KEYS_MAX = 20
 
-async function readGroup(verb: ControlAction, path: string, signal: AbortSignal): Promise<Seen> {
+async function readGroup(
+  verb: ControlAction,
+  path: string,
+  signal: AbortSignal,
+): Promise<ConfirmationTarget> {
   const { name, candidate, committed, rollout, counts, held, policy } = await getJson<GroupView>(path, signal)
   const revision = candidate?.revision ?? committed?.revision
   const reached = plural(rollout?.wave?.nodes ?? counts.live, 'node')
@@ -143,7 +147,11 @@ export function abortText(
     : `${stops} The group rolls back to revision ${committed}, which affects up to ${nodes}.`
 }
 
-async function readDeployment(verb: ControlAction, path: string, signal: AbortSignal): Promise<Seen> {
+async function readDeployment(
+  verb: ControlAction,
+  path: string,
+  signal: AbortSignal,
+): Promise<ConfirmationTarget> {
   const { unknown, planDigest } = await getJson<DeploymentView>(path, signal)
   const write = verb === 'promote' ? { body: { plan: planDigest } } : {}
   if (verb === 'abort')
@@ -170,7 +178,7 @@ const VALUE_LENGTH_MAX = 40
 /** Lists a revision's changes, one line per key. Renders nothing if the user may not read the values. */
 export function Changed({ group, from, to, keysMax }: ChangedProps) {
   const path = `${groupHref(group)}/diff?from=${from}&to=${to}`
-  const changes = useResource<DiffView>(path, { isAtItsOwnTime: true }).data?.groups[0]?.changes ?? []
+  const changes = useResource<DiffView>(path, { hasOwnPointInTime: true }).data?.groups[0]?.changes ?? []
   if (changes.length === 0) return null
   return (
     <ul class="changed">

@@ -2,7 +2,7 @@ import '../styles/changes.css'
 import { useMemo, useState } from 'preact/hooks'
 import { Fragment } from 'preact'
 import { flagSummary } from '../../core/contract/flag-status.ts'
-import { extentText, linesOf, type TextDiff } from '../../core/diff/diff-text.ts'
+import { summarizeDiff, linesOf, type TextDiff } from '../../core/diff/diff-text.ts'
 import { diffValues } from '../../core/diff/diff-values.ts'
 import type { DiffBounds, DiffPart } from '../../core/diff/value-diff.ts'
 import { plainText } from '../../core/diff/value-pair.ts'
@@ -13,15 +13,15 @@ import { treeLines } from '../../core/diff/tree-lines.ts'
 import { ShowButton } from './redacted.tsx'
 import { byName, namesText, plural } from './format-text.ts'
 import type { Hunk, HunkLine } from '../../core/diff/hunks-of.ts'
-import { cutText } from '../../core/diff/text-pair.ts'
+import { truncateText } from '../../core/diff/text-pair.ts'
 
 const MARKS = { added: '+', changed: '~', removed: '−' } as const
 /** More changes would freeze the page. */
 const SHOWN_MAX = 500
 /** Limits for a value's diff, initially and after "Show more". New text shows only its start and its length. */
-const FIRST: DiffBounds = { lengthMax: 200, widthMax: 400, linesMax: 60 }
-const NEW: DiffBounds = { ...FIRST, linesMax: 10 }
-const MORE: DiffBounds = { ...FIRST, linesMax: 2_000 }
+const INITIAL_BOUNDS: DiffBounds = { lengthMax: 200, widthMax: 400, linesMax: 60 }
+const NEW_TEXT_BOUNDS: DiffBounds = { ...INITIAL_BOUNDS, linesMax: 10 }
+const EXPANDED_BOUNDS: DiffBounds = { ...INITIAL_BOUNDS, linesMax: 2_000 }
 
 interface EntryChangesProps {
   readonly changes: readonly EntryDiff[]
@@ -83,7 +83,7 @@ interface ChangedProps {
 }
 
 function Changed({ change, isHidden, summarizesFlags }: ChangedProps) {
-  const [bounds, setBounds] = useState(change.op === 'changed' ? FIRST : NEW)
+  const [bounds, setBounds] = useState(change.op === 'changed' ? INITIAL_BOUNDS : NEW_TEXT_BOUNDS)
   const [isRevealed, setRevealed] = useState(false)
   const { key, before, after, resealed } = change
   const isRedacted = useMemo(
@@ -116,7 +116,8 @@ function Changed({ change, isHidden, summarizesFlags }: ChangedProps) {
   const isLong =
     isShown &&
     (isCut || !hasFolds) &&
-    (summary !== undefined || [before, after].some(value => plainText(value).length > FIRST.lengthMax))
+    (summary !== undefined ||
+      [before, after].some(value => plainText(value).length > INITIAL_BOUNDS.lengthMax))
   return (
     <>
       {parts.map((part, at) => (
@@ -137,12 +138,12 @@ function Changed({ change, isHidden, summarizesFlags }: ChangedProps) {
       ))}
       {(isLong || isCut) && (
         <li>
-          {isCut && bounds !== MORE && (
-            <button type="button" onClick={() => setBounds(MORE)}>
+          {isCut && bounds !== EXPANDED_BOUNDS && (
+            <button type="button" onClick={() => setBounds(EXPANDED_BOUNDS)}>
               Show more
             </button>
           )}
-          {isLong && <Whole before={before} after={after} />}
+          {isLong && <FullValues before={before} after={after} />}
         </li>
       )}
     </>
@@ -153,7 +154,7 @@ function Part({ before, after, note, text }: DiffPart) {
   if (text !== undefined)
     return (
       <span class="quiet">
-        {extentText(text)}
+        {summarizeDiff(text)}
         {note !== undefined && `: ${note}`}
       </span>
     )
@@ -167,18 +168,18 @@ function Part({ before, after, note, text }: DiffPart) {
 }
 
 /** Shows both values in full. */
-function Whole({ before, after }: { readonly before: unknown; readonly after: unknown }) {
+function FullValues({ before, after }: { readonly before: unknown; readonly after: unknown }) {
   const [isOpen, setOpen] = useState(false)
   return (
     <details class="whole" onToggle={event => setOpen(event.currentTarget.open)}>
       <summary>Full value</summary>
-      {isOpen && before !== undefined && <del>{wholeText(before)}</del>}
-      {isOpen && after !== undefined && <ins>{wholeText(after)}</ins>}
+      {isOpen && before !== undefined && <del>{fullValueText(before)}</del>}
+      {isOpen && after !== undefined && <ins>{fullValueText(after)}</ins>}
     </details>
   )
 }
 
-function wholeText(value: unknown): string {
+function fullValueText(value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(value, null, 2)
 }
 
@@ -192,7 +193,7 @@ function TextLines({ text: { hunks, unshown }, whole }: TextLinesProps) {
       {hunks.map((hunk, at) => (
         <Fragment key={hunk.oldStart}>
           <Fold from={ends[at] ?? 1} to={hunk.youngStart} lines={lines} />
-          <pre>{numbered(hunk).map(([number, line]) => lineOf(number, line))}</pre>
+          <pre>{numbered(hunk).map(([number, line]) => renderLine(number, line))}</pre>
         </Fragment>
       ))}
       {unshown > 0 && <p class="fold">and {plural(unshown, 'more line')}</p>}
@@ -229,7 +230,9 @@ function Fold({ from, to, lines }: FoldProps) {
       </button>
       {opened > 0 && (
         <pre>
-          {shown.map((text, at) => lineOf(from + at, { op: 'same', text: cutText(text, WIDTH_MAX) }))}
+          {shown.map((text, at) =>
+            renderLine(from + at, { op: 'same', text: truncateText(text, WIDTH_MAX) }),
+          )}
         </pre>
       )}
     </>
@@ -247,7 +250,7 @@ function numbered({ oldStart, youngStart, lines }: Hunk): readonly (readonly [nu
   })
 }
 
-function lineOf(at: number, { op, text, differs }: HunkLine) {
+function renderLine(at: number, { op, text, differs }: HunkLine) {
   const Line = op === 'same' ? 'span' : op === 'removed' ? 'del' : 'ins'
   const [start, end] = differs ?? [0, 0]
   return (

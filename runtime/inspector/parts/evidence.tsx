@@ -1,5 +1,5 @@
 import type { EvidenceView, RunView } from '../../core/contract/promotion-views.ts'
-import { namesText, pathHref, span } from './format-text.ts'
+import { namesText, pathHref, formatSpan } from './format-text.ts'
 import { Table } from './table.tsx'
 import { Time } from './time.tsx'
 import { Warnings } from './panel.tsx'
@@ -37,7 +37,10 @@ export function Evidence({ evidence: { from, at, items }, warnings = [] }: Evide
         columns={[
           { title: 'Keys', cell: ({ keys }) => <Keys keys={keys} /> },
           { title: 'Group', cell: ({ run }) => run?.group ?? <b>no evidence</b> },
-          { title: 'Committed for', cell: ({ run }) => run && span(Date.parse(at) - Date.parse(run.since)) },
+          {
+            title: 'Committed for',
+            cell: ({ run }) => run && formatSpan(Date.parse(at) - Date.parse(run.since)),
+          },
           { title: 'Processes', cell: ({ run }) => run?.processes, isNumber: true },
           { title: 'Nodes', cell: ({ run }) => run?.nodes, isNumber: true },
         ]}

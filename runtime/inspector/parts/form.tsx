@@ -49,7 +49,7 @@ interface FormProps {
   /** Why the user may not submit the form. Shown immediately, so that the user does not fill it in needlessly. */
   readonly denied?: string | undefined
   /** What is missing from the form. Shown on submit. */
-  readonly lacks?: string | undefined
+  readonly missingInput?: string | undefined
   /** Whether the next step is another button. */
   readonly isDone?: boolean
   /** Adds a button that discards the input. */
@@ -59,20 +59,20 @@ interface FormProps {
 }
 
 /** A form with one submit button. Errors from central appear above the button. */
-export function Form({ label, denied, lacks, isDone = false, discard, act, children }: FormProps) {
+export function Form({ label, denied, missingInput, isDone = false, discard, act, children }: FormProps) {
   const why = useBlocker(denied)
   const [notice, attempt] = useAttempt()
   const [isTried, setTried] = useState(false)
-  const [isUnderWay, setUnderWay] = useState(false)
+  const [isInProgress, setUnderWay] = useState(false)
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault()
-    setTried(lacks !== undefined)
-    if (why !== undefined || lacks !== undefined || isUnderWay) return
+    setTried(missingInput !== undefined)
+    if (why !== undefined || missingInput !== undefined || isInProgress) return
     setUnderWay(true)
     await attempt(act)
     setUnderWay(false)
   }
-  const blocker = why ?? (isTried ? lacks : undefined)
+  const blocker = why ?? (isTried ? missingInput : undefined)
   return (
     <form class="form" onSubmit={submit}>
       {children}
@@ -81,7 +81,7 @@ export function Form({ label, denied, lacks, isDone = false, discard, act, child
         <button
           type="submit"
           class={why === undefined && !isDone ? 'main' : undefined}
-          aria-disabled={why !== undefined || isUnderWay}
+          aria-disabled={why !== undefined || isInProgress}
         >
           {label}
         </button>
@@ -91,7 +91,7 @@ export function Form({ label, denied, lacks, isDone = false, discard, act, child
           </button>
         )}
         <span class="quiet" role="status">
-          {isUnderWay ? 'Submitting…' : blocker !== undefined && `Cannot continue: ${blocker}.`}
+          {isInProgress ? 'Submitting…' : blocker !== undefined && `Cannot continue: ${blocker}.`}
         </span>
       </div>
     </form>
@@ -140,7 +140,7 @@ export function SecretText({ name, text, redacted }: SecretTextProps) {
 }
 
 /** The placeholder for a secret. */
-export const DOTS = '••••••••••••'
+export const SECRET_PLACEHOLDER = '••••••••••••'
 
 /**
  * State for a secret that central returns only once. It is cleared on `pagehide`, because the browser may cache the
@@ -157,6 +157,6 @@ export function useOneTimeSecret<Value>(): readonly [Value | undefined, (value: 
 }
 
 /** Splits a field's text at commas and whitespace. */
-export function wordsIn(text: string): readonly string[] {
+export function splitList(text: string): readonly string[] {
   return text.split(/[\s,]+/).filter(word => word !== '')
 }

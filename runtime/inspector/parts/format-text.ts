@@ -9,7 +9,7 @@ const UNITS = [
 ] as const
 
 /** Formats a duration in the largest unit that fits, such as `3m` or `2h`. */
-export function span(ms: number): string {
+export function formatSpan(ms: number): string {
   const seconds = Math.round(Math.abs(ms) / 1_000)
   for (const [unit, size] of UNITS) if (seconds >= size) return `${Math.floor(seconds / size)}${unit}`
   return '0s'
@@ -34,7 +34,7 @@ export function clockTime(iso: string, now = new Date()): string {
 const FULL = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'long', hourCycle: 'h23' })
 
 /** Formats the date, time and zone. */
-export function fullText(iso: string): string {
+export function formatDateTime(iso: string): string {
   return FULL.format(new Date(iso))
 }
 
@@ -42,7 +42,7 @@ export function plural(count: number, one: string, many = `${one}s`): string {
   return `${count.toLocaleString()} ${count === 1 ? one : many}`
 }
 
-export function capital(text: string): string {
+export function capitalize(text: string): string {
   return text.slice(0, 1).toUpperCase() + text.slice(1)
 }
 
@@ -100,7 +100,7 @@ export function deploymentHref(path: string): string {
 }
 
 /** Formats a time for a `datetime-local` input, in the user's zone. Returns an empty string for an invalid time. */
-export function localText(iso: string, unit: 'minutes' | 'seconds' = 'minutes'): string {
+export function formatLocalInput(iso: string, unit: 'minutes' | 'seconds' = 'minutes'): string {
   const at = new Date(iso)
   if (Number.isNaN(at.getTime())) return ''
   return new Date(at.getTime() - at.getTimezoneOffset() * 60_000)

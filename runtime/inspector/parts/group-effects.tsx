@@ -1,4 +1,4 @@
-import { namedEffects, noEffectText } from '../../core/contract/value-text.ts'
+import { withNodeScopeNames, noEffectText } from '../../core/contract/value-text.ts'
 import type { DiffView } from '../../core/contract/views.ts'
 import { EntryChanges } from './diff.tsx'
 import { namesText } from './format-text.ts'
@@ -50,7 +50,7 @@ type Section = DiffView['groups'][number] & { readonly names: string[] }
 /** Groups with identical changes share one section, so that a group that differs stands out. */
 function sectionsOf(diff: DiffView): readonly Section[] {
   const sections = new Map<string, Section>()
-  for (const { name, ...effect } of namedEffects(diff)) {
+  for (const { name, ...effect } of withNodeScopeNames(diff)) {
     const key = JSON.stringify([effect.changes, effect.overriddenBy])
     const section = sections.get(key) ?? { ...effect, names: [] }
     section.names.push(name)

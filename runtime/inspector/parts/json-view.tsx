@@ -29,7 +29,7 @@ function Members({ within, value, depth }: MembersProps) {
         <li key={name}>
           <Member
             name={name}
-            about={Array.isArray(value) ? within : nameBeside(value, name)}
+            about={Array.isArray(value) ? within : siblingNameOf(value, name)}
             value={member}
             depth={depth}
           />
@@ -47,7 +47,7 @@ function Members({ within, value, depth }: MembersProps) {
 }
 
 /** Returns the name that describes a value. In `{ key: DB_PASSWORD, after: … }`, it is in a sibling field. */
-function nameBeside(members: object, name: string): string {
+function siblingNameOf(members: object, name: string): string {
   const { key, name: named } = members as Readonly<Record<string, unknown>>
   const beside = ['value', 'before', 'after'].includes(name) ? (key ?? named) : name
   return typeof beside === 'string' ? beside : name

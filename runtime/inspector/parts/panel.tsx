@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { Resource } from '../data/resource.ts'
-import { span } from './format-text.ts'
+import { formatSpan } from './format-text.ts'
 import { Problem, problemOf } from '../data/api.ts'
 
 interface PanelProps {
@@ -40,7 +40,7 @@ export function Loaded<Body>({ of: { data, problem, atMs }, children }: LoadedPr
     <>
       {isOld && (
         <p class="note warn">
-          Last updated {span(Date.now() - atMs)} ago. Refresh failed: {problem.message}
+          Last updated {formatSpan(Date.now() - atMs)} ago. Refresh failed: {problem.message}
         </p>
       )}
       {children(data)}

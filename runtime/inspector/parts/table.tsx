@@ -32,7 +32,7 @@ interface StateFilterProps<Row> {
   readonly prefix: string
 }
 
-const TROUBLE_FIRST: readonly Tone[] = ['bad', 'waits', 'warn', 'busy', 'good', 'quiet']
+const TONES_BY_SEVERITY: readonly Tone[] = ['bad', 'waits', 'warn', 'busy', 'good', 'quiet']
 
 /** On a narrow screen, each row becomes a card with the column titles before the cells. */
 export function Table<Row>({ caption, columns, rows, keyOf, empty }: TableProps<Row>) {
@@ -73,7 +73,7 @@ const FEW_ROWS = 10
 
 interface LongTableProps<Row> extends TableProps<Row> {
   /** The searchable text of a row. */
-  readonly wordsOf: (row: Row) => string
+  readonly searchTextOf: (row: Row) => string
   /** A row's states. A click or `?state=` filters the list by one of them. */
   readonly statesOf?: (row: Row) => readonly string[]
   /** Whether the rows are complete. Otherwise the rest are loading or exceed the limit. */
@@ -123,16 +123,26 @@ export function ListTable<Row>({
 }
 
 function PagedTable<Row>(props: LongTableProps<Row>) {
-  const { rows, wordsOf, statesOf, isAll, prefix = '', pageRows = PAGE_ROWS, whole, empty, caption } = props
+  const {
+    rows,
+    searchTextOf,
+    statesOf,
+    isAll,
+    prefix = '',
+    pageRows = PAGE_ROWS,
+    whole,
+    empty,
+    caption,
+  } = props
   const route = useRoute()
-  const [text, setText] = useAddressText(`${prefix}find`, { [`${prefix}page`]: null })
-  const words = useMemo(() => rows.map(row => searchText(row, props)), [rows, wordsOf, statesOf])
+  const [text, setText] = useUrlText(`${prefix}find`, { [`${prefix}page`]: null })
+  const words = useMemo(() => rows.map(row => searchText(row, props)), [rows, searchTextOf, statesOf])
   const wanted = text.toLowerCase().split(/\s+/)
   const found = text === '' ? rows : rows.filter((_, at) => wanted.every(part => words[at]?.includes(part)))
   const pages = Math.max(1, Math.ceil(found.length / pageRows))
   // The URL's page number belongs to the previous filter until the URL has the new text.
-  const isInAddress = text === (route.query.get(`${prefix}find`) ?? '')
-  const wantedPage = isInAddress ? Math.trunc(Number(route.query.get(`${prefix}page`))) : 1
+  const isInUrl = text === (route.query.get(`${prefix}find`) ?? '')
+  const wantedPage = isInUrl ? Math.trunc(Number(route.query.get(`${prefix}page`))) : 1
   const page = Math.min(pages, Math.max(1, wantedPage || 1))
   const total = `${isAll ? '' : 'the first '}${rows.length.toLocaleString()}`
   const first = (page - 1) * pageRows
@@ -177,8 +187,8 @@ function PagedTable<Row>(props: LongTableProps<Row>) {
 }
 
 /** A row also matches the displayed names of its states. */
-function searchText<Row>(row: Row, { wordsOf, statesOf }: LongTableProps<Row>): string {
-  return [wordsOf(row), ...(statesOf?.(row) ?? []).map(displayName)].join(' ').toLowerCase()
+function searchText<Row>(row: Row, { searchTextOf, statesOf }: LongTableProps<Row>): string {
+  return [searchTextOf(row), ...(statesOf?.(row) ?? []).map(displayName)].join(' ').toLowerCase()
 }
 
 interface PageLinkProps {
@@ -195,28 +205,28 @@ function PageLink({ to, pages, prefix, children }: PageLinkProps) {
 }
 
 /** Browsers throttle a page that changes its URL on every key press. */
-const WRITTEN_AFTER_MS = 300
+const URL_DEBOUNCE_MS = 300
 
 /**
  * Text input that is stored in the URL, so that history navigation and links restore it. `others` are parameters that
  * change with it.
  */
-export function useAddressText(
+export function useUrlText(
   name: string,
   others: Readonly<Record<string, string | null>>,
 ): readonly [string, (text: string) => void] {
-  const inAddress = useRoute().query.get(name) ?? ''
-  const [text, setText] = useState(inAddress)
+  const inUrl = useRoute().query.get(name) ?? ''
+  const [text, setText] = useState(inUrl)
   const timer = useRef<number | undefined>(undefined)
   // Sync before the next key press, which would otherwise be lost.
-  useLayoutEffect(() => setText(inAddress), [inAddress])
+  useLayoutEffect(() => setText(inUrl), [inUrl])
   useEffect(() => () => window.clearTimeout(timer.current), [])
   const change = (next: string): void => {
     setText(next)
     window.clearTimeout(timer.current)
     timer.current = window.setTimeout(
       () => navigate(withQuery(currentRoute(), { ...others, [name]: next }), { replace: true }),
-      WRITTEN_AFTER_MS,
+      URL_DEBOUNCE_MS,
     )
   }
   return [text, change]
@@ -230,7 +240,7 @@ function StateFilter<Row>({ rows, statesOf, prefix }: StateFilterProps<Row>) {
     // The selected state stays visible even if it has no rows.
     const found = new Map<string, number>(chosen === null ? [] : [[chosen, 0]])
     for (const row of rows) for (const state of statesOf(row)) found.set(state, (found.get(state) ?? 0) + 1)
-    const rank = (state: string): number => TROUBLE_FIRST.indexOf(toneOf(state))
+    const rank = (state: string): number => TONES_BY_SEVERITY.indexOf(toneOf(state))
     return [...found].sort(([one], [other]) => rank(one) - rank(other) || one.localeCompare(other))
   }, [rows, statesOf, chosen])
   if (counts.length === 0) return null

@@ -1,17 +1,17 @@
 import { useEffect, useState } from 'preact/hooks'
-import { useMoment } from '../data/moment.ts'
-import { clockTime, fullText, span } from './format-text.ts'
+import { usePointInTime } from '../data/moment.ts'
+import { clockTime, formatDateTime, formatSpan } from './format-text.ts'
 
 /** Shows both the time of day and the relative time. */
 export function Time({ at }: { readonly at: string | undefined }) {
   const now = useNow(10_000)
-  const { seq } = useMoment()
+  const { seq } = usePointInTime()
   if (at === undefined) return <span class="quiet">never</span>
   const ms = now - Date.parse(at)
   // In a historical view, a future time may have passed by now, so show only the time of day.
-  const distance = ms >= 0 ? `(${span(ms)} ago)` : seq === undefined ? `(in ${span(ms)})` : ''
+  const distance = ms >= 0 ? `(${formatSpan(ms)} ago)` : seq === undefined ? `(in ${formatSpan(ms)})` : ''
   return (
-    <time dateTime={at} title={fullText(at)}>
+    <time dateTime={at} title={formatDateTime(at)}>
       {clockTime(at)} <span class="quiet">{distance}</span>
     </time>
   )
@@ -23,8 +23,8 @@ export function Age({ at }: { readonly at: string | undefined }) {
   if (at === undefined) return <span class="quiet">never</span>
   const ms = now - Date.parse(at)
   return (
-    <time dateTime={at} title={fullText(at)}>
-      {ms >= 0 ? `${span(ms)} ago` : `in ${span(ms)}`}
+    <time dateTime={at} title={formatDateTime(at)}>
+      {ms >= 0 ? `${formatSpan(ms)} ago` : `in ${formatSpan(ms)}`}
     </time>
   )
 }

@@ -11,7 +11,7 @@ import type { Arc } from '../../core/drawing/statechart-arcs.ts'
 
 interface StatechartPictureProps {
   readonly drawing: StatechartDrawing
-  readonly lit: readonly string[]
+  readonly highlighted: readonly string[]
   /** The transitions that were just taken. */
   readonly taken: readonly Arc[]
   /** The hovered or focused state, and its outgoing transitions. */
@@ -27,7 +27,7 @@ const CURVE_OFFSET = 56
 
 export function StatechartPicture({
   drawing,
-  lit,
+  highlighted,
   taken,
   shown,
   out,
@@ -36,7 +36,7 @@ export function StatechartPicture({
 }: StatechartPictureProps) {
   const { width, height, states, transitions } = drawing
   const raised = [...new Set([...out, ...taken])].flatMap(arc => arrowOf(arc, drawing) ?? [])
-  const label = lit.length === 0 ? 'Statechart' : `Statechart; active: ${lit.join(', ')}`
+  const label = highlighted.length === 0 ? 'Statechart' : `Statechart; active: ${highlighted.join(', ')}`
   return (
     <svg
       class="statechart"
@@ -51,23 +51,23 @@ export function StatechartPicture({
         <State
           key={state.id}
           state={state}
-          isLit={lit.includes(state.id)}
-          isOuter={lit.some(one => one.startsWith(`${state.id}.`))}
+          isHighlighted={highlighted.includes(state.id)}
+          isOuter={highlighted.some(one => one.startsWith(`${state.id}.`))}
           isNear={state.id === shown || out.some(({ to }) => to === state.id)}
           onPoint={onPoint}
           onChoose={onChoose}
         />
       ))}
-      {transitions.map(({ id, path, isUsual }) => (
-        <path key={id} class={isUsual ? 'arc usual' : 'arc'} d={path} />
+      {transitions.map(({ id, path, isMainPath }) => (
+        <path key={id} class={isMainPath ? 'arc usual' : 'arc'} d={path} />
       ))}
       {raised.map(({ arc, path }) => (
         <path key={arc.id} class="arc raised" d={path} />
       ))}
-      {transitions.map(({ id, plates, lines }) => (
-        <LabelText key={id} plate={plates[0]} lines={lines} />
+      {transitions.map(({ id, labelBackgrounds, lines }) => (
+        <LabelText key={id} plate={labelBackgrounds[0]} lines={lines} />
       ))}
-      {platesOf(raised, width).map(({ id, plate, lines }) => (
+      {placeLabels(raised, width).map(({ id, plate, lines }) => (
         <LabelText key={id} plate={plate} lines={lines} isRaised />
       ))}
     </svg>
@@ -100,14 +100,14 @@ export function Arrowheads() {
 
 interface StateProps extends Pick<StatechartPictureProps, 'onPoint' | 'onChoose'> {
   readonly state: DrawnState
-  readonly isLit: boolean
+  readonly isHighlighted: boolean
   /** Whether a nested state is active. */
   readonly isOuter: boolean
   readonly isNear: boolean
 }
 
-function State({ state, isLit, isOuter, isNear, onPoint, onChoose }: StateProps) {
-  const { id, title, notes, borders, mark, isUsual } = state
+function State({ state, isHighlighted, isOuter, isNear, onPoint, onChoose }: StateProps) {
+  const { id, title, notes, borders, mark, isMainPath } = state
   const rects = borders.map(border => <rect key={border.rx} {...border} />)
   if (mark === 'beginning') return <g class="beginning">{rects}</g>
   return (
@@ -115,8 +115,8 @@ function State({ state, isLit, isOuter, isNear, onPoint, onChoose }: StateProps)
       class={[
         'state',
         mark === 'any' && 'any',
-        isUsual && 'usual',
-        isLit && (isOuter ? 'near' : 'lit'),
+        isMainPath && 'usual',
+        isHighlighted && (isOuter ? 'near' : 'lit'),
         isNear && 'near',
       ]
         .filter(Boolean)
@@ -125,7 +125,7 @@ function State({ state, isLit, isOuter, isNear, onPoint, onChoose }: StateProps)
       {...{ tabindex: 0 }}
       role="img"
       aria-label={`state ${id === ANY_STATE ? title.text : id}`}
-      aria-current={isLit ? 'step' : undefined}
+      aria-current={isHighlighted ? 'step' : undefined}
       aria-describedby="state-card"
       onPointerEnter={() => onPoint(id)}
       onPointerLeave={() => onPoint(undefined)}
@@ -161,7 +161,7 @@ export function LabelText({ plate, lines, isRaised = false }: LabelTextProps) {
   )
 }
 
-interface Raised {
+interface HighlightedArc {
   readonly arc: Arc
   readonly path: string
   /** Position of its label. Undefined if the label is already drawn. */
@@ -169,9 +169,10 @@ interface Raised {
 }
 
 /** Returns the layout's arrow for a transition, or else a curve. */
-function arrowOf(arc: Arc, { states, transitions }: StatechartDrawing): Raised | undefined {
+function arrowOf(arc: Arc, { states, transitions }: StatechartDrawing): HighlightedArc | undefined {
   const laid = transitions.find(({ id }) => id === arc.id)
-  if (laid !== undefined) return { arc, path: laid.path, middle: laid.isUsual ? undefined : middleOf(laid) }
+  if (laid !== undefined)
+    return { arc, path: laid.path, middle: laid.isMainPath ? undefined : middleOf(laid) }
   const [from, to] = [arc.from || ANY_STATE, arc.to].map(
     path => states.find(({ id }) => id === path)?.borders[0],
   )
@@ -189,7 +190,7 @@ function arrowOf(arc: Arc, { states, transitions }: StatechartDrawing): Raised |
     : { x: Math.max(-MARGIN, end.x - CURVE_OFFSET), y: end.y }
   // Keep the label near the hovered state, because the other end may be out of view.
   const share = Math.min(0.5, Math.sqrt(30 / Math.max(1, Math.abs(end.y - start.y))))
-  const along = (a: number, b: number, c: number, d: number): number =>
+  const bezierAt = (a: number, b: number, c: number, d: number): number =>
     (1 - share) ** 3 * a +
     3 * (1 - share) ** 2 * share * b +
     3 * (1 - share) * share ** 2 * c +
@@ -197,7 +198,7 @@ function arrowOf(arc: Arc, { states, transitions }: StatechartDrawing): Raised |
   return {
     arc,
     path: `M${start.x} ${start.y}C${first} ${start.y} ${second.x} ${second.y} ${end.x} ${end.y}`,
-    middle: { x: along(start.x, first, second.x, end.x), y: along(start.y, start.y, second.y, end.y) },
+    middle: { x: bezierAt(start.x, first, second.x, end.x), y: bezierAt(start.y, start.y, second.y, end.y) },
   }
 }
 
@@ -207,7 +208,7 @@ function middleOf({ points }: DrawnTransition): Point | undefined {
 }
 
 /** Places the labels of highlighted transitions inside the picture, and moves them down to avoid overlaps. */
-function platesOf(raised: readonly Raised[], widthMax: number) {
+function placeLabels(raised: readonly HighlightedArc[], widthMax: number) {
   const placed: { id: string; plate: DrawnBorder; lines: readonly DrawnText[] }[] = []
   for (const { arc, middle } of raised.toSorted((a, b) => (a.middle?.y ?? 0) - (b.middle?.y ?? 0))) {
     const texts = `${arc.when[0] || 'otherwise'}${arc.when.length > 1 ? '…' : ''}`

@@ -3,8 +3,12 @@ import './statechart.css'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import type { StateConfig } from '../../../actors/vocabulary/statechart.ts'
-import { type StatechartDrawing, drawingOf, type Placed } from '../../core/drawing/statechart-drawing.ts'
-import { ANY_STATE, type GraphNode, graphOf } from '../../core/drawing/statechart-graph.ts'
+import {
+  type StatechartDrawing,
+  toStatechartDrawing,
+  type PlacedNode,
+} from '../../core/drawing/statechart-drawing.ts'
+import { ANY_STATE, type GraphNode, buildLayoutGraph } from '../../core/drawing/statechart-graph.ts'
 import {
   type Options,
   disabledStates,
@@ -22,9 +26,9 @@ interface StatechartProps {
   /** The policy's options. */
   readonly options?: Options
   /** Paths of the active states. */
-  readonly lit?: readonly string[] | undefined
+  readonly highlighted?: readonly string[] | undefined
   /** The states that were active one step ago. Transitions from them are also highlighted. */
-  readonly litBefore?: readonly string[] | undefined
+  readonly highlightedBefore?: readonly string[] | undefined
   /** Keeps the active state in view while the user steps through a trace. */
   readonly follows?: boolean
   /** Content shown next to the drawing. */
@@ -46,8 +50,8 @@ interface StateCardProps {
 export function Statechart({
   chart,
   options,
-  lit = [],
-  litBefore = [],
+  highlighted = [],
+  highlightedBefore = [],
   follows = false,
   children,
 }: StatechartProps) {
@@ -55,17 +59,17 @@ export function Statechart({
   const [isWhole, setWhole] = useState(false)
   const off = useMemo(() => (options === undefined ? [] : disabledStates(chart, options)), [key])
   // A rollout that started with other options may be in a disabled state.
-  const without = isWhole || lit.some(one => off.includes(one)) ? [] : off
-  const graph = useMemo(() => graphOf(chart, { options, without }), [key, without.length])
+  const without = isWhole || highlighted.some(one => off.includes(one)) ? [] : off
+  const graph = useMemo(() => buildLayoutGraph(chart, { options, without }), [key, without.length])
   const transitions = useMemo(() => arcsOf(chart, options), [key]).filter(({ to }) => !without.includes(to))
-  const drawn = usePlaced(graph)
+  const drawn = useLayout(graph)
   const [pointed, setPointed] = useState<string>()
   const [chosen, setChosen] = useState<string>()
   const shown = pointed ?? chosen
   const path = shown === ANY_STATE ? '' : shown
   const out = transitions.filter(({ from }) => from === path)
   const frame = useRef<HTMLDivElement>(null)
-  const followed = follows ? lit.at(-1) : undefined
+  const followed = follows ? highlighted.at(-1) : undefined
   useEffect(() => keepInView(frame.current), [drawn, followed])
   return (
     <div class="chart-desk">
@@ -83,10 +87,13 @@ export function Statechart({
           {typeof drawn === 'object' && (
             <StatechartPicture
               drawing={drawn}
-              lit={lit}
+              highlighted={highlighted}
               taken={transitions.filter(
                 ({ from, to }) =>
-                  from !== to && litBefore.includes(from) && lit.includes(to) && !litBefore.includes(to),
+                  from !== to &&
+                  highlightedBefore.includes(from) &&
+                  highlighted.includes(to) &&
+                  !highlightedBefore.includes(to),
               )}
               shown={shown}
               out={out}
@@ -115,12 +122,12 @@ export function keepInView(frame: HTMLElement | null): void {
 }
 
 /** Lays out a graph in a worker. The previous drawing stays until the next is ready, to avoid flicker during typing. */
-export function usePlaced(graph: GraphNode): StatechartDrawing | 'failed' | undefined {
+export function useLayout(graph: GraphNode): StatechartDrawing | 'failed' | undefined {
   const [drawn, setDrawn] = useState<StatechartDrawing | 'failed'>()
   useEffect(() => {
     let isGone = false
-    void placeInWorker(graph)
-      .then(drawingOf)
+    void layOutInWorker(graph)
+      .then(toStatechartDrawing)
       .catch(() => 'failed' as const)
       .then(found => isGone || setDrawn(found))
     return () => {
@@ -132,9 +139,9 @@ export function usePlaced(graph: GraphNode): StatechartDrawing | 'failed' | unde
 
 let elk: { layout(graph: GraphNode): Promise<unknown> } | undefined
 
-export function placeInWorker(graph: GraphNode): Promise<Placed> {
+export function layOutInWorker(graph: GraphNode): Promise<PlacedNode> {
   elk ??= new ELK({ workerUrl: `${BASE}/assets/elk-worker.js` }) as unknown as NonNullable<typeof elk>
-  return elk.layout(graph) as Promise<Placed>
+  return elk.layout(graph) as Promise<PlacedNode>
 }
 
 /** Describes one state: its purpose, entry actions and outgoing transitions. */
@@ -162,7 +169,7 @@ function StateCard({ chart, path, out, options }: StateCardProps) {
               <li key={id}>
                 → <strong>{to}</strong>{' '}
                 {when
-                  .map(text => withLength(text, options) || (out.length > 1 ? 'otherwise' : 'immediately'))
+                  .map(text => withDuration(text, options) || (out.length > 1 ? 'otherwise' : 'immediately'))
                   .join(', ')}
               </li>
             ))}
@@ -174,7 +181,7 @@ function StateCard({ chart, path, out, options }: StateCardProps) {
 }
 
 /** Appends the option's value to a delay: `after bake` becomes `after bake (10m)`. */
-function withLength(text: string, options: Options = {}): string {
+function withDuration(text: string, options: Options = {}): string {
   return text.replace(/^after (\S+)/, (whole, name: string) =>
     typeof options[name] === 'string' ? `${whole} (${options[name]})` : whole,
   )

@@ -8,7 +8,7 @@ import { pack } from './pack.ts'
 export const CHAIN_BLOBS_MAX = 1_024
 
 /** A reconstructed blob and its position in its delta chain. The blob at place 0 is stored in full. */
-export interface PlacedBlob {
+export interface PositionedBlob {
   readonly place: number
   readonly bytes: Uint8Array
 }
@@ -27,7 +27,7 @@ export interface SkipDelta<Base> {
  * Uses skip-deltas: the base of place n is n without its lowest set bit, so a read takes at most ten steps across a
  * thousand versions. Returns undefined if storing the blob in full is better.
  */
-export async function nextDelta<Base extends PlacedBlob>(
+export async function nextDelta<Base extends PositionedBlob>(
   line: readonly Base[],
   bytes: Uint8Array,
 ): Promise<SkipDelta<Base> | undefined> {
@@ -42,7 +42,7 @@ export async function nextDelta<Base extends PlacedBlob>(
 }
 
 /** Returns the place of the blob that a `SkipDelta.encoded` produces. Throws if it is malformed. */
-export function placeOf(encoded: Uint8Array): number {
+export function chainPositionOf(encoded: Uint8Array): number {
   const [place] = decodeCanonical(encoded) as Delta
   if (typeof place !== 'number') throw new RangeError('a delta must start with its place')
   return place

@@ -2,7 +2,7 @@ import { type ClusterInfo, JetStreamApiError, StorageType, type StreamConfig } f
 import test from 'ava'
 import { throwsCode } from '../throws-code.test.kit.ts'
 import { logNames } from './log-names.ts'
-import { faultsOf, logStream } from './log-streams.ts'
+import { settingMismatches, logStream } from './log-streams.ts'
 import { natsAddressOf } from './nats-address.ts'
 import { checkServer } from './open-jetstream.ts'
 import { publishFailure } from './jetstream-log-service.ts'
@@ -29,10 +29,12 @@ test('rejects server versions that are known to lose acknowledged writes', async
 test('lists the settings with which a stream could lose data', t => {
   const wanted = logStream(logNames('x'))
   const good = { ...wanted, num_replicas: 3 } as StreamConfig
-  t.deepEqual(faultsOf(good, wanted), [])
-  t.deepEqual(faultsOf({ ...good, storage: StorageType.Memory }, wanted), ['storage memory instead of file'])
-  t.is(faultsOf({ ...good, deny_delete: false, max_age: 5, subjects: ['a'] }, wanted).length, 3)
-  t.deepEqual(faultsOf({ ...good, deny_purge: true }, wanted), [], 'as earlier versions made it')
+  t.deepEqual(settingMismatches(good, wanted), [])
+  t.deepEqual(settingMismatches({ ...good, storage: StorageType.Memory }, wanted), [
+    'storage memory instead of file',
+  ])
+  t.is(settingMismatches({ ...good, deny_delete: false, max_age: 5, subjects: ['a'] }, wanted).length, 3)
+  t.deepEqual(settingMismatches({ ...good, deny_purge: true }, wanted), [], 'as earlier versions made it')
 })
 
 test('classifies publish errors and reports unrecognized ones as unknown', t => {

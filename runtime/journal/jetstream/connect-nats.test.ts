@@ -101,7 +101,7 @@ test('reports a permanently lost connection, unless the service was closed', asy
   const open = async () => {
     const connection = await connectNats(address, 'test')
     const manager = await jetstreamManager(connection, { checkAPI: false })
-    const service = new JetStreamLogService({ connection, manager, names: logNames('x'), canCut: true })
+    const service = new JetStreamLogService({ connection, manager, names: logNames('x'), canTruncate: true })
     service.watchLoss(cause => void losses.push(cause.code))
     return { connection, service }
   }

@@ -36,7 +36,7 @@ testWithNats(
     const follower = await open('follower')
     follower.follow(1, {
       onRecord: ({ id }) => void received.push(id),
-      onBeat() {},
+      onHeartbeat() {},
       onBroken: error => t.fail(error.message),
     })
     const stopping = new AbortController()

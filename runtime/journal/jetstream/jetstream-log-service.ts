@@ -36,7 +36,7 @@ export interface JetStreamParts {
   readonly manager: JetStreamManager
   readonly names: LogNames
   /** False for a stream with `deny_purge`. */
-  readonly canCut: boolean
+  readonly canTruncate: boolean
 }
 
 interface SubscriptionSpec {
@@ -91,17 +91,17 @@ class RenewableSubscriptions {
  */
 export class JetStreamLogService implements LogService {
   readonly payloadBytesMax: number
-  readonly canCut: boolean
+  readonly canTruncate: boolean
   readonly #connection: NatsConnection
   readonly #manager: JetStreamManager
   readonly #client: JetStreamClient
   readonly #names: LogNames
   readonly #subscriptions: RenewableSubscriptions
-  #untaken: 'full' | 'unanswered' | undefined
+  #publishFailure: 'full' | 'unanswered' | undefined
   #isClosing = false
 
-  constructor({ connection, manager, names, canCut }: JetStreamParts) {
-    this.canCut = canCut
+  constructor({ connection, manager, names, canTruncate }: JetStreamParts) {
+    this.canTruncate = canTruncate
     this.#connection = connection
     this.#manager = manager
     this.#names = names
@@ -112,7 +112,7 @@ export class JetStreamLogService implements LogService {
 
   /** Why the servers did not accept a write, if no message has been seen stored since. */
   get writeFailure(): 'full' | 'unanswered' | undefined {
-    return this.#untaken
+    return this.#publishFailure
   }
 
   async publish({ messageId, expectedSeq, bytes }: LogDraft): Promise<PublishOutcome> {
@@ -121,7 +121,7 @@ export class JetStreamLogService implements LogService {
         msgID: messageId,
         expect: { lastSequence: expectedSeq },
       })
-      this.#untaken = undefined
+      this.#publishFailure = undefined
       return { kind: 'stored', seq }
     } catch (thrown) {
       return this.#failed(thrown)
@@ -141,7 +141,7 @@ export class JetStreamLogService implements LogService {
   consume(fromSeq: number, onMessage: (message: LogMessage) => void): () => void {
     let isStopped = false
     const unsubscribe = this.#subscriptions.add(this.#names.storedSubject, stored => {
-      this.#untaken = undefined
+      this.#publishFailure = undefined
       if (!isStopped) onMessage(republishedMessage(stored))
     })
     // The listener drops duplicates and detects gaps.
@@ -155,7 +155,7 @@ export class JetStreamLogService implements LogService {
     }
   }
 
-  async cut(firstSeq: number): Promise<void> {
+  async truncate(firstSeq: number): Promise<void> {
     // The server treats sequence 0 as "purge everything".
     if (firstSeq > 1) await this.#purge(this.#names.log, { seq: firstSeq })
   }
@@ -259,8 +259,8 @@ export class JetStreamLogService implements LogService {
 
   #failed(thrown: unknown): PublishFailure {
     const failure = publishFailure(thrown)
-    if (failure.kind === 'full') this.#untaken = 'full'
-    else if (failure.kind === 'unknown') this.#untaken ??= 'unanswered'
+    if (failure.kind === 'full') this.#publishFailure = 'full'
+    else if (failure.kind === 'unknown') this.#publishFailure ??= 'unanswered'
     return failure
   }
 

@@ -56,13 +56,13 @@ function durableSettings(): Partial<StreamConfig> {
  */
 export async function openStream(manager: JetStreamManager, wanted: StreamSettings): Promise<StreamInfo> {
   const info = await findOrAdd(manager, wanted)
-  const faults = faultsOf(info.config, wanted)
+  const faults = settingMismatches(info.config, wanted)
   if (faults.length === 0) return info
   throw new KonorError('KONOR_JOURNAL_UNSAFE', `the stream ${wanted.name} has ${faults.join(', ')}`)
 }
 
 /** Describes each setting of a stream that differs from the required one. */
-export function faultsOf(config: StreamConfig, wanted: StreamSettings): string[] {
+export function settingMismatches(config: StreamConfig, wanted: StreamSettings): string[] {
   const must: readonly (keyof StreamConfig)[] = [
     'storage',
     'retention',

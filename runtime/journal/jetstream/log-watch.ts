@@ -33,7 +33,7 @@ export class LogWatch {
   #cancel: CancelTimer = () => {}
   #isStopped = false
   /** Consecutive polls without a quorum: when the first started, and how many a leader responded to. */
-  #trouble: { readonly sinceMs: number; answered: number } | undefined
+  #outage: { readonly sinceMs: number; answered: number } | undefined
   #isLost = false
   status: LogStatus = { hasQuorum: true, detail: 'stream opened' }
 
@@ -60,21 +60,21 @@ export class LogWatch {
     this.status = await this.#service.status()
     if (this.#isStopped) return
     const wasLost = this.#isLost
-    this.#isLost = this.#judge(beganMs)
+    this.#isLost = this.#evaluateQuorum(beganMs)
     if (this.#isLost !== wasLost) this.#onChange()
     this.#cancel = this.#clock.startTimer(POLL_INTERVAL_MS, () => void this.#poll())
   }
 
   /** Uses the poll's start time, because a poll that waits for a dead server ends seconds after an election. */
-  #judge(beganMs: number): boolean {
+  #evaluateQuorum(beganMs: number): boolean {
     const { hasQuorum } = this.status
     if (hasQuorum === true) {
-      this.#trouble = undefined
+      this.#outage = undefined
       return false
     }
-    const trouble = (this.#trouble ??= { sinceMs: beganMs, answered: 0 })
-    if (hasQuorum === false) trouble.answered++
-    return trouble.answered >= POLLS_WITHOUT_QUORUM || beganMs - trouble.sinceMs >= LEADERLESS_MS_MAX
+    const outage = (this.#outage ??= { sinceMs: beganMs, answered: 0 })
+    if (hasQuorum === false) outage.answered++
+    return outage.answered >= POLLS_WITHOUT_QUORUM || beganMs - outage.sinceMs >= LEADERLESS_MS_MAX
   }
 }
 

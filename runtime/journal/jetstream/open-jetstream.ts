@@ -10,7 +10,7 @@ import { PAYLOAD_BYTES_MIN } from '../stream/log-service.ts'
 import { retryWhileUnreachable, unreachable } from '../stream/service-error.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import type { Random } from '../../lib/ports/random.ts'
-import { RETRY_BUDGET_MS, Waits } from '../stream/retry-budget.ts'
+import { RETRY_BUDGET_MS, RetryDelays } from '../stream/retry-budget.ts'
 import { connectNats } from './connect-nats.ts'
 import { JetStreamLogService, PUBLISH_TIMEOUT_MS } from './jetstream-log-service.ts'
 import { logNames } from './log-names.ts'
@@ -48,7 +48,7 @@ export async function openJetStream(
       { stream: config.name },
       'central cannot verify that NATS syncs writes before it acknowledges them; set sync_interval: always on each server',
     )
-    return new JetStreamLogService({ connection, manager, names, canCut: !config.deny_purge })
+    return new JetStreamLogService({ connection, manager, names, canTruncate: !config.deny_purge })
   } catch (cause) {
     await connection.close()
     if (isKonorError(cause)) throw cause
@@ -92,7 +92,7 @@ export function awaitJetStream(
   { clock, random, logger }: JetStreamPorts,
 ): Promise<JetStreamLogService> {
   let isLogged = false
-  return retryWhileUnreachable(new Waits(clock, random).begin(), async () => {
+  return retryWhileUnreachable(new RetryDelays(clock, random).begin(), async () => {
     try {
       return await openJetStream(address, clientName, logger)
     } catch (thrown) {

@@ -2,7 +2,7 @@ import { type Digest, isDigest } from '../../../actors/vocabulary/canonical/dige
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import { type CopySource, unfinishedCopy } from '../copy-journal.ts'
-import { decodeBeat } from '../stream/stream-message.ts'
+import { decodeHeartbeat } from '../stream/stream-message.ts'
 import type { LogService } from '../stream/log-service.ts'
 import { BLOB_PREFIX, isCollected } from '../stream/stream-blobs.ts'
 import { StreamJournal } from '../stream/stream-journal.ts'
@@ -19,8 +19,8 @@ export async function openStreamToCopy(address: NatsAddress, ports: JetStreamPor
     await source.journal.close()
     throw unfinishedCopy('on NATS')
   }
-  const isLed = detectLeader(service, ports.clock)
-  return { ...source, hasLeader: () => isLed }
+  const leaderDetected = detectLeader(service, ports.clock)
+  return { ...source, hasLeader: () => leaderDetected }
 }
 
 /** Opens a shared journal as a copy target. Throws `KONOR_JOURNAL_LOCKED` if it has an active leader. */
@@ -61,7 +61,7 @@ function detectLeader(service: LogService, clock: Clock): Promise<boolean> {
       stop()
       resolve(outcome)
     }
-    const stop = service.listen(message => void (decodeBeat(message) !== undefined && end(true)))
+    const stop = service.listen(message => void (decodeHeartbeat(message) !== undefined && end(true)))
     const cancel = clock.startTimer(LISTEN_MS, () => end(false))
   })
 }

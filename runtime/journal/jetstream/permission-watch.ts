@@ -104,11 +104,11 @@ export class PermissionWatch {
       // A different server or renewed credentials may have different permissions.
       if (event.type === 'reconnect') this.#tryLater()
       const permission = event.type === 'error' ? deniedIn(event.error, names) : undefined
-      if (permission !== undefined && !this.#isStopped) this.#note(permission)
+      if (permission !== undefined && !this.#isStopped) this.#recordDenial(permission)
     }
   }
 
-  #note(permission: UsedPermission): void {
+  #recordDenial(permission: UsedPermission): void {
     const { clock, logger, onLost } = this.#options
     const { operation, subject, isVital } = permission
     const key = `${operation} ${subject}`

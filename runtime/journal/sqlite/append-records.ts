@@ -44,11 +44,11 @@ class BlobRows {
 
   /** Stores each blob with `like` as a delta, if the delta is small. */
   async asDeltas(page: readonly Blob[], namedSeq: number): Promise<BlobRow[]> {
-    const lines = await this.#linesFor(page)
+    const lines = await this.#similarChains(page)
     const checked = new Set<ChainBlob>()
     const rows: BlobRow[] = []
     for (const blob of page) {
-      const like = likeOf(blob)
+      const like = deltaBaseOf(blob)
       const line = this.#recent.get(blob.digest) ?? (await newChain(blob, like && lines.get(like)))
       for (const [index, base] of line.slice(0, -1).entries()) {
         if (!checked.has(base)) rows.push({ line, index, namedSeq: null })
@@ -74,12 +74,12 @@ class BlobRows {
   }
 
   /** Returns the chains that a page's blobs are similar to, except those created earlier in the same page. */
-  async #linesFor(page: readonly Blob[]): Promise<Map<Digest, DeltaChain>> {
+  async #similarChains(page: readonly Blob[]): Promise<Map<Digest, DeltaChain>> {
     const lines = new Map<Digest, DeltaChain>()
     const earlier = new Set<Digest>()
     const unread = new Set<Digest>()
     for (const blob of page) {
-      const like = likeOf(blob)
+      const like = deltaBaseOf(blob)
       const line = like && this.#recent.get(like)
       if (like && line) lines.set(like, line)
       else if (like && !earlier.has(like)) unread.add(like)
@@ -195,7 +195,7 @@ function pagesOf(blobs: readonly Blob[]): Blob[][] {
   let page: Blob[] = []
   let sizeBytes = 0
   // Blobs without `like` go first, because the others may use them as a base.
-  for (const blob of [...distinct.filter(one => !likeOf(one)), ...distinct.filter(likeOf)]) {
+  for (const blob of [...distinct.filter(one => !deltaBaseOf(one)), ...distinct.filter(deltaBaseOf)]) {
     if (page.length >= PAGE_BLOBS_MAX || sizeBytes >= PAGE_BYTES_MAX) [page, sizeBytes] = [[], 0]
     if (page.length === 0) pages.push(page)
     page.push(blob)
@@ -204,7 +204,7 @@ function pagesOf(blobs: readonly Blob[]): Blob[][] {
   return pages
 }
 
-function likeOf({ like, bytes }: Blob): Digest | undefined {
+function deltaBaseOf({ like, bytes }: Blob): Digest | undefined {
   return bytes.length >= DELTA_BYTES_MIN ? like : undefined
 }
 

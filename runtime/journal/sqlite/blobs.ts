@@ -39,7 +39,7 @@ async function rowOf(connection: Connection, digest: Digest): Promise<SqlRow | u
 }
 
 /** Marks existing blobs as referenced at `namedSeq`, and returns the digests of the missing ones. */
-export async function markBlobs(
+export async function markBlobsReferenced(
   connection: Connection,
   digests: readonly Digest[],
   namedSeq: number,

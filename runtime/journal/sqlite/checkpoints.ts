@@ -20,7 +20,7 @@ export interface StoredCheckpoint {
 
 export async function storedCheckpoint(checkpoint: Checkpoint): Promise<StoredCheckpoint> {
   const { seq, stateHash, state } = checkpoint
-  const [hash, seal] = [digestBytes(stateHash), digestBytes(sealOf(checkpoint))]
+  const [hash, seal] = [digestBytes(stateHash), digestBytes(checksumOf(checkpoint))]
   return { seq, values: [seq, hash, seal, await pack(state), 1] }
 }
 
@@ -74,7 +74,7 @@ export async function verifiedCheckpoint(row: SqlRow, seq: number): Promise<Chec
   const state = await stateIn(row)
   if (state === undefined) return undefined
   const checkpoint = { seq, stateHash: digestIn(row, 'state_hash'), state }
-  return digestIn(row, 'seal') === sealOf(checkpoint) ? checkpoint : undefined
+  return digestIn(row, 'seal') === checksumOf(checkpoint) ? checkpoint : undefined
 }
 
 async function stateIn(row: SqlRow): Promise<Uint8Array | undefined> {
@@ -84,6 +84,6 @@ async function stateIn(row: SqlRow): Promise<Uint8Array | undefined> {
   return unpack(stored, CHECKPOINT_BYTES_MAX).catch(() => undefined)
 }
 
-function sealOf({ seq, stateHash, state }: Checkpoint): Digest {
+function checksumOf({ seq, stateHash, state }: Checkpoint): Digest {
   return digestOf([seq, stateHash, digestOfBytes(state)])
 }

@@ -1,6 +1,6 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { pack, unpack } from '../delta/pack.ts'
-import { applyEncodedDelta, nextDelta, placeOf } from '../delta/skip-delta.ts'
+import { applyEncodedDelta, nextDelta, chainPositionOf } from '../delta/skip-delta.ts'
 import { damagedJournal } from '../journal-errors.ts'
 import { BLOB_BYTES_MAX } from '../journal.ts'
 import { bytesIn, type Connection, numberIn, type SqlRow } from './connection.ts'
@@ -107,7 +107,7 @@ async function unpacked(key: number, stored: Uint8Array): Promise<Uint8Array> {
 function fromDelta(line: DeltaChain, key: number, encoded: Uint8Array): Pick<ChainBlob, 'place' | 'bytes'> {
   try {
     return {
-      place: placeOf(encoded),
+      place: chainPositionOf(encoded),
       bytes: applyEncodedDelta(line.at(-1)?.bytes ?? new Uint8Array(), encoded),
     }
   } catch (cause) {

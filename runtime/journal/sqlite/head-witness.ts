@@ -5,7 +5,7 @@ import { hasErrorCode } from '../../lib/ports/system-error.ts'
 import { corruptJournal } from '../journal-errors.ts'
 
 /** The head of the journal after an acknowledged append. */
-export interface Witnessed {
+export interface WitnessedHead {
   readonly seq: number
   readonly hash: Digest
 }
@@ -33,7 +33,7 @@ export class HeadWitness {
    * Reads `file`. Returns undefined if it was never written, and throws `KONOR_JOURNAL_CORRUPT` if neither slot is
    * intact.
    */
-  static read(file: string): Witnessed | undefined {
+  static read(file: string): WitnessedHead | undefined {
     const bytes = Buffer.alloc(SLOT_BYTES * SLOTS)
     const descriptor = openIfExists(file)
     if (descriptor === undefined) return undefined
@@ -50,7 +50,7 @@ export class HeadWitness {
   }
 
   /** Starts a witness by durably writing `head` to both slots. */
-  static start(file: string, head: Witnessed): HeadWitness {
+  static start(file: string, head: WitnessedHead): HeadWitness {
     const descriptor = openSync(file, constants.O_RDWR | constants.O_CREAT, 0o600)
     const witness = new HeadWitness(descriptor)
     witness.record(head)
@@ -63,7 +63,7 @@ export class HeadWitness {
    * Deliberately synchronous, because it is on the path of every append. Writing one sector to the page cache takes a
    * few microseconds, and a thread pool round trip ten times that.
    */
-  record(head: Witnessed): void {
+  record(head: WitnessedHead): void {
     writeSync(this.#descriptor, encodeSlot(head), 0, SLOT_BYTES, this.#slot * SLOT_BYTES)
     this.#slot = (this.#slot + 1) % SLOTS
   }
@@ -74,12 +74,12 @@ export class HeadWitness {
   }
 }
 
-function encodeSlot({ seq, hash }: Witnessed): Buffer {
+function encodeSlot({ seq, hash }: WitnessedHead): Buffer {
   const body = `${seq} ${hash}`
   return Buffer.from(`${body} ${checksum(body)}`.padEnd(SLOT_BYTES - 1) + '\n', 'latin1')
 }
 
-function decodeSlot(bytes: Buffer): Witnessed | undefined {
+function decodeSlot(bytes: Buffer): WitnessedHead | undefined {
   const [seq, hash, sum] = bytes.toString('latin1').trimEnd().split(' ')
   if (seq === undefined || hash === undefined || sum !== checksum(`${seq} ${hash}`) || !isDigest(hash))
     return undefined

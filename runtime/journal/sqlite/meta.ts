@@ -17,7 +17,7 @@ export interface JournalMeta {
 }
 
 /** The seal has not changed since the first format. */
-const SEAL_VERSION = 1
+const CHECKSUM_VERSION = 1
 
 export const NEW_META: JournalMeta = { timeline: GENESIS.timeline, anchor: { seq: 0, hash: GENESIS_HASH } }
 
@@ -28,7 +28,7 @@ export async function readMeta(connection: Connection): Promise<JournalMeta> {
     timeline: numberIn(row, 'timeline'),
     anchor: { seq: numberIn(row, 'anchor_seq'), hash: digestIn(row, 'anchor_hash') },
   }
-  if (digestIn(row, 'seal') !== sealOf(meta)) throw damagedMeta()
+  if (digestIn(row, 'seal') !== checksumOf(meta)) throw damagedMeta()
   return meta
 }
 
@@ -38,12 +38,12 @@ export async function writeMeta(connection: Connection, meta: JournalMeta): Prom
     `INSERT INTO meta (key, timeline, anchor_seq, anchor_hash, seal, settled) VALUES (1, ?, ?, ?, ?, 0)
      ON CONFLICT (key) DO UPDATE SET timeline = excluded.timeline, anchor_seq = excluded.anchor_seq,
        anchor_hash = excluded.anchor_hash, seal = excluded.seal`,
-    [timeline, anchor.seq, digestBytes(anchor.hash), digestBytes(sealOf(meta))],
+    [timeline, anchor.seq, digestBytes(anchor.hash), digestBytes(checksumOf(meta))],
   )
 }
 
-function sealOf({ timeline, anchor }: JournalMeta): Digest {
-  return digestOf([SEAL_VERSION, timeline, anchor.seq, anchor.hash])
+function checksumOf({ timeline, anchor }: JournalMeta): Digest {
+  return digestOf([CHECKSUM_VERSION, timeline, anchor.seq, anchor.hash])
 }
 
 function damagedMeta(): KonorError {

@@ -13,7 +13,7 @@ import { syncDirectory } from '../sync-directory.ts'
 import { OperationQueue } from '../operation-queue.ts'
 import { type Connection, digestIn } from './connection.ts'
 import { hasFreeSpace } from './has-free-space.ts'
-import { HeadWitness, type Witnessed } from './head-witness.ts'
+import { HeadWitness, type WitnessedHead } from './head-witness.ts'
 import { isOutOfSpace } from './journal-error.ts'
 import { type JournalMeta, readMeta } from './meta.ts'
 import { type DatabaseOptions, pathExists, openDatabase } from './open-database.ts'
@@ -89,7 +89,7 @@ export async function openStore(dataDir: string, options: StoreOptions = {}): Pr
 
 async function recoverStore(
   paths: DataPaths,
-  witnessed: Witnessed | undefined,
+  witnessed: WitnessedHead | undefined,
   logger: Logger,
   options: DatabaseOptions,
 ): Promise<SqliteStore> {
@@ -192,7 +192,7 @@ export async function readHead(connection: Connection, meta: JournalMeta): Promi
 async function assertWitnessed(
   connection: Connection,
   head: JournalHead,
-  witnessed: Witnessed | undefined,
+  witnessed: WitnessedHead | undefined,
 ): Promise<void> {
   if (witnessed === undefined) {
     if (head.seq > 0) throw lost('its head file is missing, so its last record cannot be verified', head.seq)

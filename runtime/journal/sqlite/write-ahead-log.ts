@@ -37,11 +37,11 @@ export async function shortenWriteAheadLog(connection: Connection, file: string)
 export async function preallocateWriteAheadLog(file: string): Promise<void> {
   await closeAfter(await open(file, 'a'), async handle => {
     const { size } = await handle.stat()
-    if (size < WAL_PREALLOCATED_BYTES) await fillOrLeave(handle, size)
+    if (size < WAL_PREALLOCATED_BYTES) await tryPreallocate(handle, size)
   })
 }
 
-async function fillOrLeave(handle: FileHandle, size: number): Promise<void> {
+async function tryPreallocate(handle: FileHandle, size: number): Promise<void> {
   try {
     await handle.writeFile(Buffer.alloc(WAL_PREALLOCATED_BYTES - size))
     await handle.datasync()
@@ -56,7 +56,7 @@ async function fillOrLeave(handle: FileHandle, size: number): Promise<void> {
  * Resolves the outcome of a failed commit. Its pages may be complete in the log but uncounted, and crash recovery
  * would revive them. Restarting the log and syncing a small commit over its start prevents that.
  */
-export async function settleWriteAheadLog(connection: Connection): Promise<void> {
+export async function resolveFailedCommit(connection: Connection): Promise<void> {
   await drainWriteAheadLog(connection)
   await connection.exec('UPDATE meta SET settled = settled + 1')
 }

@@ -93,7 +93,7 @@ class Writer {
     this.#journal = openStreamJournal(this.#service, `journal ${random.uint32()}`)
     this.#stop = this.#journal.follow(1, {
       onRecord: record => void this.received.push(record),
-      onBeat() {},
+      onHeartbeat() {},
       onBroken: error => (this.broken = error),
     })
   }

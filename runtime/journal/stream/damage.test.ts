@@ -29,7 +29,7 @@ function follow(t: ExecutionContext, journal: SharedJournal) {
   }
   const stop = journal.follow(1, {
     onRecord: record => void received.records.push(record),
-    onBeat() {},
+    onHeartbeat() {},
     onBroken: error => (received.broken = error),
   })
   t.teardown(stop)

@@ -29,7 +29,7 @@ async function followed(t: { teardown(stop: () => void): void }, fromSeq: number
     t.teardown(
       journal.follow(fromSeq, {
         onRecord: record => void seen.push(record),
-        onBeat: (epoch, lastSeq) => void beats.push(lastSeq === undefined ? [epoch] : [epoch, lastSeq]),
+        onHeartbeat: (epoch, lastSeq) => void beats.push(lastSeq === undefined ? [epoch] : [epoch, lastSeq]),
         onBroken: error => void broken.push(error),
       }),
     )
@@ -104,8 +104,8 @@ test('replaces a stalled consumer repeatedly', async t => {
 test('delivers heartbeats and ignores other broadcasts', async t => {
   const { service, journal, beats, follow } = await followed(t, 1)
   follow()
-  await journal.beat(3)
+  await journal.sendHeartbeat(3)
   await service.broadcast(Uint8Array.of(1, 2, 3))
-  await journal.beat(4, 12)
+  await journal.sendHeartbeat(4, 12)
   t.deepEqual(beats, [[3], [4, 12]])
 })

@@ -2,10 +2,10 @@ import { isKonorError, type KonorError } from '../../../actors/vocabulary/errors
 import type { Logger } from '../../lib/ports/logger.ts'
 import { compacted } from '../retention.ts'
 import type { JournalFollower } from '../shared-journal.ts'
-import { decodeBeat, decodeMessage, lastSeqOf } from './stream-message.ts'
-import { findMessage, readKnownFrom } from './read-messages.ts'
+import { decodeHeartbeat, decodeMessage, lastSeqOf } from './stream-message.ts'
+import { findMessage, readExistingFrom } from './read-messages.ts'
 import type { LogMessage, LogService } from './log-service.ts'
-import type { Waits } from './retry-budget.ts'
+import type { RetryDelays } from './retry-budget.ts'
 import { unlessUnreachable } from './service-error.ts'
 import { STREAM_START, type StreamEnd, verifyMessage } from './stream-end.ts'
 import type { StreamValues } from './stream-values.ts'
@@ -18,7 +18,7 @@ const FOLLOW_WAITING_MAX = 1_024
 export interface FollowOptions {
   readonly service: LogService
   readonly values: StreamValues
-  readonly waits: Waits
+  readonly waits: RetryDelays
   readonly logger: Logger
   readonly fromSeq: number
   readonly follower: JournalFollower
@@ -50,8 +50,8 @@ class StreamFollower {
   constructor(options: FollowOptions) {
     this.#options = options
     this.#stopListening = options.service.listen(message => {
-      const beat = decodeBeat(message)
-      if (beat !== undefined && !this.#isStopped) options.follower.onBeat(beat.epoch, beat.lastSeq)
+      const beat = decodeHeartbeat(message)
+      if (beat !== undefined && !this.#isStopped) options.follower.onHeartbeat(beat.epoch, beat.lastSeq)
     })
   }
 
@@ -143,7 +143,7 @@ class StreamFollower {
     const { service, waits, logger } = this.#options
     const last = await service.last()
     if (last === undefined || last.seq < this.#nextSeq || this.#isDraining || this.#isStopped) return
-    await readKnownFrom(service, this.#nextSeq, 1, waits)
+    await readExistingFrom(service, this.#nextSeq, 1, waits)
     logger.warn({ message: this.#nextSeq }, 'journal stream consumer stalled; starting a new one')
     this.#consume()
   }

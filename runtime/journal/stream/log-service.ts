@@ -31,7 +31,7 @@ export interface LogService {
   /**
    * Drops the messages before `firstSeq`. The others keep their sequence numbers. Throws unless success is confirmed.
    */
-  cut(firstSeq: number): Promise<void>
+  truncate(firstSeq: number): Promise<void>
   /**
    * Stores a value under a revision that is higher than any earlier one of any key. With `expectedRevision`, stores it
    * only if that is the key's current revision, where 0 means absent.

@@ -61,7 +61,7 @@ export class MemoryLogService implements LogService {
     return this.log.messages.slice(at, at + limit)
   }
 
-  async cut(firstSeq: number): Promise<void> {
+  async truncate(firstSeq: number): Promise<void> {
     this.log.firstSeq = Math.max(this.log.firstSeq, firstSeq)
   }
 

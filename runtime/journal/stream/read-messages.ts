@@ -2,7 +2,7 @@ import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { compacted } from '../retention.ts'
 import { readList, type StreamAnchor } from './checkpoint-list.ts'
 import type { LogMessage, LogService } from './log-service.ts'
-import type { Waits } from './retry-budget.ts'
+import type { RetryDelays } from './retry-budget.ts'
 import { unlessUnreachable, unreachable } from './service-error.ts'
 import { damagedMessage, decodeMessage, lastSeqOf } from './stream-message.ts'
 import { MISSING_AFTER_MS } from './stream-values.ts'
@@ -27,15 +27,15 @@ export async function readAt(service: LogService, seq: number): Promise<LogMessa
  * `KONOR_JOURNAL_COMPACTED` if it was dropped with old history, `…_CORRUPT` if replicas have later messages and no
  * anchor explains the gap, and `…_UNREACHABLE` if no replica returns anything.
  */
-export async function readKnownFrom(
+export async function readExistingFrom(
   service: LogService,
   fromSeq: number,
   limit: number,
-  waits: Waits,
+  waits: RetryDelays,
 ): Promise<readonly LogMessage[]> {
   const retryBudget = waits.begin()
   // A partitioned server may lack the anchor for this long.
-  const sureAtMs = waits.nowMs() + MISSING_AFTER_MS
+  const missingAtMs = waits.nowMs() + MISSING_AFTER_MS
   let gaps = 0
   do {
     const messages = (await unlessUnreachable(service.read(fromSeq, limit))) ?? []
@@ -44,13 +44,13 @@ export async function readKnownFrom(
     const anchor = first === undefined ? undefined : await anchorOf(service)
     if (anchor === undefined) continue
     if (anchor.messageSeq > fromSeq) throw compacted(anchor.seq, { message: anchor.messageSeq })
-    if (++gaps >= GAP_CONFIRMATIONS && waits.nowMs() >= sureAtMs)
+    if (++gaps >= GAP_CONFIRMATIONS && waits.nowMs() >= missingAtMs)
       throw damagedMessage(fromSeq, `it is missing, but message ${first} exists`)
   } while (await retryBudget.pause())
   throw unreachable(`no NATS replica returned message ${fromSeq}`)
 }
 
-/** Extracts the anchor from a `readKnownFrom` error. Rethrows any other error. */
+/** Extracts the anchor from a `readExistingFrom` error. Rethrows any other error. */
 export function anchorIn(thrown: unknown): StreamAnchor {
   if (!isKonorError(thrown, 'KONOR_JOURNAL_COMPACTED')) throw thrown
   return { seq: Number(thrown.details['anchorSeq']), messageSeq: Number(thrown.details['message']) }
@@ -75,13 +75,13 @@ export async function findMessage(
   service: LogService,
   seq: number,
   lastMessageSeq: number,
-  waits: Waits,
+  waits: RetryDelays,
 ): Promise<number> {
   let [low, high] = [1, lastMessageSeq]
   while (low < high) {
     const middle = (low + high) >> 1
     try {
-      const [raw] = await readKnownFrom(service, middle, 1, waits)
+      const [raw] = await readExistingFrom(service, middle, 1, waits)
       if (raw === undefined) throw damagedMessage(middle, 'it is missing')
       if (lastSeqOf(decodeMessage(raw)) < seq) low = middle + 1
       else high = middle

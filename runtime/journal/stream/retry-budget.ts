@@ -8,7 +8,7 @@ export const RETRY_BUDGET_MS = 30_000
 const BACKOFF = { minMs: 20, maxMs: 2_000 }
 
 /** The delays between retries. Closing the journal interrupts all of them. */
-export class Waits {
+export class RetryDelays {
   readonly #clock: Clock
   readonly #random: Random
   readonly #wakers = new Set<() => void>()
@@ -56,11 +56,11 @@ export class Waits {
 
 /** Exponential backoff until an operation's deadline. */
 export class RetryBudget {
-  readonly #waits: Waits
+  readonly #waits: RetryDelays
   readonly #untilMs: number
   #failures = 0
 
-  constructor(waits: Waits, untilMs: number) {
+  constructor(waits: RetryDelays, untilMs: number) {
     this.#waits = waits
     this.#untilMs = untilMs
   }

@@ -25,7 +25,7 @@ const CHAIN_ID_BYTES = 8
 const CONCURRENT_BLOBS = 32
 
 /** A blob's bases and then the blob, in a chain that the current append has protected. */
-interface Line {
+interface Lineage {
   readonly chainId: string
   /** The number of appends that have used the chain. */
   readonly uses: number
@@ -35,7 +35,7 @@ interface Line {
 /** The value for a blob's key, whose parts are durable. */
 interface Prepared {
   readonly value: Uint8Array
-  readonly line?: Line
+  readonly line?: Lineage
 }
 
 /**
@@ -72,7 +72,7 @@ function* sharedIterator(blobs: readonly Blob[]): Generator<Blob, void> {
 class BlobWriter {
   readonly #values: StreamValues
   readonly #random: Random
-  readonly #likes: ReadonlySet<Digest | undefined>
+  readonly #deltaBases: ReadonlySet<Digest | undefined>
   /** The blobs of this append that others in it are similar to. */
   readonly #earlier = new Map<Digest, Promise<Prepared>>()
   /** The result of `renewMark` by chain, so that the blobs of one append do not compete for a mark. */
@@ -81,7 +81,7 @@ class BlobWriter {
   constructor(values: StreamValues, random: Random, likes: ReadonlySet<Digest | undefined>) {
     this.#values = values
     this.#random = random
-    this.#likes = likes
+    this.#deltaBases = likes
   }
 
   async store(blob: Blob): Promise<void> {
@@ -89,7 +89,7 @@ class BlobWriter {
     if (blob.bytes.length < CHAINED_BYTES_MIN)
       return await this.#values.store(key, await unchainedValue(this.#values, blob.bytes))
     const preparing = this.#prepare(blob, blob.like && this.#earlier.get(blob.like))
-    if (this.#likes.has(blob.digest)) this.#earlier.set(blob.digest, preparing)
+    if (this.#deltaBases.has(blob.digest)) this.#earlier.set(blob.digest, preparing)
     const { value } = await preparing
     await this.#values.update(key, async stored => {
       if (stored === undefined || Buffer.compare(stored.bytes, value) === 0) return value
@@ -100,7 +100,7 @@ class BlobWriter {
   async #prepare(blob: Blob, earlier: Promise<Prepared> | undefined): Promise<Prepared> {
     const stored = await this.#values.current(blobKey(blob.digest))
     if (stored !== undefined) return await this.#prepareAgain(blob, stored)
-    const similar = earlier === undefined ? await this.#similarLine(blob) : (await earlier).line
+    const similar = earlier === undefined ? await this.#similarLineage(blob) : (await earlier).line
     const line = (similar && (await this.#extend(similar, blob))) ?? (await this.#startChain(blob))
     const pieces = line.members.map(({ piece }) => piece)
     return { line, value: encodePointer({ chainId: line.chainId, pieces }) }
@@ -111,18 +111,18 @@ class BlobWriter {
    * acknowledged blob to a chain that no retained append protects. A damaged blob is repaired outside any chain.
    */
   async #prepareAgain({ digest, bytes }: Blob, stored: LogValue): Promise<Prepared> {
-    const line = await this.#protectedLine(digest, stored)
+    const line = await this.#protectedLineage(digest, stored)
     return line ? { line, value: stored.bytes } : { value: await unchainedValue(this.#values, bytes) }
   }
 
-  async #similarLine({ like }: Blob): Promise<Line | undefined> {
+  async #similarLineage({ like }: Blob): Promise<Lineage | undefined> {
     if (like === undefined) return undefined
     const stored = await this.#values.current(blobKey(like))
-    return stored && (await this.#protectedLine(like, stored))
+    return stored && (await this.#protectedLineage(like, stored))
   }
 
   /** Renews the blob's chain and then verifies the blob. Returns undefined unless it is an intact chain member. */
-  async #protectedLine(digest: Digest, stored: LogValue): Promise<Line | undefined> {
+  async #protectedLineage(digest: Digest, stored: LogValue): Promise<Lineage | undefined> {
     const content = contentOf(stored.bytes)
     if (content?.kind !== 'chain') return undefined
     const { chainId } = content.pointer
@@ -141,7 +141,7 @@ class BlobWriter {
     }
   }
 
-  async #extend(line: Line, { bytes }: Blob): Promise<Line | undefined> {
+  async #extend(line: Lineage, { bytes }: Blob): Promise<Lineage | undefined> {
     // A chain is collected as a whole. Each undo starts a branch, so places alone would not limit its size.
     if (line.uses > CHAIN_BLOBS_MAX) return undefined
     const delta = await nextDelta(line.members, bytes)
@@ -154,7 +154,7 @@ class BlobWriter {
     return { ...line, members: [...bases, derivedMember(base, piece, encoded)] }
   }
 
-  async #startChain({ bytes }: Blob): Promise<Line> {
+  async #startChain({ bytes }: Blob): Promise<Lineage> {
     const chainId = Buffer.from(this.#random.bytes(CHAIN_ID_BYTES)).toString('hex')
     await createMark(this.#values, chainId)
     const piece = await this.#values.storeTree(chainKey(chainId), bytes)

@@ -4,7 +4,7 @@ import { type Digest, digestOfBytes, isDigest } from '../../../actors/vocabulary
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { unpack } from '../delta/pack.ts'
-import { applyEncodedDelta, type PlacedBlob, placeOf } from '../delta/skip-delta.ts'
+import { applyEncodedDelta, type PositionedBlob, chainPositionOf } from '../delta/skip-delta.ts'
 import { corruptJournal, damagedBlob } from '../journal-errors.ts'
 import { BLOB_BYTES_MAX } from '../journal.ts'
 import { arrayOf } from '../record-rows.ts'
@@ -27,7 +27,7 @@ export type BlobContent =
   | { readonly kind: 'chain'; readonly pointer: ChainPointer }
 
 /** A reconstructed member of a delta chain, and the piece that produces it. */
-export interface ChainMember extends PlacedBlob {
+export interface ChainMember extends PositionedBlob {
   readonly piece: Piece
 }
 
@@ -129,7 +129,7 @@ export async function loadChain(
 export function derivedMember(base: ChainMember, piece: Piece, encoded: Uint8Array): ChainMember {
   return {
     piece,
-    place: placeOf(encoded),
+    place: chainPositionOf(encoded),
     get bytes() {
       return applyEncodedDelta(base.bytes, encoded)
     },

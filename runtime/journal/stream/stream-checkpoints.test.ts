@@ -5,7 +5,7 @@ import { CHECKPOINTS_KEPT_MAX } from '../journal.ts'
 import { createInstantClock } from './instant-clock.test.kit.ts'
 import { ENVELOPE_BYTES_MAX } from './log-service.ts'
 import { MemoryLogService } from './memory-log-service.ts'
-import { Waits } from './retry-budget.ts'
+import { RetryDelays } from './retry-budget.ts'
 import { StreamCheckpoints } from './stream-checkpoints.ts'
 import { StreamValues } from './stream-values.ts'
 
@@ -16,7 +16,7 @@ test('deleting an old checkpoint removes only the parts that retained ones do no
   const service = new MemoryLogService({ payloadBytesMax: ENVELOPE_BYTES_MAX + PART_BYTES })
   // The checkpoint list is not stored in parts, so it needs a larger payload limit.
   const roomy = new MemoryLogService({ log: service.log })
-  const waits = new Waits(createInstantClock(), new SeededRandom('checkpoints'))
+  const waits = new RetryDelays(createInstantClock(), new SeededRandom('checkpoints'))
   const checkpoints = new StreamCheckpoints(roomy, new StreamValues(service, waits), waits)
   /** Only the third part differs between states. */
   const stateOf = (seq: number): Uint8Array => {

@@ -11,7 +11,7 @@ import {
   type StreamAnchor,
 } from './checkpoint-list.ts'
 import type { LogService } from './log-service.ts'
-import type { Waits } from './retry-budget.ts'
+import type { RetryDelays } from './retry-budget.ts'
 import { retryWhileUnreachable, unreachable } from './service-error.ts'
 import type { StreamValues, TreeRef } from './stream-values.ts'
 
@@ -27,10 +27,10 @@ const STATE_MISSING_AFTER_MS = 3_000
 export class StreamCheckpoints {
   readonly #service: LogService
   readonly #values: StreamValues
-  readonly #waits: Waits
+  readonly #waits: RetryDelays
   #known = EMPTY_LIST
 
-  constructor(service: LogService, values: StreamValues, waits: Waits) {
+  constructor(service: LogService, values: StreamValues, waits: RetryDelays) {
     this.#service = service
     this.#values = values
     this.#waits = waits

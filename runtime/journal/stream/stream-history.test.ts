@@ -67,7 +67,7 @@ test('a journal that missed a truncation reads and appends after it, and its fol
   for (const fromSeq of [2, anchorSeq + 1])
     sleeper.follow(fromSeq, {
       onRecord: ({ seq }) => void received.seqs.push(seq),
-      onBeat() {},
+      onHeartbeat() {},
       onBroken: error => (received.broken = error),
     })
   t.teardown(() => sleeper.close())

@@ -2,9 +2,9 @@ import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import type { Journal } from '../journal.ts'
 import type { YieldPoint, History, SweepResult } from '../retention.ts'
 import { CHAIN_PREFIX, chainKey, retireChain } from './chain-mark.ts'
-import { findMessage, readKnownFrom } from './read-messages.ts'
+import { findMessage, readExistingFrom } from './read-messages.ts'
 import type { KeyedValue, LogService } from './log-service.ts'
-import type { Waits } from './retry-budget.ts'
+import type { RetryDelays } from './retry-budget.ts'
 import { retryWhileUnreachable, unreachable } from './service-error.ts'
 import { BLOB_PREFIX, contentOf, PART_PREFIX, storedContent } from './stream-blobs.ts'
 import { STATE_PREFIX, type StreamCheckpoints } from './stream-checkpoints.ts'
@@ -19,7 +19,7 @@ export interface HistoryParts {
   readonly service: LogService
   readonly values: StreamValues
   readonly checkpoints: StreamCheckpoints
-  readonly waits: Waits
+  readonly waits: RetryDelays
   /** The last message that the journal has verified. */
   lastMessageSeq(): number
 }
@@ -60,7 +60,7 @@ export class StreamHistory implements History {
     }
     const { anchor } = await checkpoints.list()
     if (anchor.messageSeq > 1)
-      await retryWhileUnreachable(waits.begin(), () => service.cut(anchor.messageSeq))
+      await retryWhileUnreachable(waits.begin(), () => service.truncate(anchor.messageSeq))
     return { anchorSeq: anchor.seq, archivedRecords: 0 }
   }
 
@@ -126,7 +126,7 @@ export class StreamHistory implements History {
     const { service, waits } = this.#parts
     await this.journal.head()
     const messageSeq = await findMessage(service, anchorSeq, this.#parts.lastMessageSeq(), waits)
-    const [raw] = await readKnownFrom(service, messageSeq, 1, waits)
+    const [raw] = await readExistingFrom(service, messageSeq, 1, waits)
     return raw === undefined ? 0 : decodeMessage(raw).valuesAfter
   }
 

@@ -14,11 +14,11 @@ import { rowsOf } from '../record-rows.ts'
 import { compacted, type History } from '../retention.ts'
 import type { JournalFollower, SharedJournal } from '../shared-journal.ts'
 import { OperationQueue } from '../operation-queue.ts'
-import { encodeBeat, encodeMessage, type MessageMarks } from './stream-message.ts'
-import { findMessage, READ_MESSAGES_MAX, readKnownFrom } from './read-messages.ts'
+import { encodeHeartbeat, encodeMessage, type MessageMarks } from './stream-message.ts'
+import { findMessage, READ_MESSAGES_MAX, readExistingFrom } from './read-messages.ts'
 import { followStream } from './follow-stream.ts'
 import { ENVELOPE_BYTES_MAX, type LogService } from './log-service.ts'
-import { Waits } from './retry-budget.ts'
+import { RetryDelays } from './retry-budget.ts'
 import { unlessUnreachable } from './service-error.ts'
 import { storeBlobs } from './store-blobs.ts'
 import { loadBlob, PART_PREFIX } from './stream-blobs.ts'
@@ -51,7 +51,7 @@ const BARRIERS_IN_A_ROW_MAX = 16
 export class StreamJournal implements SharedJournal, CopyableJournal {
   readonly history: History
   readonly #service: LogService
-  readonly #waits: Waits
+  readonly #waits: RetryDelays
   readonly #random: Random
   readonly #values: StreamValues
   readonly #checkpoints: StreamCheckpoints
@@ -71,7 +71,7 @@ export class StreamJournal implements SharedJournal, CopyableJournal {
     this.#faults = faults ?? noFaults
     this.#logger = logger ?? silentLogger
     this.#random = random
-    this.#waits = new Waits(clock, random)
+    this.#waits = new RetryDelays(clock, random)
     this.#values = new StreamValues(service, this.#waits)
     this.#checkpoints = new StreamCheckpoints(service, this.#values, this.#waits)
     this.#writer = new StreamWriter(service, this.#values, this.#waits, random)
@@ -115,7 +115,7 @@ export class StreamJournal implements SharedJournal, CopyableJournal {
 
   find(recordId: string): Promise<number | undefined> {
     return this.#queue.run(async () => {
-      const settled = await this.#writer.settle()
+      const settled = await this.#writer.resolvePending()
       this.#writer.assertTraceable(recordId)
       const { tail } = this.#writer
       if (tail.seqOf(recordId) === undefined && settled?.includes(recordId) !== true)
@@ -126,7 +126,7 @@ export class StreamJournal implements SharedJournal, CopyableJournal {
 
   beginTimeline(timeline: number): Promise<void> {
     return this.#queue.run(async () => {
-      await this.#writer.settle()
+      await this.#writer.resolvePending()
       await this.#writer.raiseBarrier({ timeline })
     })
   }
@@ -145,7 +145,7 @@ export class StreamJournal implements SharedJournal, CopyableJournal {
   /** Every later message carries the mark, so the log itself fences a central that has not seen it. */
   beginCopy(expectedSeq: number): Promise<void> {
     return this.#queue.run(async () => {
-      await this.#writer.settle()
+      await this.#writer.resolvePending()
       await this.#writer.raiseBarrier({ isCopying: true, expectedSeq })
       this.#isCopier = true
       // An earlier copy may have stopped between its anchor and its first record.
@@ -155,7 +155,7 @@ export class StreamJournal implements SharedJournal, CopyableJournal {
 
   endCopy(): Promise<void> {
     return this.#queue.run(async () => {
-      await this.#writer.settle()
+      await this.#writer.resolvePending()
       await this.#writer.raiseBarrier({ isCopying: false })
       this.#isCopier = false
     })
@@ -205,11 +205,11 @@ export class StreamJournal implements SharedJournal, CopyableJournal {
     }
   }
 
-  async beat(epoch: number, lastSeq?: number): Promise<void> {
+  async sendHeartbeat(epoch: number, lastSeq?: number): Promise<void> {
     this.#assertOpen()
     // Heartbeats may be lost, so a failed send is ignored.
     await unlessUnreachable(
-      this.#service.broadcast(encodeBeat({ epoch, ...(lastSeq === undefined ? {} : { lastSeq }) })),
+      this.#service.broadcast(encodeHeartbeat({ epoch, ...(lastSeq === undefined ? {} : { lastSeq }) })),
     )
   }
 
@@ -231,7 +231,7 @@ export class StreamJournal implements SharedJournal, CopyableJournal {
 
   async #append(request: AppendRequest): Promise<JournalHead> {
     const { tail } = this.#writer
-    await this.#writer.settle()
+    await this.#writer.resolvePending()
     const seemsCopied = tail.end.isCopying && !this.#isCopier
     if (request.expectedSeq > tail.head.seq || seemsCopied) await this.#writer.catchUp()
     this.#check(request)
@@ -297,7 +297,7 @@ export class StreamJournal implements SharedJournal, CopyableJournal {
     let nextSeq = await findMessage(this.#service, knownSeq, messageSeq, this.#waits)
     let end
     for (;;) {
-      for (const raw of await readKnownFrom(this.#service, nextSeq, READ_MESSAGES_MAX, this.#waits)) {
+      for (const raw of await readExistingFrom(this.#service, nextSeq, READ_MESSAGES_MAX, this.#waits)) {
         const taken = await verifyMessage(end, raw, this.#values)
         yield* taken.records
         end = taken.end

@@ -140,25 +140,27 @@ function isCount(value: CborValue | undefined): value is number {
   return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0
 }
 
-const BEAT_FORMAT = 1
+const HEARTBEAT_FORMAT = 1
 
-export interface Beat {
+export interface LeaderHeartbeat {
   readonly epoch: number
   /** Set in the final heartbeat of a leader that steps down: the last record that it appends. */
   readonly lastSeq?: number
 }
 
 /** Encodes a leader heartbeat. Older versions ignore `lastSeq` and wait for the usual timeout after the final one. */
-export function encodeBeat({ epoch, lastSeq }: Beat): Uint8Array {
-  return encodeCanonical(lastSeq === undefined ? [BEAT_FORMAT, epoch] : [BEAT_FORMAT, epoch, lastSeq])
+export function encodeHeartbeat({ epoch, lastSeq }: LeaderHeartbeat): Uint8Array {
+  return encodeCanonical(
+    lastSeq === undefined ? [HEARTBEAT_FORMAT, epoch] : [HEARTBEAT_FORMAT, epoch, lastSeq],
+  )
 }
 
 /** Decodes a heartbeat. Returns undefined for any other broadcast. */
-export function decodeBeat(bytes: Uint8Array): Beat | undefined {
+export function decodeHeartbeat(bytes: Uint8Array): LeaderHeartbeat | undefined {
   try {
     const value = decodeCanonical(bytes)
     const [format, epoch, lastSeq] = arrayOf(value)
-    if (format !== BEAT_FORMAT || typeof epoch !== 'number') return undefined
+    if (format !== HEARTBEAT_FORMAT || typeof epoch !== 'number') return undefined
     return typeof lastSeq === 'number' ? { epoch, lastSeq } : { epoch }
   } catch (thrown) {
     if (isKonorError(thrown)) return undefined

@@ -3,7 +3,7 @@ import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical
 import type { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { corruptJournal } from '../journal-errors.ts'
 import { ENVELOPE_BYTES_MAX, type LogService, type LogValue } from './log-service.ts'
-import type { RetryBudget, Waits } from './retry-budget.ts'
+import type { RetryBudget, RetryDelays } from './retry-budget.ts'
 import { full, retryWhileUnreachable, unlessUnreachable, unreachable } from './service-error.ts'
 
 /**
@@ -33,10 +33,10 @@ export class StreamValues {
   /** Capacity of one value. */
   readonly partBytesMax: number
   readonly #service: LogService
-  readonly #waits: Waits
+  readonly #waits: RetryDelays
   #newestRevision = 0
 
-  constructor(service: LogService, waits: Waits) {
+  constructor(service: LogService, waits: RetryDelays) {
     this.#service = service
     this.#waits = waits
     this.partBytesMax = service.payloadBytesMax - ENVELOPE_BYTES_MAX
@@ -131,7 +131,7 @@ export class StreamValues {
     const retryBudget = this.#waits.begin(STORE_RETRY_BUDGET_MS)
     do {
       const outcome = await this.#service.put(key, bytes)
-      if (outcome.kind === 'stored') return this.#saw(outcome)
+      if (outcome.kind === 'stored') return this.#observeRevision(outcome)
       if (outcome.kind === 'full') throw full()
     } while (await retryBudget.pause())
     throw unreachable('NATS is not accepting writes, and nothing was written')
@@ -159,7 +159,7 @@ export class StreamValues {
       const bytes = await change(stored)
       if (bytes === undefined) return
       const outcome = await this.#service.put(key, bytes, stored?.revision ?? 0)
-      if (outcome.kind === 'stored') return this.#saw(outcome)
+      if (outcome.kind === 'stored') return this.#observeRevision(outcome)
       if (outcome.kind === 'full') throw full()
     } while (await retryBudget.pause())
     throw unreachable('NATS is not accepting writes, and nothing was written')
@@ -194,7 +194,7 @@ export class StreamValues {
     do {
       const found = await unlessUnreachable(this.#service.get(key, from))
       if (found !== undefined) {
-        this.#saw(found)
+        this.#observeRevision(found)
         return found.bytes
       }
       from = 'leader'
@@ -202,7 +202,7 @@ export class StreamValues {
     return undefined
   }
 
-  #saw({ revision }: { readonly revision: number }): void {
+  #observeRevision({ revision }: { readonly revision: number }): void {
     this.#newestRevision = Math.max(this.#newestRevision, revision)
   }
 }

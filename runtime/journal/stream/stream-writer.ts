@@ -3,8 +3,8 @@ import type { Random } from '../../lib/ports/random.ts'
 import { conflict } from '../check-append.ts'
 import type { JournalHead, JournalRecord } from '../journal.ts'
 import type { LogDraft, LogMessage, LogService } from './log-service.ts'
-import type { Waits } from './retry-budget.ts'
-import { anchorIn, gaplessLength, readKnownFrom, READ_MESSAGES_MAX, readAt } from './read-messages.ts'
+import type { RetryDelays } from './retry-budget.ts'
+import { anchorIn, gaplessLength, readExistingFrom, READ_MESSAGES_MAX, readAt } from './read-messages.ts'
 import { retryWhileUnreachable, full, unreachable } from './service-error.ts'
 import { endAfter, STREAM_START, type StreamEnd, verifyMessage, type VerifiedMessage } from './stream-end.ts'
 import { encodeMessage, damagedMessage } from './stream-message.ts'
@@ -33,7 +33,7 @@ interface Barrier {
   readonly expectedSeq?: number
 }
 
-type Settled =
+type PublishResolution =
   | { readonly kind: 'stored'; readonly seq: number }
   /** Another message has its position, so it is not stored and never will be. */
   | { readonly kind: 'moved' }
@@ -45,15 +45,15 @@ export class StreamWriter {
   readonly tail = new StreamTail()
   readonly #service: LogService
   readonly #values: StreamValues
-  readonly #waits: Waits
+  readonly #waits: RetryDelays
   readonly #random: Random
   #isOpen = false
   /** A published message with an unknown outcome. Nothing else is published until it is resolved. */
-  #unsettled: (OwnMessage & LogDraft) | undefined
+  #unresolved: (OwnMessage & LogDraft) | undefined
   /** The records of the last message whose position was dropped before it was resolved. */
   #untraceable: readonly JournalRecord[] = []
 
-  constructor(service: LogService, values: StreamValues, waits: Waits, random: Random) {
+  constructor(service: LogService, values: StreamValues, waits: RetryDelays, random: Random) {
     this.#service = service
     this.#values = values
     this.#waits = waits
@@ -79,9 +79,9 @@ export class StreamWriter {
    * Resolves the unsettled message and returns its record IDs, or undefined if there is none. Throws
    * `KONOR_JOURNAL_AMBIGUOUS` while the outcome is unknown.
    */
-  async settle(): Promise<readonly string[] | undefined> {
+  async resolvePending(): Promise<readonly string[] | undefined> {
     await this.#open()
-    const unsettled = this.#unsettled
+    const unsettled = this.#unresolved
     if (unsettled === undefined) return undefined
     await this.#publishDraft(unsettled)
     return unsettled.records.map(({ id }) => id)
@@ -128,10 +128,10 @@ export class StreamWriter {
 
   async #publishDraft(message: OwnMessage & LogDraft): Promise<boolean> {
     const { records, isCopying, ...draft } = message
-    this.#unsettled = message
+    this.#unresolved = message
     try {
-      const settled = await publishSettled(this.#service, draft, this.#waits)
-      this.#unsettled = undefined
+      const settled = await publishUntilResolved(this.#service, draft, this.#waits)
+      this.#unresolved = undefined
       if (settled.kind === 'dropped' && records.length > 0) this.#untraceable = records
       if (settled.kind === 'stored') {
         const { end } = this.tail
@@ -145,7 +145,7 @@ export class StreamWriter {
         return true
       }
     } catch (thrown) {
-      if (!isKonorError(thrown, 'KONOR_JOURNAL_AMBIGUOUS')) this.#unsettled = undefined
+      if (!isKonorError(thrown, 'KONOR_JOURNAL_AMBIGUOUS')) this.#unresolved = undefined
       throw thrown
     }
     await this.#catchUpBeyond(draft.expectedSeq)
@@ -175,7 +175,7 @@ export class StreamWriter {
   async #takeFrom(end: StreamEnd | undefined, fromSeq: number): Promise<void> {
     let messages
     try {
-      messages = await readKnownFrom(this.#service, fromSeq, READ_MESSAGES_MAX, this.#waits)
+      messages = await readExistingFrom(this.#service, fromSeq, READ_MESSAGES_MAX, this.#waits)
     } catch (thrown) {
       return await this.#takeFrom(undefined, anchorIn(thrown).messageSeq)
     }
@@ -238,7 +238,11 @@ class StreamTail {
  * - `KONOR_JOURNAL_FULL`, `…_UNREACHABLE`: nothing was stored.
  * - `…_CORRUPT`: the log consistently reports fewer messages than it acknowledged.
  */
-async function publishSettled(service: LogService, draft: LogDraft, waits: Waits): Promise<Settled> {
+async function publishUntilResolved(
+  service: LogService,
+  draft: LogDraft,
+  waits: RetryDelays,
+): Promise<PublishResolution> {
   const retryBudget = waits.begin()
   const tries = { unanswered: 0, behind: 0, lastSeq: 0 }
   do {
@@ -253,7 +257,7 @@ async function publishSettled(service: LogService, draft: LogDraft, waits: Waits
       case 'wrong-last': {
         const { lastSeq } = outcome
         if (lastSeq > draft.expectedSeq) {
-          const settled = await settleRefused(service, draft)
+          const settled = await resolveRefused(service, draft)
           if (settled !== undefined) return settled
         }
         // A stale leader reports this temporarily. The current leader reports it permanently if the log has lost its
@@ -280,7 +284,7 @@ async function publishSettled(service: LogService, draft: LogDraft, waits: Waits
  * Checks which message has the draft's position after the log has advanced. Returns undefined while no replica has it,
  * because the leader also counts messages that it has not committed and may never commit.
  */
-async function settleRefused(service: LogService, draft: LogDraft): Promise<Settled | undefined> {
+async function resolveRefused(service: LogService, draft: LogDraft): Promise<PublishResolution | undefined> {
   const seq = draft.expectedSeq + 1
   const there = await readAt(service, seq)
   if (there === undefined) return undefined

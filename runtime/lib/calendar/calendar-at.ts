@@ -1,5 +1,5 @@
 import { Temporal } from 'temporal-polyfill'
-import type { CalendarAnswer } from '../../../policies/vocabulary/context.ts'
+import type { CalendarStatus } from '../../../policies/vocabulary/context.ts'
 import { durationMs } from '../../../actors/vocabulary/duration.ts'
 
 /** A period in which rollouts may start: a time range on given weekdays, in a time zone. */
@@ -46,8 +46,8 @@ const FAR_MS = 60 * 60_000
  * daylight saving change skips counts as the moment after the gap.
  * @param reportedMs time of the group's last rollout, or null if there was none.
  */
-export function calendarAt(calendar: Calendar, nowMs: number, reportedMs: number | null): CalendarAnswer {
-  const lastMs = isCredible(calendar, nowMs, reportedMs) ? reportedMs : null
+export function calendarAt(calendar: Calendar, nowMs: number, reportedMs: number | null): CalendarStatus {
+  const lastMs = isPlausible(calendar, nowMs, reportedMs) ? reportedMs : null
   const first = blockerAt(calendar, nowMs, lastMs)
   if (first === undefined) return { open: true, waitMs: 0, reason: null }
   let opensMs = first.untilMs
@@ -58,14 +58,14 @@ export function calendarAt(calendar: Calendar, nowMs: number, reportedMs: number
   }
   const leftMs = opensMs - nowMs
   const waitMs = leftMs > FAR_MS ? POLL_FAR_MS : Math.min(POLL_MS, Math.max(1, leftMs))
-  return { open: false, waitMs, reason: `${first.reason}; it opens ${textOf(opensMs, first.zone)}` }
+  return { open: false, waitMs, reason: `${first.reason}; it opens ${formatInZone(opensMs, first.zone)}` }
 }
 
 /**
  * Clock skew between centrals can put the last rollout slightly in the future. If it is further ahead than `every`,
  * the clock was set back. Waiting for it would block the group for that long.
  */
-function isCredible({ every }: Calendar, nowMs: number, reportedMs: number | null): boolean {
+function isPlausible({ every }: Calendar, nowMs: number, reportedMs: number | null): boolean {
   return every === undefined || reportedMs === null || reportedMs - nowMs <= durationMs(every)
 }
 
@@ -102,8 +102,8 @@ function spansOf({ days, from, to, zone = 'UTC' }: Window, atMs: number) {
   return Array.from({ length: 10 }, (_, index) => today.add({ days: index - 1 }))
     .filter(date => wanted.has(date.dayOfWeek))
     .map(date => ({
-      fromMs: momentOf(date, from, zone),
-      toMs: momentOf(to <= from ? date.add({ days: 1 }) : date, to, zone),
+      fromMs: epochMsOf(date, from, zone),
+      toMs: epochMsOf(to <= from ? date.add({ days: 1 }) : date, to, zone),
       zone,
     }))
 }
@@ -121,7 +121,7 @@ function daysOf(days: string | undefined): ReadonlySet<number> {
   )
 }
 
-function momentOf(date: Temporal.PlainDate, time: string, zone: string): number {
+function epochMsOf(date: Temporal.PlainDate, time: string, zone: string): number {
   const day = time === '24:00' ? date.add({ days: 1 }) : date
   const plainTime = Temporal.PlainTime.from(time === '24:00' ? '00:00' : time)
   return day.toZonedDateTime({ timeZone: zone, plainTime }).epochMilliseconds
@@ -137,7 +137,7 @@ function endOf(text: string, zone: string): number {
   return Temporal.PlainDate.from(text).add({ days: 1 }).toZonedDateTime(zone).epochMilliseconds
 }
 
-function textOf(ms: number, zone: string): string {
+function formatInZone(ms: number, zone: string): string {
   const at = Temporal.Instant.fromEpochMilliseconds(ms).toZonedDateTimeISO(zone)
   const day = DAYS[at.dayOfWeek - 1] ?? ''
   const time = at.toPlainTime().toString({ smallestUnit: 'minute' })

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { partsOf } from './commit-files.ts'
+import { pathSegments } from './commit-files.ts'
 import { GitMirror, type Remote, sourceError } from './git-mirror.ts'
 
 /** Fetch depth when searching for the commit that changed a file. */
@@ -33,7 +33,7 @@ export class BranchFolder {
   readonly #folder: string
 
   constructor(copyFolder: string, remote: Remote, folder: string) {
-    if (partsOf(folder).some(part => /^\.(\.|git)$/i.test(part)))
+    if (pathSegments(folder).some(part => /^\.(\.|git)$/i.test(part)))
       throw sourceError(`${folder} is not a folder inside the repository`)
     this.#copy = new GitMirror(copyFolder, remote)
     this.#remote = remote
@@ -54,7 +54,7 @@ export class BranchFolder {
     await this.#copy.fetch(url, `refs/heads/${branch}`, REF)
     const head = (await this.#copy.read(['rev-parse', '--verify', REF])).trim()
     let entries = await this.#list(head)
-    for (const part of partsOf(this.#folder)) {
+    for (const part of pathSegments(this.#folder)) {
       const found = entries.find(({ name }) => name === part)
       if (found !== undefined && found.type !== 'tree')
         throw sourceError(`${part} of ${this.#folder} is a file, a link or a submodule: expected a folder`)

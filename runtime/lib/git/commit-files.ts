@@ -58,8 +58,8 @@ export class CommitFiles {
   async find(path: string, from = ''): Promise<Destination> {
     const ancestors: (Entry | undefined)[] = [this.#root]
     const names: string[] = []
-    const start = partsOf(from)
-    const rest = [...start, ...partsOf(path)]
+    const start = pathSegments(from)
+    const rest = [...start, ...pathSegments(path)]
     let depth = start.length
     let links = 0
     for (let name = rest.shift(); name !== undefined; name = rest.shift()) {
@@ -78,7 +78,7 @@ export class CommitFiles {
       if (++links > LINKS_MAX) throw appFailedError(`the symbolic link ${entry.path} forms a loop`)
       const target = await this.text(entry)
       if (target.startsWith('/')) return { place: 'server', path: target, depth }
-      rest.unshift(...partsOf(target))
+      rest.unshift(...pathSegments(target))
     }
     return { place: 'repository', entry: ancestors.at(-1), path: names.join('/'), depth }
   }
@@ -125,7 +125,7 @@ export class CommitFiles {
     if (url === undefined) throw appFailedError(`the submodule ${path} has no URL in .gitmodules`)
     if (!/^\.\.?\//.test(url)) return url
     // Resolve a relative URL such as `../theme.git` as Git does, including against `host:name`.
-    return partsOf(url).reduce(
+    return pathSegments(url).reduce(
       (base, part) =>
         part === '..' ? base.replace(/\/?[^/:]*$/, '') : `${base}${base.endsWith(':') ? '' : '/'}${part}`,
       module.url.replace(/\/+$/, ''),
@@ -150,7 +150,7 @@ async function list(copy: GitMirror, module: Module): Promise<Entry> {
   return root
 }
 
-export function partsOf(path: string): string[] {
+export function pathSegments(path: string): string[] {
   return path.split('/').filter(part => part !== '' && part !== '.')
 }
 

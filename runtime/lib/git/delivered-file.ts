@@ -6,6 +6,6 @@ export function deliveredText(path: string, yaml: string): string {
 }
 
 /** Returns the deployment path from a file's header. */
-export function writtenFor(text: string): string | undefined {
+export function deploymentPathInHeader(text: string): string | undefined {
   return HEADER.exec(text)?.[1]
 }

@@ -10,18 +10,18 @@ const SHORT_LENGTH = 4
 const CUT_LENGTH = 1_024
 
 /** Returns every form in which a value could appear in an error: verbatim, line by line, quoted and encoded. */
-export function textsOf(value: CborValue): readonly string[] {
+export function printableFormsOf(value: CborValue): readonly string[] {
   if (typeof value === 'string') {
     const plain = [...new Set([value, ESCAPES.json(value), ...value.split(/[\r\n]/)])]
     const quoted = Object.values(ESCAPES).flatMap(escape => plain.map(escape))
     return [...new Set([...plain, ...quoted, ...encodedForms(value)])].filter(text => text.trim() !== '')
   }
   if (value === null || typeof value !== 'object' || value instanceof Uint8Array)
-    return textsOf(String(value))
+    return printableFormsOf(String(value))
   return [
     JSON.stringify(value),
     ...encodedForms(JSON.stringify(value)),
-    ...Object.values(value).flatMap(textsOf),
+    ...Object.values(value).flatMap(printableFormsOf),
   ]
 }
 

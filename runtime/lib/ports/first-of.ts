@@ -1,5 +1,5 @@
 /** Returns the first result of `check` that is not undefined. Later items are not checked. */
-export function firstOf<Item, Result>(
+export function findMap<Item, Result>(
   items: readonly Item[],
   check: (item: Item, index: number) => Result | undefined,
 ): Result | undefined {

@@ -4,7 +4,7 @@ import { ByteCollector } from './byte-collector.ts'
 const RETRY_AFTER_MS_MAX = 3_600_000
 
 /** Reads a response body. Returns `undefined` if it exceeds `bytesMax`. */
-export async function textOf({ body }: Response, bytesMax: number): Promise<string | undefined> {
+export async function readBodyText({ body }: Response, bytesMax: number): Promise<string | undefined> {
   const collected = new ByteCollector()
   let sizeBytes = 0
   for await (const part of body ?? []) {

@@ -1,6 +1,6 @@
 /** The escape sequences that `paint` writes. They set color and weight, and cannot hide text or move the cursor. */
 // eslint-disable-next-line no-control-regex
-const PAINT = /(\u001b\[(?:0|1|2|31|32|33|36)m)/
+const COLOR_CODE = /(\u001b\[(?:0|1|2|31|32|33|36)m)/
 /** Control characters except tab and newline, and bidirectional text controls. */
 // eslint-disable-next-line no-control-regex
 const CONTROL_CHARACTERS = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g
@@ -16,7 +16,7 @@ export function visibleText(text: string): string {
  */
 export function printableText(text: string): string {
   return text
-    .split(PAINT)
+    .split(COLOR_CODE)
     .map((part, index) => (index % 2 === 1 ? part : visibleText(part)))
     .join('')
 }

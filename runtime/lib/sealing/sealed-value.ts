@@ -37,7 +37,7 @@ export function sealedOf({ keyId, bytes }: SealedParts): SealedValue {
   return { [SEALED_KEY]: `1.${keyId}.${Buffer.from(bytes).toString('base64url')}` }
 }
 
-export function partsOf(sealed: SealedValue): SealedParts {
+export function parseSealed(sealed: SealedValue): SealedParts {
   const [, keyId = '', bytes = ''] = TEXT.exec(sealed.$sealed) ?? []
   return { keyId, bytes: Buffer.from(bytes, 'base64url') }
 }

@@ -3,7 +3,7 @@ import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Entries } from '../../../actors/vocabulary/canonical/written-order.ts'
 import type { KeyRing, RingSecret } from './key-ring.ts'
-import { isSealed, partsOf, type SealedValue } from './sealed-value.ts'
+import { isSealed, parseSealed, type SealedValue } from './sealed-value.ts'
 import { openValue, sealValue, type ValueKey, valueKeyOf } from './value-key.ts'
 
 /** Maximum number of paths with cached value keys. Deriving a key costs more than sealing a value. */
@@ -91,7 +91,7 @@ export class Seals {
   /** Decrypts a value of a bundle with these layers. A plain value, or one with an unknown key, stays as it is. */
   openLayered(paths: readonly string[], entry: string, value: CborValue): CborValue {
     if (!isSealed(value)) return value
-    const { keyId } = partsOf(value)
+    const { keyId } = parseSealed(value)
     const scope = scopesOf(paths).find(one => this.keysOf(one).some(({ id }) => id === keyId))
     return scope === undefined ? value : this.open(scope, entry, value)
   }
@@ -102,7 +102,7 @@ export class Seals {
   }
 
   #keyFor(path: string, sealed: SealedValue): PathKey | undefined {
-    const { keyId } = partsOf(sealed)
+    const { keyId } = parseSealed(sealed)
     const find = (): PathKey | undefined => this.keysOf(path).find(({ id }) => id === keyId)
     const found = find()
     // Another central may have added a key, or an operator may have restored an old one.

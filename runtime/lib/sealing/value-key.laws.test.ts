@@ -2,7 +2,7 @@ import test from 'ava'
 import fc from 'fast-check'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { checkJson } from '../../core/manifest/check-entries.ts'
-import { isSealed, partsOf, sealedOf } from './sealed-value.ts'
+import { isSealed, parseSealed, sealedOf } from './sealed-value.ts'
 import { openValue, sealValue, valueKeyOf } from './value-key.ts'
 
 const numRuns = process.env['KONOR_TEST'] === 'full' ? 5_000 : 100
@@ -34,7 +34,7 @@ test('decryption fails with another key, another entry or a flipped bit', t => {
         t.is(openValue({ ...key, id: KEY.id }, name, sealed), undefined)
       }
       if (other !== name) t.is(openValue(KEY, other, sealed), undefined)
-      const { keyId, bytes } = partsOf(sealed)
+      const { keyId, bytes } = parseSealed(sealed)
       const altered = Uint8Array.from(bytes)
       const bit = at % (altered.length * 8)
       altered[bit >> 3] = (altered[bit >> 3] ?? 0) ^ (1 << (bit & 7))

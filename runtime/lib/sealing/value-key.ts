@@ -7,7 +7,7 @@ import {
   inWrittenOrder,
   withWrittenOrder,
 } from '../../../actors/vocabulary/canonical/written-order.ts'
-import { partsOf, type SealedValue, sealedOf } from './sealed-value.ts'
+import { parseSealed, type SealedValue, sealedOf } from './sealed-value.ts'
 
 const HALF_BYTES = 32
 const ID_BYTES = 8
@@ -50,7 +50,7 @@ export function sealValue({ id, key }: ValueKey, entry: string, value: CborValue
 
 /** Decrypts a value. Returns `undefined` if the key or entry name differs, or if the data is corrupt. */
 export function openValue({ id, key }: ValueKey, entry: string, sealed: SealedValue): CborValue | undefined {
-  const { keyId, bytes } = partsOf(sealed)
+  const { keyId, bytes } = parseSealed(sealed)
   if (keyId !== id) return undefined
   const tag = bytes.subarray(0, TAG_BYTES)
   const decipher = createDecipheriv('aes-256-ctr', key.subarray(HALF_BYTES), tag)

@@ -1,5 +1,5 @@
 import type { CancelTimer, Clock } from '../ports/clock.ts'
-import { retryAfterMsOf, textOf } from '../ports/http-response.ts'
+import { retryAfterMsOf, readBodyText } from '../ports/http-response.ts'
 import type { Logger } from '../ports/logger.ts'
 import { outboundFetch } from '../ports/node/outbound-fetch.ts'
 import { otlpJson } from './otlp-json.ts'
@@ -130,7 +130,7 @@ export class OtlpExporter implements SpanSink {
       })
       const { ok, status } = response
       // Only the status determines a retry. A broken body must not cause duplicates.
-      const text = await textOf(response, RESPONSE_BYTES_MAX).catch(() => undefined)
+      const text = await readBodyText(response, RESPONSE_BYTES_MAX).catch(() => undefined)
       if (ok) return partialSuccessIn(text ?? '', batch.length)
       const retryAfterMs = retryAfterMsOf(response.headers.get('retry-after'), this.#clock.wallMs())
       return { why: `it returned ${status}`, isRetryable: RETRYABLE.has(status), retryAfterMs }

@@ -12,7 +12,9 @@ const TEXT_LENGTH_MAX = 256
  */
 export function otlpJson(resource: Attributes, spans: readonly Span[]): string {
   const scopeSpans = [{ scope: { name: 'konorkestra' }, spans: spans.map(spanOf) }]
-  return JSON.stringify({ resourceSpans: [{ resource: { attributes: listOf(resource) }, scopeSpans }] })
+  return JSON.stringify({
+    resourceSpans: [{ resource: { attributes: otlpAttributes(resource) }, scopeSpans }],
+  })
 }
 
 function spanOf(span: Span): object {
@@ -26,7 +28,9 @@ function spanOf(span: Span): object {
     startTimeUnixNano: nanoseconds(startMs),
     // The wall clock can jump backward, and a new leader has a different clock.
     endTimeUnixNano: nanoseconds(Math.max(startMs, endMs)),
-    attributes: listOf(endMs < startMs ? { ...attributes, 'konor.clock.went_back': true } : attributes),
+    attributes: otlpAttributes(
+      endMs < startMs ? { ...attributes, 'konor.clock.went_back': true } : attributes,
+    ),
     events: events.map(event => ({ name: event.name, timeUnixNano: nanoseconds(event.atMs) })),
     status: error === undefined ? {} : { code: STATUS_ERROR, message: error },
   }
@@ -36,13 +40,13 @@ function nanoseconds(wallMs: number): string {
   return `${Math.round(wallMs * 1_000)}000`
 }
 
-function listOf(attributes: Attributes): readonly object[] {
+function otlpAttributes(attributes: Attributes): readonly object[] {
   return Object.entries(attributes).flatMap(([key, value]) =>
-    value === undefined ? [] : [{ key, value: valueOf(value) }],
+    value === undefined ? [] : [{ key, value: otlpValue(value) }],
   )
 }
 
-function valueOf(value: string | number | boolean): object {
+function otlpValue(value: string | number | boolean): object {
   if (typeof value === 'string') return { stringValue: clipped(value) }
   if (typeof value === 'boolean') return { boolValue: value }
   return Number.isInteger(value) ? { intValue: String(value) } : { doubleValue: value }

@@ -1,6 +1,6 @@
 import { createHmac } from 'node:crypto'
 import type { Clock } from '../ports/clock.ts'
-import { retryAfterMsOf, textOf } from '../ports/http-response.ts'
+import { retryAfterMsOf, readBodyText } from '../ports/http-response.ts'
 import { outboundFetch } from '../ports/node/outbound-fetch.ts'
 
 /** Timeout for a receiver's response. */
@@ -41,7 +41,7 @@ export const postOverHttp: PostDelivery = async ({ url, headers, body, signal })
   const retryAfter = response.headers.get('retry-after')
   const result = { status, ...(retryAfter === null ? {} : { retryAfter }) }
   if (status >= 400 && status < 500)
-    return { ...result, body: await textOf(response, REFUSAL_BYTES_MAX).catch(() => undefined) }
+    return { ...result, body: await readBodyText(response, REFUSAL_BYTES_MAX).catch(() => undefined) }
   await response.body?.cancel()
   return result
 }

@@ -7,7 +7,7 @@ import type { Effect, StateView } from '../../core/kernel/kernel-state.ts'
 import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
 import { createCheckStep } from './check-step.ts'
 import { probeName } from './check.ts'
-import { MeasuredStore, BUCKET_MS } from './measured-store.ts'
+import { MeasurementStore, BUCKET_MS } from './measured-store.ts'
 import type { Preparation } from '../../core/leader/preparation.ts'
 
 const GROUP = 'web'
@@ -17,7 +17,7 @@ const CANDIDATE = 5
 /** Sets up a three-node group that rolls out revision 5 to n1, with n2 as the control node. */
 function prepared() {
   const clock = new VirtualClock()
-  const measured = new MeasuredStore(clock)
+  const measured = new MeasurementStore(clock)
   const health = createMemoryHealthStore()
   const requests: string[] = []
   let offeredAtMs = clock.wallMs()

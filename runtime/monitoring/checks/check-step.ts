@@ -16,7 +16,7 @@ import {
   evaluateChecks,
   type CheckResult,
 } from './evaluate-checks.ts'
-import { type MeasuredStore, bucketAt } from './measured-store.ts'
+import { type MeasurementStore, bucketAt } from './measured-store.ts'
 import { resolveNamedCheck } from './named-checks.ts'
 import type { RunProbe, ProbeResult } from './probes/probe.ts'
 import type { QueryPrometheus, PrometheusResult } from './prometheus/prometheus.ts'
@@ -24,7 +24,7 @@ import type { QueryPrometheus, PrometheusResult } from './prometheus/prometheus.
 export interface CheckStepOptions {
   readonly view: StateView
   readonly clock: Clock
-  readonly measured: MeasuredStore
+  readonly measured: MeasurementStore
   readonly health: HealthStore
   readonly askPrometheus: QueryPrometheus
   readonly askProbe: RunProbe
@@ -43,7 +43,7 @@ interface CheckEffect {
 }
 
 /** The canary nodes, the control nodes, and the start of the comparison. */
-interface Trial {
+interface CanaryComparison {
   readonly group: string
   readonly revision: Revision
   readonly committed: Revision | undefined
@@ -62,16 +62,16 @@ export function createCheckStep(options: CheckStepOptions): StepExecutor {
     class: 'pure',
     async perform(effect) {
       const judgement = await runChecks(options, effect.data as unknown as CheckEffect)
-      return () => ({ event: checked(judgement) })
+      return () => ({ event: checkedEvent(judgement) })
     },
     failed: (_, cause) => {
       const why = isKonorError(cause) ? `${cause.code}: ${cause.message}` : "see central's log"
-      return checked({ verdict: 'unknown', findings: [`cannot run the checks: ${why}`] })
+      return checkedEvent({ verdict: 'unknown', findings: [`cannot run the checks: ${why}`] })
     },
   }
 }
 
-function checked({ verdict, findings }: CheckResult) {
+function checkedEvent({ verdict, findings }: CheckResult) {
   return { type: 'CHECKED', verdict, findings }
 }
 
@@ -91,12 +91,12 @@ async function runChecks(
     return { verdict: 'unknown', findings: [finding] }
   }
   const known = read.filter(check => check !== undefined)
-  const trial = trialOf(view, group, revision)
+  const trial = canaryComparisonOf(view, group, revision)
   const fromMs = Math.max(trial.fromMs, clock.wallMs() - lastMs)
   return evaluateChecks(known, await evidenceFor(options, known, { ...trial, fromMs }))
 }
 
-function trialOf(view: StateView, group: string, revision: Revision): Trial {
+function canaryComparisonOf(view: StateView, group: string, revision: Revision): CanaryComparison {
   const rollout = view.get(rolloutAddress(group, revision))
   const context = rollout && contextOf(rollout)
   const record = view.get(groupAddress(group))
@@ -114,7 +114,7 @@ function trialOf(view: StateView, group: string, revision: Revision): Trial {
 async function evidenceFor(
   options: CheckStepOptions,
   checks: readonly Check[],
-  trial: Trial,
+  trial: CanaryComparison,
 ): Promise<CheckEvidence> {
   const sources = checks.map(({ source }) => source)
   const metrics = sources.flatMap(source => ('metric' in source ? [source.metric] : []))
@@ -139,7 +139,7 @@ async function evidenceFor(
 async function runProbes(
   { view, askProbe, closing }: CheckStepOptions,
   checks: readonly Check[],
-  { group, revision, members }: Trial,
+  { group, revision, members }: CanaryComparison,
 ): Promise<Record<string, ProbeResult>> {
   const probes = new Map(
     checks.flatMap(({ source }) => (isProbe(source) ? [[probeName(source), source] as const] : [])),
@@ -152,7 +152,7 @@ async function runProbes(
   return Object.fromEntries(await Promise.all(answers))
 }
 
-function readMetricSides(store: MeasuredStore, metric: string, trial: Trial): ComparedSides {
+function readMetricSides(store: MeasurementStore, metric: string, trial: CanaryComparison): ComparedSides {
   const { group, revision, committed, members, controls, fromMs } = trial
   const nodes = members === null ? null : new Set(members)
   return {
@@ -168,7 +168,7 @@ function readMetricSides(store: MeasuredStore, metric: string, trial: Trial): Co
 async function readHeartbeatSides(
   { view, health, clock }: CheckStepOptions,
   names: readonly HeartbeatName[],
-  { group, members, controls, fromMs }: Trial,
+  { group, members, controls, fromMs }: CanaryComparison,
 ): Promise<Record<string, ComparedSides>> {
   const range = { fromMs, toMs: clock.wallMs() }
   const candidate = await readHeartbeats(health, members ?? nodesOf(view, group), names, range)

@@ -3,14 +3,14 @@ import type { MeasuredMean } from '../../network/links/protocol.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 
 /** Retention of samples. It exceeds the bake time of a canary. */
-export const MEASURED_RETENTION_MS = 4 * 3_600_000
+export const MEASUREMENT_RETENTION_MS = 4 * 3_600_000
 /** Maximum number of sums, about 100 bytes each. Beyond it, the oldest buckets are evicted. */
-const MEASURED_SUMS_MAX = 500_000
+const MEASUREMENT_SUMS_MAX = 500_000
 
 /** Receives the metrics that a node's processes measured during the last `overMs`. */
 export type OnMeasured = (node: string, overMs: number, means: readonly MeasuredMean[]) => void
 
-export interface MeasuredQuery {
+export interface MeasurementQuery {
   readonly group: string
   readonly revision: Revision
   readonly metric: string
@@ -32,14 +32,14 @@ type BucketSums = Map<string, Map<string, Sum>>
  * Holds recent process metrics in memory only. The data is not authoritative, and a restart loses it. A verdict needs
  * only minutes of samples.
  */
-export class MeasuredStore {
+export class MeasurementStore {
   readonly #clock: Clock
   readonly #sumsMax: number
   /** Oldest first, except for late reports from nodes that were offline. */
   readonly #buckets = new Map<number, BucketSums>()
   #size = 0
 
-  constructor(clock: Clock, sumsMax = MEASURED_SUMS_MAX) {
+  constructor(clock: Clock, sumsMax = MEASUREMENT_SUMS_MAX) {
     this.#clock = clock
     this.#sumsMax = sumsMax
   }
@@ -51,7 +51,7 @@ export class MeasuredStore {
 
   readonly take: OnMeasured = (node, overMs, means) => {
     const nowMs = this.#clock.wallMs()
-    if (overMs > MEASURED_RETENTION_MS) return
+    if (overMs > MEASUREMENT_RETENTION_MS) return
     // Use the time of the first sample, so that samples from before a rollout never count toward it.
     const atMs = bucketAt(nowMs - overMs)
     const bucket = this.#buckets.get(atMs) ?? new Map<string, Map<string, Sum>>()
@@ -73,7 +73,7 @@ export class MeasuredStore {
   }
 
   /** Returns the non-empty buckets, oldest first. */
-  read({ group, revision, metric, fromMs, nodes: wanted }: MeasuredQuery): Bucket[] {
+  read({ group, revision, metric, fromMs, nodes: wanted }: MeasurementQuery): Bucket[] {
     const key = keyOf(group, revision, metric)
     const found: Bucket[] = []
     for (const [atMs, bucket] of this.#buckets) {
@@ -92,7 +92,7 @@ export class MeasuredStore {
 
   #evict(nowMs: number): void {
     for (const [atMs, bucket] of this.#buckets) {
-      if (atMs >= nowMs - MEASURED_RETENTION_MS && this.#size <= this.#sumsMax) return
+      if (atMs >= nowMs - MEASUREMENT_RETENTION_MS && this.#size <= this.#sumsMax) return
       for (const nodes of bucket.values()) this.#size -= nodes.size
       this.#buckets.delete(atMs)
     }

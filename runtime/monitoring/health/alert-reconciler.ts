@@ -2,7 +2,7 @@ import type { AlertContent } from '../../../actors/alert/statechart.ts'
 import { systemInput } from '../../core/leader/input-of.ts'
 import type { Leader } from '../../core/leader/leader.ts'
 import type { AlertChange } from '../../core/leader/commands/alerts.ts'
-import { contextOf, isIn } from '../../core/kernel/actor-record.ts'
+import { contextOf, isInState } from '../../core/kernel/actor-record.ts'
 import { groupBy } from '../../lib/ports/group-by.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 import { anomalyKey } from './anomalies/anomaly.ts'
@@ -18,7 +18,7 @@ export interface AlertReconcilerOptions {
   /** Opaque IDs of the webhooks to notify. */
   readonly targets: readonly string[]
   /** The reason for clearing an alert, by kind. */
-  readonly whyOver: Readonly<Record<string, string>>
+  readonly clearReasons: Readonly<Record<string, string>>
 }
 
 /**
@@ -40,12 +40,12 @@ export class AlertReconciler {
   open(): readonly AlertContent[] {
     return this.#options.leader.view
       .list('alert')
-      .filter(record => isIn(record, 'raised'))
+      .filter(record => isInState(record, 'raised'))
       .map(record => contextOf(record))
   }
 
   /** Resolves when this pass's changes have been recorded or have failed. */
-  async settle(raised: readonly AlertContent[]): Promise<void> {
+  async reconcile(raised: readonly AlertContent[]): Promise<void> {
     if (this.#isRecording) return
     this.#isRecording = true
     try {
@@ -58,14 +58,14 @@ export class AlertReconciler {
   }
 
   #changes(raised: readonly AlertContent[]): AlertChange[] {
-    const { targets, whyOver } = this.#options
+    const { targets, clearReasons } = this.#options
     const wanted = new Map(raised.map(anomaly => [anomalyKey(anomaly), anomaly]))
     const over: AlertChange[] = []
     for (const alert of this.open()) {
       if (wanted.delete(anomalyKey(alert))) continue
       const { kind, subject } = alert
       // A newer central may have raised a kind that this one does not know.
-      const reason = whyOver[kind] ?? 'the condition is no longer reported'
+      const reason = clearReasons[kind] ?? 'the condition is no longer reported'
       over.push({ change: 'clear', kind, subject, reason, targets })
     }
     return [

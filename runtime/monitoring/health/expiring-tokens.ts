@@ -21,7 +21,7 @@ const LONG_LIFE_MS = 30 * DAY_MS
 export function expiringTokens(clock: Pick<Clock, 'wallMs'>): Condition {
   return {
     kind: 'expiring-token',
-    whyOver: 'the token was revoked or replaced',
+    clearReason: 'the token was revoked or replaced',
     evaluate(view) {
       const tokens = liveContexts(view.list('token')).filter(
         token => isForFutureNodes(token) && hasGroup(view, token),

@@ -1,5 +1,5 @@
 import type { AlertView, HealthBucketView, RangeView } from '../../core/contract/analytics-views.ts'
-import { type ActorRecord, contextOf, isIn } from '../../core/kernel/actor-record.ts'
+import { type ActorRecord, contextOf, isInState } from '../../core/kernel/actor-record.ts'
 import { isoTime } from '../../lib/ports/iso-time.ts'
 import type { HealthMeasures, HealthRow } from './health-store.ts'
 
@@ -53,7 +53,7 @@ export function alertView(record: ActorRecord<'alert'>): AlertView {
     kind,
     subject,
     severity,
-    state: isIn(record, 'raised') ? 'raised' : 'cleared',
+    state: isInState(record, 'raised') ? 'raised' : 'cleared',
     summary,
     evidence,
     raisedAt: isoTime(alert.raisedAtMs),

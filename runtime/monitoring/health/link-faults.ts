@@ -24,7 +24,7 @@ export function linkFaults(clock: Clock): readonly Condition[] {
       {
         kind,
         problem,
-        whyOver: 'the nodes no longer have this link fault',
+        clearReason: 'the nodes no longer have this link fault',
         afterMs: LINK_FAULT_ALERT_MS,
         sinceMs: ({ linkFault }) => (linkFault?.kind === fault ? linkFault.sinceMs : undefined),
       },

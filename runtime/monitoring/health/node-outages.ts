@@ -1,7 +1,7 @@
 import type { AlertContent } from '../../../actors/alert/statechart.ts'
 import type { NodeContext } from '../../../actors/node/statechart.ts'
 import { groupAddress } from '../../../actors/vocabulary/addresses.ts'
-import { contextOf, isIn, valueOf } from '../../core/kernel/actor-record.ts'
+import { contextOf, isInState, stateValueOf } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import { isoTime } from '../../lib/ports/iso-time.ts'
@@ -12,7 +12,7 @@ const OUTAGE_WINDOW_MS = 60_000
 const NAMES_MAX = 8
 
 /** A problem that many nodes can have at once. */
-export interface OutageKind extends Pick<Condition, 'kind' | 'whyOver'> {
+export interface OutageKind extends Pick<Condition, 'kind' | 'clearReason'> {
   /** Follows the number of nodes in the summary. */
   readonly problem: string
   /** How long the problem lasts before it raises an alert. At least `OUTAGE_WINDOW_MS`. */
@@ -32,10 +32,10 @@ interface AffectedNode {
  * the nodes by a time range, so its size is bounded and a later outage gets its own alert.
  */
 export function nodeOutages(outageKind: OutageKind, clock: Clock): Condition {
-  const { kind, whyOver } = outageKind
+  const { kind, clearReason } = outageKind
   return {
     kind,
-    whyOver,
+    clearReason,
     evaluate(view) {
       const affected = affectedNodes(view, outageKind)
       if (affected.length === 0) return []
@@ -56,7 +56,7 @@ function affectedNodes(view: StateView, outageKind: OutageKind): readonly Affect
   return view
     .list('node')
     .flatMap(record => {
-      const { liveness, lifecycle } = valueOf(record) as Readonly<Record<string, string>>
+      const { liveness, lifecycle } = stateValueOf(record) as Readonly<Record<string, string>>
       const node = contextOf(record)
       const sinceMs = outageKind.sinceMs(node, liveness)
       if (sinceMs === undefined || lifecycle === 'draining' || lifecycle === 'left') return []
@@ -68,7 +68,7 @@ function affectedNodes(view: StateView, outageKind: OutageKind): readonly Affect
 function raised(view: StateView, kind: string): readonly AlertContent[] {
   return view
     .listBelow(`alert/${kind}/`)
-    .filter(record => isIn(record, 'raised'))
+    .filter(record => isInState(record, 'raised'))
     .map(record => contextOf(record))
 }
 

@@ -10,7 +10,7 @@ export function offlineNodes(clock: Clock): Condition {
   return nodeOutages(
     {
       kind: 'offline-nodes',
-      whyOver: 'the nodes are online again or were removed',
+      clearReason: 'the nodes are online again or were removed',
       problem: 'went offline unexpectedly',
       afterMs: OFFLINE_AFTER_MS,
       sinceMs: ({ ephemeral, sinceMs }, liveness) =>

@@ -1,6 +1,6 @@
 import { CLUSTER } from '../../../actors/vocabulary/addresses.ts'
 import { versionSkew } from '../../core/contract/version-skew.ts'
-import { contextOf, isDone, valueOf } from '../../core/kernel/actor-record.ts'
+import { contextOf, isDone, stateValueOf } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import { SKEW } from './anomalies/skewed-versions.ts'
@@ -19,11 +19,11 @@ interface SkewedNode {
  * Raises one alert for all live nodes whose version has differed from central's for longer than the upgrade grace
  * period.
  */
-export function otherVersions(central: string, clock: Pick<Clock, 'monotonicMs'>): Condition {
+export function versionSkewCondition(central: string, clock: Pick<Clock, 'monotonicMs'>): Condition {
   let sinceMs: number | undefined
   return {
     kind: 'other-versions',
-    whyOver: 'all live nodes run the same version as central',
+    clearReason: 'all live nodes run the same version as central',
     evaluate(view) {
       const others = skewedNodesIn(view, central)
       if (others.length === 0) {
@@ -43,7 +43,7 @@ function skewedNodesIn(view: StateView, central: string): readonly SkewedNode[] 
     const { name, version } = contextOf(record)
     const skew = versionSkew(version, central)
     if (skew === undefined || isDone(record)) return []
-    const { liveness } = valueOf(record) as { readonly liveness?: string }
+    const { liveness } = stateValueOf(record) as { readonly liveness?: string }
     return liveness === 'offline' ? [] : [{ name, version, skew }]
   })
 }

@@ -1,9 +1,9 @@
 import type { AlertContent } from '../../../actors/alert/statechart.ts'
 import { nodeAddress, subscriptionAddress } from '../../../actors/vocabulary/addresses.ts'
-import { restOf } from '../../../actors/vocabulary/address.ts'
+import { pathAfterKind } from '../../../actors/vocabulary/address.ts'
 import type { Address } from '../../../actors/vocabulary/address.ts'
-import type { Folded, Leader } from '../../core/leader/leader.ts'
-import { contextOf, isDone, isIn, valueOf, liveAt } from '../../core/kernel/actor-record.ts'
+import type { FoldedRecord, Leader } from '../../core/leader/leader.ts'
+import { contextOf, isDone, isInState, stateValueOf, liveAt } from '../../core/kernel/actor-record.ts'
 import type { CancelTimer, Clock } from '../../lib/ports/clock.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 import { AlertReconciler } from './alert-reconciler.ts'
@@ -79,11 +79,11 @@ class RunningAnalytics implements Analytics {
     this.#startedAtMs = clock.monotonicMs()
     this.#nodes = new NodeWatch(anomalies, this.#startedAtMs)
     this.#groups = new GroupWatch(anomalies)
-    const whyOver = {
+    const clearReasons = {
       ...CLEAR_REASONS,
-      ...Object.fromEntries(conditions.map(one => [one.kind, one.whyOver])),
+      ...Object.fromEntries(conditions.map(one => [one.kind, one.clearReason])),
     }
-    this.#alerts = new AlertReconciler({ leader, logger, targets, whyOver })
+    this.#alerts = new AlertReconciler({ leader, logger, targets, clearReasons })
     const open = this.#alerts.open()
     for (const alert of open) this.#adopt(alert as Anomaly)
     this.#rollouts = watchRollouts(leader.view, open)
@@ -132,7 +132,7 @@ class RunningAnalytics implements Analytics {
     this.#rollouts = watchRollouts(leader.view, open)
     this.#conditions = watchConditions(conditions, leader.view, open, logger)
     this.#programs = watchProcesses(leader.view, clock.wallMs())
-    this.#settling = this.#alerts.settle(this.raised)
+    this.#settling = this.#alerts.reconcile(this.raised)
   }
 
   /** Writes the current bucket to the store and returns its rows. */
@@ -164,7 +164,7 @@ class RunningAnalytics implements Analytics {
     const counted = new Map<string, GroupMember[]>()
     const absent = new Map<string, GroupMember[]>()
     for (const record of leader.view.list('node')) {
-      const { liveness } = valueOf(record) as { readonly liveness: string }
+      const { liveness } = stateValueOf(record) as { readonly liveness: string }
       if (isDone(record) || liveness === 'left') continue
       const { name, version, groups: belongs, sinceMs } = contextOf(record)
       // A new node has sent no heartbeat yet. Measure its silence from the time it joined.
@@ -175,8 +175,8 @@ class RunningAnalytics implements Analytics {
       for (const group of Object.keys(belongs)) {
         const subscription = leader.view.get(subscriptionAddress(group, name))
         if (subscription === undefined) continue
-        const groups = isIn(subscription, 'following') ? counted : absent
-        if (groups === absent && !isIn(subscription, 'absent')) continue
+        const groups = isInState(subscription, 'following') ? counted : absent
+        if (groups === absent && !isInState(subscription, 'absent')) continue
         const members = groups.get(group)
         if (members === undefined) groups.set(group, [member])
         else members.push(member)
@@ -185,7 +185,7 @@ class RunningAnalytics implements Analytics {
     return new Map([...absent, ...counted])
   }
 
-  #recordLiveness({ outputs }: Folded): void {
+  #recordLiveness({ outputs }: FoldedRecord): void {
     const nowMs = this.#options.clock.monotonicMs()
     for (const { type, data } of outputs) {
       const node = data['node']
@@ -196,7 +196,7 @@ class RunningAnalytics implements Analytics {
   }
 
   #adopt({ kind, subject, evidence }: Anomaly): void {
-    const name = restOf(subject as Address)
+    const name = pathAfterKind(subject as Address)
     this.#nodes.adopt({ kind: kind as AnomalyKind, evidence }, name)
     this.#groups.adopt(kind as AnomalyKind, name)
   }

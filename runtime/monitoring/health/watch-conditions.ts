@@ -21,7 +21,7 @@ export interface Condition {
   /** The alert kind, as listed in the monitoring guide. */
   readonly kind: string
   /** The reason to record when the alert clears. */
-  readonly whyOver: string
+  readonly clearReason: string
   /**
    * Evaluates synchronously, from memory. Returns `undefined` if the state is unknown, which leaves the alerts
    * unchanged.

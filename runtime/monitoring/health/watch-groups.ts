@@ -49,9 +49,9 @@ export class GroupWatch {
     for (const [group, members] of groups) {
       const { silent, skew } = this.#config
       const skewBefore = this.#skew.get(group)?.state ?? startSkew()
-      const living = members.filter(({ isLive, version }) => isLive && version !== '')
-      const state = detectSkew(skew, skewBefore, nowMs, new Set(living.map(one => one.version)).size)
-      this.#skew.set(group, { state, members: living })
+      const liveMembers = members.filter(({ isLive, version }) => isLive && version !== '')
+      const state = detectSkew(skew, skewBefore, nowMs, new Set(liveMembers.map(one => one.version)).size)
+      this.#skew.set(group, { state, members: liveMembers })
       if (!canJudgeSilence) continue
       const silentBefore = this.#silent.get(group)?.state ?? startSilent()
       const silence = { members: members.length, silent: members.filter(({ isSilent }) => isSilent).length }

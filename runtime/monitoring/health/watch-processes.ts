@@ -1,5 +1,5 @@
 import { groupAddress } from '../../../actors/vocabulary/addresses.ts'
-import { contextOf, isIn, liveContexts } from '../../core/kernel/actor-record.ts'
+import { contextOf, isInState, liveContexts } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import type { Anomaly } from './anomalies/anomaly.ts'
 
@@ -16,7 +16,7 @@ export function watchProcesses(view: StateView, wallMs: number): readonly Anomal
 function missingIn(view: StateView, group: string, wallMs: number): readonly Anomaly[] {
   const missing = view
     .listBelow(`sub/${group}/`)
-    .filter(record => isIn(record, 'following'))
+    .filter(record => isInState(record, 'following'))
     .map(record => contextOf(record))
     // The process state of an offline node is unknown, and another alert reports the node.
     .filter(({ offline, sinceMs }) => !offline && wallMs - sinceMs >= MISSING_AFTER_MS)

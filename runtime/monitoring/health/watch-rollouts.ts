@@ -4,7 +4,7 @@ import { groupAddress, policyRunAddress, rolloutAddress } from '../../../actors/
 import { stopCommand } from '../../core/contract/stop-command.ts'
 import { awaitsUser } from '../../core/leader/awaits-user.ts'
 import { isWaitPaused, missingEvidence, pausedWaitText } from '../../core/leader/stalled-waits.ts'
-import { type ActorRecord, contextOf, isDone, isIn } from '../../core/kernel/actor-record.ts'
+import { type ActorRecord, contextOf, isDone, isInState } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { type Anomaly, anomalyKey } from './anomalies/anomaly.ts'
 import { isUserRollback } from '../../core/contract/cause.ts'
@@ -94,7 +94,7 @@ function waitingRollout(view: StateView, record: ActorRecord<'group'>): Anomaly[
 }
 
 function degradedGroup(view: StateView, record: ActorRecord<'group'>): Anomaly[] {
-  if (!isIn(record, 'degraded')) return []
+  if (!isInState(record, 'degraded')) return []
   const { name, reason, committed, tracked } = contextOf(record)
   const rollout = tracked === null ? undefined : view.get(rolloutAddress(name, tracked))
   const refusals = rollout === undefined ? [] : contextOf(rollout).refusals

@@ -9,8 +9,8 @@ export interface ChatLink {
 
 /** Formats lines as a Slack or Teams message. User input is never interpreted as markup. */
 export function chatBody(lines: readonly string[], form: 'slack' | 'teams', link?: ChatLink): string {
-  const message = cutText(lines.map(oneLine).join('\n'), TEXT_LENGTH_MAX)
-  return JSON.stringify(form === 'slack' ? slackForm(message, link) : teamsForm(message, link))
+  const message = truncateText(lines.map(oneLine).join('\n'), TEXT_LENGTH_MAX)
+  return JSON.stringify(form === 'slack' ? slackBody(message, link) : teamsBody(message, link))
 }
 
 /** Replaces newlines and control characters, so that text cannot forge a line or a header. */
@@ -18,7 +18,7 @@ export function oneLine(text: string): string {
   return text.replaceAll(/[\p{C}\p{Zl}\p{Zp}]+/gu, ' ')
 }
 
-export function cutText(text: string, lengthMax: number): string {
+export function truncateText(text: string, lengthMax: number): string {
   return text.length > lengthMax ? `${text.slice(0, lengthMax).toWellFormed()}…` : text
 }
 
@@ -26,7 +26,7 @@ export function cutText(text: string, lengthMax: number): string {
  * Slack shows `plain_text` literally, without links, mentions or markup, so only the fallback needs escaping. The link
  * is not a button, because Slack shows a warning on a button unless an app acknowledges each click.
  */
-function slackForm(message: string, link: ChatLink | undefined) {
+function slackBody(message: string, link: ChatLink | undefined) {
   const linked = link && `<${escaped(link.url.replaceAll('|', '%7C'))}|${escaped(link.title)}>`
   return {
     text: escaped(message),
@@ -50,7 +50,7 @@ function plain(text: string) {
 }
 
 /** Builds an Adaptive Card. A `TextRun` has no markup, but Teams still expands templates such as `{{DATE(…)}}`. */
-function teamsForm(message: string, link: ChatLink | undefined) {
+function teamsBody(message: string, link: ChatLink | undefined) {
   const runs = message.split('\n').map(line => ({ type: 'TextRun', text: line.replaceAll('{{', '{\u200b{') }))
   return {
     type: 'message',

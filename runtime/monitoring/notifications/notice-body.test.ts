@@ -1,10 +1,10 @@
 import test from 'ava'
-import type { Notice } from '../../../actors/notice/statechart.ts'
-import { noticeBody } from './notice-body.ts'
+import type { RequestNotification } from '../../../actors/notice/statechart.ts'
+import { requestNotificationBody } from './notice-body.ts'
 
 const EVIL = '<!channel> *now* [here](https://evil.example) {{DATE(1)}} & <https://evil.example|safe>\u0007\n'
 
-const NOTICE: Notice = {
+const NOTICE: RequestNotification = {
   namespace: '/app',
   target: 'a',
   event: 'rejected',
@@ -22,20 +22,21 @@ const NOTICE: Notice = {
 const about = { deliveryId: 'd1', cluster: 'c1', publicUrl: 'https://konor.example' }
 
 test('user input cannot create mentions, links or template expansions in any format', t => {
-  const slack = JSON.parse(noticeBody(NOTICE, 'slack', about))
+  const slack = JSON.parse(requestNotificationBody(NOTICE, 'slack', about))
   t.notRegex(slack.text, /[<>]/)
   const [section, link] = slack.blocks
   t.is(section.text.type, 'plain_text')
   t.true(section.text.text.includes('<!channel> *now*'), 'as it was written')
   t.regex(link.text.text, /^<https:\/\/konor\.example\/requests\/r1\|[\w ]+>$/)
 
-  const { body, actions: open } = JSON.parse(noticeBody(NOTICE, 'teams', about)).attachments[0].content
+  const { body, actions: open } = JSON.parse(requestNotificationBody(NOTICE, 'teams', about)).attachments[0]
+    .content
   t.is(open[0].url, 'https://konor.example/requests/r1')
   for (const { type, inlines } of body) {
     t.deepEqual([type, inlines[0].type], ['RichTextBlock', 'TextRun'])
     t.false(inlines[0].text.includes('{{'))
   }
-  t.like(JSON.parse(noticeBody(NOTICE, 'json', about)), {
+  t.like(JSON.parse(requestNotificationBody(NOTICE, 'json', about)), {
     delivery: 'd1',
     event: 'request.rejected',
     request: { title: EVIL, reason: EVIL, by: 'key/bo' },
@@ -44,5 +45,5 @@ test('user input cannot create mentions, links or template expansions in any for
 
 test("a long text is truncated to the receiver's limit", t => {
   const long = { ...NOTICE, title: 'x'.repeat(200), reason: 'y'.repeat(5_000) }
-  t.true(JSON.parse(noticeBody(long, 'slack', about)).blocks[0].text.text.length <= 3_000)
+  t.true(JSON.parse(requestNotificationBody(long, 'slack', about)).blocks[0].text.text.length <= 3_000)
 })

@@ -1,10 +1,10 @@
-import type { Notice } from '../../../actors/notice/statechart.ts'
+import type { RequestNotification } from '../../../actors/notice/statechart.ts'
 import { chatBody } from './chat-body.ts'
 
 /** The payload format of change request notifications. */
-export type NoticeForm = 'json' | 'slack' | 'teams'
+export type RequestNotificationFormat = 'json' | 'slack' | 'teams'
 
-export interface NoticeBodyOptions {
+export interface RequestNotificationBodyOptions {
   readonly deliveryId: string
   readonly cluster: string
   /** The inspector's public URL. Without it, the message shows a CLI command instead of a link. */
@@ -12,9 +12,13 @@ export interface NoticeBodyOptions {
 }
 
 /** Builds a notification body in the receiver's format. User input is never interpreted as markup. */
-export function noticeBody(notice: Notice, form: NoticeForm, options: NoticeBodyOptions): string {
+export function requestNotificationBody(
+  notice: RequestNotification,
+  form: RequestNotificationFormat,
+  options: RequestNotificationBodyOptions,
+): string {
   const link = options.publicUrl && `${options.publicUrl}/requests/${encodeURIComponent(notice.request)}`
-  if (form === 'json') return JSON.stringify(ownForm(notice, options, link))
+  if (form === 'json') return JSON.stringify(nativeBody(notice, options, link))
   return chatBody(
     linesOf(notice, link),
     form,
@@ -22,7 +26,11 @@ export function noticeBody(notice: Notice, form: NoticeForm, options: NoticeBody
   )
 }
 
-function ownForm(notice: Notice, { deliveryId, cluster }: NoticeBodyOptions, link: string | undefined) {
+function nativeBody(
+  notice: RequestNotification,
+  { deliveryId, cluster }: RequestNotificationBodyOptions,
+  link: string | undefined,
+) {
   const { event, request, title, author, by, reason, changes, approvals, needed, atMs, namespace } = notice
   return {
     delivery: deliveryId,
@@ -44,14 +52,16 @@ function ownForm(notice: Notice, { deliveryId, cluster }: NoticeBodyOptions, lin
   }
 }
 
-const DONE: Readonly<Record<Notice['event'], (by: string, notice: Notice) => string>> = {
+const DONE: Readonly<
+  Record<RequestNotification['event'], (by: string, notice: RequestNotification) => string>
+> = {
   submitted: (by, { needed }) => `${by} requested ${needed === 1 ? 'an approval' : `${needed} approvals`}`,
   approved: by => `${by} approved it. It is ready to publish`,
   rejected: by => `${by} rejected it`,
   published: by => `${by} published it`,
 }
 
-function linesOf(notice: Notice, link: string | undefined): readonly string[] {
+function linesOf(notice: RequestNotification, link: string | undefined): readonly string[] {
   const { event, request, title, by, reason, changes } = notice
   return [
     title === '' ? `Change request for ${changes.join(', ')}` : `${title} (${changes.join(', ')})`,

@@ -1,17 +1,17 @@
 import test from 'ava'
-import type { Notice } from '../../../actors/notice/statechart.ts'
+import type { RequestNotification } from '../../../actors/notice/statechart.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { ADMIN, TestCore } from '../../core/leader/core.test.kit.ts'
 import { plainJob } from '../../core/leader/prepare-apply.ts'
-import { notifyId, notifyNamed } from '../../core/governance/notify.ts'
+import { webhookId, findWebhook } from '../../core/governance/notify.ts'
 import type { Effect } from '../../core/kernel/kernel-state.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'
 import { derivedRing } from '../../lib/sealing/key-ring.ts'
 import { sealedForms } from '../../lib/sealing/sealed-address.ts'
 import { Seals } from '../../lib/sealing/seals.ts'
-import { createNoticeStep, KEY_POLL_MS } from './notice-step.ts'
+import { createRequestNotificationStep, KEY_POLL_MS } from './notice-step.ts'
 
 test('a URL stored before sealing existed still works, including for pending deliveries', async t => {
   const core = await TestCore.start()
@@ -30,7 +30,7 @@ test('a URL stored before sealing existed still works, including for pending del
   })
   const { view, seals } = core.leader
   const posted: string[] = []
-  const step = createNoticeStep({
+  const step = createRequestNotificationStep({
     view,
     seals,
     logger: silentLogger,
@@ -42,14 +42,20 @@ test('a URL stored before sealing existed still works, including for pending del
       return { status: 204 }
     },
   })
-  const notice = { namespace: '/app', target: notifyId({ url: 'https://hooks.example/of-theirs' }) }
-  const data = { ...notice, event: 'rejected', request: 'r', changes: [], atMs: 0 } as Partial<Notice>
+  const notice = { namespace: '/app', target: webhookId({ url: 'https://hooks.example/of-theirs' }) }
+  const data = {
+    ...notice,
+    event: 'rejected',
+    request: 'r',
+    changes: [],
+    atMs: 0,
+  } as Partial<RequestNotification>
   const owed = { key: 'notice/1', kind: 'notice', data: data as CborValue } as Effect
   await step.perform(owed)
   const manifest = { apiVersion: 'konorkestra/v1', kind: 'Namespace', metadata: { path: '/app' }, spec }
   await core.apply(JSON.stringify(manifest))
   t.is(
-    notifyNamed(view, notice.namespace, notice.target, url => [url]),
+    findWebhook(view, notice.namespace, notice.target, url => [url]),
     undefined,
     'it is sealed now',
   )
@@ -70,7 +76,7 @@ test("after a restore, change request notifications wait until the webhook's key
   const ring = { file: 'data/values.keys', secrets: () => secrets, refresh: () => false }
   const posted: string[] = []
   const warnings: string[] = []
-  const step = createNoticeStep({
+  const step = createRequestNotificationStep({
     view: leader.view,
     seals: new Seals(ring),
     logger: { ...silentLogger, warn: (_, message) => warnings.push(message) },
@@ -82,7 +88,7 @@ test("after a restore, change request notifications wait until the webhook's key
       return { status: 204 }
     },
   })
-  const notice = { namespace: '/app', target: notifyId({ url: sealed }), event: 'rejected', request: 'r' }
+  const notice = { namespace: '/app', target: webhookId({ url: sealed }), event: 'rejected', request: 'r' }
   const data = { ...notice, changes: [], atMs: 0 } as unknown as CborValue
   const owed = ['notice/1', 'notice/2'].map(key => step.perform({ key, kind: 'notice', data } as Effect))
   clock.advanceBy(KEY_POLL_MS)

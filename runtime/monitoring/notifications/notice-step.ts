@@ -1,12 +1,12 @@
-import type { Notice } from '../../../actors/notice/statechart.ts'
+import type { RequestNotification } from '../../../actors/notice/statechart.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { notifyNamed, visibleTo } from '../../core/governance/notify.ts'
+import { findWebhook, visibleTo } from '../../core/governance/notify.ts'
 import type { Effect, StateView } from '../../core/kernel/kernel-state.ts'
 import type { CancelTimer } from '../../lib/ports/clock.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 import { lostKeyAdvice } from '../../lib/sealing/key-ring.ts'
 import type { Seals } from '../../lib/sealing/seals.ts'
-import { noticeBody } from './notice-body.ts'
+import { requestNotificationBody } from './notice-body.ts'
 import { createPostingStep, type Delivery, type PostingOptions, type WebhookStep } from './posting-step.ts'
 import { openAddress, sealedForms } from '../../lib/sealing/sealed-address.ts'
 import { webhookUrl } from '../../lib/webhook/webhook.ts'
@@ -14,7 +14,7 @@ import { webhookUrl } from '../../lib/webhook/webhook.ts'
 /** Polling interval for a missing key. */
 export const KEY_POLL_MS = 10_000
 
-export interface NoticeStepOptions extends Omit<PostingOptions, 'deliveryFor'> {
+export interface RequestNotificationStepOptions extends Omit<PostingOptions, 'deliveryFor'> {
   readonly view: StateView
   /** Decrypts webhook URLs. */
   readonly seals: Seals
@@ -29,7 +29,7 @@ export interface NoticeStepOptions extends Omit<PostingOptions, 'deliveryFor'> {
  * Delivers change request notifications to Namespace webhooks. If a URL's key is missing, as after a restore, its
  * deliveries wait for the key without using up attempts.
  */
-export function createNoticeStep(options: NoticeStepOptions): WebhookStep {
+export function createRequestNotificationStep(options: RequestNotificationStepOptions): WebhookStep {
   const { clock, logger, seals } = options
   const step = createPostingStep({
     ...options,
@@ -67,27 +67,31 @@ export function createNoticeStep(options: NoticeStepOptions): WebhookStep {
   }
 }
 
-function deliveryFor(options: NoticeStepOptions, { data }: Effect, deliveryId: string): Delivery {
+function deliveryFor(
+  options: RequestNotificationStepOptions,
+  { data }: Effect,
+  deliveryId: string,
+): Delivery {
   const { view, seals, cluster, publicUrl, hosts } = options
-  const notice = data as unknown as Notice
+  const notice = data as unknown as RequestNotification
   const { namespace, target } = notice
-  const notify = notifyNamed(view, namespace, target, url => textsOf(seals, url))
-  if (notify === undefined) throw gone(`${namespace} no longer has webhook ${target}`)
+  const notify = findWebhook(view, namespace, target, url => textsOf(seals, url))
+  if (notify === undefined) throw webhookGoneError(`${namespace} no longer has webhook ${target}`)
   const url = webhookUrl(openAddress(seals, notify.url))
-  if (typeof url === 'string') throw gone(`webhook ${target} of ${namespace}: ${url}`)
+  if (typeof url === 'string') throw webhookGoneError(`webhook ${target} of ${namespace}: ${url}`)
   if (hosts !== undefined && !hosts.includes(url.host) && !hosts.includes(url.hostname))
-    throw gone(
+    throw webhookGoneError(
       `${namespace} has a webhook at ${url.host}, which this central does not allow: see --notify-host`,
     )
   const about = { deliveryId, cluster: cluster(), ...(publicUrl === undefined ? {} : { publicUrl }) }
   return {
     webhook: { id: target, url },
-    body: noticeBody(visibleTo(view, notice), notify.as ?? 'json', about),
+    body: requestNotificationBody(visibleTo(view, notice), notify.as ?? 'json', about),
   }
 }
 
 /** Ignores other errors, which the delivery itself reports. */
-function lacksKey(options: NoticeStepOptions, effect: Effect): boolean {
+function lacksKey(options: RequestNotificationStepOptions, effect: Effect): boolean {
   try {
     deliveryFor(options, effect, '')
     return false
@@ -108,6 +112,6 @@ function textsOf(seals: Seals, url: string): readonly string[] {
   }
 }
 
-function gone(message: string): KonorError {
+function webhookGoneError(message: string): KonorError {
   return new KonorError('KONOR_ANALYTICS_WEBHOOK_GONE', message)
 }

@@ -58,7 +58,7 @@ export const DELIVERY_OUTCOMES: Omit<StepExecutor, 'perform'> = {
  * Creates the controller that aborts a step's attempts. Its listener limit is off, because each attempt adds one and
  * their number is already bounded.
  */
-export function createClosing(): AbortController {
+export function createAbortController(): AbortController {
   const closing = new AbortController()
   setMaxListeners(0, closing.signal)
   return closing
@@ -69,7 +69,7 @@ export function createClosing(): AbortController {
  * success.
  */
 export function createPostingStep(options: PostingOptions): WebhookStep {
-  const closing = createClosing()
+  const closing = createAbortController()
   const limiters = new Map<string, Semaphore>()
   /**
    * Webhooks that returned 410. They stay disabled until a restart, which implies that an operator has checked them.

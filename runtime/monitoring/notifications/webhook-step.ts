@@ -5,7 +5,7 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { CLUSTER } from '../../../actors/vocabulary/addresses.ts'
 import type { AlertTestView } from '../../core/contract/analytics-views.ts'
 import {
-  createClosing,
+  createAbortController,
   createPostingStep,
   deliveryIdOf,
   postSigned,
@@ -54,7 +54,12 @@ export function testWebhooks(
     options.webhooks.map(async webhook => {
       const id = deliveryIdOf(`test/${atMs}/${webhook.id}`)
       const body = bodyOf({ ...test, event: 'alert.test' }, id, options.cluster())
-      const { isTaken, outcome } = await postSigned(options, { webhook, body }, id, createClosing().signal)
+      const { isTaken, outcome } = await postSigned(
+        options,
+        { webhook, body },
+        id,
+        createAbortController().signal,
+      )
       return {
         receiver: `${webhook.id} at ${webhook.url.host}`,
         type: 'webhook',

@@ -92,14 +92,14 @@ export class BlobFetcher {
     if (transfer.askedBytes <= message.offset) return
     const expectedBytes = Math.min(LINK_CHUNK_BYTES, transfer.sizeBytes - message.offset)
     if (message.sizeBytes !== transfer.sizeBytes || message.bytes.length !== expectedBytes)
-      return this.#end(transfer, damaged(transfer, 'size mismatch'))
+      return this.#end(transfer, corruptBlobError(transfer, 'size mismatch'))
     transfer.bytes ??= new Uint8Array(transfer.sizeBytes)
     transfer.bytes.set(message.bytes, message.offset)
     transfer.hash.update(message.bytes)
     transfer.receivedBytes += message.bytes.length
     if (transfer.receivedBytes < transfer.sizeBytes) return this.#requestChunks()
     const isWhole = transfer.hash.digest('hex') === transfer.digest
-    this.#end(transfer, isWhole ? undefined : damaged(transfer, 'digest mismatch'))
+    this.#end(transfer, isWhole ? undefined : corruptBlobError(transfer, 'digest mismatch'))
   }
 
   /** Returns true if the rejection concerns a transfer of this fetcher. */
@@ -175,7 +175,7 @@ function refuseFetch(
   return undefined
 }
 
-function damaged({ digest }: Transfer, why: string): KonorError {
+function corruptBlobError({ digest }: Transfer, why: string): KonorError {
   return new KonorError('KONOR_LINK_BLOB_DAMAGED', `the blob ${digest} arrived damaged: ${why}`)
 }
 
@@ -202,14 +202,18 @@ export interface BlobServerOptions {
   readonly onError: (error: unknown, digest: Digest) => void
 }
 
-export type Withhold = (blob: Uint8Array) => Pick<Refused, 'code' | 'message'> | undefined
+export type BlobAccessCheck = (blob: Uint8Array) => Pick<Refused, 'code' | 'message'> | undefined
 
 export interface BlobServer {
   /**
    * Responds to one `fetch` with a `chunk`, or with a `refused` about the digest. `withhold` returns a reason if this
    * peer may not have the blob. Resolves when the response is queued.
    */
-  serve(link: Pick<Link, 'send' | 'drained'>, message: FetchMessage, withhold?: Withhold): Promise<void>
+  serve(
+    link: Pick<Link, 'send' | 'drained'>,
+    message: FetchMessage,
+    withhold?: BlobAccessCheck,
+  ): Promise<void>
 }
 
 /**
@@ -222,7 +226,7 @@ export function createBlobServer(options: BlobServerOptions): BlobServer {
   async function respond(
     link: Pick<Link, 'send' | 'drained'>,
     message: FetchMessage,
-    withhold: Withhold | undefined,
+    withhold: BlobAccessCheck | undefined,
   ): Promise<void> {
     const reply = encodeCentralMessage(await replyTo(message, withhold))
     while (!link.send(reply)) await link.drained()
@@ -230,21 +234,21 @@ export function createBlobServer(options: BlobServerOptions): BlobServer {
 
   async function replyTo(
     { digest, offset }: FetchMessage,
-    withhold: Withhold | undefined,
+    withhold: BlobAccessCheck | undefined,
   ): Promise<CentralMessage> {
     try {
       const blob = await options.getBlob(digest)
-      if (blob === undefined) return refused('KONOR_LINK_BLOB_REFUSED', 'blob not found', digest)
+      if (blob === undefined) return refusalMessage('KONOR_LINK_BLOB_REFUSED', 'blob not found', digest)
       const why = withhold?.(blob)
-      if (why !== undefined) return refused(why.code, why.message, digest)
+      if (why !== undefined) return refusalMessage(why.code, why.message, digest)
       if (offset > blob.length)
-        return refused('KONOR_LINK_BLOB_REFUSED', 'the offset is past the end', digest)
+        return refusalMessage('KONOR_LINK_BLOB_REFUSED', 'the offset is past the end', digest)
       const bytes = blob.subarray(offset, offset + LINK_CHUNK_BYTES)
       return { t: 'chunk', digest, offset, sizeBytes: blob.length, bytes }
     } catch (error) {
       options.onError(error, digest)
       const code = isKonorError(error) ? error.code : 'KONOR_LINK_BLOB_REFUSED'
-      return refused(code, 'cannot read the blob', digest)
+      return refusalMessage(code, 'cannot read the blob', digest)
     }
   }
 
@@ -255,23 +259,23 @@ export function createBlobServer(options: BlobServerOptions): BlobServer {
       if (queue.waiting >= LINK_FETCHES_MAX) {
         link.send(
           encodeCentralMessage(
-            refused('KONOR_LINK_BLOB_BUSY', 'too many concurrent fetches', message.digest),
+            refusalMessage('KONOR_LINK_BLOB_BUSY', 'too many concurrent fetches', message.digest),
           ),
         )
         return
       }
       queue.waiting++
       // Respond sequentially, so that chunks leave in request order and respect the queue's backpressure.
-      const mine = queue.last.then(() => respond(link, message, withhold))
-      queue.last = mine.then(
+      const queuedResponse = queue.last.then(() => respond(link, message, withhold))
+      queue.last = queuedResponse.then(
         () => void queue.waiting--,
         () => void queue.waiting--,
       )
-      await mine
+      await queuedResponse
     },
   }
 }
 
-function refused(code: string, message: string, about: Digest): CentralMessage {
+function refusalMessage(code: string, message: string, about: Digest): CentralMessage {
   return { t: 'refused', code, message, final: false, about }
 }

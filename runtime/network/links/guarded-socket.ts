@@ -28,7 +28,7 @@ const SETUP_FRAMES = 2
  * A responder's plaintext reply to a handshake that it cannot decrypt: a one-byte frame. It lets a dialer distinguish
  * a wrong key from no response. It is unauthenticated and used for nothing else.
  */
-const CANNOT_ANSWER = Uint8Array.of(1, 0, 0, 0)
+const HANDSHAKE_REJECTED_FRAME = Uint8Array.of(1, 0, 0, 0)
 
 /**
  * Adapts a socket for the secret stream and enforces limits. It validates lengths before allocation, and counts and
@@ -120,7 +120,7 @@ export class GuardedSocket implements RawStream {
     this.#destroyed = true
     if (this.#isInitiator || this.#framesWritten > 0 || this.#guard.frames !== 1)
       return void this.#socket.destroy()
-    this.#socket.write(CANNOT_ANSWER)
+    this.#socket.write(HANDSHAKE_REJECTED_FRAME)
     this.#socket.destroySoon()
   }
 

@@ -2,7 +2,7 @@ import test from 'ava'
 import * as fc from 'fast-check'
 import type { Clock } from '../../lib/ports/clock.ts'
 import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
-import { createHeartbeat, REST_MS_MAX } from './heartbeat.ts'
+import { createHeartbeat, PING_DELAY_MS_MAX } from './heartbeat.ts'
 
 const INTERVAL_MS = 100
 const TIMEOUT_MS = 350
@@ -94,13 +94,13 @@ test('reads buffered messages before declaring a peer silent', t => {
 })
 
 test('a rest delays one ping and the detection of silence by its length, up to the limit', t => {
-  for (const restMs of [1, 1_000, REST_MS_MAX + 5_000]) {
+  for (const restMs of [1, 1_000, PING_DELAY_MS_MAX + 5_000]) {
     const clock = new VirtualClock()
     const { heartbeat, silent, pings } = watched(clock)
     clock.advanceBy(INTERVAL_MS)
     heartbeat.markAlive()
     heartbeat.pong(1, restMs)
-    const delayMs = Math.min(restMs, REST_MS_MAX)
+    const delayMs = Math.min(restMs, PING_DELAY_MS_MAX)
     clock.advanceBy(delayMs + INTERVAL_MS - 1)
     t.deepEqual(pings, [1])
     clock.advanceBy(10_000)
@@ -114,7 +114,7 @@ test('waking ends a rest, so a silent peer is detected within the usual timeout'
   const { heartbeat, silent, pings } = watched(clock)
   clock.advanceBy(INTERVAL_MS)
   heartbeat.markAlive()
-  heartbeat.pong(1, REST_MS_MAX)
+  heartbeat.pong(1, PING_DELAY_MS_MAX)
   clock.advanceBy(10 * INTERVAL_MS)
   heartbeat.wake()
   heartbeat.wake()

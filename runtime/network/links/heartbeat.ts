@@ -32,7 +32,7 @@ export interface Heartbeat {
 /** Event loop turns allowed for reading buffered data before a peer is declared silent. */
 const GRACE_TURNS = 2
 /** The longest delay of a ping that a peer can ask for. */
-export const REST_MS_MAX = 30_000
+export const PING_DELAY_MS_MAX = 30_000
 
 /**
  * Creates a failure detector for one peer. Silence counts only while this process can read. A late timer indicates a
@@ -44,7 +44,7 @@ export function createHeartbeat(options: HeartbeatOptions): Heartbeat {
   let lastSeenAtMs = clock.monotonicMs()
   let pinged = { n: 0, atMs: lastSeenAtMs }
   let roundTripMs: number | undefined
-  let restsUntilMs = -Infinity
+  let delayedUntilMs = -Infinity
   let stopped = false
   let cancel: CancelTimer
 
@@ -72,7 +72,7 @@ export function createHeartbeat(options: HeartbeatOptions): Heartbeat {
   }
 
   function silentMs(): number {
-    return clock.monotonicMs() - Math.max(lastSeenAtMs, restsUntilMs)
+    return clock.monotonicMs() - Math.max(lastSeenAtMs, delayedUntilMs)
   }
 
   wait()
@@ -84,16 +84,16 @@ export function createHeartbeat(options: HeartbeatOptions): Heartbeat {
       if (n !== pinged.n) return
       roundTripMs = clock.monotonicMs() - pinged.atMs
       if (restMs === 0 || stopped) return
-      const cappedMs = Math.min(restMs, REST_MS_MAX)
-      restsUntilMs = clock.monotonicMs() + cappedMs
+      const cappedMs = Math.min(restMs, PING_DELAY_MS_MAX)
+      delayedUntilMs = clock.monotonicMs() + cappedMs
       cancel()
       wait(cappedMs + intervalMs)
     },
     wake() {
       const nowMs = clock.monotonicMs()
-      if (stopped || nowMs >= restsUntilMs + intervalMs) return
+      if (stopped || nowMs >= delayedUntilMs + intervalMs) return
       // Continue as if the rest had ended one interval ago.
-      restsUntilMs = nowMs - intervalMs
+      delayedUntilMs = nowMs - intervalMs
       cancel()
       tick(0)
     },

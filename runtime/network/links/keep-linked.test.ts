@@ -3,7 +3,7 @@ import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { backoffMs } from '../../lib/ports/backoff.ts'
 import { SeededRandom } from '../../lib/ports/seeded-random.ts'
 import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
-import { keepLinked, type KeptLink } from './keep-linked.ts'
+import { createReconnectingLink, type ReconnectingLink } from './keep-linked.ts'
 import type { Link, LinkServer, LinkTransport } from './link.ts'
 import { createMemoryTransport } from './memory-link.ts'
 import { createKeyPair } from './secret-stream.ts'
@@ -19,7 +19,7 @@ interface Kept {
     readonly wasUp: boolean
   }[]
   readonly links: Link[]
-  readonly kept: KeptLink
+  readonly kept: ReconnectingLink
   /** Runs the next attempt and lets it settle. */
   step(): Promise<void>
 }
@@ -33,7 +33,7 @@ function keep(
   const clock = new VirtualClock()
   const downs: Kept['downs'] = []
   const links: Link[] = []
-  const kept = keepLinked({
+  const kept = createReconnectingLink({
     transport,
     dial: { address, keyPair, remotePublicKey, timeoutMs: 1_000 },
     clock,

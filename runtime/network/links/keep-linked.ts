@@ -5,9 +5,9 @@ import type { Random } from '../../lib/ports/random.ts'
 import type { DialOptions, Link, LinkHandler, LinkTransport } from './link.ts'
 
 /** A peer that closed its link may have shut down, and its address may now drop packets. */
-const RETURN = { connectTimeoutMs: 1_500 }
+const RECONNECT_AFTER_CLOSE = { connectTimeoutMs: 1_500 }
 
-export interface KeepLinkedOptions {
+export interface ReconnectingLinkOptions {
   readonly transport: LinkTransport
   /**
    * `address` may be a comma-separated list, and is reread for each attempt. The holder of the peer's key at any
@@ -28,7 +28,7 @@ export interface KeepLinkedOptions {
   }) => void
 }
 
-export interface KeptLink {
+export interface ReconnectingLink {
   /** The current link, if any. */
   readonly link: Link | undefined
   /** Closes the link and stops reconnecting, and resolves when both are done. `onDown` is not called again. */
@@ -40,7 +40,7 @@ export interface KeptLink {
  * rejected identity) raises the delay to the upper half of `maxMs` but never stops the attempts, so an admin's fix
  * takes effect without an agent restart.
  */
-export function keepLinked(options: KeepLinkedOptions): KeptLink {
+export function createReconnectingLink(options: ReconnectingLinkOptions): ReconnectingLink {
   const { clock, random, backoff } = options
   const { length: places } = options.dial.address.split(',')
   // Start at a random address to spread the load.
@@ -76,7 +76,7 @@ export function keepLinked(options: KeepLinkedOptions): KeptLink {
     const avoid = (): void => {
       avoided = { address, untilMs: clock.monotonicMs() + options.dial.timeoutMs }
     }
-    const dial = { ...options.dial, ...(isReturning && RETURN), address }
+    const dial = { ...options.dial, ...(isReturning && RECONNECT_AFTER_CLOSE), address }
     isReturning = false
     try {
       await options.transport.dial({ ...dial, handler: newLink => onLink(newLink, address) })

@@ -32,7 +32,7 @@ import {
   decodeApps,
   decodeClaim,
   decodeDesiredState,
-  decodeFollowed,
+  decodeHelloHistory,
   decodeGroupReport,
   decodeHistory,
   decodeRuns,
@@ -48,7 +48,7 @@ import type {
   GossipInvitation,
   EnvelopeDelivery,
   PieceMessage,
-  PieceTaken,
+  PieceAck,
   Refused,
 } from './protocol.ts'
 
@@ -57,7 +57,7 @@ type Decoders<M extends { readonly t: string }> = {
 }
 
 /** Blobs travel in both directions, because central fetches the nodes' running bundles during a takeover. */
-const transferDecoders: Decoders<FetchMessage | ChunkMessage | PieceMessage | PieceTaken | Refused> = {
+const transferDecoders: Decoders<FetchMessage | ChunkMessage | PieceMessage | PieceAck | Refused> = {
   piece: fields => ({
     t: 'piece',
     bytes: fields.bytes('bytes', LINK_CHUNK_BYTES),
@@ -111,7 +111,7 @@ const agentDecoders: Decoders<AgentMessage> = {
     ...(fields.has('deltas') ? { deltas: fields.boolean('deltas') } : {}),
     ...(fields.has('chosenName') ? { chosenName: fields.name('chosenName') } : {}),
     ...(fields.has('run') ? { run: fields.text('run', LINK_TEXT_LENGTH_MAX) } : {}),
-    ...decodeFollowed(fields),
+    ...decodeHelloHistory(fields),
   }),
   'ask-value-keys': fields => ({
     t: 'ask-value-keys',

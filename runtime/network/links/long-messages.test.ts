@@ -27,8 +27,8 @@ test('rejects an endless message at the size limit', t => {
 
 test("unexpected acknowledgements and small pieces count against the link's rate limit", t => {
   const long = new LongMessages(() => undefined)
-  t.false(long.isPaced({ t: 'piece-taken' }))
-  t.false(long.isPaced({ t: 'piece', bytes: new Uint8Array(1), isLast: false }))
+  t.false(long.isFlowControlled({ t: 'piece-taken' }))
+  t.false(long.isFlowControlled({ t: 'piece', bytes: new Uint8Array(1), isLast: false }))
   long.send('a', () => new Uint8Array(1))
-  t.true(long.isPaced({ t: 'piece-taken' }))
+  t.true(long.isFlowControlled({ t: 'piece-taken' }))
 })

@@ -1,6 +1,6 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { LINK_CHUNK_BYTES } from './link.ts'
-import type { PieceMessage, PieceTaken } from './protocol.ts'
+import type { PieceMessage, PieceAck } from './protocol.ts'
 
 export const LONG_MESSAGE_BYTES_MAX = 24 * 1024 * 1024
 
@@ -10,7 +10,7 @@ export const LONG_MESSAGE_BYTES_MAX = 24 * 1024 * 1024
  * with the link.
  */
 export class LongMessages {
-  readonly #transmit: (message: PieceMessage | PieceTaken) => void
+  readonly #transmit: (message: PieceMessage | PieceAck) => void
   /** Keyed by subject. A newer message replaces one that is still waiting. */
   readonly #waiting = new Map<string, () => Uint8Array>()
   #outgoing: Uint8Array | undefined
@@ -18,7 +18,7 @@ export class LongMessages {
   #incoming: Uint8Array[] = []
   #incomingBytes = 0
 
-  constructor(transmit: (message: PieceMessage | PieceTaken) => void) {
+  constructor(transmit: (message: PieceMessage | PieceAck) => void) {
     this.#transmit = transmit
   }
 
@@ -29,12 +29,12 @@ export class LongMessages {
   }
 
   /** Whether a message is an expected acknowledgement or a full chunk. These are exempt from rate limiting. */
-  isPaced(message: PieceMessage | PieceTaken): boolean {
+  isFlowControlled(message: PieceMessage | PieceAck): boolean {
     return message.t === 'piece-taken' ? this.#isAwaited : message.bytes.length === LINK_CHUNK_BYTES
   }
 
   /** Returns the complete message after its last piece. Throws `KONOR_LINK_OVERSIZED`. */
-  take(message: PieceMessage | PieceTaken): Uint8Array | undefined {
+  take(message: PieceMessage | PieceAck): Uint8Array | undefined {
     if (message.t === 'piece-taken') {
       this.#isAwaited = false
       this.#next()

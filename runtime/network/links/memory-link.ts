@@ -22,7 +22,7 @@ export interface MemoryTransportOptions {
   readonly latencyMs?: () => number
 }
 
-type Later = (run: () => void) => void
+type Scheduler = (run: () => void) => void
 
 /**
  * Creates in-process links for tests and the simulator, with the ordering, limits, backpressure and closing of real
@@ -32,7 +32,7 @@ export function createMemoryTransport(options: MemoryTransportOptions = {}): Lin
   const servers = new Map<string, MemoryServer>()
   let lastPort = 0
   const { clock, latencyMs } = options
-  const later: Later =
+  const schedule: Scheduler =
     clock === undefined || latencyMs === undefined
       ? run => queueMicrotask(run)
       : run => void clock.startTimer(latencyMs(), run)
@@ -47,9 +47,9 @@ export function createMemoryTransport(options: MemoryTransportOptions = {}): Lin
     },
     dial: dialOptions =>
       new Promise((resolve, reject) => {
-        later(() => {
+        schedule(() => {
           try {
-            resolve(connect(servers.get(dialOptions.address), dialOptions, later))
+            resolve(connect(servers.get(dialOptions.address), dialOptions, schedule))
           } catch (error) {
             reject(error as Error)
           }
@@ -58,14 +58,14 @@ export function createMemoryTransport(options: MemoryTransportOptions = {}): Lin
   }
 }
 
-function connect(server: MemoryServer | undefined, options: DialOptions, later: Later): Link {
+function connect(server: MemoryServer | undefined, options: DialOptions, schedule: Scheduler): Link {
   const { address } = options
   if (server === undefined) throw new KonorError('KONOR_LINK_UNREACHABLE', `cannot connect to ${address}`)
   if (server.isFull) throw new KonorError('KONOR_LINK_REFUSED', `${address} has reached its connection limit`)
   if (Buffer.compare(server.options.keyPair.publicKey, options.remotePublicKey) !== 0)
     throw new KonorError('KONOR_LINK_WRONG_PEER', `${address} did not prove that it has the pinned key`)
-  const near = new MemoryLink(server.options.keyPair.publicKey, address, later)
-  const far = new MemoryLink(options.keyPair.publicKey, 'memory', later)
+  const near = new MemoryLink(server.options.keyPair.publicKey, address, schedule)
+  const far = new MemoryLink(options.keyPair.publicKey, 'memory', schedule)
   near.peer = far
   far.peer = near
   near.open(options.handler)
@@ -117,7 +117,7 @@ class MemoryLink implements Link {
   readonly closed: Promise<Error | undefined>
   peer: MemoryLink | undefined
   #resolveClosed: (reason: Error | undefined) => void = () => {}
-  readonly #later: Later
+  readonly #schedule: Scheduler
   #handler: LinkHandler | undefined
   #closing = false
   #peerEnded = false
@@ -130,10 +130,10 @@ class MemoryLink implements Link {
   #inboxBytes = 0
   #waiting: (() => void)[] = []
 
-  constructor(remotePublicKey: PublicKey, remoteAddress: string, later: Later) {
+  constructor(remotePublicKey: PublicKey, remoteAddress: string, schedule: Scheduler) {
     this.remotePublicKey = remotePublicKey
     this.remoteAddress = remoteAddress
-    this.#later = later
+    this.#schedule = schedule
     this.closed = new Promise(resolve => (this.#resolveClosed = resolve))
   }
 
@@ -153,7 +153,7 @@ class MemoryLink implements Link {
     // Copy, as every other transport does, so that the two ends share no memory.
     peer.#inbox.push(message.slice())
     peer.#inboxBytes += message.length
-    this.#later(() => {
+    this.#schedule(() => {
       peer.#arrived++
       peer.#deliver()
     })
@@ -168,7 +168,7 @@ class MemoryLink implements Link {
   close(reason?: Error): void {
     if (this.#closing) return
     this.#end(reason)
-    this.#later(() => {
+    this.#schedule(() => {
       if (this.peer === undefined) return
       this.peer.#peerEnded = true
       this.peer.#deliver()

@@ -273,7 +273,7 @@ export function decodeHistory(fields: MessageFields): { readonly history?: Histo
 }
 
 /** Decodes the fields of a `hello` that describe the centrals known to the agent. */
-export function decodeFollowed(fields: MessageFields): Pick<AgentHello, 'history' | 'borrowed' | 'met'> {
+export function decodeHelloHistory(fields: MessageFields): Pick<AgentHello, 'history' | 'borrowed' | 'met'> {
   if (!fields.has('history')) return {}
   const history = fields.nullable('history', name => fields.map(name, decodeMark))
   const borrowed = !fields.has('borrowed')

@@ -53,7 +53,7 @@ export class NoiseLink implements Link {
   #handler: LinkHandler | undefined
   #reason: Error | undefined
   #closing = false
-  #over = false
+  #isFinished = false
   #flushTimer: NodeJS.Timeout | undefined
   /** Message bytes that the secret stream has not yet written to the socket. */
   #unsealedBytes = 0
@@ -145,7 +145,7 @@ export class NoiseLink implements Link {
 
   #settleDrained(): void {
     if (this.#waiting === undefined) return
-    if (!this.#over && !this.#closing) {
+    if (!this.#isFinished && !this.#closing) {
       if (this.#unsealedBytes > 0) return
       if (this.#socket.needsDrain) return this.#socket.onceDrained(() => this.#settleDrained())
     }
@@ -181,13 +181,13 @@ export class NoiseLink implements Link {
       )
     try {
       const handled = this.#handler.onMessage(frame.subarray(KIND_BYTES))
-      if (handled !== undefined) this.#holdWhile(handled)
+      if (handled !== undefined) this.#pauseUntil(handled)
     } catch (thrown) {
       this.close(handlerFailed(thrown))
     }
   }
 
-  #holdWhile(handled: Promise<void>): void {
+  #pauseUntil(handled: Promise<void>): void {
     this.#stream.pause()
     handled.then(
       () => this.#stream.resume(),
@@ -220,8 +220,8 @@ export class NoiseLink implements Link {
   }
 
   #finish(): void {
-    if (this.#over) return
-    this.#over = true
+    if (this.#isFinished) return
+    this.#isFinished = true
     if (!this.#closing && this.#handler === undefined) this.#reason = this.#broken(undefined)
     this.#closing = true
     clearTimeout(this.#flushTimer)

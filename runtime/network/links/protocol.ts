@@ -50,18 +50,18 @@ export interface AgentHello {
   /** The latest history position that the agent received, or null if none. Older agents omit it and ignore `survey`. */
   readonly history?: HistoryMark | null
   /** Revisions received from peers since the last welcome. They may be newer than `history`. */
-  readonly borrowed?: readonly Borrowed[]
+  readonly borrowed?: readonly PeerRevision[]
   /** A central of this cluster that rejected the agent since its last welcome. */
-  readonly met?: MetCentral
+  readonly met?: RejectingCentral
 }
 
-export interface Borrowed {
+export interface PeerRevision {
   readonly group: string
   readonly revision: Revision
   readonly digest: Digest
 }
 
-export interface MetCentral {
+export interface RejectingCentral {
   readonly address: string
   readonly claim: Claim
   /** Whether that central is in recovery mode. */
@@ -98,7 +98,7 @@ export interface GroupRun {
 }
 
 /** Requests the keys for the sealed values in a group's bundles. Older centrals ignore it. */
-export interface AskValueKeys {
+export interface ValueKeysRequest {
   readonly t: 'ask-value-keys'
   readonly group: string
   readonly ids: readonly string[]
@@ -181,7 +181,7 @@ export interface PieceMessage {
   readonly isLast: boolean
 }
 
-export interface PieceTaken {
+export interface PieceAck {
   readonly t: 'piece-taken'
 }
 
@@ -193,7 +193,7 @@ export interface LeaveMessage {
 export type AgentMessage =
   | Redeem
   | AgentHello
-  | AskValueKeys
+  | ValueKeysRequest
   | ReportMessage
   | FetchMessage
   | PingMessage
@@ -202,7 +202,7 @@ export type AgentMessage =
   | AppsMessage
   | AppControlResult
   | PieceMessage
-  | PieceTaken
+  | PieceAck
   | LeaveMessage
   | RunsMessage
   | ChunkMessage
@@ -387,7 +387,7 @@ export type CentralMessage =
   | ValueKeysMessage
   | AppControlMessage
   | PieceMessage
-  | PieceTaken
+  | PieceAck
   | SurveyMessage
   | FetchMessage
   | PingMessage

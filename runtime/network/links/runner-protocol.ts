@@ -10,7 +10,7 @@ import {
   type EngineOptions,
   ENGINES,
   NOTE_KINDS,
-  type OrderFlags,
+  type OperationFlags,
   type PlanNote,
   type ResourceChange,
   TERRAFORM_BINARIES,
@@ -79,7 +79,7 @@ export interface Task {
   /** Identifies the offer version. Centrals before fold version 13 send neither this nor `modes` and `kept`. */
   readonly offerDigest?: string
   readonly options?: EngineOptions
-  readonly flags?: OrderFlags
+  readonly flags?: OperationFlags
   /** Accompanies `options.deliver`. Omitted if that source is no longer a target. */
   readonly target?: Target
   readonly files: Readonly<Record<string, Uint8Array>>
@@ -282,8 +282,8 @@ function decodeArgo(fields: MessageFields): ArgoStatus {
 }
 
 function textsOf<Name extends string>(fields: MessageFields, names: readonly Name[]) {
-  const there = names.filter(name => fields.has(name))
-  return Object.fromEntries(there.map(name => [name, fields.text(name, DIAGNOSTIC_LENGTH_MAX)])) as Partial<
+  const present = names.filter(name => fields.has(name))
+  return Object.fromEntries(present.map(name => [name, fields.text(name, DIAGNOSTIC_LENGTH_MAX)])) as Partial<
     Record<Name, string>
   >
 }

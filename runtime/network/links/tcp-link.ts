@@ -44,7 +44,7 @@ function dialTcp(options: DialOptions, limits: TcpLimits): Promise<Link> {
       reject(error)
     }
     const timer = setTimeout(() => end(timedOut(options)), options.timeoutMs)
-    const unreachable = (cause: Error): void => end(unreached(options, cause))
+    const unreachable = (cause: Error): void => end(dialError(options, cause))
     socket.once('error', unreachable)
     const { connectTimeoutMs = 0 } = options
     socket.setTimeout(connectTimeoutMs, () => end(timedOut({ ...options, timeoutMs: connectTimeoutMs })))
@@ -56,7 +56,7 @@ function dialTcp(options: DialOptions, limits: TcpLimits): Promise<Link> {
         resolve(link)
       }
       dialHandshake(socket, options, limits, established, reason =>
-        end(reason ?? unreached(options, undefined)),
+        end(reason ?? dialError(options, undefined)),
       )
     })
   })
@@ -69,7 +69,7 @@ function timedOut({ address, timeoutMs }: DialOptions): KonorError {
   )
 }
 
-function unreached({ address }: DialOptions, cause: NodeJS.ErrnoException | undefined): KonorError {
+function dialError({ address }: DialOptions, cause: NodeJS.ErrnoException | undefined): KonorError {
   // A listener may close an accepted connection before this side sees it as connected.
   if (cause?.code === 'ECONNRESET')
     return new KonorError('KONOR_LINK_REFUSED', `${address} reset the connection immediately`, { cause })

@@ -1,13 +1,13 @@
 import { notFound } from '../../core/leader/commands/refusals.ts'
 import type { CommandHandler } from '../../core/kernel/input.ts'
 import { addressNamed } from '../../../actors/vocabulary/address.ts'
-import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
+import { deploymentStateAddress } from '../../../actors/vocabulary/addresses.ts'
 
 /** Audits a read of a deployment's engine state, without changing any actor. */
 export const pullStateCommand: CommandHandler = (view, input) => {
   const { path } = input.body as { readonly path: string }
   const audit = { action: 'deployment.pull-state', resource: addressNamed('deployment', path), detail: {} }
-  if (view.get(stackAddress(path)) === undefined) return notFound('deployment', path, audit)
+  if (view.get(deploymentStateAddress(path)) === undefined) return notFound('deployment', path, audit)
   return { audit, instructions: [], reply: null }
 }
 
@@ -25,6 +25,6 @@ export interface PreviewBody {
 /** Audits a preview before a runner starts the engine, without changing any actor. */
 export const previewCommand: CommandHandler = (_, input) => {
   const { path, ...detail } = input.body as unknown as PreviewBody
-  const audit = { action: 'deployment.preview', resource: stackAddress(path), detail }
+  const audit = { action: 'deployment.preview', resource: deploymentStateAddress(path), detail }
   return { audit, instructions: [], reply: null }
 }

@@ -1,14 +1,14 @@
-import type { StackContext, StackEvent } from '../../../actors/stack/context.ts'
+import type { DeploymentContext, DeploymentEvent } from '../../../actors/stack/context.ts'
 import { addressNamed } from '../../../actors/vocabulary/address.ts'
-import { CLUSTER, jobAddress, stackAddress } from '../../../actors/vocabulary/addresses.ts'
+import { CLUSTER, jobAddress, deploymentStateAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { LogPart } from '../../../actors/job/context.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { send, type Instruction, spawn } from '../../../actors/vocabulary/instruction.ts'
 import { COMMIT_ACTION } from '../../core/contract/deployment-states.ts'
 import { approvalsIn, isAtLeast, namespacesOf, roleIn } from '../../core/governance/namespaces.ts'
-import { personOf } from '../../core/governance/person.ts'
-import { type ActorRecord, contextAt, contextOf, isIn } from '../../core/kernel/actor-record.ts'
+import { userOf } from '../../core/governance/person.ts'
+import { type ActorRecord, contextAt, contextOf, isInState } from '../../core/kernel/actor-record.ts'
 import type { Audit, CommandHandler, CommandResult } from '../../core/kernel/input.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { storeReceipt, idempotent } from '../../core/leader/commands/idempotency.ts'
@@ -20,7 +20,7 @@ export interface StackFacts {
   readonly path: string
   /** The task ID, or null for an idle deployment. Events for any other task are dropped. */
   readonly task: string | null
-  readonly events: readonly StackEvent[]
+  readonly events: readonly DeploymentEvent[]
   /** The digest of the blob that holds the task's log so far. */
   readonly log?: Digest
   /** A `DeclareBody` that makes the outputs a new ConfigSet version in the same record. */
@@ -37,7 +37,7 @@ interface ControlStackBody {
 export function stackFactsCommand(applyDeclare: CommandHandler): CommandHandler {
   return (view, input, at, position) => {
     const { path, task, events, log, declare } = input.body as unknown as StackFacts
-    const stack = contextAt(view, stackAddress(path))
+    const stack = contextAt(view, deploymentStateAddress(path))
     if (stack === undefined || (stack.task?.id ?? null) !== task) return { instructions: [] }
     const isStart = stack.task?.do === 'apply' && events.some(({ type }) => type === 'ASSIGN')
     if (isStart && contextAt(view, CLUSTER)?.frozen !== null) return { instructions: [] }
@@ -58,7 +58,7 @@ export function stackFactsCommand(applyDeclare: CommandHandler): CommandHandler 
       instructions: [
         ...logged.map(job => send(jobAddress(job), { type: 'LOGGED', part: part as LogPart })),
         ...(outputs?.instructions ?? []),
-        ...events.map(event => send(stackAddress(path), event)),
+        ...events.map(event => send(deploymentStateAddress(path), event)),
       ],
     }
   }
@@ -66,8 +66,8 @@ export function stackFactsCommand(applyDeclare: CommandHandler): CommandHandler 
 
 /** Audits each commit of a GitOps delivery once. The audit log outlives the deployment. */
 function commitAudit(
-  { path, delivery, order }: StackContext,
-  events: readonly StackEvent[],
+  { path, delivery, order }: DeploymentContext,
+  events: readonly DeploymentEvent[],
 ): Audit | undefined {
   const seen = events.find(event => event.type === 'DELIVERED')?.delivery
   if (seen?.commit === undefined || seen.commit === delivery?.commit || order === null) return undefined
@@ -81,7 +81,7 @@ function commitAudit(
  */
 export const controlStackCommand: CommandHandler = idempotent((view, input, _, position) => {
   const { path, action, seen } = input.body as unknown as ControlStackBody
-  const record = view.get(stackAddress(path))
+  const record = view.get(deploymentStateAddress(path))
   const stack = record && contextOf(record)
   const audit: Audit = {
     action: `deployment.${action}`,
@@ -92,17 +92,17 @@ export const controlStackCommand: CommandHandler = idempotent((view, input, _, p
   const event = action === 'abort' ? abortOf(stack, audit) : promotionOf(view, record, input.by, seen, audit)
   if (typeof event !== 'string') return event
   const reply = { job: stack.order?.jobs[0] ?? stack.job }
-  const instruction = send(stackAddress(path), { type: event, by: input.by })
+  const instruction = send(deploymentStateAddress(path), { type: event, by: input.by })
   return { audit, reply, instructions: [instruction, ...storeReceipt(view, input, position, reply)] }
 })
 
 /** Returns true if the result of the deployment's last apply is unknown. */
-export function isUnknown(record: ActorRecord<'stack'>): boolean {
-  return isIn(record, 'unknown') || contextOf(record).task?.isLost === true
+export function hasUnknownApplyResult(record: ActorRecord<'stack'>): boolean {
+  return isInState(record, 'unknown') || contextOf(record).task?.isLost === true
 }
 
 /** Returns the number of approvals that a plan with changes requires at a path. */
-export function approvalsAt(view: StateView, path: string): number {
+export function requiredApprovalsAt(view: StateView, path: string): number {
   return approvalsIn(namespacesOf(view, path))
 }
 
@@ -111,19 +111,19 @@ export function approvalsAt(view: StateView, path: string): number {
  */
 export function approvalsGiven(
   view: StateView,
-  { path, order }: StackContext,
+  { path, order }: DeploymentContext,
   approvals: readonly string[],
 ): number {
-  const author = personOf(view, order?.askedBy ?? order?.by ?? '').identity
+  const author = userOf(view, order?.askedBy ?? order?.by ?? '').identity
   const namespaces = namespacesOf(view, path)
-  const people = approvals.map(by => personOf(view, by))
+  const people = approvals.map(by => userOf(view, by))
   const valid = people.filter(
     one => one.identity !== author && isAtLeast(roleIn(namespaces, one), 'publisher'),
   )
   return new Set(valid.map(({ identity }) => identity)).size
 }
 
-function abortOf({ path, order }: StackContext, audit: Audit): 'ABORT' | CommandResult {
+function abortOf({ path, order }: DeploymentContext, audit: Audit): 'ABORT' | CommandResult {
   if (order !== null) return 'ABORT'
   return refuse('KONOR_ENGINE_NOT_POSSIBLE', `${path} has no running operation to abort`, { path }, audit)
 }
@@ -141,10 +141,10 @@ function promotionOf(
     const message = `the plan of ${path} is no longer ${seen}: konor rollout status ${path} shows the current plan`
     return refuse('KONOR_ENGINE_PLAN_MOVED', message, { expected: seen, found: plan?.digest ?? null }, audit)
   }
-  if (isUnknown(record)) return 'PROMOTE'
-  if (!isIn(record, 'paused') || plan === null)
+  if (hasUnknownApplyResult(record)) return 'PROMOTE'
+  if (!isInState(record, 'paused') || plan === null)
     return refuse('KONOR_ENGINE_NOT_POSSIBLE', `${path} has no plan that waits for approval`, { path }, audit)
-  const needed = approvalsAt(view, path)
+  const needed = requiredApprovalsAt(view, path)
   if (needed > 0 && approvalsGiven(view, stack, [by]) === 0)
     return refuse(
       'KONOR_REQUEST_OWN',
@@ -156,7 +156,7 @@ function promotionOf(
 }
 
 export function placeOrder(view: StateView, { path, order }: PlacedOrder): Instruction {
-  const address = stackAddress(path)
+  const address = deploymentStateAddress(path)
   return view.get(address) === undefined
     ? spawn(address, { path, order })
     : send(address, { type: 'ORDER', order })

@@ -1,5 +1,9 @@
-import type { OutputReference, Order, StackContext } from '../../../actors/stack/context.ts'
-import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
+import type {
+  OutputReference,
+  DeploymentOperation,
+  DeploymentContext,
+} from '../../../actors/stack/context.ts'
+import { deploymentStateAddress } from '../../../actors/vocabulary/addresses.ts'
 import { type Digest, digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { contextAt, contextOf } from '../../core/kernel/actor-record.ts'
 import type { ActorIndex, StateView } from '../../core/kernel/kernel-state.ts'
@@ -10,7 +14,7 @@ import type { ActorIndex, StateView } from '../../core/kernel/kernel-state.ts'
 /** Why a task cannot start yet. */
 export type DependencyWait =
   | { readonly is: 'unmade' | 'changing' | 'left' | 'half-made' | 'unshared'; readonly path: string }
-  | { readonly is: 'used'; readonly users: readonly StackContext[] }
+  | { readonly is: 'used'; readonly users: readonly DeploymentContext[] }
 
 const DEPENDENTS: ActorIndex<'stack'> = { kind: 'stack', keysOf: record => neededPaths(contextOf(record)) }
 
@@ -18,19 +22,19 @@ const DEPENDENTS: ActorIndex<'stack'> = { kind: 'stack', keysOf: record => neede
  * A reference counts until the engine has applied an operation without it, because the real resources may still use
  * it.
  */
-export function needsOf({ declared, order, touched }: StackContext): readonly OutputReference[] {
+export function needsOf({ declared, order, touched }: DeploymentContext): readonly OutputReference[] {
   return [...(declared.needs ?? []), ...(order?.needs ?? []), ...(touched?.needs ?? [])]
 }
 
-export function neededPaths(stack: StackContext): readonly string[] {
+export function neededPaths(stack: DeploymentContext): readonly string[] {
   return [...new Set(needsOf(stack).map(({ path }) => path))].sort()
 }
 
-export function dependentsOf(view: StateView, path: string): readonly StackContext[] {
+export function dependentsOf(view: StateView, path: string): readonly DeploymentContext[] {
   return view.listUnder(DEPENDENTS, path).map(record => contextOf(record))
 }
 
-export function isUsed(view: StateView, path: string): boolean {
+export function hasDependents(view: StateView, path: string): boolean {
   return view.totalUnder(DEPENDENTS, path).count > 0
 }
 
@@ -68,19 +72,27 @@ export function dependencyDepthsOf(starts: Iterable<string>, next: (path: string
 }
 
 /** An apply waits for its dependencies. A destroy waits until no deployment uses it. */
-export function dependencyWaitOf(view: StateView, path: string, order: Order): DependencyWait | undefined {
+export function dependencyWaitOf(
+  view: StateView,
+  path: string,
+  order: DeploymentOperation,
+): DependencyWait | undefined {
   if (order.to === 'push') return undefined
   if (order.to === 'destroy')
-    return isUsed(view, path) ? { is: 'used', users: dependentsOf(view, path) } : undefined
+    return hasDependents(view, path) ? { is: 'used', users: dependentsOf(view, path) } : undefined
   for (const need of order.needs ?? []) {
-    const is = readinessOf(contextAt(view, stackAddress(need.path)), need, order)
+    const is = readinessOf(contextAt(view, deploymentStateAddress(need.path)), need, order)
     if (is !== 'ready') return { is, path: need.path }
   }
   return undefined
 }
 
 /** A change that awaits approval or failed in its plan has not changed the outputs, so dependents may proceed. */
-function readinessOf(needed: StackContext | undefined, { via }: OutputReference, { jobs }: Order) {
+function readinessOf(
+  needed: DeploymentContext | undefined,
+  { via }: OutputReference,
+  { jobs }: DeploymentOperation,
+) {
   if (needed === undefined || needed.applied === null) return 'unmade'
   const { task, order, declared, applied, touched } = needed
   // A deletion that has not started is waiting for this dependent.
@@ -111,17 +123,17 @@ export function dependencyWaitText(hold: DependencyWait): string {
 }
 
 /** Returns a digest of the current values of the outputs that an operation references. */
-export function currentOutputsDigest(view: StateView, { needs = [] }: Order): Digest {
+export function currentOutputsDigest(view: StateView, { needs = [] }: DeploymentOperation): Digest {
   return digestOf(
     needs.map(({ path, output }) => {
-      const { marks = {} } = contextAt(view, stackAddress(path))?.outputs ?? {}
+      const { marks = {} } = contextAt(view, deploymentStateAddress(path))?.outputs ?? {}
       return Object.hasOwn(marks, output) ? (marks[output] ?? '') : ''
     }),
   )
 }
 
 /** Returns whether the referenced outputs have changed since the last apply. */
-export function isOutdated(view: StateView, { applied }: StackContext): boolean {
+export function isOutdated(view: StateView, { applied }: DeploymentContext): boolean {
   return applied?.needs !== undefined && applied.given !== currentOutputsDigest(view, applied)
 }
 
@@ -129,7 +141,7 @@ export function isOutdated(view: StateView, { applied }: StackContext): boolean 
  * Returns whether the deployment should be updated for changed outputs. Only a ready deployment is, and once per
  * change.
  */
-export function shouldFollowOutputs(view: StateView, stack: StackContext): boolean {
+export function shouldFollowOutputs(view: StateView, stack: DeploymentContext): boolean {
   const { order, trouble, doubts, declared, applied } = stack
   const isReady =
     order === null && trouble === null && doubts.length === 0 && declared.digest === applied?.digest

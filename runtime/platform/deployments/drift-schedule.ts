@@ -1,4 +1,4 @@
-import type { Order, StackContext } from '../../../actors/stack/context.ts'
+import type { DeploymentOperation, DeploymentContext } from '../../../actors/stack/context.ts'
 import { isFullyApplied } from '../../../actors/stack/drift-checks.ts'
 import type { OfferSpec } from '../../../actors/stack/offer.ts'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
@@ -11,7 +11,7 @@ import { declaredDocument } from '../../core/leader/documents-to-changes.ts'
 const DRIFT_CHECK_INTERVAL_DEFAULT = '1d'
 
 /** Caches each deployment's phase. Hashing the path on every read would dominate the cost. */
-const phases = new WeakMap<Order, number>()
+const phases = new WeakMap<DeploymentOperation, number>()
 
 /**
  * Returns the drift check interval from the offer's newest version, regardless of the deployed version. Undefined
@@ -26,12 +26,12 @@ export function driftCheckIntervalMs(view: StateView, offer: string): number | u
 /**
  * Returns the operation that a drift check replans. Null during an operation, or if the last apply did not complete.
  */
-export function orderForDriftCheck(stack: StackContext): Order | null {
+export function orderForDriftCheck(stack: DeploymentContext): DeploymentOperation | null {
   return stack.order === null && stack.doubts.length === 0 && isFullyApplied(stack) ? stack.applied : null
 }
 
 /** Returns when an engine last reported the deployment's status, with or without drift. */
-export function lastDriftCheckAtMs({ seenAtMs, driftSeenAtMs }: StackContext): number {
+export function lastDriftCheckAtMs({ seenAtMs, driftSeenAtMs }: DeploymentContext): number {
   return Math.max(seenAtMs ?? 0, driftSeenAtMs ?? 0)
 }
 
@@ -41,7 +41,7 @@ export function lastDriftCheckAtMs({ seenAtMs, driftSeenAtMs }: StackContext): n
  */
 export function nextDriftCheckAtMs(
   view: StateView,
-  stack: StackContext,
+  stack: DeploymentContext,
   everyMs = driftCheckIntervalMs(view, stack.declared.spec.uses),
 ): number | undefined {
   const order = orderForDriftCheck(stack)
@@ -55,7 +55,7 @@ export function nextDriftCheckAtMs(
 /** Returns why drift checks fail. Undefined if they succeed or none is scheduled. */
 export function driftCheckFailure(
   view: StateView,
-  stack: StackContext,
-): NonNullable<StackContext['unlooked']> | undefined {
+  stack: DeploymentContext,
+): NonNullable<DeploymentContext['unlooked']> | undefined {
   return stack.unlooked && nextDriftCheckAtMs(view, stack) !== undefined ? stack.unlooked : undefined
 }

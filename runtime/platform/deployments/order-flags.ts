@@ -1,9 +1,13 @@
 // `--state`, `--adopt`, `--replace`, `--force-conflicts` and `konor state push`.
 
-import type { Order, SealedCopy, StackContext } from '../../../actors/stack/context.ts'
-import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
+import type { DeploymentOperation, SealedCopy, DeploymentContext } from '../../../actors/stack/context.ts'
+import { deploymentStateAddress } from '../../../actors/vocabulary/addresses.ts'
 import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
-import { CLUSTER_ENGINES, type EngineName, type OrderFlags } from '../../../actors/vocabulary/engine-plan.ts'
+import {
+  CLUSTER_ENGINES,
+  type EngineName,
+  type OperationFlags,
+} from '../../../actors/vocabulary/engine-plan.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { isMap } from '../../../actors/vocabulary/is-map.ts'
 import type { OrderOptions } from '../../core/contract/writes.ts'
@@ -15,11 +19,12 @@ import { stateScope } from '../../lib/sealing/seals.ts'
 import type { PlacedOrder } from '../../core/leader/commands/declare-body.ts'
 import type { Preparation, PreparedOrder } from '../../core/leader/preparation.ts'
 
-const FLAG_ENGINES: Readonly<Record<keyof OrderFlags, { flag: string; engines: readonly EngineName[] }>> = {
-  replace: { flag: '--replace', engines: ['terraform', 'pulumi', ...CLUSTER_ENGINES] },
-  forceConflicts: { flag: '--force-conflicts', engines: CLUSTER_ENGINES },
-  adopt: { flag: '--adopt', engines: ['helm'] },
-}
+const FLAG_ENGINES: Readonly<Record<keyof OperationFlags, { flag: string; engines: readonly EngineName[] }>> =
+  {
+    replace: { flag: '--replace', engines: ['terraform', 'pulumi', ...CLUSTER_ENGINES] },
+    forceConflicts: { flag: '--force-conflicts', engines: CLUSTER_ENGINES },
+    adopt: { flag: '--adopt', engines: ['helm'] },
+  }
 
 /** Throws if the options are invalid for the deployment. */
 export function withOrderOptions(
@@ -27,11 +32,11 @@ export function withOrderOptions(
   { path, order }: PlacedOrder,
   { state: bytes, ...given }: OrderOptions = {},
 ): PreparedOrder {
-  const stack = contextAt(preparation.view, stackAddress(path))
+  const stack = contextAt(preparation.view, deploymentStateAddress(path))
   // An adoption persists until it succeeds. Otherwise a corrected operation would install a second release.
   const pending = stack?.applied === null ? stack.declared.flags?.adopt : undefined
-  const flags: OrderFlags = { ...(pending !== undefined && { adopt: pending }), ...given }
-  for (const name of Object.keys(flags)) refuseUnfitFlag(order, name as keyof OrderFlags)
+  const flags: OperationFlags = { ...(pending !== undefined && { adopt: pending }), ...given }
+  for (const name of Object.keys(flags)) rejectUnsupportedFlag(order, name as keyof OperationFlags)
   if (given.adopt !== undefined && stack?.applied)
     throw notPossible(
       `${path} has a Helm release already. Adopt at another path, or first run: konor delete deployment ${path}`,
@@ -47,11 +52,18 @@ export function withOrderOptions(
 }
 
 /** Strips the one-time options, so that a later operation or a drift check can repeat the operation. */
-export function withoutOrderOptions({ flags: _flags, state: _state, ...order }: Order): Order {
+export function withoutOrderOptions({
+  flags: _flags,
+  state: _state,
+  ...order
+}: DeploymentOperation): DeploymentOperation {
   return order
 }
 
-function refuseUnfitFlag({ engine, options, spec }: Order, name: keyof OrderFlags): void {
+function rejectUnsupportedFlag(
+  { engine, options, spec }: DeploymentOperation,
+  name: keyof OperationFlags,
+): void {
   const { flag, engines } = FLAG_ENGINES[name]
   if (!engines.includes(engine))
     throw notPossible(`${flag} works with ${engines.join(', ')}. The offer ${spec.uses} uses ${engine}`)
@@ -79,7 +91,7 @@ export function sealedCopy(text: string): { readonly copy: SealedCopy; readonly 
   return { copy: { digest, keyId: keyId.slice(0, 16) }, blob: { digest, bytes } }
 }
 
-export function openedState(
+export function decryptState(
   { seals, blob }: Preparation,
   path: string,
   copy: SealedCopy,
@@ -88,11 +100,11 @@ export function openedState(
 }
 
 /** Detects the cases in which `terraform state push` requires `-force`. */
-export function whyPushIsRisky(preparation: Preparation, stack: StackContext): string | undefined {
+export function pushRiskOf(preparation: Preparation, stack: DeploymentContext): string | undefined {
   const { path, order, state } = stack
   if (order?.engine !== 'terraform' || order.state === undefined || state === null) return undefined
   const [before, after] = [state, order.state].map(copy =>
-    terraformHeader(openedState(preparation, path, copy) ?? new Uint8Array()),
+    terraformHeader(decryptState(preparation, path, copy) ?? new Uint8Array()),
   )
   if (before === undefined || after === undefined) return undefined
   if (before.lineage !== after.lineage) return 'The new state has a different lineage than the current state.'
@@ -125,8 +137,8 @@ function invalid(message: string): KonorError {
 
 /** Returns the runner features that an operation requires. An older runner would silently ignore those parts. */
 export function featuresFor(
-  { flags, options, state }: Order,
-  stack: StackContext | undefined,
+  { flags, options, state }: DeploymentOperation,
+  stack: DeploymentContext | undefined,
 ): readonly RunnerFeature[] {
   const isNew = Boolean(flags ?? state ?? stack?.hasAdopted ?? stack?.kept)
   return [...(isNew ? ['flags' as const] : []), ...(options?.binary ? [options.binary] : [])]

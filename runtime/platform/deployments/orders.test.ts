@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from 'ava'
-import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
+import { deploymentStateAddress } from '../../../actors/vocabulary/addresses.ts'
 import { sealedInUse } from '../../server/central/reads/sealed-in-use.ts'
 import { deploymentToRetry } from './writes/deployment-writes.ts'
 import { contextAt } from '../../core/kernel/actor-record.ts'
@@ -19,7 +19,7 @@ async function start(t: ExecutionContext) {
   const act = await stackScenario(core)
   return {
     core,
-    stack: () => contextAt(core.leader.view, stackAddress(STACK_PATH)),
+    stack: () => contextAt(core.leader.view, deploymentStateAddress(STACK_PATH)),
     apply: (kind: string, metadata: object, spec: object) =>
       core.apply(JSON.stringify({ apiVersion: 'konorkestra/v1', kind, metadata, spec })),
     async play(...actions: readonly StackAction[]) {

@@ -1,14 +1,14 @@
 import { posix } from 'node:path'
 import type { KeyEdit } from '../../../actors/job/context.ts'
-import type { DeploymentSpec, Order, StackContext } from '../../../actors/stack/context.ts'
-import { engineOf, type OfferSpec, optionsOf } from '../../../actors/stack/offer.ts'
+import type { DeploymentSpec, DeploymentOperation, DeploymentContext } from '../../../actors/stack/context.ts'
+import { engineOf, type OfferSpec, engineOptionsOf } from '../../../actors/stack/offer.ts'
 import { addressNamed } from '../../../actors/vocabulary/address.ts'
-import { stackAddress, upgradeAddress } from '../../../actors/vocabulary/addresses.ts'
+import { deploymentStateAddress, upgradeAddress } from '../../../actors/vocabulary/addresses.ts'
 import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
 import { type Digest, digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
-import { argoOf, type Deliver } from '../../../actors/vocabulary/delivery.ts'
+import { argoOf, type DeliveryOptions } from '../../../actors/vocabulary/delivery.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { hiddenAt, isOfferedTo, viewDenied } from '../../core/governance/reader.ts'
+import { isPathHidden, isOfferedTo, viewDenied } from '../../core/governance/reader.ts'
 import { samePlaintext } from '../../core/governance/seal-entries.ts'
 import { contextAt } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
@@ -18,7 +18,7 @@ import {
   type Labels,
   type ManifestDocument,
   type PlainDocument,
-  plainOf,
+  plainDocumentsOfKind,
 } from '../../core/manifest/manifest-document.ts'
 import {
   declaredDocument,
@@ -26,7 +26,7 @@ import {
   documentContent,
   documentDigest,
 } from '../../core/leader/documents-to-changes.ts'
-import { acceptedValues, refuseUnfitValues, withDefaults } from '../offers/form-values.ts'
+import { acceptedValues, rejectInvalidValues, withDefaults } from '../offers/form-values.ts'
 import { groupNamed } from '../../core/leader/state-queries.ts'
 import { withReferencesChecked } from './references.ts'
 import type { PlacedOrder } from '../../core/leader/commands/declare-body.ts'
@@ -34,7 +34,7 @@ import type { OrderOptions } from '../../core/contract/writes.ts'
 import { pointerOf } from '../../core/manifest/json-pointer.ts'
 import { overriddenChoice } from '../offers/fixed-values.ts'
 import { withOrderOptions } from './order-flags.ts'
-import { labelsAbove } from '../rules/rules.ts'
+import { inheritedLabels } from '../rules/rules.ts'
 import type { Preparation, PreparedOrder } from '../../core/leader/preparation.ts'
 
 /** One version of an offer, as stored in its blob. */
@@ -46,7 +46,7 @@ export interface OfferContent {
 /** A manifest may deploy the same offer a thousand times, and an offer can be megabytes in size. */
 const decodedOffers = new WeakMap<Uint8Array, OfferContent>()
 
-type OfferVersion = Order['offer'] & OfferContent
+type OfferVersion = DeploymentOperation['offer'] & OfferContent
 
 /**
  * Returns the operations for the Deployments in `documents`. An unchanged Deployment is planned again, which detects
@@ -58,7 +58,7 @@ export function ordersOf(
   documents: readonly ManifestDocument[],
   options?: OrderOptions,
 ): readonly PreparedOrder[] {
-  const orders = plainOf(documents, 'deployment').map(one =>
+  const orders = plainDocumentsOfKind(documents, 'deployment').map(one =>
     orderOf(preparation, { job, by }, one, documents),
   )
   return withReferencesChecked(preparation.view, by, orders).map(one =>
@@ -72,12 +72,12 @@ export function orderOf(
   { job, by }: { readonly job: string; readonly by: string },
   { name: path, labels, spec: given }: PlainDocument,
   documents: readonly ManifestDocument[],
-  checkForm = refuseUnfitValues,
+  checkForm = rejectInvalidValues,
 ): PlacedOrder {
-  if (hiddenAt(preparation.view, by, path)) throw viewDenied(path)
+  if (isPathHidden(preparation.view, by, path)) throw viewDenied(path)
   const spec = given as unknown as DeploymentSpec
-  const stack = contextAt(preparation.view, stackAddress(path))
-  const offer = offerFor(preparation, by, spec, stack, documents)
+  const stack = contextAt(preparation.view, deploymentStateAddress(path))
+  const offer = selectOfferVersion(preparation, by, spec, stack, documents)
   const made = engineInputsOf(preparation, { path, spec, labels }, offer, documents, checkForm)
   const carried = openUpgradeOrder(stack, spec) !== undefined && { isUpgrade: true as const }
   return { path, order: { jobs: [job], by, to: 'change', spec, labels, ...made, ...carried } }
@@ -87,19 +87,24 @@ export function orderOf(
  * Returns the operation for a deployment's document with another offer version, without a job. The document's author
  * remains the author, because rules and shares depend on that user's teams. Throws like `ordersOf`.
  */
-export function orderAt(preparation: Preparation, stack: StackContext, pin: Order['offer']): PlacedOrder {
+export function orderAtVersion(
+  preparation: Preparation,
+  stack: DeploymentContext,
+  pin: DeploymentOperation['offer'],
+): PlacedOrder {
   const { view, blob } = preparation
   const { path, declared } = stack
   const { by, spec, labels } = declared
   const made = engineInputsOf(
     preparation,
     { path, spec, labels },
-    { ...offerIn(blob(pin.digest)), ...pin },
+    { ...decodeOffer(blob(pin.digest)), ...pin },
     [],
   )
-  const order: Order = { jobs: [], by, to: 'change', spec, labels, ...made, isUpgrade: true }
+  const order: DeploymentOperation = { jobs: [], by, to: 'change', spec, labels, ...made, isUpgrade: true }
   // References stay authorized, even after their author has left.
-  const placesOf = ({ needs = [] }: Order) => digestOf(needs.map(need => [need.path, need.output, need.at]))
+  const placesOf = ({ needs = [] }: DeploymentOperation) =>
+    digestOf(needs.map(need => [need.path, need.output, need.at]))
   if (placesOf(order) === placesOf(declared))
     return { path, order: { ...order, ...(declared.needs && { needs: declared.needs }) } }
   return withReferencesChecked(view, by, [{ path, order }])[0] ?? { path, order }
@@ -107,18 +112,18 @@ export function orderAt(preparation: Preparation, stack: StackContext, pin: Orde
 
 function engineInputsOf(
   { view, evaluate }: Preparation,
-  { path, spec, labels }: Pick<Order, 'spec' | 'labels'> & { readonly path: string },
+  { path, spec, labels }: Pick<DeploymentOperation, 'spec' | 'labels'> & { readonly path: string },
   offer: OfferVersion,
   documents: readonly ManifestDocument[],
-  checkForm = refuseUnfitValues,
+  checkForm = rejectInvalidValues,
 ) {
-  const stack = contextAt(view, stackAddress(path))
+  const stack = contextAt(view, deploymentStateAddress(path))
   const { engine, module, runners, options } = engineFor(spec.uses, offer.spec, path, {
     ...labels,
-    ...labelsAbove(view, path, documents),
+    ...inheritedLabels(view, path, documents),
   })
   refuseEngineOrOfferChange(stack, spec.uses, engine)
-  refuseUnfitDelivery(view, stack, options?.deliver, documents)
+  rejectDeliveryChange(view, stack, options?.deliver, documents)
   if (stack?.touched?.offer.digest === offer.digest && stack.touched.runners !== runners)
     throw invalid(
       `these labels would move the state of ${path} to other runners: restore its labels`,
@@ -154,7 +159,7 @@ function engineInputsOf(
  * a pipeline does not cancel the upgrade. A pinned version cancels it, and so does `upgrade: never` before the apply
  * starts.
  */
-function openUpgradeOrder(stack: StackContext | undefined, { version, upgrade }: DeploymentSpec) {
+function openUpgradeOrder(stack: DeploymentContext | undefined, { version, upgrade }: DeploymentSpec) {
   if (stack?.declared.isUpgrade !== true || stack.order === null || stack.isDeleting) return undefined
   const hasStarted = stack.touched?.offer.version === stack.declared.offer.version
   return version === undefined && (upgrade !== 'never' || hasStarted) ? stack.declared : undefined
@@ -179,7 +184,7 @@ export function withOutputsKept(
   if (view.count('stack') === 0) return documents
   return documents.map(document => {
     if (document.kind === 'ConfigSet') {
-      const keys = contextAt(view, stackAddress(document.path))?.outputs.keys ?? []
+      const keys = contextAt(view, deploymentStateAddress(document.path))?.outputs.keys ?? []
       // An edit starts from the running version and must not reintroduce outputs that a group rejected.
       if (keys.length === 0 || edited.some(({ path }) => path === document.path)) return document
       const given = Object.entries(declaredSet(preparation, document.path).entries).filter(([key]) =>
@@ -191,7 +196,7 @@ export function withOutputsKept(
     const layered = (groupNamed(view, document.name)?.sets ?? []).filter(
       path =>
         !document.sets.includes(path) &&
-        contextAt(view, stackAddress(path))?.outputs.layered.includes(document.name),
+        contextAt(view, deploymentStateAddress(path))?.outputs.layered.includes(document.name),
     )
     return layered.length === 0 ? document : { ...document, sets: [...layered, ...document.sets] }
   })
@@ -209,7 +214,7 @@ export function refuseEditedOutputs(
   for (const document of documents) {
     if (document.kind !== 'ConfigSet') continue
     const { path, entries } = document
-    const keys = contextAt(preparation.view, stackAddress(path))?.outputs.keys ?? []
+    const keys = contextAt(preparation.view, deploymentStateAddress(path))?.outputs.keys ?? []
     if (keys.length === 0) continue
     const edit = edits.find(one => one.path === path)
     const [head, isSame] = [declaredSet(preparation, path).entries, samePlaintext(preparation.seals, path)]
@@ -226,7 +231,7 @@ export function refuseEditedOutputs(
   }
 }
 
-export function offerIn(bytes: Uint8Array): OfferContent {
+export function decodeOffer(bytes: Uint8Array): OfferContent {
   const content = decodedOffers.get(bytes) ?? (decodeCanonical(bytes) as unknown as OfferContent)
   decodedOffers.set(bytes, content)
   return content
@@ -236,16 +241,16 @@ export function offerIn(bytes: Uint8Array): OfferContent {
  * Selects the offer version, in order of precedence: the named one, that of a running upgrade, the deployed one, the
  * newest.
  */
-function offerFor(
+function selectOfferVersion(
   { view, blob }: Preparation,
   by: string,
   spec: DeploymentSpec,
-  stack: StackContext | undefined,
+  stack: DeploymentContext | undefined,
   together: readonly ManifestDocument[],
 ): OfferVersion {
   const { uses, version: named } = spec
   const known = declaredDocument(view, 'offer', uses)
-  const coming = plainOf(together, 'offer').find(({ name }) => name === uses)
+  const coming = plainDocumentsOfKind(together, 'offer').find(({ name }) => name === uses)
   // Check both. An offer in the same apply must not expose older versions that are restricted to other teams.
   const specs = [coming, known].filter(one => one !== undefined).map(one => one.spec)
   if (specs.length === 0 || !specs.every(one => isOfferedTo(view, by, one)))
@@ -268,12 +273,12 @@ function offerFor(
       version: newest,
       digest: documentDigest(coming),
     }
-  const pins: readonly (Order['offer'] | undefined)[] = [
+  const pins: readonly (DeploymentOperation['offer'] | undefined)[] = [
     ...own.map(order => order?.offer),
     ...versions.filter(({ deleted }) => !deleted),
   ]
   const digest: Digest | undefined = pins.find(one => one?.version === wanted)?.digest
-  if (digest !== undefined) return { ...offerIn(blob(digest)), version: wanted, digest }
+  if (digest !== undefined) return { ...decodeOffer(blob(digest)), version: wanted, digest }
   throw invalid(
     `version ${wanted} of offer ${uses} does not exist or is no longer retained: the newest is ${newest}`,
     '/spec/version',
@@ -290,7 +295,7 @@ function engineFor(uses: string, { engines }: OfferSpec, path: string, labels: L
       engine,
       module: posix.normalize(module),
       runners: choice.runners ?? null,
-      options: optionsOf(choice),
+      options: engineOptionsOf(choice),
     }
   }
   const wanted = engines.map(({ where }) => JSON.stringify(where)).join(' or ')
@@ -299,7 +304,7 @@ function engineFor(uses: string, { engines }: OfferSpec, path: string, labels: L
 }
 
 /** An engine cannot read another engine's state, and another offer would treat the existing resources as its own. */
-function refuseEngineOrOfferChange(stack: StackContext | undefined, uses: string, engine: string): void {
+function refuseEngineOrOfferChange(stack: DeploymentContext | undefined, uses: string, engine: string): void {
   const adopting = stack?.state ? stack.declared : null
   const made = stack?.touched ?? (stack?.task?.do === 'apply' ? stack.order : adopting)
   if (stack === undefined || made === null || (made.spec.uses === uses && made.engine === engine)) return
@@ -308,20 +313,20 @@ function refuseEngineOrOfferChange(stack: StackContext | undefined, uses: string
 }
 
 /** Changing the delivery method would orphan the resources that the old method created. */
-function refuseUnfitDelivery(
+function rejectDeliveryChange(
   view: StateView,
-  stack: StackContext | undefined,
-  deliver: Deliver | undefined,
+  stack: DeploymentContext | undefined,
+  deliver: DeliveryOptions | undefined,
   together: readonly ManifestDocument[],
 ): void {
-  const isComing = plainOf(together, 'source').some(({ name }) => name === deliver?.git)
+  const isComing = plainDocumentsOfKind(together, 'source').some(({ name }) => name === deliver?.git)
   if (deliver !== undefined && !isComing && declaredDocument(view, 'source', deliver.git) === undefined)
     throw invalid(`the offer delivers to source ${deliver.git}, which does not exist`, '/spec/uses')
   if (stack === undefined || stack.touched === null) return
   const before = stack.touched.options?.deliver
   const losesArgo = argoOf(before) !== undefined && argoOf(deliver) === undefined
   if (before?.git === deliver?.git && before?.path === deliver?.path && !losesArgo) return
-  const describeDelivery = (one: Deliver | undefined): string =>
+  const describeDelivery = (one: DeliveryOptions | undefined): string =>
     one === undefined
       ? 'applied by its runner'
       : `delivered to ${one.path} of ${one.git}${argoOf(one) ? ' for Argo CD' : ''}`

@@ -1,4 +1,4 @@
-import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
+import { deploymentStateAddress } from '../../../actors/vocabulary/addresses.ts'
 import { readerOf } from '../../core/governance/reader.ts'
 import type { NamespaceSpec } from '../../core/governance/vocabulary.ts'
 import { contextAt, contextOf } from '../../core/kernel/actor-record.ts'
@@ -22,7 +22,7 @@ const COUNTED: ActorIndex<'stack'> = {
   },
 }
 
-export function usedOf(view: StateView, namespace: string, of: string): number {
+export function quotaUsageOf(view: StateView, namespace: string, of: string): number {
   return view.totalUnder(COUNTED, keyOf(namespace, of)).count
 }
 
@@ -47,7 +47,7 @@ export function* quotasExceeded(
 ) {
   const added = new Map<string, { readonly at: string; readonly of: string; count: number }>()
   for (const { path, order } of body.orders ?? []) {
-    const before = contextAt(view, stackAddress(path))?.declared.spec.uses
+    const before = contextAt(view, deploymentStateAddress(path))?.declared.spec.uses
     if (order.to === 'destroy' || before === order.spec.uses) continue
     for (const [at, of] of limitsOver(path, order.spec.uses)) {
       if (before !== undefined && of === ALL) continue
@@ -60,7 +60,7 @@ export function* quotasExceeded(
     const quota =
       pending === undefined ? quotaAt(view, at) : (pending.declare?.spec as NamespaceSpec | undefined)?.quota
     const max = quota !== undefined && Object.hasOwn(quota, of) ? quota[of] : undefined
-    const used = usedOf(view, at, of)
+    const used = quotaUsageOf(view, at, of)
     if (max === undefined || used + count <= max) continue
     const more = count === 1 ? 'another one' : `${count} more`
     const message = `the quota of ${at} has no room for ${more}: ${of} ${used} of ${max}${usersText(view, by, at, of)}`

@@ -1,8 +1,8 @@
-import type { OutputReference, Order } from '../../../actors/stack/context.ts'
-import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
+import type { OutputReference, DeploymentOperation } from '../../../actors/stack/context.ts'
+import { deploymentStateAddress } from '../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { approvalsIn, isAtLeast, namespacesOf, roleIn } from '../../core/governance/namespaces.ts'
-import { isPerson, personOf } from '../../core/governance/person.ts'
+import { isUser, userOf } from '../../core/governance/person.ts'
 import { readerOf } from '../../core/governance/reader.ts'
 import { contextAt } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
@@ -37,7 +37,7 @@ export function withReferencesChecked(
 export function refuseUsedDeployment(view: StateView, by: string, path: string): void {
   const dependents = dependentsOf(view, path).filter(({ isDeleting }) => !isDeleting)
   if (dependents.length === 0) return
-  const isSeen = seenBy(view, by)
+  const isSeen = visibleTo(view, by)
   const named = dependents.filter(dependent => isSeen(dependent.path)).slice(0, USERS_NAMED_MAX)
   const others = dependents.filter(dependent => !named.includes(dependent))
   const teams = new Set(others.flatMap(needsOf).flatMap(need => (need.path === path ? (need.via ?? []) : [])))
@@ -57,11 +57,11 @@ export function allowedNeed(
   by: string,
   dependent: string,
   need: OutputReference,
-  coming: Order | undefined,
+  coming: DeploymentOperation | undefined,
 ): OutputReference {
   const { path, output } = need
-  const stack = contextAt(view, stackAddress(path))
-  const { teams } = personOf(view, by)
+  const stack = contextAt(view, deploymentStateAddress(path))
+  const { teams } = userOf(view, by)
   const needed = coming ?? stack?.declared
   const via = needed?.spec.share?.find(team => teams.has(team))
   const isOwn = needsNoShare(view, by, dependent, path)
@@ -87,21 +87,25 @@ export function noSuchOutput({ path, output }: OutputReference, keys: readonly s
  */
 function needsNoShare(view: StateView, by: string, dependent: string, path: string): boolean {
   const namespaces = namespacesOf(view, path)
-  if (!isPerson(by) || namespaces.length === 0) return true
-  const role = roleIn(namespaces, personOf(view, by))
+  if (!isUser(by) || namespaces.length === 0) return true
+  const role = roleIn(namespaces, userOf(view, by))
   const isNear = namespacesOf(view, dependent)[0]?.path === namespaces[0]?.path
   return isAtLeast(role, isNear || approvalsIn(namespaces) === 0 ? 'editor' : 'publisher')
 }
 
-export function refuseCycle(view: StateView, by: string, coming: ReadonlyMap<string, Order>): void {
+export function refuseCycle(
+  view: StateView,
+  by: string,
+  coming: ReadonlyMap<string, DeploymentOperation>,
+): void {
   const { cycle } = dependencyDepthsOf(coming.keys(), path => {
-    const [stack, order] = [contextAt(view, stackAddress(path)), coming.get(path)]
+    const [stack, order] = [contextAt(view, deploymentStateAddress(path)), coming.get(path)]
     if (order === undefined) return stack === undefined ? [] : neededPaths(stack)
     const needs = [...(order.needs ?? []), ...(stack?.touched?.needs ?? [])]
     return needs.map(need => need.path)
   })
   if (cycle === undefined) return
-  const isSeen = seenBy(view, by)
+  const isSeen = visibleTo(view, by)
   const shown = cycle.map(path => (coming.has(path) || isSeen(path) ? path : '(hidden from you)'))
   throw new KonorError('KONOR_ENGINE_INVALID', `dependency cycle: ${shown.join(' → ')}`, {
     details: { cycle: shown },
@@ -109,7 +113,7 @@ export function refuseCycle(view: StateView, by: string, coming: ReadonlyMap<str
   })
 }
 
-function seenBy(view: StateView, by: string): (path: string) => boolean {
+function visibleTo(view: StateView, by: string): (path: string) => boolean {
   const reader = readerOf(view, by)
   return path => reader.may('viewer', path)
 }

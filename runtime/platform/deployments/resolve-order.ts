@@ -1,11 +1,11 @@
 import type {
   OutputReference,
-  Order,
+  DeploymentOperation,
   Resolution,
   SealedOutput,
-  StackContext,
+  DeploymentContext,
 } from '../../../actors/stack/context.ts'
-import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
+import { deploymentStateAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
@@ -15,14 +15,14 @@ import {
   OUTPUT_KEY,
   referenceTo,
   valueAt,
-  withNeeds,
+  resolveReferences,
 } from '../../core/manifest/output-references.ts'
 import type { Entries } from '../../core/manifest/manifest-document.ts'
 import { isSealed, SEALED_KEY, type SealedValue } from '../../lib/sealing/sealed-value.ts'
 import { currentOutputsDigest, isOutdated } from './dependencies.ts'
 import { declaredSet } from '../../core/leader/documents-to-changes.ts'
-import { acceptedValues, refuseUnfitValues } from '../offers/form-values.ts'
-import { type OfferContent, offerIn } from './orders.ts'
+import { acceptedValues, rejectInvalidValues } from '../offers/form-values.ts'
+import { type OfferContent, decodeOffer } from './orders.ts'
 import { noSuchOutput } from './references.ts'
 import type { Preparation } from '../../core/leader/preparation.ts'
 
@@ -36,17 +36,17 @@ const RESOLVED_LENGTH_MAX = 64 * 1024
 export function resolveOrder(
   preparation: Preparation,
   path: string,
-  order: Order,
+  order: DeploymentOperation,
   offer?: OfferContent,
 ): Resolution {
   const { needs = [], engine, module } = order
   const found = (need: OutputReference): CborValue => {
     const value = outputOf(preparation, need)
     if (value !== undefined) return value
-    const keys = contextAt(preparation.view, stackAddress(need.path))?.outputs.keys ?? []
+    const keys = contextAt(preparation.view, deploymentStateAddress(need.path))?.outputs.keys ?? []
     throw new KonorError('KONOR_ENGINE_INVALID', noSuchOutput(need, keys))
   }
-  const values = withNeeds(order.values, needs, need => {
+  const values = resolveReferences(order.values, needs, need => {
     const value = found(need)
     return isSealed(value) ? { [OUTPUT_KEY]: referenceTo(need) } : value
   })
@@ -67,15 +67,15 @@ export function resolveOrder(
       'KONOR_ENGINE_INVALID',
       `the values, including referenced outputs, exceed ${RESOLVED_LENGTH_MAX} characters`,
     )
-  const { form = {} } = (offer ?? offerIn(preparation.blob(order.offer.digest))).spec
-  const stack = contextAt(preparation.view, stackAddress(path))
+  const { form = {} } = (offer ?? decodeOffer(preparation.blob(order.offer.digest))).spec
+  const stack = contextAt(preparation.view, deploymentStateAddress(path))
   const accepted = [order.values, ...acceptedValues(stack, order.offer)]
-  refuseUnfitValues(preparation.evaluate, order.spec.uses, form, values, { open: sealedNeeds, accepted })
+  rejectInvalidValues(preparation.evaluate, order.spec.uses, form, values, { open: sealedNeeds, accepted })
   if (sealedNeeds.length > 0) {
-    const opened = openedValues(preparation, { ...order, values }).values
+    const opened = decryptValues(preparation, { ...order, values }).values
     // The applied operation stores no sealed value to compare with, so its sealed fields stay accepted.
     const isApplied = stack?.applied?.digest === order.digest
-    refuseUnfitSecrets(preparation, order, form, opened, sealedNeeds, isApplied ? [opened] : accepted)
+    rejectInvalidSecrets(preparation, order, form, opened, sealedNeeds, isApplied ? [opened] : accepted)
   }
   const given = currentOutputsDigest(preparation.view, order)
   const options = order.options ? [order.options] : []
@@ -88,13 +88,13 @@ export function resolveOrder(
 }
 
 /** Returns the decrypted values for the runner, and the secrets that it must redact. */
-export function openedValues(
+export function decryptValues(
   preparation: Preparation,
-  { values, needs = [] }: Order,
+  { values, needs = [] }: DeploymentOperation,
   earlier: readonly SealedOutput[] = [],
 ): { readonly values: Entries; readonly secrets: readonly CborValue[] } {
   const sealed = needs.filter(({ at }) => isReference(valueAt(values, at)))
-  const opened = withNeeds(values, sealed, need => {
+  const opened = resolveReferences(values, sealed, need => {
     // An output may no longer exist when its dependent is destroyed.
     const value = outputOf(preparation, need) ?? null
     return isSealed(value) ? preparation.seals.open(need.path, need.output, value) : value
@@ -107,21 +107,21 @@ export function openedValues(
 }
 
 /**
- * Like `openedValues`, but with the sealed outputs of the last apply. With the current ones, a drift check would
+ * Like `decryptValues`, but with the sealed outputs of the last apply. With the current ones, a drift check would
  * report a new password as drift. Throws if the applied values are no longer known.
  */
 export function appliedValues(
   preparation: Preparation,
-  applied: Order,
-  stack: StackContext,
-): ReturnType<typeof openedValues> {
+  applied: DeploymentOperation,
+  stack: DeploymentContext,
+): ReturnType<typeof decryptValues> {
   const { declared, sealed: earlier = [] } = stack
-  const now = openedValues(preparation, applied, earlier)
+  const now = decryptValues(preparation, applied, earlier)
   if (!isOutdated(preparation.view, stack)) return now
   const isLastResolved =
     declared.digest === applied.digest && (declared.follows ?? applied.given) === applied.given
   const sealed = (applied.needs ?? []).filter(({ at }) => isReference(valueAt(applied.values, at)))
-  const values = withNeeds(applied.values, sealed, need => {
+  const values = resolveReferences(applied.values, sealed, need => {
     const last = earlier.findLast(({ path, output }) => path === need.path && output === need.output)
     if (last !== undefined && isLastResolved)
       return preparation.seals.open(need.path, need.output, { [SEALED_KEY]: last.text })
@@ -132,16 +132,16 @@ export function appliedValues(
 }
 
 /** The validation error is omitted, because it may name a key inside the secret. */
-function refuseUnfitSecrets(
+function rejectInvalidSecrets(
   { evaluate }: Preparation,
-  { spec }: Order,
+  { spec }: DeploymentOperation,
   form: Entries,
   opened: Entries,
   sealedNeeds: readonly OutputReference[],
   accepted: readonly Entries[],
 ): void {
   try {
-    refuseUnfitValues(evaluate, spec.uses, form, opened, { accepted })
+    rejectInvalidValues(evaluate, spec.uses, form, opened, { accepted })
   } catch {
     throw new KonorError(
       'KONOR_ENGINE_INVALID',
@@ -152,6 +152,6 @@ function refuseUnfitSecrets(
 
 /** Entries that users added at a deployment's path are not outputs. */
 function outputOf(preparation: Preparation, { path, output }: OutputReference): CborValue | undefined {
-  const isOutput = contextAt(preparation.view, stackAddress(path))?.outputs.keys.includes(output)
+  const isOutput = contextAt(preparation.view, deploymentStateAddress(path))?.outputs.keys.includes(output)
   return isOutput === true ? declaredSet(preparation, path).entries[output] : undefined
 }

@@ -2,16 +2,16 @@
 // inputs.
 
 import type { NodeContext } from '../../../actors/node/statechart.ts'
-import type { Assignment, Order } from '../../../actors/stack/context.ts'
+import type { Assignment, DeploymentOperation } from '../../../actors/stack/context.ts'
 import { addressNamed } from '../../../actors/vocabulary/address.ts'
-import { nodeAddress, stackAddress } from '../../../actors/vocabulary/addresses.ts'
+import { nodeAddress, deploymentStateAddress } from '../../../actors/vocabulary/addresses.ts'
 import { groupNamed } from '../../core/leader/state-queries.ts'
 import { isOpenGroup, mayAddNodes } from '../../core/leader/commands/open-groups.ts'
 import { hasItsGroup } from '../../core/leader/commands/token-validity.ts'
 import { joinedVia } from '../../core/leader/selection.ts'
 import { ownerOf } from '../../core/governance/access.ts'
 import { namespacesOf } from '../../core/governance/namespaces.ts'
-import { personOf } from '../../core/governance/person.ts'
+import { userOf } from '../../core/governance/person.ts'
 import { contextAt, contextOf } from '../../core/kernel/actor-record.ts'
 import type { ActorIndex, StateView } from '../../core/kernel/kernel-state.ts'
 
@@ -29,7 +29,7 @@ export type RunnerAccess =
   /** Only the members that an operator added. `why` describes the problem with the group. */
   | { readonly to: 'operator-nodes'; readonly group: string; readonly why: string }
 
-export function runnerAccess(view: StateView, path: string, order: Order): RunnerAccess {
+export function runnerAccess(view: StateView, path: string, order: DeploymentOperation): RunnerAccess {
   if (!involvesNamespace(view, path, order)) return { to: 'any' }
   const { runners: group, offer, spec } = order
   const version = `version ${offer.version} of offer ${spec.uses}`
@@ -68,20 +68,24 @@ export function mayRun(view: StateView, access: RunnerAccess, name: string): boo
 /**
  * Returns the record that declared an operation's offer version. Undefined for a version from before fold version 12.
  */
-export function offerDeclaration(view: StateView, path: string, { spec, offer }: Order): Assignment['offer'] {
+export function offerDeclaration(
+  view: StateView,
+  path: string,
+  { spec, offer }: DeploymentOperation,
+): Assignment['offer'] {
   const { digest, version } = offer
   const { versions = [] } = contextAt(view, addressNamed('offer', spec.uses)) ?? {}
   // A preview can include a version that is not declared yet. That version refers to the current groups.
   if (version > (versions[0]?.version ?? 0)) return { digest, seq: Number.MAX_SAFE_INTEGER }
   const seq = versions.find(one => one.version === version)?.seq
   if (seq !== undefined) return { digest, seq }
-  const assigned = contextAt(view, stackAddress(path))?.runner?.offer
+  const assigned = contextAt(view, deploymentStateAddress(path))?.runner?.offer
   return assigned?.digest === digest ? assigned : undefined
 }
 
 /** The state can still contain the inputs of the last apply, so those count too. */
-function involvesNamespace(view: StateView, path: string, order: Order): boolean {
-  const before = contextAt(view, stackAddress(path))?.touched?.needs ?? []
+function involvesNamespace(view: StateView, path: string, order: DeploymentOperation): boolean {
+  const before = contextAt(view, deploymentStateAddress(path))?.touched?.needs ?? []
   const paths = [path, ...[...(order.needs ?? []), ...before].map(need => need.path)]
   return (
     paths.some(one => namespacesOf(view, one).length > 0) ||
@@ -101,6 +105,6 @@ function isAddedByOperator(
     .listUnder(TOKENS_BY_GROUP, group)
     .map(contextOf)
     .some(
-      one => one.redeemedBy.includes(node.key) && hasItsGroup(view, one) && personOf(view, one.by).isOperator,
+      one => one.redeemedBy.includes(node.key) && hasItsGroup(view, one) && userOf(view, one.by).isOperator,
     )
 }

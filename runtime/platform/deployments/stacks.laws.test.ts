@@ -1,7 +1,7 @@
 import test from 'ava'
 import fc from 'fast-check'
-import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
-import { contextOf, isDone, isIn } from '../../core/kernel/actor-record.ts'
+import { deploymentStateAddress } from '../../../actors/vocabulary/addresses.ts'
+import { contextOf, isDone, isInState } from '../../core/kernel/actor-record.ts'
 import { declaredDocument } from '../../core/leader/documents-to-changes.ts'
 import { TestCore } from '../../core/leader/core.test.kit.ts'
 import { STACK_ACTIONS, STACK_PATH, stackScenario } from '../../core/leader/stack-scenario.test.kit.ts'
@@ -15,11 +15,11 @@ test('no sequence of actions destroys or repeats work without promotion, or lose
     const act = await stackScenario(core)
     const { view } = core.leader
     const inspect = () => {
-      const record = view.get(stackAddress(STACK_PATH))
+      const record = view.get(deploymentStateAddress(STACK_PATH))
       return (
         record && {
           ...contextOf(record),
-          isIn: (...states: string[]) => states.some(state => isIn(record, state)),
+          isIn: (...states: string[]) => states.some(state => isInState(record, state)),
         }
       )
     }

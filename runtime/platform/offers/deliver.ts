@@ -6,24 +6,28 @@ import { nameSchema } from '../../core/manifest/schemas.ts'
 
 /** No folder may start with a dot, which excludes `..`, `.git` and `.github`. */
 const FOLDER = '([A-Za-z0-9_]|\\{name(space)?\\})([A-Za-z0-9_.-]|\\{name(space)?\\})*'
-const shaped = (pattern: string, description: string) => ({ ...text(description), pattern, maxLength: 253 })
+const patternString = (pattern: string, description: string) => ({
+  ...text(description),
+  pattern,
+  maxLength: 253,
+})
 
 const argoOptions = closed(
   {},
   {
-    namespace: shaped(
+    namespace: patternString(
       '^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$',
       'the namespace of the Argo CD Application, such as argocd',
     ),
-    project: shaped('^[a-z0-9][a-z0-9.-]*$', 'an Argo CD project, such as default'),
-    destination: shaped('^\\S+$', 'an Argo CD cluster name or https:// URL'),
+    project: patternString('^[a-z0-9][a-z0-9.-]*$', 'an Argo CD project, such as default'),
+    destination: patternString('^\\S+$', 'an Argo CD cluster name or https:// URL'),
   },
 )
 
 export const deliverSchema: Schema = closed(
   {
     git: { ...nameSchema, description: 'the name of the Source for the target Git repository' },
-    path: shaped(
+    path: patternString(
       `^${FOLDER}(/${FOLDER})*$`,
       'a directory such as staging/{name}, where no component starts with a dot',
     ),

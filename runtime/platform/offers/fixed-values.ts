@@ -1,13 +1,13 @@
 // Applies the `values` of an offer's engine entry. They override the form's defaults, and a deployment cannot change
 // them.
 
-import type { Order } from '../../../actors/stack/context.ts'
+import type { DeploymentOperation } from '../../../actors/stack/context.ts'
 import { type CborValue, isCborMap } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import type { Entries } from '../../core/manifest/manifest-document.ts'
 import { isReference } from '../../core/manifest/output-references.ts'
 
-export function withFixedValues({ options }: Pick<Order, 'options'>, values: Entries): Entries {
+export function withFixedValues({ options }: Pick<DeploymentOperation, 'options'>, values: Entries): Entries {
   return options?.values === undefined ? values : merged(values, options.values)
 }
 

@@ -4,9 +4,9 @@ import type { Schema } from '../../core/manifest/json-schema.ts'
 import type { Entries } from '../../core/manifest/manifest-document.ts'
 import { schemaViolationsOf } from '../../core/manifest/value-schema.ts'
 import type { Evaluate } from '../../core/manifest/evaluation.ts'
-import type { StackContext } from '../../../actors/stack/context.ts'
+import type { DeploymentContext } from '../../../actors/stack/context.ts'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
-import { acceptedValues, refuseUnfitValues } from './form-values.ts'
+import { acceptedValues, rejectInvalidValues } from './form-values.ts'
 
 const SERVER = { properties: { size: {} } }
 
@@ -47,10 +47,10 @@ test('an unknown nested field is accepted until its value or the offer version c
   const pinOf = (version: number) => ({ version, digest: digestOf(version) })
   const stack = {
     declared: { offer: pinOf(1), values: { server: { size: 1, old: 2 } } },
-  } as unknown as StackContext
+  } as unknown as DeploymentContext
   const order = (version: number, server: Entries) => (): void => {
     const accepted = acceptedValues(stack, pinOf(version))
-    refuseUnfitValues(evaluate, 'thing', { properties: { server: SERVER } }, { server }, { accepted })
+    rejectInvalidValues(evaluate, 'thing', { properties: { server: SERVER } }, { server }, { accepted })
   }
   t.notThrows(order(1, { size: 5, old: 2 }))
   t.throws(order(1, { old: 3 }), { message: /\/spec\/with\/server\/old unknown field; expected one of size/ })

@@ -1,4 +1,8 @@
-import type { OutputReference, Order, StackContext } from '../../../actors/stack/context.ts'
+import type {
+  OutputReference,
+  DeploymentOperation,
+  DeploymentContext,
+} from '../../../actors/stack/context.ts'
 import { type CborValue, isCborMap } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
@@ -33,7 +37,7 @@ export interface FormExceptions {
 /**
  * Rejects values that do not match the form. Unlisted fields are rejected at any depth, unless the form allows them.
  */
-export function refuseUnfitValues(
+export function rejectInvalidValues(
   evaluate: Evaluate,
   uses: string,
   form: Entries,
@@ -41,10 +45,10 @@ export function refuseUnfitValues(
   { open = [], accepted = [] }: FormExceptions = {},
 ): void {
   const input = { schema: closedForm(form), entries: values, before: {} }
-  const misfits = evaluate({ kind: 'misfits', input })
+  const schemaErrors = evaluate({ kind: 'misfits', input })
   const errors = [
-    ...misfits.filter(one => isUnchecked(one) || !open.some(need => isAbout(one, need, isPlain(form)))),
-    ...(misfits.some(isUnchecked) ? [] : nestedProblems(form, values, accepted)),
+    ...schemaErrors.filter(one => isUnchecked(one) || !open.some(need => isAbout(one, need, isPlain(form)))),
+    ...(schemaErrors.some(isUnchecked) ? [] : nestedProblems(form, values, accepted)),
   ].map(problem => ({ ...problem, pointer: `/spec/with${problem.pointer}` }))
   const [first] = errors
   if (first === undefined) return
@@ -61,8 +65,8 @@ export function refuseUnfitValues(
  * fields, and such a deployment must still be able to retry, roll back and reapply its manifest.
  */
 export function acceptedValues(
-  stack: StackContext | undefined,
-  { digest }: Order['offer'],
+  stack: DeploymentContext | undefined,
+  { digest }: DeploymentOperation['offer'],
 ): readonly Entries[] {
   return [stack?.declared, stack?.applied, stack?.previous].flatMap(order =>
     order?.offer.digest === digest ? [order.values] : [],

@@ -31,26 +31,36 @@ const folder = {
 
 /** As in `Service/{name}-db`. A name may include the deployment's name, but no user input. */
 const OBJECT_NAME = '([a-zA-Z0-9.:-]|\\{name\\})+'
-const shaped = (pattern: string, description: string) => ({ ...text(description), pattern, maxLength: 512 })
+const patternString = (pattern: string, description: string) => ({
+  ...text(description),
+  pattern,
+  maxLength: 512,
+})
 
 const clusterOptions = {
-  namespace: shaped('^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$', 'a Kubernetes namespace, such as shop-staging'),
+  namespace: patternString(
+    '^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$',
+    'a Kubernetes namespace, such as shop-staging',
+  ),
   outputs: {
     ...mapOf(
-      shaped(`^[A-Z][A-Za-z0-9]*(\\.[a-z0-9.-]+)?/${OBJECT_NAME}#.+$`, 'KIND/NAME#/POINTER or KIND/NAME#KEY'),
+      patternString(
+        `^[A-Z][A-Za-z0-9]*(\\.[a-z0-9.-]+)?/${OBJECT_NAME}#.+$`,
+        'KIND/NAME#/POINTER or KIND/NAME#KEY',
+      ),
     ),
     maxProperties: OUTPUTS_MAX,
   },
   ready: {
     ...array(
-      shaped(
+      patternString(
         `^([A-Z][A-Za-z0-9]*(/${OBJECT_NAME})?#)?[A-Za-z0-9./_-]+$`,
         'CONDITION, KIND#CONDITION or KIND/NAME#CONDITION',
       ),
     ),
     maxItems: READY_MAX,
   },
-  timeout: shaped(DURATION_PATTERN, 'a timeout for one apply, such as 10m'),
+  timeout: patternString(DURATION_PATTERN, 'a timeout for one apply, such as 10m'),
   deliver: deliverSchema,
 }
 
@@ -69,7 +79,7 @@ const choice = closed(
       description: 'fixed input values for the engine that are not part of the form',
     },
     include: {
-      ...array(shaped('^[^/]', 'a directory or file, relative to this manifest')),
+      ...array(patternString('^[^/]', 'a directory or file, relative to this manifest')),
       maxItems: INCLUDED_MAX,
       description: 'additional directories or files to package with the module',
     },

@@ -32,12 +32,12 @@ export function withOfferFiles(
     const files = Object.fromEntries(
       given.map(([name, bytes]) => [posix.normalize(name), Uint8Array.from(bytes)]),
     )
-    refuseUnfitFiles(document, spec, files)
+    rejectInvalidFiles(document, spec, files)
     return { ...document, spec: spec as unknown as Readonly<Record<string, CborValue>>, files }
   })
 }
 
-function refuseUnfitFiles(
+function rejectInvalidFiles(
   { name, origin }: PlainDocument,
   spec: OfferSpec,
   files: Record<string, Uint8Array>,
@@ -52,21 +52,21 @@ function refuseUnfitFiles(
     throw refusal(
       `has ${names.length} files with ${sizeBytes} bytes in total: the limits are ${OFFER_FILES_MAX} files and ${OFFER_BYTES_MAX} bytes`,
     )
-  const isAstray = (path: string): boolean =>
+  const isUnsafePath = (path: string): boolean =>
     path.startsWith('/') ||
     path.includes('\0') ||
     `${path}/`.startsWith('../'.repeat(OFFER_PARENT_DEPTH_MAX + 1))
-  const astray = names.find(path => isAstray(path) || /(^|\/)\.{0,2}$/.test(path))
-  if (astray !== undefined)
+  const unsafe = names.find(path => isUnsafePath(path) || /(^|\/)\.{0,2}$/.test(path))
+  if (unsafe !== undefined)
     throw refusal(
-      `has an invalid file path ${JSON.stringify(astray)}: expected a path relative to its manifest`,
+      `has an invalid file path ${JSON.stringify(unsafe)}: expected a path relative to its manifest`,
     )
   const stray = Object.keys(spec.modes ?? {}).find(path => !Object.hasOwn(files, path))
   if (stray !== undefined)
     throw refusal(`sets a mode for ${JSON.stringify(stray)}, but that file does not exist`)
   for (const { engine, module } of spec.engines.map(engineOf).filter(one => !one.module.startsWith('/'))) {
     const folder = posix.join(module, '/').replace(/^\.\/$/, '')
-    if (isAstray(folder) || !names.some(path => path.startsWith(folder)))
+    if (isUnsafePath(folder) || !names.some(path => path.startsWith(folder)))
       throw refusal(
         `has no files in ${module}: use konor apply -f, which uploads the directory next to the manifest, or set spec.files`,
       )

@@ -1,7 +1,11 @@
 import test, { type ExecutionContext } from 'ava'
-import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
+import { deploymentStateAddress } from '../../../actors/vocabulary/addresses.ts'
 import { countChanges, type ResourceChange } from '../../../actors/vocabulary/engine-plan.ts'
-import { output, playedPlatform, deploymentAt } from '../deployments/controllers/played-platform.test.kit.ts'
+import {
+  output,
+  startFakePlatform,
+  deploymentAt,
+} from '../deployments/controllers/played-platform.test.kit.ts'
 import { prepareRepair } from '../deployments/writes/deployment-writes.ts'
 import { TestCore } from '../../core/leader/core.test.kit.ts'
 import { denialsOf } from './rules.ts'
@@ -18,7 +22,7 @@ async function start(t: ExecutionContext) {
   const core = await TestCore.start()
   t.teardown(() => core.stop())
   const act = await stackScenario(core)
-  const stack = () => contextAt(core.leader.view, stackAddress(STACK_PATH))
+  const stack = () => contextAt(core.leader.view, deploymentStateAddress(STACK_PATH))
   return {
     core,
     stack,
@@ -95,7 +99,7 @@ test('a rule waits for the outputs that it reads, and denies a plan that it cann
 })
 
 test('a promotion cannot bypass a rule declared during approval, and rules see resolved outputs', async t => {
-  const { apply, control, applied, condition } = await playedPlatform(t)
+  const { apply, control, applied, condition } = await startFakePlatform(t)
   await apply(deploymentAt('/shop/db', { size: 1 }))
   await apply(deploymentAt('/shop/db', { size: 2 }))
   t.is(condition('/shop/db')?.state, 'paused')

@@ -1,11 +1,15 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { rulesAt } from '../../core/governance/namespaces.ts'
-import { personOf } from '../../core/governance/person.ts'
+import { userOf } from '../../core/governance/person.ts'
 import type { NamespaceSpec } from '../../core/governance/vocabulary.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { referencesIn } from '../../core/manifest/output-references.ts'
 import type { RuleSpec } from '../../core/manifest/document-kind.ts'
-import { type ManifestDocument, plainOf, type Labels } from '../../core/manifest/manifest-document.ts'
+import {
+  type ManifestDocument,
+  plainDocumentsOfKind,
+  type Labels,
+} from '../../core/manifest/manifest-document.ts'
 import type { Evaluate } from '../../core/manifest/evaluation.ts'
 import type { OrderRulesInput } from '../../core/manifest/evaluate-order.ts'
 import type { RulePlanInput, RuleResult, RuleFacts } from '../../core/manifest/rule-expression.ts'
@@ -28,12 +32,12 @@ export interface Denial {
   readonly fault?: string
 }
 
-type Evaluating = Pick<Preparation, 'view' | 'evaluate'>
+type RuleContext = Pick<Preparation, 'view' | 'evaluate'>
 type NamedRule = RuleSpec & { readonly rule: string }
 
 /** Throws for the first operation that a rule denies before planning. `together` is declared in the same record. */
 export function refuseDenied(
-  preparation: Evaluating,
+  preparation: RuleContext,
   orders: readonly PlacedOrder[],
   together: readonly ManifestDocument[] = [],
 ): void {
@@ -53,7 +57,7 @@ export function refuseDenied(
  * the plan, so that a deployment that violates another rule can still be deleted.
  */
 export function denialsOf(
-  { view, evaluate }: Evaluating,
+  { view, evaluate }: RuleContext,
   placed: PlacedOrder,
   planOf: (() => RulePlanInput) | undefined,
   together: readonly ManifestDocument[] = [],
@@ -66,7 +70,7 @@ export function denialsOf(
     ...at.map(String),
   ])
   const plan = planOf && withForgotten(planOf())
-  const answers = answersTo(evaluate, {
+  const results = evaluateRules(evaluate, {
     expressions: rules.map(({ expression }) => expression),
     facts: factsOf(view, placed, together),
     references,
@@ -74,8 +78,8 @@ export function denialsOf(
     ...(plan && { plan: { counts: plan.counts, changes: plan.changes, notes: plan.notes ?? [] } }),
   })
   const denials = rules.flatMap(({ rule, message }, index): Denial[] => {
-    const answer = answers[index] ?? false
-    return answer === true ? [] : [{ rule, message, ...(answer !== false && answer) }]
+    const result = results[index] ?? false
+    return result === true ? [] : [{ rule, message, ...(result !== false && result) }]
   })
   return [...missing, ...denials]
 }
@@ -95,11 +99,11 @@ function withForgotten({ counts, changes, notes = [] }: RulePlanInput): RulePlan
 }
 
 /** If the rules together exceed a limit, each is evaluated separately to find the one at fault. */
-function answersTo(evaluate: Evaluate, input: OrderRulesInput): readonly RuleResult[] {
+function evaluateRules(evaluate: Evaluate, input: OrderRulesInput): readonly RuleResult[] {
   const output = evaluate({ kind: 'order', input })
   if (!('exceeded' in output)) return output
   if (input.expressions.length === 1) return [{ fault: output.exceeded }]
-  return input.expressions.flatMap(one => answersTo(evaluate, { ...input, expressions: [one] }))
+  return input.expressions.flatMap(one => evaluateRules(evaluate, { ...input, expressions: [one] }))
 }
 
 export function denialText({ rule, message, fault }: Denial): string {
@@ -108,7 +112,7 @@ export function denialText({ rule, message, fault }: Denial): string {
 }
 
 function rulesFor(view: StateView, path: string, together: readonly ManifestDocument[]) {
-  const coming = plainOf(together, 'namespace').map(
+  const coming = plainDocumentsOfKind(together, 'namespace').map(
     ({ name, spec }) => [name, spec as NamespaceSpec] as const,
   )
   const rules: NamedRule[] = []
@@ -122,7 +126,9 @@ function rulesFor(view: StateView, path: string, together: readonly ManifestDocu
 }
 
 function documentOf(view: StateView, kind: string, name: string, together: readonly ManifestDocument[]) {
-  return plainOf(together, kind).find(one => one.name === name) ?? declaredDocument(view, kind, name)
+  return (
+    plainDocumentsOfKind(together, kind).find(one => one.name === name) ?? declaredDocument(view, kind, name)
+  )
 }
 
 function factsOf(
@@ -131,9 +137,9 @@ function factsOf(
   together: readonly ManifestDocument[],
 ): RuleFacts {
   const { uses, for: groups = [], share = [], prefix = '' } = order.spec
-  const labels = { ...order.labels, ...labelsAbove(view, path, together) }
+  const labels = { ...order.labels, ...inheritedLabels(view, path, together) }
   const offer = documentOf(view, 'offer', uses, together)
-  const { identity, teams } = personOf(view, order.by)
+  const { identity, teams } = userOf(view, order.by)
   return {
     deployment: {
       path,
@@ -175,9 +181,13 @@ export function planForRules(
 }
 
 /** Returns the merged labels of a path's enclosing Namespaces. The nearest one wins. */
-export function labelsAbove(view: StateView, path: string, together: readonly ManifestDocument[]): Labels {
+export function inheritedLabels(
+  view: StateView,
+  path: string,
+  together: readonly ManifestDocument[],
+): Labels {
   const parts = path.split('/')
-  const coming = plainOf(together, 'namespace')
+  const coming = plainDocumentsOfKind(together, 'namespace')
   const places = parts.map((_, index) => parts.slice(0, index + 1).join('/')).slice(1)
   const all = places.map(
     at => (coming.find(({ name }) => name === at) ?? declaredDocument(view, 'namespace', at))?.labels,

@@ -1,11 +1,11 @@
 import { addressNamed, documentAddress, documentKind } from '../../../actors/vocabulary/address.ts'
 import { policyAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { Instruction, InputRefusal } from '../../../actors/vocabulary/instruction.ts'
-import { personOf } from '../../core/governance/person.ts'
+import { userOf } from '../../core/governance/person.ts'
 import { contextAt, contextOf } from '../../core/kernel/actor-record.ts'
 import type { Input, CommandHandler } from '../../core/kernel/input.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
-import { owningSource, SYNC_KIND, syncedOf } from '../../core/governance/synced.ts'
+import { owningSource, SYNC_KIND, syncStateOf } from '../../core/governance/synced.ts'
 import {
   type DeclareBody,
   declareDocument,
@@ -13,7 +13,7 @@ import {
   SEAL_ACTION,
   versionOf,
 } from '../../core/leader/commands/declare-body.ts'
-import { firstOf } from '../../lib/ports/first-of.ts'
+import { findMap } from '../../lib/ports/first-of.ts'
 import { ownsSourceChange } from '../access-rules.ts'
 
 /** Each source costs a copy on central's disk, and a secret that every webhook call is checked against. */
@@ -52,10 +52,10 @@ export function checkSources(view: StateView, { route, by, body }: Input): Input
   })
   return (
     checkDeclaredSources(view, by, documents) ??
-    firstOf(documents, one =>
+    findMap(documents, one =>
       checkOwned(view, by, documentAddress(one.kind, one.name), one.declare === null),
     ) ??
-    firstOf(changed, ({ name }) => checkOwned(view, by, policyAddress(name), false))
+    findMap(changed, ({ name }) => checkOwned(view, by, policyAddress(name), false))
   )
 }
 
@@ -66,14 +66,14 @@ function checkDeclaredSources(
 ): InputRefusal | undefined {
   const sources = documents.filter(({ kind }) => kind === 'source')
   if (sources.length === 0) return undefined
-  const person = personOf(view, by)
+  const person = userOf(view, by)
   if (!person.isOperator && !sources.every(change => ownsSourceChange(view, person, change))) {
     const message = `${by} may not change a Source: a Source can read central's files and grant roles, so this requires the root key or an operator`
     return { code: 'KONOR_ENGINE_DENIED', message, details: { needed: 'admin' } }
   }
   const owning = sources.find(
     ({ name, declare }) =>
-      declare?.spec['target'] === true && Object.keys(syncedOf(view, name).documents).length > 0,
+      declare?.spec['target'] === true && Object.keys(syncStateOf(view, name).documents).length > 0,
   )
   if (owning !== undefined) {
     const message = `source ${owning.name} owns documents, so it cannot become a target: declare the target under another name`

@@ -1,4 +1,4 @@
-import { hasKind, restOf } from '../../../actors/vocabulary/address.ts'
+import { hasKind, pathAfterKind } from '../../../actors/vocabulary/address.ts'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import {
   BRANCH_DEFAULT,
@@ -7,7 +7,7 @@ import {
   type SourceSpec,
 } from '../../core/contract/source-views.ts'
 import { deliveryOf } from '../../lib/git/push-hook.ts'
-import { personOf } from '../../core/governance/person.ts'
+import { userOf } from '../../core/governance/person.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 import { type SourceDisk, createSourceDisk } from './disk/source-disk.ts'
 import { unreadable } from './disk/source-folder.ts'
@@ -29,19 +29,19 @@ export function followSources(
   const disk = dataDir === undefined ? NO_DISK : createSourceDisk(dataDir)
   const followed = new Map<string, FollowedSource>()
   let last: Promise<unknown> = Promise.resolve()
-  const inTurn: FollowOptions['inTurn'] = work => {
+  const serialize: FollowOptions['serialize'] = work => {
     const working = last.then(work)
     last = working.catch(() => undefined)
     return working
   }
   const follow = (name: string): FollowedSource => {
-    const source = followed.get(name) ?? new FollowedSource(name, { context, disk, logger, inTurn })
+    const source = followed.get(name) ?? new FollowedSource(name, { context, disk, logger, serialize })
     followed.set(name, source)
     return source
   }
   for (const { name } of declaredSources(leader.view)) follow(name).restart()
   const stopListening = leader.onFolded(({ changed }) => {
-    for (const address of changed) if (hasKind(address, 'source')) follow(restOf(address)).restart()
+    for (const address of changed) if (hasKind(address, 'source')) follow(pathAfterKind(address)).restart()
   })
   closers.push(async () => {
     stopListening()
@@ -53,7 +53,7 @@ export function followSources(
     async syncSource(name, { prune }, { principal, scopes }) {
       const { target } = reads.source(name)
       if (!scopes.includes('admin')) throw new KonorError('KONOR_ENGINE_DENIED', `${principal} is read-only`)
-      if (prune && !personOf(leader.view, principal).isOperator)
+      if (prune && !userOf(leader.view, principal).isOperator)
         throw new KonorError(
           'KONOR_ENGINE_DENIED',
           `${principal} may not prune: pruning requires the root key or an operator`,

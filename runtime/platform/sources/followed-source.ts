@@ -2,7 +2,7 @@ import { durationMs } from '../../../actors/vocabulary/duration.ts'
 import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { INTERVAL_DEFAULT, type SourceSpec, type SyncView } from '../../core/contract/source-views.ts'
 import { declaredDocument } from '../../core/leader/documents-to-changes.ts'
-import { syncedOf } from '../../core/governance/synced.ts'
+import { syncStateOf } from '../../core/governance/synced.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { parseManifests, type ReadManifests } from '../../core/manifest/parse-manifests.ts'
 import type { CancelTimer } from '../../lib/ports/clock.ts'
@@ -24,7 +24,7 @@ export interface FollowOptions {
   readonly disk: SourceDisk
   readonly logger: Logger
   /** Serializes the syncs of all sources, so that two cannot claim the same document. */
-  inTurn<Result>(work: () => Promise<Result>): Promise<Result>
+  serialize<Result>(work: () => Promise<Result>): Promise<Result>
 }
 
 type Changes = SyncView['changes']
@@ -35,7 +35,7 @@ export class FollowedSource {
   readonly #name: string
   readonly #following: FollowOptions
   #last: Promise<unknown> = Promise.resolve()
-  #underWay: Promise<Changes> | undefined
+  #inProgress: Promise<Changes> | undefined
   /** A queued poll. All requests that arrive before it starts share it. */
   #waiting: Promise<Changes> | undefined
   #read:
@@ -71,8 +71,8 @@ export class FollowedSource {
     if (prunedBy === undefined && this.#waiting !== undefined) return this.#waiting
     const polling: Promise<Changes> = this.#last.then(async () => {
       if (this.#waiting === polling) this.#waiting = undefined
-      this.#underWay = this.#pollNow(prunedBy)
-      return this.#underWay.finally(() => (this.#underWay = undefined))
+      this.#inProgress = this.#pollNow(prunedBy)
+      return this.#inProgress.finally(() => (this.#inProgress = undefined))
     })
     if (prunedBy === undefined) this.#waiting = polling
     this.#last = polling
@@ -81,7 +81,7 @@ export class FollowedSource {
 
   /** Like `poll`, but also returns the changes of a poll that was already running. */
   async sync(prunedBy?: string): Promise<Changes> {
-    return (await Promise.all([this.#underWay ?? Promise.resolve([]), this.poll(prunedBy)])).flat()
+    return (await Promise.all([this.#inProgress ?? Promise.resolve([]), this.poll(prunedBy)])).flat()
   }
 
   #interrupt(): void {
@@ -118,7 +118,7 @@ export class FollowedSource {
       refuseOutdated(leader.view)
       this.#read = read
       const run = new SyncRun(context, { source, ...read, prunedBy, refuseOutdated })
-      changes = await this.#following.inTurn(() => run.run())
+      changes = await this.#following.serialize(() => run.run())
     } catch (thrown) {
       if (!isKonorError(thrown) && !(thrown instanceof Error && 'syscall' in thrown))
         logger.error({ err: thrown, source }, 'polling a source failed')
@@ -143,7 +143,7 @@ export class FollowedSource {
       readManifests = async sources => parseManifests(sources, leader.registry.kinds),
     } = context
     const [name, before] = [this.#name, this.#read]
-    const owned = Object.values(syncedOf(leader.view, name).documents)
+    const owned = Object.values(syncStateOf(leader.view, name).documents)
     const known = new Set(owned.flatMap(({ file, gone }) => (gone === undefined ? [file] : [])))
     const stalled = new Promise<string>(resolve => (this.#endGit = resolve))
     const cancel = clock.startTimer(FETCH_MS_MAX, () =>

@@ -13,7 +13,7 @@ import {
 import type { Problem } from '../../core/manifest/problems.ts'
 import type { Column } from '../../core/kinds/column.ts'
 import { defineKind } from '../../core/kinds/kind.ts'
-import { dataOf, tableOf } from '../../core/kinds/part.ts'
+import { yamlSection, tableSection } from '../../core/kinds/part.ts'
 import { namespaceColumn, plainKind, shortCommit } from '../../core/kinds/plain-kind.ts'
 
 const INTERVAL_MS = { min: 1_000, max: 86_400_000 }
@@ -75,11 +75,11 @@ const columns: readonly Column<SourceView>[] = [
   { title: 'POLLED', age: 'POLLED', cell: view => view.status.lookedAt },
   { title: 'URL', cell: view => view.url, wide: true },
   namespaceColumn,
-  { title: 'REASON', cell: view => troubleOf(view), sparse: true },
+  { title: 'REASON', cell: view => summarizeProblems(view), sparse: true },
 ]
 
 /** Summarizes why the source is not fully synced. Returns undefined if it is. */
-export function troubleOf({ status: { failure, problems, kept } }: SourceView): string | undefined {
+export function summarizeProblems({ status: { failure, problems, kept } }: SourceView): string | undefined {
   const files = new Set(problems.map(problem => problem.file)).size
   const parts = [
     files > 0 && `${files} invalid ${files === 1 ? 'file' : 'files'}`,
@@ -104,14 +104,18 @@ export const source = defineKind<SourceView>({
   components: { Source: sourceSchema, Sync: syncSchema },
   columns,
   parts: [
-    dataOf('Spec', (view: SourceView) =>
+    yamlSection('Spec', (view: SourceView) =>
       Object.fromEntries(
         Object.entries(view).filter(([name]) => name === 'url' || name in optionalSourceFields),
       ),
     ),
-    tableOf('Invalid files', (view: SourceView) => view.status.problems, problemColumns),
-    tableOf('Removed from the source, but not pruned', (view: SourceView) => view.status.kept, keptColumns),
-    tableOf('Documents', (view: SourceView) => view.status.documents, [
+    tableSection('Invalid files', (view: SourceView) => view.status.problems, problemColumns),
+    tableSection(
+      'Removed from the source, but not pruned',
+      (view: SourceView) => view.status.kept,
+      keptColumns,
+    ),
+    tableSection('Documents', (view: SourceView) => view.status.documents, [
       { title: 'DOCUMENT', cell: one => one.address },
       { title: 'FILE', cell: one => one.file },
       { title: 'COMMIT', cell: one => shortCommit(one.commit), sparse: true },

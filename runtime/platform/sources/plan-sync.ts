@@ -1,12 +1,12 @@
-import { type Address, addressNamed, restOf } from '../../../actors/vocabulary/address.ts'
+import { type Address, addressNamed, pathAfterKind } from '../../../actors/vocabulary/address.ts'
 import type { SourceProblem } from '../../core/contract/source-views.ts'
-import { type OwnedDocument, owningSource, syncedOf } from '../../core/governance/synced.ts'
+import { type OwnedDocument, owningSource, syncStateOf } from '../../core/governance/synced.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { isDeclared } from '../../core/leader/documents-to-changes.ts'
 import { addressOfDocument, type ManifestDocument } from '../../core/manifest/manifest-document.ts'
 import { type BadFile, type CheckedFiles, type GoodFile, problemAt } from './check-files.ts'
 import { namespacesOf } from '../../core/governance/namespaces.ts'
-import { personOf } from '../../core/governance/person.ts'
+import { userOf } from '../../core/governance/person.ts'
 import { isMassDeletion } from '../../core/governance/mass-deletion.ts'
 
 export interface SyncPlan {
@@ -24,10 +24,10 @@ export function planSync(
   { good, bad }: CheckedFiles,
   prune: boolean,
 ): SyncPlan {
-  const before = Object.entries(syncedOf(view, source).documents).filter(
+  const before = Object.entries(syncStateOf(view, source).documents).filter(
     ([address]) => isDeclared(view, address) && owningSource(view, address)?.name === source,
   )
-  const places = placesOf(good, new Map(before))
+  const places = filesByAddress(good, new Map(before))
   const clashes = good.map(one => clashesOf(view, source, one, places))
   const isGone = ([address, { file }]: (typeof before)[number]): boolean =>
     !places.has(address) && !bad.some(one => one.file === file || mayDeclare(one, address))
@@ -48,7 +48,7 @@ export function planSync(
 }
 
 /** Maps each address to its file. If several files declare it, the previous file wins, or else the first. */
-function placesOf(files: readonly GoodFile[], before: SyncPlan['owned']): ReadonlyMap<string, string> {
+function filesByAddress(files: readonly GoodFile[], before: SyncPlan['owned']): ReadonlyMap<string, string> {
   const places = new Map<string, string>()
   for (const { file, documents } of files)
     for (const address of documents.map(addressOfDocument))
@@ -64,7 +64,7 @@ function clashesOf(
 ): readonly SourceProblem[] {
   return documents.flatMap(document => {
     const address = addressOfDocument(document)
-    const foreign = whyForeign(view, source, document)
+    const foreign = ownershipViolation(view, source, document)
     if (foreign !== undefined) return [problemAt(file, document.origin.line, `${address} ${foreign}`)]
     const owner = owningSource(view, address)
     const isOthers = owner !== undefined && owner.name !== source && owner.gone === undefined
@@ -84,8 +84,8 @@ function clashesOf(
  * A Source with an owner accepts only documents of that Namespace. The fold authorizes every change, but a Source also
  * adopts unchanged documents, which locks them against other editors.
  */
-function whyForeign(view: StateView, source: string, document: ManifestDocument): string | undefined {
-  const { adminOf } = personOf(view, addressNamed('source', source))
+function ownershipViolation(view: StateView, source: string, document: ManifestDocument): string | undefined {
+  const { adminOf } = userOf(view, addressNamed('source', source))
   if (adminOf === undefined || document.kind === 'ConfigSet') return undefined
   const place = document.name.startsWith('/') ? document.name : document.namespace
   if (place !== undefined && namespacesOf(view, place).some(({ path }) => path === adminOf)) return undefined
@@ -96,6 +96,6 @@ function whyForeign(view: StateView, source: string, document: ManifestDocument)
  * A document may have moved into an unparsable file. It is not treated as removed while such a file contains its name.
  */
 function mayDeclare({ text }: BadFile, address: string): boolean {
-  const name = restOf(address as Address).replaceAll('.', '\\.')
+  const name = pathAfterKind(address as Address).replaceAll('.', '\\.')
   return new RegExp(`(name|path)["']?\\s*:\\s*["']?/?${name}(?![\\w./-])`).test(text)
 }

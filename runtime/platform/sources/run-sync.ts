@@ -9,14 +9,14 @@ import type { SourceProblem, SyncView } from '../../core/contract/source-views.t
 import {
   declaredDocument,
   documentDigest,
-  sealedPlain,
+  sealPlainDocument,
   isDeclared,
 } from '../../core/leader/documents-to-changes.ts'
 import { inputOf } from '../../core/leader/input-of.ts'
 import { prepareApply } from '../../core/leader/prepare-apply.ts'
 import { type DeclareBody, type DocumentChange, versionOf } from '../../core/leader/commands/declare-body.ts'
 import { hasBelow } from '../../core/leader/commands/in-use.ts'
-import { type OwnedDocument, SYNC_KIND, type Synced, syncedOf } from '../../core/governance/synced.ts'
+import { type OwnedDocument, SYNC_KIND, type SyncState, syncStateOf } from '../../core/governance/synced.ts'
 import { contextAt } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { MANIFEST_ERRORS_MAX } from '../../core/manifest/manifest-bounds.ts'
@@ -106,7 +106,7 @@ export class SyncRun {
     const added = documents.map(addressOfDocument).filter(address => !isDeclared(view, address))
     const submission = jobRequest(this.#context, this.#caller, 'apply')
     const synced = {
-      ...syncedOf(view, this.#request.source),
+      ...syncStateOf(view, this.#request.source),
       documents: Object.fromEntries(this.#ownedWith(files, documents)),
     }
     const refusal = await this.#submit(preparation => {
@@ -156,7 +156,7 @@ export class SyncRun {
         if (owned.gone !== 'due') continue
         const submission = jobRequest(this.#context, this.#caller, `${kindOf(address as Address)}.delete`)
         const { name } = contextAt(this.#context.leader.view, address as Address<'document'>) ?? {}
-        const reason = this.#whyKept(address, owned)
+        const reason = this.#keepReason(address, owned)
         if (reason !== undefined) {
           this.#owned.set(address, { ...owned, reason })
           continue
@@ -176,7 +176,7 @@ export class SyncRun {
   }
 
   /** A mistake in a file must not remove the roles, quotas or rules that protect resources. */
-  #whyKept(address: string, { file }: OwnedDocument): string | undefined {
+  #keepReason(address: string, { file }: OwnedDocument): string | undefined {
     if (this.#problems.some(problem => problem.file === file))
       return `${file} is invalid, so its resources are not pruned`
     if (kindOf(address as Address) !== 'namespace') return undefined
@@ -191,7 +191,7 @@ export class SyncRun {
     const byPlace = this.#problems.toSorted((a, b) =>
       a.file === b.file ? a.line - b.line : a.file < b.file ? -1 : 1,
     )
-    const synced: Synced = {
+    const synced: SyncState = {
       ...(commit !== undefined && { commit }),
       documents: Object.fromEntries(this.#owned),
       problems: byPlace.slice(0, MANIFEST_ERRORS_MAX),
@@ -210,7 +210,7 @@ export class SyncRun {
     })
   }
 
-  #changeTo(view: StateView, synced: Synced): DocumentChange {
+  #changeTo(view: StateView, synced: SyncState): DocumentChange {
     const name = this.#request.source
     const spec = synced as unknown as Readonly<Record<string, CborValue>>
     const base = versionOf(view, documentAddress(SYNC_KIND, name))
@@ -249,7 +249,7 @@ export class SyncRun {
     }
     if (document.kind !== 'Plain') return false
     try {
-      const sealed = sealedPlain({ view, seals }, document)
+      const sealed = sealPlainDocument({ view, seals }, document)
       const digest = digests.get(sealed) ?? documentDigest(sealed)
       digests.set(sealed, digest)
       return declaredDocument(view, document.of, document.name)?.head.digest === digest

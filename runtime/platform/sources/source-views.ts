@@ -3,7 +3,7 @@ import { documentKind } from '../../../actors/vocabulary/address.ts'
 import type { SourceControl, SourceSpec, SourceStatus, SourceView } from '../../core/contract/source-views.ts'
 import { declaredDocument } from '../../core/leader/documents-to-changes.ts'
 import type { PositionedState } from '../../core/leader/leader.ts'
-import { SYNC_KIND, syncedOf } from '../../core/governance/synced.ts'
+import { SYNC_KIND, syncStateOf } from '../../core/governance/synced.ts'
 import { contextOf } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { isoTime } from '../../lib/ports/iso-time.ts'
@@ -51,7 +51,7 @@ export function sourceReads(
 }
 
 function statusOf(view: StateView, name: string, seen: LastPoll | undefined): SourceStatus {
-  const { commit, documents, problems } = syncedOf(view, name)
+  const { commit, documents, problems } = syncStateOf(view, name)
   const changedMs = declaredDocument(view, SYNC_KIND, name)?.head.atMs
   const owned = Object.entries(documents).sort(([a], [b]) => (a < b ? -1 : 1))
   const held = `most of the source was removed at once. To confirm, run konor source sync ${name} --prune`

@@ -16,7 +16,7 @@ export function sourcesBehind(
   let sinceMs: ReadonlyMap<string, number> | undefined
   return {
     kind: 'source-behind',
-    whyOver: 'the source is in sync, or was deleted',
+    clearReason: 'the source is in sync, or was deleted',
     evaluate() {
       const nowMs = clock.monotonicMs()
       const behind = reads

@@ -16,7 +16,7 @@ import type { Metrics } from './metrics/create-metrics.ts'
 import type { Sessions } from './sessions/sessions.ts'
 
 /** Why a request was never sent. */
-export interface Unsent {
+export interface UnsentReason {
   readonly leaderUrl: string
   readonly code: string
   readonly reason: string
@@ -35,7 +35,7 @@ export interface Centrals {
   /** Returns the REST URLs of all centrals seen so far, including unreachable ones. */
   urls(): readonly string[]
   /** Whether this central is the leader. */
-  leads(): boolean
+  isLeader(): boolean
   /** Returns the URL for forwarded writes, or undefined if no leader is known. */
   leaderUrl(): string | undefined
   /** Signs text so that only a central of this cluster can produce the signature. */
@@ -43,7 +43,7 @@ export interface Centrals {
   /** Returns the reason why no central can write now, if known, so that writes can fail fast. */
   refusal(): KonorError | undefined
   /** Returns why this follower cannot reach the leader, if its probes have failed for several seconds. */
-  unreachedLeader(): Unsent | undefined
+  whyLeaderUnreachable(): UnsentReason | undefined
   /** Whether a shutdown has stopped waiting for pending requests. */
   isAbandoned(): boolean
   /** Returns for how long this central may have lacked changes, or undefined if it is current. */

@@ -1,6 +1,6 @@
 import { unescape } from 'node:querystring'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import { type Address, restOf } from '../../../actors/vocabulary/address.ts'
+import { type Address, pathAfterKind } from '../../../actors/vocabulary/address.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { apiKeyDigest } from '../../core/contract/access-views.ts'
 import type { VerifiedToken } from '../../core/identity/identity-provider.ts'
@@ -28,7 +28,7 @@ export function requireAuthentication(app: FastifyInstance, context: ApiContext)
     if (request.routeOptions.schema?.security?.length === 0) return
     const key = presentedKey(request)
     if (key !== undefined && TOKEN.test(key)) return authenticateToken(app, context, request, reply, key)
-    const session = key === undefined ? sessions.in(request.headers.cookie) : undefined
+    const session = key === undefined ? sessions.fromCookies(request.headers.cookie) : undefined
     request.holder = key === undefined ? session?.holder : { keyDigest: apiKeyDigest(key) }
     request.principal = request.holder && control.principalOf(request.holder)
     if (request.principal === undefined) {
@@ -67,20 +67,20 @@ async function authenticateToken(
       reply,
       'this central accepts only API keys, because it was started without --oidc-issuer',
     )
-  const vouched = await verifyOrDeny(app, request, reply, identity.verify(token))
-  request.holder = { person: vouched.name }
-  request.holdsUntilMs = vouched.expiresAtMs
+  const verified = await verifyOrDeny(app, request, reply, identity.verify(token))
+  request.holder = { person: verified.name }
+  request.holdsUntilMs = verified.expiresAtMs
   try {
-    request.principal = await control.meet(vouched)
+    request.principal = await control.authenticateUser(verified)
   } catch (thrown) {
     if (centrals === undefined || !isKonorError(thrown, 'KONOR_ENGINE_NO_LEADER')) throw thrown
     request.isUnmet = true
     return
   }
-  if (request.principal === undefined) throw inNoTeam(vouched)
+  if (request.principal === undefined) throw noTeamError(verified)
   // Another user may have had this name before. Use the resolved principal, so that open sessions and streams belong
   // only to this user.
-  request.holder = { person: restOf(request.principal.principal as Address) }
+  request.holder = { person: pathAfterKind(request.principal.principal as Address) }
 }
 
 /** An invalid token counts as a failed attempt, like an invalid key. */
@@ -98,7 +98,7 @@ export async function verifyOrDeny(
   }
 }
 
-export function inNoTeam({ name, claims, untold }: VerifiedToken): KonorError {
+export function noTeamError({ name, claims, untold }: VerifiedToken): KonorError {
   if (untold !== undefined) {
     const message = `${name} is not in any team: the identity provider omitted ${untold.join(' and ')} from the token. Entra ID does this for users in more than about 200 groups. Configure it to send only the groups that are assigned to the application, or use app roles`
     return new KonorError('KONOR_API_NO_TEAM', message)
@@ -121,7 +121,7 @@ function continueSession(
     )
   }
   request.session = session
-  const prolonged = sessions.prolonged(session)
+  const prolonged = sessions.extendIfDue(session)
   if (prolonged !== undefined) setSessionCookie(sessions, prolonged, request, reply)
 }
 
@@ -156,14 +156,14 @@ declare module 'fastify' {
 }
 
 /** Returns the authenticated sender of a request. */
-export function admittedOf({ principal }: FastifyRequest): AuthenticatedCaller {
+export function authenticatedCallerOf({ principal }: FastifyRequest): AuthenticatedCaller {
   if (principal === undefined) throw new KonorError('KONOR_API_UNAUTHENTICATED', 'an API key is required')
   return principal
 }
 
 /** Returns the caller of a request, including the fields that distinguish a retry from a new request. */
 export function callerOf(request: FastifyRequest): Caller {
-  const { principal, scopes } = admittedOf(request)
+  const { principal, scopes } = authenticatedCallerOf(request)
   const idempotencyKey = idempotencyKeyOf(request)
   recordAccessStep(request, 'caller')
   return {
@@ -177,7 +177,7 @@ export function callerOf(request: FastifyRequest): Caller {
 }
 
 /** Derives the caller for a request's second write. The first write already used the original idempotency key. */
-export function callerOfSecond(caller: Caller): Caller {
+export function callerForSecondWrite(caller: Caller): Caller {
   const { idempotencyKey } = caller
   // No client can send a key with a space.
   return idempotencyKey === undefined ? caller : { ...caller, idempotencyKey: `${idempotencyKey} second` }
@@ -185,7 +185,7 @@ export function callerOfSecond(caller: Caller): Caller {
 
 /** Identifies a client by key and address, because many users and programs may share one key. */
 export function clientOf(request: FastifyRequest): string {
-  return `${admittedOf(request).principal} ${request.ip}`
+  return `${authenticatedCallerOf(request).principal} ${request.ip}`
 }
 
 function idempotencyKeyOf(request: FastifyRequest): string | undefined {

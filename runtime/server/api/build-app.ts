@@ -13,7 +13,7 @@ import { traceRequests } from './trace-requests.ts'
 import { auditRequests } from './audit-requests.ts'
 import { requireAuthentication } from './authenticate.ts'
 import { withoutPrefix } from './path-prefix.ts'
-import { keepConsistent } from './consistency.ts'
+import { enforceReadConsistency } from './consistency.ts'
 import {
   handleClientError,
   handleErrors,
@@ -55,7 +55,7 @@ export async function buildApp(context: ApiContext, tls?: TlsPair): Promise<Fast
   requireAuthentication(app, context)
   limitRate(app, context)
   forwardToLeader(app, context)
-  keepConsistent(app, context)
+  enforceReadConsistency(app, context)
   acceptJsonBodies(app)
   for (const declare of routes) await app.register(async scope => declare(scope, context))
   await app.ready()

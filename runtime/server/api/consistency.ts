@@ -6,7 +6,7 @@ import type { Reader } from '../../core/governance/vocabulary.ts'
 import { integer } from '../../core/manifest/json-schema.ts'
 import type { ApiContext } from './api-context.ts'
 import { sendProblem } from './error-handler.ts'
-import { admittedOf } from './authenticate.ts'
+import { authenticatedCallerOf } from './authenticate.ts'
 import { guardReads } from './guard-reads.ts'
 import { recordAccessStep } from './route-access.ts'
 
@@ -20,14 +20,14 @@ interface ConsistencyQuery {
  * until it has folded a new barrier. Every response has the replica's position in `Konor-Index`, so a client that
  * passes it on gets monotonic reads. `Konor-Stale` has the seconds for which the replica has not kept up with a leader.
  */
-export function keepConsistent(app: FastifyInstance, { control, centrals }: ApiContext): void {
+export function enforceReadConsistency(app: FastifyInstance, { control, centrals }: ApiContext): void {
   app.addHook('preHandler', async (request, reply) => {
     const { querystring, security } = request.routeOptions.schema ?? {}
     // A page's query has other meanings, and unauthenticated callers must not make central wait or write.
     if (querystring === undefined || security?.length === 0) return undefined
     const { index, fresh } = (request.query ?? {}) as ConsistencyQuery
     if (index !== undefined) {
-      if (centrals === undefined) refuseUnwritten(index, control.index())
+      if (centrals === undefined) refuseFutureIndex(index, control.index())
       try {
         await control.waitForIndex(index, INDEX_WAIT_MS_MAX)
       } catch (thrown) {
@@ -52,7 +52,7 @@ export function keepConsistent(app: FastifyInstance, { control, centrals }: ApiC
 }
 
 /** A single central has folded every index that it issued. A caller may wait for the next record, but no further. */
-function refuseUnwritten(index: string, at: string): void {
+function refuseFutureIndex(index: string, at: string): void {
   const [timeline, seq = 0] = index.split('-').map(Number)
   const [ownTimeline, ownSeq = 0] = at.split('-').map(Number)
   if (timeline !== ownTimeline || seq <= ownSeq + 1) return
@@ -94,7 +94,7 @@ export function readerOf(
   request: FastifyRequest,
 ): Reader {
   recordAccessStep(request, 'reader')
-  return control.readerOf(admittedOf(request).principal)
+  return control.readerOf(authenticatedCallerOf(request).principal)
 }
 
 /** Returns a signal that aborts when the client disconnects or the server closes, which stops abandoned replays. */

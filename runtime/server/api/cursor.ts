@@ -12,7 +12,7 @@ const CURSOR_LENGTH_MAX = 4096
 /** Converts a query to a page request for `list`. Rejects a malformed cursor or one from another list. */
 export function pageRequest(list: string, query: PageQuery): PageRequest {
   const limit = query.limit ?? PAGE_ITEMS_DEFAULT
-  return query.cursor === undefined ? { limit } : { limit, cursor: openCursor(list, query.cursor) }
+  return query.cursor === undefined ? { limit } : { limit, cursor: decodeCursor(list, query.cursor) }
 }
 
 /** Like `pageRequest`, for journal history, which may start at a past record. */
@@ -21,16 +21,16 @@ export function historyRequest(list: string, query: PageQuery & { readonly at?: 
 }
 
 /** Wraps the page's inner cursor in an opaque cursor for `list`. */
-export function sealPage<Item>(list: string, page: Page<Item>): Page<Item> {
-  return { items: page.items, next: page.next === null ? null : sealCursor(list, page.next) }
+export function withOpaqueCursor<Item>(list: string, page: Page<Item>): Page<Item> {
+  return { items: page.items, next: page.next === null ? null : encodeCursor(list, page.next) }
 }
 
 /** Returns an opaque cursor that is valid only for its list. */
-export function sealCursor(list: string, inner: string): string {
+export function encodeCursor(list: string, inner: string): string {
   return Buffer.from(JSON.stringify([list, inner])).toString('base64url')
 }
 
-function openCursor(list: string, cursor: string): string {
+function decodeCursor(list: string, cursor: string): string {
   if (cursor.length > CURSOR_LENGTH_MAX) throw invalidCursor()
   let opened: unknown
   try {

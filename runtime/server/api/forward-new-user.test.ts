@@ -27,10 +27,11 @@ const identity: IdentityProvider = {
 test("a follower forwards a new user's request to the leader, even a read", async t => {
   const leader = await startTestCentral(t, { identity })
   await leader.root('POST', 'apply', manifests('Team devs { claims: [{ groups: developers }] }'))
-  const meet: Control['meet'] = () => Promise.reject(new KonorError('KONOR_ENGINE_NO_LEADER', 'it follows'))
+  const authenticateUser: Control['authenticateUser'] = () =>
+    Promise.reject(new KonorError('KONOR_ENGINE_NO_LEADER', 'it follows'))
   const follower = await serveApi(t, leader, {
     options: { identity },
-    control: { ...leader.control, meet },
+    control: { ...leader.control, authenticateUser },
     centrals: fakeCentrals(leader.url),
   })
   const read = await fetch(`${follower.url}/api/v1/groups`, { headers: { authorization: `Bearer ${TOKEN}` } })

@@ -11,7 +11,7 @@ import { selfSigned } from '../../../simulations/kit/self-signed.test.kit.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import { testWith } from '../../../simulations/kit/test-with.test.kit.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'
-import { FORWARDED_HEADER, signForwardedFor, unsentBy } from './forward-to-leader.ts'
+import { FORWARDED_HEADER, signForwardedFor, unsentReasonOf } from './forward-to-leader.ts'
 import {
   fakeCentrals,
   manifests,
@@ -144,8 +144,9 @@ test('only failures before the request is sent count as unsent', async t => {
   await once(plain, 'listening')
   t.teardown(() => plain.close())
   const noTls = `https://127.0.0.1:${(plain.address() as AddressInfo).port}`
-  const code = (cause: object) => unsentBy(Object.assign(new TypeError('fetch failed'), { cause }), 'x')?.code
-  t.is(unsentBy(await t.throwsAsync(fetch(noTls)), noTls)?.code, 'ERR_SSL_WRONG_VERSION_NUMBER')
+  const code = (cause: object) =>
+    unsentReasonOf(Object.assign(new TypeError('fetch failed'), { cause }), 'x')?.code
+  t.is(unsentReasonOf(await t.throwsAsync(fetch(noTls)), noTls)?.code, 'ERR_SSL_WRONG_VERSION_NUMBER')
   t.is(code({ code: 'ENOTFOUND', syscall: 'getaddrinfo' }), 'ENOTFOUND')
   t.is(code({ code: 'UND_ERR_CONNECT_TIMEOUT' }), 'UND_ERR_CONNECT_TIMEOUT')
   const refused = { code: 'ECONNREFUSED', syscall: 'connect' }
@@ -153,7 +154,7 @@ test('only failures before the request is sent count as unsent', async t => {
   t.is(code({ code: 'ECONNRESET', syscall: 'read' }), undefined)
   t.is(code({ code: 'ETIMEDOUT', syscall: 'read' }), undefined)
   t.is(code({ code: 'UND_ERR_SOCKET' }), undefined)
-  t.is(unsentBy(new DOMException('aborted', 'AbortError'), 'x'), undefined)
+  t.is(unsentReasonOf(new DOMException('aborted', 'AbortError'), 'x'), undefined)
 })
 
 test('a follower runs no local handler for a forwarded write whose client disconnects', async t => {

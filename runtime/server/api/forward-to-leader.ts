@@ -4,7 +4,7 @@ import { timingSafeEqual } from 'node:crypto'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { ByteCollector } from '../../lib/ports/byte-collector.ts'
-import type { ApiContext, Centrals, Unsent } from './api-context.ts'
+import type { ApiContext, Centrals, UnsentReason } from './api-context.ts'
 import { Forwarder, type LeaderResponse, type RequestTraits, type SendToLeader } from './forwarder.ts'
 
 /** Hop-by-hop headers, and headers that each sender regenerates. */
@@ -88,7 +88,7 @@ async function send(
     readonly signal: AbortSignal
   },
   body: Buffer | undefined,
-): Promise<HttpResponse | 'unanswered' | Unsent> {
+): Promise<HttpResponse | 'unanswered' | UnsentReason> {
   try {
     const init = { ...request, redirect: 'manual' } as const
     const answer = await fetch(url, body === undefined || body.length === 0 ? init : { ...init, body })
@@ -101,7 +101,7 @@ async function send(
     const whole = Buffer.from(await answer.arrayBuffer())
     return { ...head, unavailable: unavailabilityIn(status, whole), body: whole }
   } catch (thrown) {
-    return unsentBy(thrown, url.origin) ?? 'unanswered'
+    return unsentReasonOf(thrown, url.origin) ?? 'unanswered'
   }
 }
 
@@ -191,7 +191,7 @@ const HANDSHAKE =
  * Describes a `fetch` error if the request was certainly not sent. Returns undefined if the leader may have received
  * it.
  */
-export function unsentBy(thrown: unknown, leaderUrl: string): Unsent | undefined {
+export function unsentReasonOf(thrown: unknown, leaderUrl: string): UnsentReason | undefined {
   const { cause } = thrown as { readonly cause?: Failure }
   if (cause === undefined || !isBeforeSending(cause)) return undefined
   const { code = '', reason, message, errors } = cause

@@ -1,10 +1,10 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Control } from '../../core/contract/control.ts'
-import { undecided } from '../../core/contract/problem.ts'
+import { outcomeUnknownError } from '../../core/contract/problem.ts'
 import { INDEX_WAIT_MS_MAX, PREFER_WAIT_SECONDS_MAX } from '../../core/contract/rest-terms.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
-import type { Centrals, Unsent } from './api-context.ts'
+import type { Centrals, UnsentReason } from './api-context.ts'
 
 /** How long a request waits for a leader. Longer than a failover. */
 const FORWARD_MS_MAX = 20_000
@@ -15,7 +15,10 @@ const PAUSE_MS = 250
 const RETRIED: ReadonlySet<string | undefined> = new Set(['KONOR_ENGINE_NO_LEADER', 'KONOR_ENGINE_UNDECIDED'])
 
 export interface ForwarderOptions {
-  readonly centrals: Pick<Centrals, 'leads' | 'leaderUrl' | 'refusal' | 'unreachedLeader' | 'isAbandoned'>
+  readonly centrals: Pick<
+    Centrals,
+    'isLeader' | 'leaderUrl' | 'refusal' | 'whyLeaderUnreachable' | 'isAbandoned'
+  >
   readonly control: Pick<Control, 'waitForIndex'>
   readonly clock: Clock
   readonly logger: Logger
@@ -46,7 +49,7 @@ export interface LeaderResponse {
 export type SendToLeader<Response> = (
   url: string,
   signal: AbortSignal,
-) => Promise<Response | 'unanswered' | Unsent>
+) => Promise<Response | 'unanswered' | UnsentReason>
 
 /**
  * Decides which requests a central forwards to the leader, and retries them. The transport is injected, so the
@@ -65,10 +68,11 @@ export class Forwarder {
     const { centrals } = this.#options
     const refusal = this.#refusal(request)
     if (refusal !== undefined) throw refusal
-    if (!request.isUnmet && (centrals.leads() || !request.isForLeader)) return true
-    if (!request.isUnmet && request.bypassesLeader && centrals.unreachedLeader() !== undefined) return true
+    if (!request.isUnmet && (centrals.isLeader() || !request.isForLeader)) return true
+    if (!request.isUnmet && request.bypassesLeader && centrals.whyLeaderUnreachable() !== undefined)
+      return true
     // A leader gets here if it took the role while it was authenticating a new user.
-    if (centrals.leads() || request.isForwarded) throw noLeader()
+    if (centrals.isLeader() || request.isForwarded) throw noLeader()
     return false
   }
 
@@ -82,40 +86,40 @@ export class Forwarder {
   ): Promise<Response> {
     const { control, centrals, clock } = this.#options
     const beganMs = clock.monotonicMs()
-    const isPast = (ms: number): boolean => clock.monotonicMs() - beganMs >= ms
+    const hasElapsed = (ms: number): boolean => clock.monotonicMs() - beganMs >= ms
     for (let isSent = false; ;) {
       const url = centrals.leaderUrl()
       let listedAtMs = clock.monotonicMs()
-      const isFutile = (): boolean => {
+      const shouldGiveUp = (): boolean => {
         if (centrals.leaderUrl() !== undefined) listedAtMs = clock.monotonicMs()
         return (
-          (this.#refusal(request) ?? centrals.unreachedLeader()) !== undefined ||
+          (this.#refusal(request) ?? centrals.whyLeaderUnreachable()) !== undefined ||
           (centrals.leaderUrl() ?? url) !== url ||
           // A leader that no longer broadcasts may be paused, with no successor.
           clock.monotonicMs() - listedAtMs >= FORWARD_MS_MAX ||
-          (request.needsJournal && isPast(WRITE_MS_MAX))
+          (request.needsJournal && hasElapsed(WRITE_MS_MAX))
         )
       }
       const answer =
         url === undefined
           ? undefined
-          : (centrals.unreachedLeader() ??
-            (await abortWhenFutile(clock, isFutile, signal => send(url, signal))))
+          : (centrals.whyLeaderUnreachable() ??
+            (await abortOnGiveUp(clock, shouldGiveUp, signal => send(url, signal))))
       let why = noLeader()
       if (typeof answer === 'object' && 'reason' in answer) why = this.#unsent(answer)
       // An older leader reports `KONOR_ENGINE_NO_LEADER` even if it has written the record.
       else if (answer === 'unanswered' || RETRIED.has(answer?.unavailable)) isSent ||= request.isWrite
       else if (answer !== undefined) {
         // This refusal does not cover the earlier attempt.
-        if (isSent && answer.unavailable !== undefined) throw undecided('the leader is unavailable')
+        if (isSent && answer.unavailable !== undefined) throw outcomeUnknownError('the leader is unavailable')
         this.#lastLogged = ''
         if (answer.index !== undefined)
           await control.waitForIndex(answer.index, INDEX_WAIT_MS_MAX).catch(() => {})
         return answer
       }
       const lost = this.#refusal(request)
-      if (lost !== undefined) throw isSent ? undecided() : lost
-      if (isPast(FORWARD_MS_MAX)) throw isSent ? undecided('the leader did not respond') : why
+      if (lost !== undefined) throw isSent ? outcomeUnknownError() : lost
+      if (hasElapsed(FORWARD_MS_MAX)) throw isSent ? outcomeUnknownError('the leader did not respond') : why
       await new Promise<void>(resolve => void clock.startTimer(PAUSE_MS, resolve))
     }
   }
@@ -127,7 +131,7 @@ export class Forwarder {
   }
 
   /** Logs each reason once, however many requests it affects. Returns the error to send if the failure persists. */
-  #unsent(unsent: Unsent): KonorError {
+  #unsent(unsent: UnsentReason): KonorError {
     const { leaderUrl, code } = unsent
     const why = unsentText(unsent)
     const problem = `${leaderUrl} ${code}`
@@ -139,19 +143,19 @@ export class Forwarder {
   }
 }
 
-export function unsentText({ leaderUrl, code, reason }: Unsent): string {
+export function unsentText({ leaderUrl, code, reason }: UnsentReason): string {
   return `this central cannot reach the leader at ${leaderUrl}: ${reason} (${code})`
 }
 
 /** Aborts a request when waiting has become futile, because a stalled central never responds. */
-async function abortWhenFutile<T>(
+async function abortOnGiveUp<T>(
   clock: Clock,
-  isFutile: () => boolean,
+  shouldGiveUp: () => boolean,
   ask: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const controller = new AbortController()
   const poll = (): void => {
-    if (isFutile()) controller.abort()
+    if (shouldGiveUp()) controller.abort()
     else cancel = clock.startTimer(PAUSE_MS, poll)
   }
   let cancel = clock.startTimer(PAUSE_MS, poll)

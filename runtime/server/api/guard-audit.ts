@@ -25,7 +25,7 @@ export async function guardedAudit(
       accessTo(then, data as unknown as Entry) !== 'none'
     )
   }
-  const { items, next } = await control.audit(page, { ...filter, keep, sees: reader.sees })
+  const { items, next } = await control.audit(page, { ...filter, keep, sees: reader.mayList })
   const redact = (entry: AuditView): AuditView => {
     const { ip: _ip, message: _message, ...anonymous } = entry
     return accessTo(reader.asOf(seqIn(entry.id)), entry) === 'full' ? entry : anonymous
@@ -38,7 +38,7 @@ function accessTo(reader: Reader, { actor, resource, detail }: Entry): 'full' | 
   const { groups = [], policies = [] } = detail as Readonly<Record<string, readonly string[] | undefined>>
   const subjects = [resource, ...groups.map(groupAddress), ...policies.map(policyAddress)]
   const scoped = subjects.filter(address => !reader.isClusterWide(address))
-  if (!scoped.every(address => reader.reads(address))) return 'none'
+  if (!scoped.every(address => reader.mayReadText(address))) return 'none'
   if (reader.isStrict && scoped.length < subjects.length) return 'none'
   return scoped.length > 0 ? 'full' : 'partial'
 }

@@ -40,11 +40,11 @@ export function guardDeployments(reads: StateReads, reader: Reader): Guarded {
     teamRoles: team => reads.teamRoles(team, isOpen),
     job: id => redactJob(reader, reads.job(id, reader.seesJob)),
     jobs(page, filter) {
-      const { items, next } = reads.jobs(page, { ...filter, sees: reader.sees }, reader.seesJob)
+      const { items, next } = reads.jobs(page, { ...filter, sees: reader.mayList }, reader.seesJob)
       return { items: items.map(one => redactJob(reader, one)), next }
     },
-    jobSummary: id => reads.jobSummary(id, reader.seesAll ? undefined : reader.asOf(jobAddress(id)).sees),
-    jobDiff: (id, options) => reads.jobDiff(id, { ...options, sees: reader.sees, reader }),
+    jobSummary: id => reads.jobSummary(id, reader.seesAll ? undefined : reader.asOf(jobAddress(id)).mayList),
+    jobDiff: (id, options) => reads.jobDiff(id, { ...options, sees: reader.mayList, reader }),
     jobLog(id) {
       if (reads.job(id).deployments?.some(({ path }) => !isOpen(path)))
         throw viewDenied(`the log of job ${id}`)

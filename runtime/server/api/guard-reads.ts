@@ -1,9 +1,9 @@
-import { type Address, addressNamed, kindOf, restOf } from '../../../actors/vocabulary/address.ts'
+import { type Address, addressNamed, kindOf, pathAfterKind } from '../../../actors/vocabulary/address.ts'
 import { groupAddress } from '../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { isPath } from '../../../actors/vocabulary/names.ts'
-import type { Keep, StateReads } from '../../core/contract/reads.ts'
+import type { NameFilter, StateReads } from '../../core/contract/reads.ts'
 import type { RequestView } from '../../core/contract/request-views.ts'
 import type {
   DiffView,
@@ -14,7 +14,7 @@ import type {
   PlanView,
   RunningView,
 } from '../../core/contract/views.ts'
-import { notifyIn } from '../../core/governance/notify.ts'
+import { webhooksOf } from '../../core/governance/notify.ts'
 import { viewDenied } from '../../core/governance/reader.ts'
 import type { Reader } from '../../core/governance/vocabulary.ts'
 import type { Plan } from '../../core/planner/plan.ts'
@@ -25,7 +25,7 @@ import { redactGroup, redactGroupNode, redactNode, redactRevision, redactVersion
 /** Applies a reader's permissions to all reads. Denies hidden resources, and filters lists before pagination. */
 export function guardReads(reads: StateReads, reader: Reader): StateReads {
   const actors: StateReads['actors'] = (page, filter) =>
-    reads.actors(page, { ...filter, keep: address => reader.sees(address) })
+    reads.actors(page, { ...filter, keep: address => reader.mayList(address) })
   const document: StateReads['document'] = (kind, name) => {
     if (isPath(name)) requirePathAccess(reader, name)
     // As in the catalog, an offer for other teams is not found.
@@ -35,7 +35,7 @@ export function guardReads(reads: StateReads, reader: Reader): StateReads {
   }
   const documents: StateReads['documents'] = (kind, page) => {
     const { items, next } = reads.documents(kind, page, name =>
-      kind === 'offer' ? reader.seesOffer(name) : reader.sees(addressNamed(kind, name)),
+      kind === 'offer' ? reader.seesOffer(name) : reader.mayList(addressNamed(kind, name)),
     )
     return { items: items.map(one => hideWebhooks(reader, kind, one)), next }
   }
@@ -95,13 +95,13 @@ function guardFleet(reads: StateReads, reader: Reader): Partial<StateReads> {
       mapPage(reads.groupRevisions(group(name), page), one => redactRevision(reader, name, one)),
     groupNodes: (name, page, filter) =>
       mapPage(reads.groupNodes(group(name), page, filter), one => redactGroupNode(reader, name, one)),
-    oddNodes: name => reads.oddNodes(group(name)).map(one => redactGroupNode(reader, name, one)),
+    divergedNodes: name => reads.divergedNodes(group(name)).map(one => redactGroupNode(reader, name, one)),
     node: name => redactNode(reader, reads.node(requireListed(reader, 'node', name))),
     nodes: page => mapPage(reads.nodes(page, listed(reader, 'node')), one => redactNode(reader, one)),
     nodeBriefs: () => reads.nodeBriefs().filter(({ name }) => listed(reader, 'node')(name)),
     nodeMap(query) {
       if (query.group !== undefined) group(query.group)
-      return reads.nodeMap(query, address => reader.sees(address))
+      return reads.nodeMap(query, address => reader.mayList(address))
     },
     policy: name => reads.policy(requireListed(reader, 'policy', name)),
     policies: page => reads.policies(page, listed(reader, 'policy')),
@@ -113,8 +113,8 @@ function mapPage<Item>({ items, next }: Page<Item>, change: (item: Item) => Item
 }
 
 /** Returns the visibility filter for a list of one kind. */
-export function listed(reader: Reader, kind: string): Keep {
-  return name => reader.sees(addressNamed(kind, name))
+export function listed(reader: Reader, kind: string): NameFilter {
+  return name => reader.mayList(addressNamed(kind, name))
 }
 
 /** Returns the name. A hidden resource is reported as not found. */
@@ -151,9 +151,10 @@ function withReadOverrides(
   { overridden: all = [], unchecked: skipped = [], ...version }: HistoryView,
 ): HistoryView {
   const overridden = all.filter(
-    ({ group, by }) => reader.reads(groupAddress(group)) && by.every(path => reader.may('viewer', path)),
+    ({ group, by }) =>
+      reader.mayReadText(groupAddress(group)) && by.every(path => reader.may('viewer', path)),
   )
-  const unchecked = skipped.filter(group => reader.reads(groupAddress(group)))
+  const unchecked = skipped.filter(group => reader.mayReadText(groupAddress(group)))
   return {
     ...version,
     ...(overridden.length > 0 && { overridden }),
@@ -194,7 +195,7 @@ export function shownPlan(reads: Pick<StateReads, 'group'>, reader: Reader, view
 /** Omits the groups that layer paths hidden from the reader. Throws if the change itself is to a hidden path. */
 export function shownDiff(reads: Pick<StateReads, 'group'>, reader: Reader, diff: DiffView): DiffView {
   for (const { address, changes } of diff.documents ?? []) {
-    const path = `/${restOf(address as Address)}`
+    const path = `/${pathAfterKind(address as Address)}`
     if (reader.mentionsHidden(address))
       throw viewDenied(reader.mentionsHidden(path) && !reader.isStrict ? path : address)
     const revealsWebhooks =
@@ -243,7 +244,7 @@ function requireGroupAccess(reads: Pick<StateReads, 'group'>, reader: Reader, gr
 
 /** Whether the reader may not read a group's configuration. A group that does not exist yet is readable. */
 function isClosed(reads: Pick<StateReads, 'group'>, reader: Reader, group: string): boolean {
-  if (reader.reads(groupAddress(group))) return false
+  if (reader.mayReadText(groupAddress(group))) return false
   try {
     reads.group(group)
     return true
@@ -273,7 +274,7 @@ function sourcesIn(view: unknown): string[] {
  * only the host, and so do admins if the URL is stored as plaintext.
  */
 function hideWebhooks(reader: Reader, kind: string, view: DocumentView): DocumentView {
-  const notify = notifyIn(kind, view as Readonly<Record<string, CborValue>>)
+  const notify = webhooksOf(kind, view as Readonly<Record<string, CborValue>>)
   if (notify.length === 0) return view
   const shown = reader.may('admin', String(view.path)) ? shownAddress : hostOf
   return { ...view, notify: notify.map(one => ({ ...one, url: shown(one.url) })) as unknown as CborValue }

@@ -37,7 +37,7 @@ interface Operation {
   readonly responses: Record<string, { description?: string; headers?: object; readonly content?: Content }>
 }
 
-const named = (name: string): { readonly $ref: string } => ({ $ref: `#/components/schemas/${name}` })
+const schemaRef = (name: string): { readonly $ref: string } => ({ $ref: `#/components/schemas/${name}` })
 
 /** Returns the options for generating the OpenAPI 3.1 document from the route schemas. */
 export function openApiOptions(version: string): FastifyDynamicSwaggerOptions {
@@ -91,7 +91,7 @@ function completeDocument(
         method === 'get' ? readHeaders(path, isVersioned) : writeHeaders(method, config, operation)
       if (headers.length > 0) operation.parameters = [...(operation.parameters ?? []), ...headers]
       if (takesManifests) documentManifests(operation)
-      if (makesJob(operation)) operation.responses['422'] = jobFailed()
+      if (returnsJob(operation)) operation.responses['422'] = jobFailed()
       documentOptionalBody(operation)
       for (const [status, response] of Object.entries(operation.responses)) {
         response.headers = responseHeaders(status, method, isVersioned, operation)
@@ -108,8 +108,8 @@ function operationId(method: string, path: string): string {
     .replace(/^\/api\/v1\//, '')
     .split(/[^a-zA-Z0-9]+/)
     .filter(Boolean)
-  const named = words.map(word => word[0]?.toUpperCase() + word.slice(1)).join('')
-  return `${method}${named}${path.endsWith('/') && path !== '/' ? 'List' : ''}`
+  const schemaRef = words.map(word => word[0]?.toUpperCase() + word.slice(1)).join('')
+  return `${method}${schemaRef}${path.endsWith('/') && path !== '/' ? 'List' : ''}`
 }
 
 function readHeaders(path: string, isVersioned: boolean): object[] {
@@ -134,7 +134,7 @@ function writeHeaders(method: string, config: FastifyContextConfig, operation: O
     ),
     header('Konor-Message-Body', 'The further lines of the reason, percent-encoded.'),
   ]
-  if (!makesJob(operation)) return writes
+  if (!returnsJob(operation)) return writes
   writes.unshift(
     header('Prefer', '`wait=SECONDS` delays the response until the job finishes or the time expires.'),
   )
@@ -157,7 +157,7 @@ function responseHeaders(status: string, method: string, isVersioned: boolean, o
       ...all,
       'Retry-After': responseHeader('Seconds to wait before a retry, for status 429 and 503.'),
     }
-  if (method !== 'get' && makesJob(operation))
+  if (method !== 'get' && returnsJob(operation))
     return {
       ...all,
       Location: responseHeader('The URL of the job.'),
@@ -167,8 +167,8 @@ function responseHeaders(status: string, method: string, isVersioned: boolean, o
   return { ...all, ETag: responseHeader('The version of the resource.'), Vary: responseHeader('`Accept`') }
 }
 
-const makesJob = ({ responses }: Operation): boolean =>
-  responses['202']?.content?.[JSON_TYPE]?.schema['$ref'] === named('Job').$ref
+const returnsJob = ({ responses }: Operation): boolean =>
+  responses['202']?.content?.[JSON_TYPE]?.schema['$ref'] === schemaRef('Job').$ref
 const text: Schema = { type: 'string' }
 const header = (name: string, description: string): object => ({
   name,
@@ -194,7 +194,7 @@ const manifest: Schema = {
 const jobFailed = (): Operation['responses'][string] => ({
   description:
     'An error. With `Prefer: wait`, the code can be `KONOR_API_JOB_FAILED`. That error also includes every field of the `Job`.',
-  content: { [PROBLEM_MEDIA_TYPE]: { schema: named('Problem') } },
+  content: { [PROBLEM_MEDIA_TYPE]: { schema: schemaRef('Problem') } },
 })
 
 /** A route treats a missing body as null. Clients see it as an optional body. */
@@ -217,7 +217,9 @@ function documentManifests(operation: Operation): void {
   const sources = operation.requestBody?.content[JSON_TYPE]?.schema
   if (operation.requestBody === undefined || sources === undefined) return
   operation.requestBody.content = {
-    [JSON_TYPE]: { schema: { anyOf: [named('Manifest'), { type: 'array', items: named('Manifest') }] } },
+    [JSON_TYPE]: {
+      schema: { anyOf: [schemaRef('Manifest'), { type: 'array', items: schemaRef('Manifest') }] },
+    },
     [YAML_TYPE]: { schema: { type: 'string', description: 'YAML documents, separated by `---`' } },
     [SOURCES_MEDIA_TYPE]: { schema: sources },
   }
@@ -236,7 +238,7 @@ function nameSchemas(document: OpenApiDocument): OpenApiDocument {
     const name = pageName(schema) ?? otherwise
     if (JSON.stringify((schemas[name] ??= schema)) !== JSON.stringify(schema))
       throw new Error(`two schemas have the name ${name}: move one to the components`)
-    return named(name)
+    return schemaRef(name)
   }
   for (const operations of Object.values(document.paths ?? {}))
     for (const { operationId = '', requestBody, responses } of Object.values(operations)) {

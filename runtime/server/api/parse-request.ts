@@ -4,7 +4,7 @@ import addFormats from 'ajv-formats'
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import { isPath } from '../../../actors/vocabulary/names.ts'
 import type { ManifestSource } from '../../core/manifest/manifest-document.ts'
-import { decodeText, EncodingFault } from '../../core/manifest/decode-text.ts'
+import { decodeText, EncodingError } from '../../core/manifest/decode-text.ts'
 import { hasEachKeyOnce, isTooDeep } from '../../core/manifest/read-json.ts'
 import { SYNTAX_DEPTH_MAX } from '../../core/manifest/manifest-bounds.ts'
 import { MANIFEST_BODY_BYTES_MAX, SOURCES_MEDIA_TYPE } from '../../core/contract/rest-terms.ts'
@@ -36,7 +36,7 @@ export function rewriteConfigUrl(url: string, others: readonly string[] = []): s
   const isWhole = tree !== CONFIG
   const cut = isWhole ? tail.replace(/\/$/, '').length : tail.lastIndexOf('/')
   const last = isWhole ? '' : tail.slice(cut + 1)
-  const path = foldPath(cut < 0 ? '' : tail.slice(0, cut))
+  const path = encodeAsOneSegment(cut < 0 ? '' : tail.slice(0, cut))
   // The router rejects invalid percent-encoding.
   if (path === undefined) return url
   return isWhole ? `${tree}${path}${query}` : `${tree}${path}/${last}${query}`
@@ -52,11 +52,11 @@ const CONTROL_SUFFIX = /\/(rollout\/[a-z]+|rollback|state\/push)$/
 export function rewriteDeploymentUrl(url: string, method = 'GET'): string {
   const [, tree, tail = '', query = ''] = DEPLOYMENT.exec(url) ?? []
   const verb = method === 'POST' ? (CONTROL_SUFFIX.exec(tail)?.[0] ?? '') : ''
-  const path = foldPath(tail.slice(0, tail.length - verb.length))
+  const path = encodeAsOneSegment(tail.slice(0, tail.length - verb.length))
   return tree === undefined || path === undefined ? url : `${tree}${path}${verb}${query}`
 }
 
-function foldPath(encoded: string): string | undefined {
+function encodeAsOneSegment(encoded: string): string | undefined {
   try {
     return encodeURIComponent(`/${decodeURIComponent(encoded).replace(/^\/+/, '')}`)
   } catch {
@@ -138,7 +138,7 @@ function decodeBody(body: Buffer): string {
   try {
     return decodeText(body)
   } catch (cause) {
-    const why = cause instanceof EncodingFault ? cause.message : 'is not UTF-8'
+    const why = cause instanceof EncodingError ? cause.message : 'is not UTF-8'
     throw new KonorError('KONOR_API_MALFORMED_BODY', `the body ${why}`, { cause })
   }
 }
@@ -158,7 +158,7 @@ function parseSources(body: string): unknown {
     })
   }
   try {
-    return JSON.parse(body, mayHideProto(body) ? refuseProto : undefined)
+    return JSON.parse(body, mayContainProto(body) ? refuseProto : undefined)
   } catch (cause) {
     // Node quotes the text around the error, and a body may contain secrets.
     const why =
@@ -168,7 +168,7 @@ function parseSources(body: string): unknown {
 }
 
 /** Checking every key is slow, so it is done only if the text may contain `__proto__`, literally or escaped. */
-function mayHideProto(body: string): boolean {
+function mayContainProto(body: string): boolean {
   return body.includes('__proto__') || body.includes(String.raw`\u00`)
 }
 

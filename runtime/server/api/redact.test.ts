@@ -4,7 +4,7 @@ import type { Reader } from '../../core/governance/vocabulary.ts'
 import { redactGroup, redactJob } from './redact.ts'
 
 function readerWho(reads: boolean): Reader {
-  const reader = { seesAll: false, sees: () => true, reads: () => reads, asOf: () => reader }
+  const reader = { seesAll: false, mayList: () => true, mayReadText: () => reads, asOf: () => reader }
   return reader as unknown as Reader
 }
 

@@ -27,7 +27,7 @@ import { seqIn } from './cursor.ts'
 const WITHHELD = 'details are visible only to readers of the group'
 
 /** Replaces each of the given text fields, if it is set, and removes their causes. */
-function withheld<View extends object>(view: View, ...fields: readonly (keyof View)[]): View {
+function redactFields<View extends object>(view: View, ...fields: readonly (keyof View)[]): View {
   const present = fields.filter(field => view[field] !== undefined)
   return { ...withoutCauses(view), ...Object.fromEntries(present.map(field => [field, WITHHELD])) }
 }
@@ -48,67 +48,71 @@ export function redactGroup(reader: Reader, group: GroupView): GroupView {
     ...(previous && { previous: redactRevision(reader, name, previous) }),
     held: held.filter(({ path }) => reader.may('viewer', path)),
   }
-  const isReader = reader.reads(rolloutAddress(name, rolledBack?.revision ?? 0))
+  const isReader = reader.mayReadText(rolloutAddress(name, rolledBack?.revision ?? 0))
   return {
-    ...(reader.reads(groupAddress(name)) ? visible : withheld(visible, 'reason')),
-    ...(rolledBack && !isReader && { wentBack: withheld(rolledBack, 'reason') }),
-    ...(waiting && !reader.reads(groupAddress(name)) && { waiting: withheld(waiting, 'reason') }),
+    ...(reader.mayReadText(groupAddress(name)) ? visible : redactFields(visible, 'reason')),
+    ...(rolledBack && !isReader && { wentBack: redactFields(rolledBack, 'reason') }),
+    ...(waiting && !reader.mayReadText(groupAddress(name)) && { waiting: redactFields(waiting, 'reason') }),
     ...(rollout &&
-      !reader.reads(groupAddress(name)) && { rollout: withheld(rollout, 'reason', 'waitsFor', 'unproved') }),
+      !reader.mayReadText(groupAddress(name)) && {
+        rollout: redactFields(rollout, 'reason', 'waitsFor', 'unproved'),
+      }),
   }
 }
 
 export function redactRevision(reader: Reader, group: string, revision: RevisionView): RevisionView {
   const pins = Object.entries(revision.pins).filter(([path]) => reader.may('viewer', path))
   const visible = { ...revision, pins: Object.fromEntries(pins) }
-  return reader.reads(rolloutAddress(group, revision.revision)) ? visible : withheld(visible, 'reason')
+  return reader.mayReadText(rolloutAddress(group, revision.revision))
+    ? visible
+    : redactFields(visible, 'reason')
 }
 
 export function redactGroupNode(reader: Reader, group: string, node: GroupNodeView): GroupNodeView {
-  if (reader.reads(groupAddress(group))) return node
+  if (reader.mayReadText(groupAddress(group))) return node
   const { progress, fallback, processes } = node
   return {
     ...node,
-    ...(progress && { progress: withheld(progress, 'reason') }),
-    ...(fallback && { fallback: withheld(fallback, 'reason') }),
+    ...(progress && { progress: redactFields(progress, 'reason') }),
+    ...(fallback && { fallback: redactFields(fallback, 'reason') }),
     processes: processes.map(withoutOutput),
   }
 }
 
 export function redactNode(reader: Reader, node: NodeView): NodeView {
   if (reader.seesAll) return node
-  const isListed = ({ group }: { readonly group: string }): boolean => reader.sees(groupAddress(group))
+  const isListed = ({ group }: { readonly group: string }): boolean => reader.mayList(groupAddress(group))
   return {
     ...node,
     groups: node.groups.filter(isListed),
     processes: node.processes
       .filter(isListed)
-      .map(one => (reader.reads(groupAddress(one.group)) ? one : withoutOutput(one))),
+      .map(one => (reader.mayReadText(groupAddress(one.group)) ? one : withoutOutput(one))),
   }
 }
 
 function withoutOutput<Process extends ProcessView>(process: Process): Process {
-  return { ...withheld(process, 'said'), ...(process.drifted && { drifted: [WITHHELD] }) }
+  return { ...redactFields(process, 'said'), ...(process.drifted && { drifted: [WITHHELD] }) }
 }
 
 export function redactJob(current: Reader, job: JobView): JobView {
   if (current.seesAll) return job
   const reader = current.asOf(jobAddress(job.id))
   const { message, request, cause, blockedBy, deployments, plan, ...rest } = job
-  const isReader = reader.reads(jobAddress(job.id))
+  const isReader = reader.mayReadText(jobAddress(job.id))
   const visibleOrders = deployments?.filter(({ path }) => reader.may('viewer', path))
-  const isBlockerListed = blockedBy === undefined || reader.sees(groupAddress(blockedBy.group))
+  const isBlockerListed = blockedBy === undefined || reader.mayList(groupAddress(blockedBy.group))
   const outcome = redactOutcome(reader, job, isReader && isBlockerListed)
   const steps = plan.steps
     .filter(({ target }) => !reader.mentionsHidden(target))
     .map(({ error, ...step }) => {
-      const isOpen = isReader && reader.reads(step.target)
-      return error === undefined ? step : { ...step, error: isOpen ? error : withheld(error, 'message') }
+      const isOpen = isReader && reader.mayReadText(step.target)
+      return error === undefined ? step : { ...step, error: isOpen ? error : redactFields(error, 'message') }
     })
   // A note names groups and their nodes, and never quotes a value.
   const areGroupsListed = outcome.groups.length === job.groups.length
   return {
-    ...(areGroupsListed ? rest : withheld(rest, 'note')),
+    ...(areGroupsListed ? rest : redactFields(rest, 'note')),
     ...outcome,
     ...(cause && outcome.reason === job.reason && { cause }),
     plan: { ...plan, steps },
@@ -122,10 +126,10 @@ export function redactJob(current: Reader, job: JobView): JobView {
 /** The reason of a job quotes all of its groups, so it needs read access to each of them. */
 function redactOutcome(reader: Reader, job: Pick<JobView, 'reason' | 'groups'>, readsJob: boolean) {
   const isOpen = ({ group, undone, revision }: JobView['groups'][number]): boolean =>
-    reader.reads(rolloutAddress(group, undone ?? revision ?? 0))
+    reader.mayReadText(rolloutAddress(group, undone ?? revision ?? 0))
   const groups = job.groups
-    .filter(({ group }) => reader.sees(groupAddress(group)))
-    .map(one => (readsJob && isOpen(one) ? one : withheld(withoutKeys(one), 'reason')))
+    .filter(({ group }) => reader.mayList(groupAddress(group)))
+    .map(one => (readsJob && isOpen(one) ? one : redactFields(withoutKeys(one), 'reason')))
   if (job.reason === undefined) return { groups }
   return { groups, reason: readsJob && job.groups.every(isOpen) ? job.reason : WITHHELD }
 }
@@ -138,7 +142,7 @@ function withoutKeys(group: JobView['groups'][number]): JobView['groups'][number
 export function redactVersion(current: Reader, version: HistoryView): HistoryView {
   const reader = current.asOf(jobAddress(version.job))
   const { message, request, outcome, ...rest } = version
-  const isReader = reader.reads(jobAddress(version.job))
+  const isReader = reader.mayReadText(jobAddress(version.job))
   return {
     ...rest,
     ...(outcome && { outcome: { ...outcome, ...redactOutcome(reader, outcome, isReader) } }),
@@ -148,10 +152,10 @@ export function redactVersion(current: Reader, version: HistoryView): HistoryVie
 }
 
 export function redactTimeline(reader: Reader, timeline: RolloutTimelineView): RolloutTimelineView {
-  if (reader.reads(rolloutAddress(timeline.group, timeline.revision))) return timeline
+  if (reader.mayReadText(rolloutAddress(timeline.group, timeline.revision))) return timeline
   const redactSteps = (way: NodeTimeline): NodeTimeline => ({
     ...way,
-    steps: way.steps.map(one => withheld(one, 'reason')),
+    steps: way.steps.map(one => redactFields(one, 'reason')),
   })
   return {
     ...timeline,
@@ -191,10 +195,10 @@ export function redactEvent(reader: Reader, event: EventView | ResetView): Event
     return {
       ...event,
       groups: event.groups
-        .filter(one => reader.sees(groupAddress(one.name)))
+        .filter(one => reader.mayList(groupAddress(one.name)))
         .map(one => redactGroup(reader, one)),
       nodes: event.nodes
-        .filter(one => reader.sees(nodeAddress(one.name)))
+        .filter(one => reader.mayList(nodeAddress(one.name)))
         .map(one => redactNode(reader, one)),
     }
   // An alert can clear after its subject's name was reused. It still quotes the subject that it was raised for.
@@ -204,16 +208,16 @@ export function redactEvent(reader: Reader, event: EventView | ResetView): Event
 
 function redactRecorded(reader: Reader, event: EventView): EventView | undefined {
   const { address, data } = event
-  if (!reader.sees(address) || reader.mentionsHidden(data)) return undefined
+  if (!reader.mayList(address) || reader.mentionsHidden(data)) return undefined
   if (reader.seesAll) return event
   const { group, groups } = data
   const listed = Array.isArray(groups) ? (groups as readonly CborValue[]) : []
   const named = [...(group === undefined ? [] : [group]), ...listed].map(groupAddressIn)
-  if (reader.reads(address) && named.every(one => reader.reads(one))) return event
-  if (group !== undefined && !reader.sees(groupAddressIn(group))) return undefined
+  if (reader.mayReadText(address) && named.every(one => reader.mayReadText(one))) return event
+  if (group !== undefined && !reader.mayList(groupAddressIn(group))) return undefined
   const visible = {
     ...data,
-    ...(groups && { groups: listed.filter(one => reader.sees(groupAddressIn(one))) }),
+    ...(groups && { groups: listed.filter(one => reader.mayList(groupAddressIn(one))) }),
   }
   return { ...event, data: structuralPart(visible, '') as EventView['data'] }
 }

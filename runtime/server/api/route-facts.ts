@@ -30,7 +30,7 @@ declare module 'fastify' {
 }
 
 /** Sets default properties for all routes of a resource. Call before declaring them. */
-export function allRoutesHave(resource: FastifyInstance, facts: FastifyContextConfig): void {
+export function setRouteDefaults(resource: FastifyInstance, facts: FastifyContextConfig): void {
   resource.addHook('onRoute', route => {
     route.config = { ...facts, ...route.config }
   })

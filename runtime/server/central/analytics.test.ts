@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
 import test from 'ava'
 import { SKEW } from '../../monitoring/health/anomalies/skewed-versions.ts'
-import { otherVersions } from '../../monitoring/health/other-versions.ts'
+import { versionSkewCondition } from '../../monitoring/health/other-versions.ts'
 import type { Finding } from '../../monitoring/health/watch-conditions.ts'
 import { webhookOf } from '../../lib/webhook/webhook.ts'
 import { postOverHttp } from '../../lib/webhook/delivery.ts'
@@ -148,7 +148,7 @@ test('a stopped process raises an alert until it runs again', async t => {
 
 test('a condition raises an alert while it holds, and an unknown result changes nothing', async t => {
   let current = (): readonly Finding[] | undefined => undefined
-  const condition = { kind: 'low-disk', whyOver: 'there is room again', evaluate: () => current() }
+  const condition = { kind: 'low-disk', clearReason: 'there is room again', evaluate: () => current() }
   const { core, sendHeartbeats, raised, reads } = await startAnalytics({}, new MemoryJournal(), [condition])
   const raisedAfter = async (answer: typeof current) => {
     current = answer
@@ -170,7 +170,7 @@ test('a condition raises an alert while it holds, and an unknown result changes 
 
 test("live nodes on a version other than central's raise one alert after a grace period", async t => {
   let nowMs = 0
-  const condition = otherVersions('0.2.0', { monotonicMs: () => nowMs })
+  const condition = versionSkewCondition('0.2.0', { monotonicMs: () => nowMs })
   const { core, sendHeartbeats, raised, reads } = await startAnalytics({}, new MemoryJournal(), [condition])
   await core.liveness('offline', 'n3')
   await sendHeartbeats(1, ALL)
@@ -192,8 +192,8 @@ test('a thousand open alerts neither block nor delay the next one', async t => {
   const storm = Array.from({ length: 1_200 }, (_, index) => ({ subject: `group/g${index}`, summary: 'x' }))
   const others: Finding[] = []
   const { core, sendHeartbeats, raised } = await startAnalytics({}, new MemoryJournal(), [
-    { kind: 'storm', whyOver: '', evaluate: () => storm },
-    { kind: 'other', whyOver: '', evaluate: () => others },
+    { kind: 'storm', clearReason: '', evaluate: () => storm },
+    { kind: 'other', clearReason: '', evaluate: () => others },
   ])
   for (const [rounds, name] of [
     [2, 'during'],

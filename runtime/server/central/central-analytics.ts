@@ -15,7 +15,7 @@ export interface AnalyticsSettings {
   readonly webhooks?: { readonly targets: readonly Webhook[]; readonly secrets: () => readonly string[] }
   /** Settings for Namespace webhooks. */
   readonly notices?: NonNullable<CentralAnalyticsOptions['notices']>
-  readonly people?: NonNullable<CentralAnalyticsOptions['people']>
+  readonly notifications?: NonNullable<CentralAnalyticsOptions['notifications']>
   /** Default: `ANOMALIES`. */
   readonly anomalies?: AnomalyConfig
 }

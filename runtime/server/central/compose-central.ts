@@ -1,4 +1,4 @@
-import { otherVersions } from '../../monitoring/health/other-versions.ts'
+import { versionSkewCondition } from '../../monitoring/health/other-versions.ts'
 import type { Control } from '../../core/contract/control.ts'
 import type { RunningLeader } from '../../core/leader/leader.ts'
 import { type OpenedKernel, openKernel } from '../../core/leader/open-kernel.ts'
@@ -9,18 +9,18 @@ import { createLinkHost, type LinkHost } from './link-host/agent-links.ts'
 import type { LinkHostOptions } from './link-host/link-host-options.ts'
 import { ClusterGossip } from './membership/cluster-gossip.ts'
 import { gossipControl } from './membership/gossip-control.ts'
-import { rekeyedOf } from '../../core/leader/selection.ts'
+import { peerKeyGenerationOf } from '../../core/leader/selection.ts'
 import { deriveBundleKey } from './membership/gossip-keys.ts'
 import { KeyRotation } from './membership/key-rotation.ts'
 import { openAnalytics } from './open-analytics.ts'
 import { openChecks } from './open-checks.ts'
 import { createReads } from './reads/create-reads.ts'
-import { type SharedLease, takeLead } from './take-lead.ts'
+import { type SharedLease, becomeLeader } from './take-lead.ts'
 import { createWrites } from './writes/create-writes.ts'
 import { createTokenMint } from './writes/token-mint.ts'
 import { type ServerRegistry } from './module.ts'
 import type { SourceControl } from '../../core/contract/source-views.ts'
-import { mergeParts } from './merge-parts.ts'
+import { mergeControlParts } from './merge-parts.ts'
 import { linkFaults } from '../../monitoring/health/link-faults.ts'
 import { driftedFiles } from '../../monitoring/health/watch-drifted-files.ts'
 
@@ -57,7 +57,7 @@ export async function composeLeader(
   const checks = openChecks(options, analytics.store)
   closers.push(() => checks.close())
   const { sink, postingFor } = analytics
-  const leadership = await takeLead({ options, opened, checks, postingFor, closers, shared })
+  const leadership = await becomeLeader({ options, opened, checks, postingFor, closers, shared })
   const { leader, clusterId, member, boundMs } = leadership
   const history = openHistory(options, leadership)
   const gossip =
@@ -66,7 +66,7 @@ export async function composeLeader(
   const appsRegistry = new AppsRegistry({ clock, view: () => leader.view })
   const term = { leader, options, closers, isRecoveryMode: history.recoveryControl !== undefined }
   const leading = registry.modules.flatMap(module => module.lead?.(term) ?? [])
-  const links = await openLinks(options, leader, clusterId, gossip, options.accusesAfterMs ?? boundMs, {
+  const links = await openLinks(options, leader, clusterId, gossip, options.livenessGraceMs ?? boundMs, {
     sink,
     onMeasured: checks.onMeasured,
     apps: appsRegistry,
@@ -94,7 +94,13 @@ export async function composeLeader(
   if (history.recoveryControl) return { ...parts, control: history.recoveryControl(writes, opened.kernel) }
   const controllers = leading.flatMap(module => module.startControllers?.(context) ?? [])
   const ofModules = controllers.flatMap(({ conditions = [] }) => conditions)
-  const own = [otherVersions(version, clock), driftedFiles, ...linkFaults(clock), links.clones, ...ofModules]
+  const own = [
+    versionSkewCondition(version, clock),
+    driftedFiles,
+    ...linkFaults(clock),
+    links.clones,
+    ...ofModules,
+  ]
   const health = analytics.start(leader, boundMs, own.concat(history.conditions, options.conditions ?? []))
   closers.push(() => health.stop())
   const control: Control = {
@@ -103,7 +109,7 @@ export async function composeLeader(
     ...health.reads,
     testAlerts: health.testAlerts,
     ...history.reads,
-    ...mergeParts<SourceControl>(controllers.map(one => one.control)),
+    ...mergeControlParts<SourceControl>(controllers.map(one => one.control)),
     ...gossipControl({ leader, gossip, rotation }),
     ...appsControl(appsRegistry, { leader }, (node, message) => links.send(node, message)),
   }
@@ -121,7 +127,7 @@ function tokenMintOf(
     cluster,
     publicKey: keys.keyPair.publicKey,
     address: () => addressesFor?.(linkAddress) ?? linkAddress,
-    bundleKey: group => deriveBundleKey(keys.tokenSecret, group, rekeyedOf(leader.view, group)),
+    bundleKey: group => deriveBundleKey(keys.tokenSecret, group, peerKeyGenerationOf(leader.view, group)),
   })
 }
 
@@ -130,7 +136,7 @@ function openLinks(
   leader: RunningLeader,
   clusterId: string,
   membership: ClusterGossip | undefined,
-  accusesAfterMs: number,
+  livenessGraceMs: number,
   hooks: Pick<LinkHostOptions, 'sink' | 'onMeasured' | 'apps' | 'runners' | 'guard'>,
 ): Promise<LinkHost> {
   const { keys, link, advertise, addressesFor } = options
@@ -143,6 +149,6 @@ function openLinks(
     ...hooks,
     centrals: () => addressesFor?.(advertise ?? link) ?? advertise,
     seals: leader.seals,
-    options: { listen: link, accusesAfterMs },
+    options: { listen: link, livenessGraceMs },
   })
 }

@@ -72,7 +72,7 @@ export interface ComposeOptions {
   /** As `CheckpointerOptions.keepHistoryMs`. */
   readonly keepHistoryMs?: number
   /** How long after startup no node is marked suspect. Defaults to the failure detection bound. */
-  readonly accusesAfterMs?: number
+  readonly livenessGraceMs?: number
   onAppended?(appended: Appended): void
   /** As `LeaderOptions.onRefused`. */
   onRefused?(cause: KonorError): void

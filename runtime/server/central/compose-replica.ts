@@ -175,7 +175,7 @@ export class Replica {
       const isEligible = (): boolean => !this.#isHandingOver && this.unable === undefined
       // A takeover does not wait for the lease. The current leader is in recovery mode, and the claim deposes it.
       const takesOver = this.#options.arrival?.role === 'take-over' && isEligible()
-      if (!takesOver) await follower.untilSilent()
+      if (!takesOver) await follower.followUntilLeaderless()
       const { epoch, seq } = kernel.position
       if (!takesOver && (!isEligible() || this.#options.mayClaim?.(epoch) === false)) continue
       logger.info({ ...kernel.position }, 'no leader; claiming leadership')
@@ -227,7 +227,7 @@ export class Replica {
     logger.info({ epoch, seq }, 'stepping down as leader')
     // If this message is lost, the others wait as long as after a crash.
     await journal
-      .beat(epoch, seq)
+      .sendHeartbeat(epoch, seq)
       .catch((cause: unknown) => logger.debug({ err: cause }, 'could not announce the step-down'))
     return true
   }

@@ -10,11 +10,11 @@ import { createAnalyticsReads } from './reads/analytics-reads.ts'
 import { createReads } from './reads/create-reads.ts'
 import { createMemoryHealthStore } from '../../monitoring/health/memory-health-store.ts'
 import { HealthFleet } from '../../monitoring/health/health-fleet.ts'
-import { principalOfVouched } from './reads/key-reads.ts'
+import { principalOfVerifiedUser } from './reads/key-reads.ts'
 import type { ControlWrites, ModuleWrites } from '../../core/contract/writes.ts'
 import { hasNewClaims } from './writes/person-writes.ts'
 import type { SourceControl } from '../../core/contract/source-views.ts'
-import { mergeParts } from './merge-parts.ts'
+import { mergeControlParts } from './merge-parts.ts'
 
 /**
  * Returns a follower's `Control`. Reads use the folded state, which may lag behind the leader. Writes throw the
@@ -46,20 +46,22 @@ export function followerControl(
   const refuse = async (): Promise<never> => refuseNow()
   const writes: Omit<ControlWrites, keyof ModuleWrites> = {
     ...refusedWrites(refuse),
-    meet: async user =>
-      hasNewClaims(follower.view, user) ? refuse() : principalOfVouched(follower.view, user),
+    authenticateUser: async user =>
+      hasNewClaims(follower.view, user) ? refuse() : principalOfVerifiedUser(follower.view, user),
   }
   const gossip = gossipControl({ leader: follower, gossip: undefined, rotation: undefined })
   const apps = { apps: refuseNow, app: refuseNow, controlApp: refuse }
   const ofLeader = { rotateGossipKey: refuse, fleetDiff: refuse }
-  const ofModules = mergeParts<ModuleWrites & SourceControl>(
+  const ofModules = mergeControlParts<ModuleWrites & SourceControl>(
     registry.modules.map(module => module.follow?.(follower, refuse)),
   )
   const own = { ...reads, ...health, ...gossip, ...ofModules }
   return { ...own, ...writes, ...apps, ...ofLeader, testAlerts: refuse }
 }
 
-function refusedWrites(refuse: () => Promise<never>): Omit<ControlWrites, 'meet' | keyof ModuleWrites> {
+function refusedWrites(
+  refuse: () => Promise<never>,
+): Omit<ControlWrites, 'authenticateUser' | keyof ModuleWrites> {
   return {
     apply: refuse,
     dryRun: refuse,
@@ -92,7 +94,7 @@ function refusedWrites(refuse: () => Promise<never>): Omit<ControlWrites, 'meet'
     revokeToken: refuse,
     createApiKey: refuse,
     revokeApiKey: refuse,
-    allowPerson: refuse,
+    allowUser: refuse,
     rotateRootKey: refuse,
     createRequest: refuse,
     previewRequest: refuse,

@@ -1,7 +1,7 @@
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Control } from '../../core/contract/control.ts'
-import type { Leader, Recorded } from '../../core/leader/leader.ts'
+import type { Leader, RecordedInput } from '../../core/leader/leader.ts'
 import { openKernel } from '../../core/leader/open-kernel.ts'
 import { closeAll, type Closers, type ComposeOptions } from './compose-options.ts'
 import { type ComposedCentral, composeLeader } from './compose-central.ts'
@@ -58,7 +58,7 @@ function readOnlyLeader(
   { registry, journal }: ComposeOptions,
   cause: KonorError,
 ): Leader & { refusal(): KonorError } {
-  const refuse = (): Promise<Recorded> => Promise.reject(cause)
+  const refuse = (): Promise<RecordedInput> => Promise.reject(cause)
   return {
     registry,
     view: state,

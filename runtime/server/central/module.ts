@@ -22,7 +22,7 @@ export interface ServerModule extends CoreModule {
   /** Updates the module's gauges before a metrics scrape. */
   setGauges?(metrics: Metrics, view: StateView): void
   /** Called when this central becomes the leader, before it accepts agents. */
-  lead?(term: Term): LeadingModule
+  lead?(term: LeaderTerm): LeadingModule
   /** Returns what a follower serves instead of the module's writes and controllers. `refuse` rejects a call. */
   follow?(follower: Leader, refuse: () => Promise<never>): Partial<Control>
 }
@@ -35,7 +35,7 @@ export interface ReadContext {
 }
 
 /** One period of leadership. Central runs `closers` in reverse order when it ends. */
-export interface Term {
+export interface LeaderTerm {
   readonly leader: RunningLeader
   readonly options: {
     readonly clock: Clock

@@ -8,7 +8,10 @@ import { type Analytics, startAnalytics } from '../../monitoring/health/start-an
 import type { Condition } from '../../monitoring/health/watch-conditions.ts'
 import { type PostDelivery, postOverHttp } from '../../lib/webhook/delivery.ts'
 import type { Webhook } from '../../lib/webhook/webhook.ts'
-import { createNoticeStep, type NoticeStepOptions } from '../../monitoring/notifications/notice-step.ts'
+import {
+  createRequestNotificationStep,
+  type RequestNotificationStepOptions,
+} from '../../monitoring/notifications/notice-step.ts'
 import type { WebhookStep } from '../../monitoring/notifications/posting-step.ts'
 import { createWebhookStep, testWebhooks } from '../../monitoring/notifications/webhook-step.ts'
 import {
@@ -31,9 +34,9 @@ export interface CentralAnalyticsOptions {
   /** The webhooks for alerts, and the secrets that sign deliveries. */
   readonly webhooks?: { readonly targets: readonly Webhook[]; readonly secrets: () => readonly string[] }
   /** Settings for Namespace webhooks. */
-  readonly notices?: Pick<NoticeStepOptions, 'publicUrl' | 'hosts'>
+  readonly notices?: Pick<RequestNotificationStepOptions, 'publicUrl' | 'hosts'>
   /** The alert receivers. */
-  readonly people?: Pick<NotificationStepOptions, 'receivers' | 'label' | 'publicUrl'>
+  readonly notifications?: Pick<NotificationStepOptions, 'receivers' | 'label' | 'publicUrl'>
   readonly post?: PostDelivery
   readonly anomalies?: AnomalyConfig
   /** Returns a cleanup function that runs when this central stops monitoring the nodes. */
@@ -73,7 +76,7 @@ export function openAnalytics({
   readonly analytics?: CentralAnalyticsOptions
 }): OpenAnalytics {
   const { webhooks, notices, onStarted, onAttempt, onLost, anomalies, post = postOverHttp } = analytics
-  const { store = createMemoryHealthStore(), people } = analytics
+  const { store = createMemoryHealthStore(), notifications } = analytics
   const fleet = new HealthFleet(clock)
   let cluster = ''
   const posting = {
@@ -84,14 +87,14 @@ export function openAnalytics({
     ...(onAttempt === undefined ? {} : { onAttempt }),
   }
   const signed = { ...posting, webhooks: webhooks?.targets ?? [] }
-  const bulletin = createNotificationStep({ ...posting, receivers: () => [], ...people, logger })
+  const bulletin = createNotificationStep({ ...posting, receivers: () => [], ...notifications, logger })
   const test = async (summary: string) =>
     (await Promise.all([bulletin.test(summary), testWebhooks(signed, summary)])).flat()
   return {
     sink: fleet,
     postingFor({ view, seals }, clusterId) {
       cluster = clusterId
-      const notice = createNoticeStep({ ...posting, ...notices, logger, view, seals })
+      const notice = createRequestNotificationStep({ ...posting, ...notices, logger, view, seals })
       return { webhook: createWebhookStep(signed), notice, bulletin }
     },
     store,
@@ -109,7 +112,8 @@ export function openAnalytics({
         ...(onLost === undefined ? {} : { onLost }),
       })
       const onStopped = onStarted?.(fleet, started)
-      const stopNotifying = people && startNotifier({ leader, receivers: people.receivers, clock, logger })
+      const stopNotifying =
+        notifications && startNotifier({ leader, receivers: notifications.receivers, clock, logger })
       return {
         testAlerts: caller => testAlerts(leader, caller, test),
         reads: createAnalyticsReads({ leader, fleet, store, clock }),

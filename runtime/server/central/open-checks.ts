@@ -1,6 +1,6 @@
 import type { HealthStore } from '../../monitoring/health/health-store.ts'
 import { createCheckStep } from '../../monitoring/checks/check-step.ts'
-import { MeasuredStore, type OnMeasured } from '../../monitoring/checks/measured-store.ts'
+import { MeasurementStore, type OnMeasured } from '../../monitoring/checks/measured-store.ts'
 import { type AllowedProbes, createProbeRunner } from '../../monitoring/checks/probes/probe-runner.ts'
 import { type RunProbe, notAllowed } from '../../monitoring/checks/probes/probe.ts'
 import { queryOverHttp } from '../../monitoring/checks/prometheus/query-over-http.ts'
@@ -40,7 +40,7 @@ export function openChecks(
   { clock, askPrometheus = noPrometheus, askProbe = notAllowed }: CheckBackends & { readonly clock: Clock },
   health: HealthStore,
 ): OpenChecks {
-  const measured = new MeasuredStore(clock)
+  const measured = new MeasurementStore(clock)
   const closing = new AbortController()
   const { signal } = closing
   return {

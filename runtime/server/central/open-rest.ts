@@ -12,15 +12,15 @@ import type { Control } from '../../core/contract/control.ts'
 import type { Leader } from '../../core/leader/leader.ts'
 import type { PresetName } from '../../network/gossip/core/config.ts'
 import { isGoverned } from '../../core/governance/access.ts'
-import { personOf } from '../../core/governance/person.ts'
+import { userOf } from '../../core/governance/person.ts'
 import { parseManifests } from '../../core/manifest/parse-manifests.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 import { Rehearsals } from '../../core/rehearsals/rehearsals.ts'
 import type { Rehearser } from '../../core/rehearsals/rehearsal-outcome.ts'
 import type { Closers } from './compose-options.ts'
-import { readIfThere, writeSecret } from './keys/secret-file.ts'
+import { readIfExists, writeSecret } from './keys/secret-file.ts'
 import { newId } from './writes/writes-context.ts'
-import { rehearsalScene } from './reads/rehearsal-scene.ts'
+import { rehearsalSetup } from './reads/rehearsal-scene.ts'
 import type { ServerRegistry } from './module.ts'
 
 const ENDED_FILE = 'ended-sessions'
@@ -97,7 +97,7 @@ export function openSessions(
   openEnded: (saved: string, save: (text: string) => Promise<void>) => EndedSessions = (saved, save) =>
     new EndedSessions(clock, saved, save),
 ): Sessions {
-  const saved = Buffer.from(readIfThere(join(dataDir, ENDED_FILE)) ?? []).toString('utf8')
+  const saved = Buffer.from(readIfExists(join(dataDir, ENDED_FILE)) ?? []).toString('utf8')
   const ended = openEnded(saved, text => writeSecret(dataDir, ENDED_FILE, Buffer.from(text)))
   return new Sessions({ secret, clock, random, ended })
 }
@@ -117,11 +117,11 @@ function openRehearsals(
     newId: () => newId(clock, random),
     // Without access control all keys count as one caller.
     callerOf: principal =>
-      isGoverned(leader.view) ? personOf(leader.view, principal) : { identity: '', isOperator: true },
-    async sceneOf(sources, principal) {
+      isGoverned(leader.view) ? userOf(leader.view, principal) : { identity: '', isOperator: true },
+    async setupOf(sources, principal) {
       const documents = parseManifests(sources, registry.kinds, { deferChecks: true })
       const { diff } = await control.preview(sources, { principal, scopes: ['read'] })
-      const scene = rehearsalScene(leader.view, documents, diff)
+      const scene = rehearsalSetup(leader.view, documents, diff)
       if (gossip === undefined) return scene
       const clusterNodes = leader.view.count('node') - leader.view.ended('node').length
       return { ...scene, topology: { ...scene.topology, gossip, clusterNodes } }

@@ -162,7 +162,7 @@ class SharedCentral {
     const maintenance = startMaintenance({
       ...this.#options,
       history: journal.history,
-      leads: () => replica.role === 'leads',
+      isLeader: () => replica.role === 'leads',
     })
     closers.push(() => maintenance.stop())
     await this.#adminKey.update()

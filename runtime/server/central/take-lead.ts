@@ -39,7 +39,7 @@ export interface SharedLease {
   readonly name: string
 }
 
-export interface TakeLeadOptions {
+export interface BecomeLeaderOptions {
   readonly options: ComposeOptions
   readonly opened: OpenedKernel
   postingFor(
@@ -67,7 +67,7 @@ type Role = RecoveryReason | 'take-over'
  * Claims the next epoch and resumes an earlier leader's pending effects. A central in recovery mode also claims,
  * because it audits reveals of sealed values. It does not join gossip, run steps or advance deadlines.
  */
-export async function takeLead(parts: TakeLeadOptions): Promise<Leadership> {
+export async function becomeLeader(parts: BecomeLeaderOptions): Promise<Leadership> {
   const { options, opened, postingFor, checks, closers, shared } = parts
   const { kernel, replayed } = opened
   const { journal, clock, random, logger, faults, onAppended, onRefused } = options

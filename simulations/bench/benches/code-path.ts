@@ -15,7 +15,7 @@ import {
 } from '../programs/central.ts'
 import { expectStatus } from '../programs/http-client.ts'
 
-const COVERED = fileURLToPath(new URL('../programs/covered.js', import.meta.url))
+const COVERAGE_PRELOAD = fileURLToPath(new URL('../programs/covered.js', import.meta.url))
 const WATCH_MS = 6_000
 /** Longer than the observation of the change, so that it covers every timer that may fire during the change. */
 const IDLE_MS = 30_000
@@ -25,12 +25,12 @@ export const codePathBench: Bench = {
   about: 'amount of code that one PATCH runs in central, an agent and a process',
   isOnlyByName: true,
   async run(context) {
-    const { http, program } = await startCentralProgram(context, { main: COVERED })
+    const { http, program } = await startCentralProgram(context, { main: COVERAGE_PRELOAD })
     await applyManifests(http, groupManifests('web', '/a', { uses: 'eventual', with: {} }))
     const data = tempDir(context)
     const socket = join(data, 'agent.sock')
     const token = await createToken(http, 'web', 1)
-    const start = (...args: readonly string[]) => spawnKonor(context, args, { main: COVERED })
+    const start = (...args: readonly string[]) => spawnKonor(context, args, { main: COVERAGE_PRELOAD })
     const agent = start('agent', '--data', data, '--socket', socket, '--name', 'one', '--token', token)
     await untilServed(http, 'web', 1)
     const reader = start('process', 'web', socket)
@@ -38,7 +38,7 @@ export const codePathBench: Bench = {
     const after = async (waitMs: number): Promise<readonly string[]> => {
       await setTimeout(waitMs)
       const taken = [program, agent, reader].map(async (one, index) =>
-        (await takeCovered(context, one)).map(name => `${name} ${index}`),
+        (await takeCoverage(context, one)).map(name => `${name} ${index}`),
       )
       return (await Promise.all(taken)).flat()
     }
@@ -55,7 +55,7 @@ export const codePathBench: Bench = {
   },
 }
 
-async function takeCovered(context: BenchContext, program: ChildProgram): Promise<readonly string[]> {
+async function takeCoverage(context: BenchContext, program: ChildProgram): Promise<readonly string[]> {
   const file = join(tempDir(context), 'covered.json')
   program.write(`${file}\n`)
   return program.waitUntil(

@@ -8,7 +8,7 @@ import { ChildProgram } from '../../kit/child-program.test.kit.ts'
 import { freePort } from '../../kit/free-port.test.kit.ts'
 import { needSystemProgram } from '../../kit/system-program.test.kit.ts'
 import { tempDir } from '../../kit/temp-dir.test.kit.ts'
-import { Arrivals, valueOf } from '../arrivals.ts'
+import { ArrivalLatch, valueOf } from '../arrivals.ts'
 import type { Bench, BenchContext } from '../bench.ts'
 import { type Figure, spreadOf } from '../figure.ts'
 import { startAgentProgram } from '../programs/agent.ts'
@@ -31,7 +31,7 @@ type Entries = Readonly<Record<string, string>>
 
 /** A store with its readers. Each reader reports its value of `KEY` to `seen`. */
 interface Fleet {
-  readonly seen: Arrivals
+  readonly seen: ArrivalLatch
   write(value: string): Promise<unknown>
   stop(): Promise<unknown>
 }
@@ -87,7 +87,7 @@ async function startKonor(context: BenchContext, entries: Entries): Promise<Flee
   const token = await createToken(http, 'app', AGENTS)
   const agents = Array.from({ length: AGENTS }, (_, at) => startAgentProgram(context, `n${at}`, token))
   await untilServed(http, 'app', AGENTS)
-  const seen = new Arrivals(READERS)
+  const seen = new ArrivalLatch(READERS)
   const clients = await Promise.all(
     Array.from({ length: READERS }, (_, at) =>
       connect({ group: 'app', process: `reader-${at}`, socket: agents[at % AGENTS]?.socketPath ?? '' }),
@@ -135,7 +135,7 @@ async function startConsul(context: BenchContext, path: string, entries: Entries
   const server = await start('server', { server: true, bootstrap: true })
   const write = (key: string, value: string) => call(server.ports.http, `kv/app/${key}`, value)
   for (const [key, value] of Object.entries(entries)) await write(key, value)
-  const seen = new Arrivals(READERS)
+  const seen = new ArrivalLatch(READERS)
   const programs = [server.program]
   let isStopped = false
   const watch = async (port: number): Promise<void> => {

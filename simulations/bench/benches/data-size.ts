@@ -23,7 +23,7 @@ interface Subject {
   /** How many keys are changed in turn. */
   readonly keys: number
   /** Returns the totals so far. */
-  spent(): Promise<Costs>
+  totalCosts(): Promise<Costs>
 }
 
 export const dataSizeBench: Bench = {
@@ -87,7 +87,7 @@ async function compare(subjects: readonly Subject[], changes: number): Promise<C
   const totals = subjects.map(() => new Map<string, number[]>())
   for (let round = 0; round <= ROUNDS; round++) {
     for (const [index, subject] of subjects.entries()) {
-      const before = await subject.spent()
+      const before = await subject.totalCosts()
       for (let change = 0; change < changes; change++) {
         const turn = round * changes + change
         // A value of another length moves the rest of the bundle.
@@ -98,7 +98,7 @@ async function compare(subjects: readonly Subject[], changes: number): Promise<C
         )
       }
       const all = totals[index]
-      for (const [name, after] of round === 0 ? [] : Object.entries(await subject.spent()))
+      for (const [name, after] of round === 0 ? [] : Object.entries(await subject.totalCosts()))
         all?.set(name, [...(all.get(name) ?? []), (after - (before[name] ?? 0)) / changes])
     }
   }
@@ -126,7 +126,7 @@ async function startNode(
   return {
     http,
     keys,
-    spent: async () => ({
+    totalCosts: async () => ({
       central: await processorMs(central.pid),
       agent: await processorMs(agent.pid),
       ...Object.fromEntries(clients.map(({ name, pid }) => [`a process in ${name}`, threadsMs(pid)])),
@@ -145,7 +145,7 @@ async function startGroups(context: BenchContext, keys: number): Promise<Subject
   ])
   const documents = [dataSet(keys), ...groups].map(one => ({ apiVersion: 'konorkestra/v1', ...one }))
   expectStatus(await http.send('POST', '/api/v1/apply', documents, WAIT), 200)
-  return { http, keys: 10, spent: async () => ({ central: await processorMs(program.pid) }) }
+  return { http, keys: 10, totalCosts: async () => ({ central: await processorMs(program.pid) }) }
 }
 
 /** Each entry has about 100 bytes. */

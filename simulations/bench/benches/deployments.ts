@@ -2,7 +2,7 @@ import { performance } from 'node:perf_hooks'
 import { chromium } from 'playwright-core'
 import type { DeploymentsView } from '../../../runtime/core/contract/deployment-views.ts'
 import type { DependenciesView } from '../../../runtime/core/contract/platform-views.ts'
-import { pictureOf } from '../../../runtime/core/drawing/dependency-picture.ts'
+import { drawDependencies } from '../../../runtime/core/drawing/dependency-picture.ts'
 import { layOutGraph } from '../../../runtime/core/drawing/lay-out-in-process.ts'
 import { svgFile } from '../../../runtime/core/drawing/shapes.ts'
 import { quantile } from '../../kit/statistics.test.kit.ts'
@@ -13,7 +13,7 @@ import type { Figure } from '../figure.ts'
 import { type CentralProgram, startCentralProgram } from '../programs/central.ts'
 import { expectStatus } from '../programs/http-client.ts'
 import { makeDeployments, NETWORK } from '../programs/many-deployments.ts'
-import { signedIn } from './inspector.ts'
+import { openSignedInPage } from './inspector.ts'
 
 const DEPLOYMENTS = 10_000
 const ROUNDS = 9
@@ -45,7 +45,7 @@ export const deploymentsBench: Bench = {
     const figures: Figure[] = []
     for (const [name, route] of Object.entries(QUERIES)) figures.push(await timed(name, () => query(route)))
     const drawn = await timed('the whole graph, collapsed, laid out and rendered as SVG', () => {
-      const picture = pictureOf(graph)
+      const picture = drawDependencies(graph)
       return svgFile(picture.shapes(layOutGraph(picture.graph)))
     })
     return [...figures, drawn, ...(await inBrowser(context, central))]
@@ -57,8 +57,8 @@ async function inBrowser(context: BenchContext, { url, apiKey }: CentralProgram)
   if (path === undefined) return []
   const browser = await chromium.launch({ executablePath: path, args: ['--no-sandbox'] })
   context.teardown(() => browser.close())
-  const page = await signedIn(browser, url, apiKey)
-  const opened = (address: string, selector: string) => async () => {
+  const page = await openSignedInPage(browser, url, apiKey)
+  const openPage = (address: string, selector: string) => async () => {
     await page.goto(`${url}${address}`)
     // Poll in every frame. A locator would back off and add its own delay.
     await page.evaluate(`new Promise(resolve => {
@@ -67,8 +67,8 @@ async function inBrowser(context: BenchContext, { url, apiKey }: CentralProgram)
     })`)
   }
   return [
-    await timed('inspector load, until the list shows', opened('/deployments', 'tbody tr')),
-    await timed('inspector load, until the graph shows', opened('/dependencies', 'svg a')),
+    await timed('inspector load, until the list shows', openPage('/deployments', 'tbody tr')),
+    await timed('inspector load, until the graph shows', openPage('/dependencies', 'svg a')),
   ]
 }
 

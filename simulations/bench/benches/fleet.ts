@@ -17,7 +17,7 @@ const SETTLE_MS = 20_000
 const QUIET_MS = 5_000
 const GOSSIP = { assumesGossip: true }
 
-interface Spent {
+interface CpuUsage {
   readonly totalMs: number
   readonly longestMs: number
   readonly handshakes: number
@@ -63,14 +63,14 @@ export const timelineBench: Bench = {
     // Both views are measured without agents and after a pause, so that other work is not counted.
     await fleet.killAgents()
     await pause(QUIET_MS)
-    await spent(fleet)
+    await cpuUsageSinceLastCall(fleet)
     const live = await fleet.timeline()
-    const { totalMs } = await spent(fleet)
+    const { totalMs } = await cpuUsageSinceLastCall(fleet)
     await fleet.restart(GOSSIP)
     await pause(QUIET_MS)
-    await spent(fleet)
+    await cpuUsageSinceLastCall(fleet)
     const replayed = await fleet.timeline()
-    const replay = await spent(fleet)
+    const replay = await cpuUsageSinceLastCall(fleet)
     deepStrictEqual(live, replayed)
     return [
       {
@@ -130,7 +130,7 @@ export const failoverBench: Bench = {
     const single = await fleetBench.run(context)
     const fleet = await SimulatedFleet.startShared(context, 'timed-central.js', path, GOSSIP)
     const shared = await measurePhases(context, fleet, async () => {
-      for (const central of fleet.followers) await spent({ central })
+      for (const central of fleet.followers) await cpuUsageSinceLastCall({ central })
       await fleet.failOver()
     })
     return shared.map((figure, index) => ({
@@ -170,11 +170,11 @@ async function measurePhase(
 ): Promise<Figure[]> {
   const { central, linksLost } = fleet
   const journaled = await fleet.journaled()
-  await spent(fleet)
+  await cpuUsageSinceLastCall(fleet)
   const startMs = performance.now()
   await work()
   const elapsedMs = performance.now() - startMs
-  const { totalMs, longestMs, handshakes } = await spent(fleet)
+  const { totalMs, longestMs, handshakes } = await cpuUsageSinceLastCall(fleet)
   const before = fleet.central === central ? journaled : { records: 0, bytes: 0 }
   const { records, bytes } = await fleet.journaled()
   const { rss, heapUsed } = await queryScript<NodeJS.MemoryUsage>(fleet.central.program, 'weigh')
@@ -193,8 +193,8 @@ async function measurePhase(
 }
 
 /** Returns central's CPU time since the previous call. */
-function spent({ central }: Pick<SimulatedFleet, 'central'>): Promise<Spent> {
-  return queryScript<Spent>(central.program, 'spent')
+function cpuUsageSinceLastCall({ central }: Pick<SimulatedFleet, 'central'>): Promise<CpuUsage> {
+  return queryScript<CpuUsage>(central.program, 'spent')
 }
 
 /** Measures whole ping intervals, so that every agent is included equally. */

@@ -1,4 +1,4 @@
-import { type Duel, duel, type DuelSide } from '../../gossip-lab/duel.ts'
+import { type Comparison, compareWithSerf, type ComparisonSide } from '../../gossip-lab/duel.ts'
 import type { KillRound } from '../../gossip-lab/kill-rounds.ts'
 import type { Rate } from '../../gossip-lab/usage.ts'
 import type { Bench } from '../bench.ts'
@@ -26,13 +26,13 @@ export const gossipUdpBench: Bench = {
     const figures: Figure[] = []
     for (const size of SIZES) {
       const options = { members: size.members, kills: KILLS, idleMs: IDLE_MS, preset: 'lan' } as const
-      figures.push(...figuresOf(size, await duel(context, options, context.log)))
+      figures.push(...figuresOf(size, await compareWithSerf(context, options, context.log)))
     }
     return figures
   },
 }
 
-function figuresOf(size: Size, { ours, serf }: Duel): Figure[] {
+function figuresOf(size: Size, { ours, serf }: Comparison): Figure[] {
   const time = (
     what: string,
     pick: (round: KillRound) => number,
@@ -67,7 +67,7 @@ function figuresOf(size: Size, { ours, serf }: Duel): Figure[] {
   ]
 }
 
-function idleFigures({ members }: Size, ours: DuelSide, serf: DuelSide | undefined): Figure[] {
+function idleFigures({ members }: Size, ours: ComparisonSide, serf: ComparisonSide | undefined): Figure[] {
   const { idle } = ours
   if (idle === undefined) return []
   const rate = (what: string, unit: Figure['unit'], pick: (rate: Rate) => number, goals: Goal[]): Figure => ({
@@ -85,8 +85,8 @@ function idleFigures({ members }: Size, ours: DuelSide, serf: DuelSide | undefin
 }
 
 function baselineOf(
-  side: DuelSide | undefined,
-  measure: (side: DuelSide) => Omit<Baseline, 'name'>,
+  side: ComparisonSide | undefined,
+  measure: (side: ComparisonSide) => Omit<Baseline, 'name'>,
 ): { readonly beside?: Baseline } {
   return side === undefined ? {} : { beside: { name: side.name, ...measure(side) } }
 }

@@ -21,7 +21,7 @@ interface CpuTime {
 interface Fleet {
   readonly http: HttpClient
   /** Measures central's CPU time during `work`. */
-  spentOn(work: () => Promise<void>): Promise<CpuTime>
+  cpuTimeOf(work: () => Promise<void>): Promise<CpuTime>
 }
 
 export const growthBench: Bench = {
@@ -86,7 +86,7 @@ async function mediansOf(
   const rounds = fleets.map((): CpuTime[] => [])
   for (let round = 0; round <= ROUNDS; round++) {
     for (const [index, fleet] of fleets.entries()) {
-      const spent = await fleet.spentOn(() => work(fleet.http, round))
+      const spent = await fleet.cpuTimeOf(() => work(fleet.http, round))
       if (round > 0) rounds[index]?.push(spent)
     }
   }
@@ -137,7 +137,7 @@ async function startFleet(context: BenchContext, groups: number, sharedKeys = 1)
   context.log(`${groups} groups are declared`)
   return {
     http,
-    async spentOn(work) {
+    async cpuTimeOf(work) {
       await queryScript<CpuTime>(program, 'spent')
       await work()
       return queryScript<CpuTime>(program, 'spent')

@@ -33,9 +33,9 @@ export const inspectorBench: Bench = {
     const { url, apiKey } = await startCentralProgram(context, { dataDir })
     const browser = await chromium.launch({ executablePath: path, args: ['--no-sandbox'] })
     context.teardown(() => browser.close())
-    const page = await signedIn(browser, url, apiKey)
+    const page = await openSignedInPage(browser, url, apiKey)
     const devtools = await page.context().newCDPSession(page)
-    const heldBytes = async (): Promise<number> => {
+    const retainedHeapBytes = async (): Promise<number> => {
       await devtools.send('HeapProfiler.collectGarbage')
       return (await devtools.send('Runtime.getHeapUsage')).usedSize
     }
@@ -48,7 +48,7 @@ export const inspectorBench: Bench = {
         clicks.push(ms)
         took.push(`${name} ${ms.toFixed(0)}`)
       }
-      heaps.push(await heldBytes())
+      heaps.push(await retainedHeapBytes())
       const heldMb = ((heaps.at(-1) ?? 0) / 1e6).toFixed(1)
       context.log(`round ${round + 1}: ${took.join(', ')} ms, page memory ${heldMb} MB`)
     }
@@ -116,7 +116,7 @@ function nodesOf(group: number): readonly string[] {
   return Array.from({ length: NODES / GROUPS }, (_, index) => `n${group}-${index}`)
 }
 
-export async function signedIn(browser: Browser, url: string, apiKey: string): Promise<Page> {
+export async function openSignedInPage(browser: Browser, url: string, apiKey: string): Promise<Page> {
   const page = await browser.newPage()
   await page.goto(url)
   await page.getByLabel('API key').fill(apiKey)

@@ -4,7 +4,7 @@ import { startFleet } from '../../browser/fleet.ts'
 import { quantile } from '../../kit/statistics.test.kit.ts'
 import { needSystemProgram } from '../../kit/system-program.test.kit.ts'
 import type { Bench } from '../bench.ts'
-import { signedIn } from './inspector.ts'
+import { openSignedInPage } from './inspector.ts'
 
 const NODES = 10_000
 const ROUNDS = 7
@@ -27,7 +27,7 @@ export const mapBench: Bench = {
     const timelineMs = performance.now() - startMs
     const browser = await chromium.launch({ executablePath: path, args: ['--no-sandbox'] })
     context.teardown(() => browser.close())
-    const page = await signedIn(browser, fleet.control.url, fleet.control.apiKey())
+    const page = await openSignedInPage(browser, fleet.control.url, fleet.control.apiKey())
     const maps: number[] = []
     for (let round = 0; round < ROUNDS; round++) {
       maps.push(await untilMap(page))

@@ -3,7 +3,7 @@ import { loadavg } from 'node:os'
 import type { Bench } from '../bench.ts'
 import type { Figure } from '../figure.ts'
 import { quantile } from '../../kit/statistics.test.kit.ts'
-import { contains, isTypical, matchingRuns, SLACK_MS } from '../rehearsal/contains.ts'
+import { containsOutcome, isTypical, matchingRuns, SLACK_MS } from '../rehearsal/contains.ts'
 import { type TrialResult, runTrial, SEEDS } from '../rehearsal/play-trial.ts'
 import { startRealCluster } from '../rehearsal/real-cluster.ts'
 import { drawTrials, type Trial } from '../rehearsal/trials.ts'
@@ -26,13 +26,13 @@ export const rehearsalBench: Bench = {
       const played = await runTrial(context, cluster, trial, round)
       all.push(played)
       loads.push(loadavg()[0] ?? 0)
-      context.log(`${round + 1}/${TRIALS} ${lineOf(played)}`)
+      context.log(`${round + 1}/${TRIALS} ${formatTrial(played)}`)
     }
     return figuresOf(all, loads)
   },
 }
 
-function lineOf({ trial, report, outcome }: TrialResult): string {
+function formatTrial({ trial, report, outcome }: TrialResult): string {
   const seconds = (ms: number): string => (ms / 1_000).toFixed(1)
   const { end, reason, endMs } = outcome
   const real = `${end}${reason === null ? '' : ` (${reason})`} after ${seconds(endMs)} s`
@@ -42,15 +42,16 @@ function lineOf({ trial, report, outcome }: TrialResult): string {
       ? `in no run: ${JSON.stringify([report.ends, ...report.reasons.map(one => one.reason)])}`
       : `in ${Math.round(alike.share * 100)} % of the runs, after ${seconds(alike.times.min)} to ${seconds(alike.times.max)} s`
   const order = trial.upstream === undefined ? '' : ` after a soak of ${trial.upstream.soak}`
-  const verdict = contains(report, outcome) ? 'in ' : 'OUT'
+  const verdict = containsOutcome(report, outcome) ? 'in ' : 'OUT'
   return `${verdict} ${trial.policy.uses}${order}, ${trial.name}: ${real}, predicted ${predicted}`
 }
 
 function figuresOf(all: readonly TrialResult[], loads: readonly number[]): readonly Figure[] {
-  const count = (holds: typeof contains): number => all.filter(one => holds(one.report, one.outcome)).length
+  const count = (holds: typeof containsOutcome): number =>
+    all.filter(one => holds(one.report, one.outcome)).length
   const subset = (what: string, has: (trial: Trial) => boolean): Figure => {
     const some = all.filter(({ trial }) => has(trial))
-    const value = some.filter(one => contains(one.report, one.outcome)).length
+    const value = some.filter(one => containsOutcome(one.report, one.outcome)).length
     return { name: `the same with ${what}, of ${some.length}`, unit: '', ours: { value } }
   }
   const alike = all.flatMap(({ report, outcome }) => matchingRuns(report, outcome) ?? [])
@@ -58,14 +59,14 @@ function figuresOf(all: readonly TrialResult[], loads: readonly number[]): reado
   const crossed = all.flatMap(({ trial, outcome }) =>
     all
       .filter(other => other.trial !== trial && other.trial.policy.uses === trial.policy.uses)
-      .map(other => contains(other.report, outcome)),
+      .map(other => containsOutcome(other.report, outcome)),
   )
   const shares = alike.map(({ share }) => share * 100)
   return [
     {
       name: `outcomes within their prediction, of ${all.length}`,
       unit: '',
-      ours: { value: count(contains) },
+      ours: { value: count(containsOutcome) },
       goals: [{ of: 'value', atLeast: CONTAINED_MIN }],
       note: `${SEEDS} runs each, ${SLACK_MS} ms of slack on either side`,
     },

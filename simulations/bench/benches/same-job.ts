@@ -68,7 +68,7 @@ export const sameJobBench: Bench = {
 
 async function measureCase(context: BenchContext, one: Case): Promise<Figure[]> {
   const entries = Object.fromEntries(
-    Array.from({ length: one.keys }, (_, at) => [keyAt(at), textOf(-at - 1)]),
+    Array.from({ length: one.keys }, (_, at) => [keyAt(at), valueForRound(-at - 1)]),
   )
   const fleets = [await startKonorFleet(context, entries)]
   for (const { layout } of one.baselines) {
@@ -98,7 +98,7 @@ async function compare(fleets: readonly Fleet[], { keys }: Case): Promise<Result
   for (let turn = 0; turn < WARM_UP + CHANGES; turn++) {
     const busy = await usageDuring(fleets, async () => {
       for (const { fleet, timesMs } of sides) {
-        const write = fleet.prepare(keyAt((turn * 7_919) % keys), textOf(turn))
+        const write = fleet.prepare(keyAt((turn * 7_919) % keys), valueForRound(turn))
         const startMs = performance.now()
         await write()
         timesMs.push(performance.now() - startMs)
@@ -145,6 +145,6 @@ function keyAt(index: number): string {
   return `key-${String(index).padStart(4, '0')}`
 }
 
-function textOf(turn: number): string {
+function valueForRound(turn: number): string {
   return valueOf(turn).slice(0, VALUE_LENGTH)
 }

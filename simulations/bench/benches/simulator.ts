@@ -48,7 +48,7 @@ export const simulatorBench: Bench = {
 async function measureLarge(gossip: 'off' | 'lan'): Promise<Figure[]> {
   const options = optionsOfSeed(LARGE_SEED, { ...LARGE, gossip })
   const { value, cpuMs } = await timed(() => simulate(options))
-  mustBeGood(value)
+  assertValidRun(value)
   const what = `50 agents, 100 processes, an hour, ${gossip === 'off' ? 'without gossip' : 'with gossip'}`
   return [
     {
@@ -70,7 +70,7 @@ async function measureLarge(gossip: 'off' | 'lan'): Promise<Figure[]> {
 async function measureSeeds(): Promise<Figure> {
   const seeds = Array.from({ length: STANDARD_SEEDS }, (_, index) => index + 1)
   const { cpuMs } = await timed(async () => {
-    for (const seed of seeds) mustBeGood(await simulate(optionsOfSeed(seed)))
+    for (const seed of seeds) assertValidRun(await simulate(optionsOfSeed(seed)))
   })
   return {
     name: 'a seed of the standard mix',
@@ -105,7 +105,7 @@ async function measureRehearsal(): Promise<Figure> {
 }
 
 /** A run that violated an invariant or committed nothing is not a valid speed measurement. */
-function mustBeGood({ violations: [violation], commits }: SimulationResult): void {
+function assertValidRun({ violations: [violation], commits }: SimulationResult): void {
   if (violation !== undefined) throw new Error(`invariant ${violation.promise}: ${violation.what}`)
   if (commits === 0) throw new Error('nothing was committed')
 }

@@ -91,8 +91,8 @@ async function startOnce(context: BenchContext, dataDir: string): Promise<number
 }
 
 async function isServed(path: string): Promise<boolean> {
-  const nothing = (): void => undefined
-  const options = { path, clock: nodeClock, onEvent: nothing, onClosed: nothing }
+  const noop = (): void => undefined
+  const options = { path, clock: nodeClock, onEvent: noop, onClosed: noop }
   try {
     const connection = await openAgentConnection(options)
     try {

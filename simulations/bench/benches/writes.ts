@@ -145,11 +145,11 @@ async function writeFor(durationMs: number, clients: number, write: Write): Prom
 
 /** Returns the median rate and latency across rounds. */
 function summary(rounds: readonly Rate[]): Rate {
-  const middle = (pick: (rate: Rate) => number): number => quantile(rounds.map(pick), 0.5)
+  const median = (pick: (rate: Rate) => number): number => quantile(rounds.map(pick), 0.5)
   return {
     writes: rounds.reduce((sum, rate) => sum + rate.writes, 0),
-    perSecond: { value: middle(rate => rate.perSecond.value) },
-    latencyMs: { value: middle(rate => rate.latencyMs.value), p99: middle(rate => rate.latencyMs.p99) },
+    perSecond: { value: median(rate => rate.perSecond.value) },
+    latencyMs: { value: median(rate => rate.latencyMs.value), p99: median(rate => rate.latencyMs.p99) },
   }
 }
 

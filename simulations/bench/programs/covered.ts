@@ -14,9 +14,9 @@ session.connect()
 await session.post('Profiler.enable')
 await session.post('Profiler.startPreciseCoverage', { callCount: true })
 
-createInterface({ input: process.stdin }).on('line', file => void writeCovered(file))
+createInterface({ input: process.stdin }).on('line', file => void writeCoverage(file))
 
-async function writeCovered(file: string): Promise<void> {
+async function writeCoverage(file: string): Promise<void> {
   const { result } = await session.post('Profiler.takePreciseCoverage')
   const ours = result.filter(({ url }) => url.startsWith(BUILD) && url !== import.meta.url)
   const functions = ours.flatMap(({ url, functions: all }) =>

@@ -7,7 +7,7 @@ import { decodeCentralMessage, encodeAgentMessage } from '../../../runtime/netwo
 import { type AgentMessage, LINK_PROTOCOL, type Welcome } from '../../../runtime/network/links/protocol.ts'
 import { createKeyPair } from '../../../runtime/network/links/secret-stream.ts'
 import { createTcpTransport } from '../../../runtime/network/links/tcp-link.ts'
-import { keepLinked } from '../../../runtime/network/links/keep-linked.ts'
+import { createReconnectingLink } from '../../../runtime/network/links/keep-linked.ts'
 import { nodeRandom } from '../../../runtime/lib/ports/node/node-random.ts'
 import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
 import { platformFacts } from '../../../runtime/lib/ports/node/platform-facts.ts'
@@ -131,7 +131,7 @@ function stayLinked(name: string, onLinked: () => void): void {
     if (++linked === Number(count)) process.stdout.write('up\n')
     onLinked()
   }
-  keepLinked({
+  createReconnectingLink({
     transport: createTcpTransport(),
     dial: {
       address: token.address,

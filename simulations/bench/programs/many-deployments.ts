@@ -1,5 +1,5 @@
-import type { StackEvent } from '../../../actors/stack/context.ts'
-import { stackAddress } from '../../../actors/vocabulary/addresses.ts'
+import type { DeploymentEvent } from '../../../actors/stack/context.ts'
+import { deploymentStateAddress } from '../../../actors/vocabulary/addresses.ts'
 import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
 import { countChanges } from '../../../actors/vocabulary/engine-plan.ts'
 import {
@@ -24,7 +24,7 @@ const ORDERS_PER_JOB = 100
 /** One in this many deployments of a chain's last offer fails. */
 const FAILING = 97
 
-interface Ordered {
+interface PlannedDeployment {
   readonly path: string
   readonly uses: string
   readonly needs?: string
@@ -35,7 +35,7 @@ interface Ordered {
  * Returns the deployments in dependency order: a network, chains of three, and a tenth of `count` as independent
  * buckets.
  */
-function stepsOf(count: number): readonly (readonly Ordered[])[] {
+function planDeployments(count: number): readonly (readonly PlannedDeployment[])[] {
   const chains = Math.floor(count * 0.3)
   const pathOf = (uses: string, at: number): string => `/${TEAMS[at % TEAMS.length]}/${uses}-${at}`
   const buckets = Array.from({ length: count - 1 - chains * CHAIN.length }, (_, at) => ({
@@ -61,8 +61,8 @@ export async function makeDeployments(context: BenchContext, dataDir: string, co
     JSON.stringify({ apiVersion: 'konorkestra/v1', kind, metadata, spec })
   const offer = { form: { properties: { on: { type: 'string' } } }, engines: [{ script: '/module' }] }
   for (const name of ['network', 'bucket', ...CHAIN]) await core.apply(manifest('Offer', { name }, offer))
-  const make = runnerOf(core)
-  for (const step of stepsOf(count)) {
+  const make = createFakeRunner(core)
+  for (const step of planDeployments(count)) {
     for (let from = 0; from < step.length; from += ORDERS_PER_JOB) {
       const some = step.slice(from, from + ORDERS_PER_JOB)
       const documents = some.map(({ path, uses, needs }) =>
@@ -84,13 +84,13 @@ export async function makeDeployments(context: BenchContext, dataDir: string, co
   await journal.close()
 }
 
-function runnerOf({ leader, clock }: TestCore): (ordered: Ordered) => Promise<void> {
+function createFakeRunner({ leader, clock }: TestCore): (ordered: PlannedDeployment) => Promise<void> {
   const random = new SeededRandom('runner')
   const changes = [{ address: 'thing', action: 'add' }] as const
-  const assign: StackEvent = { type: 'ASSIGN', node: 'runner', groups: ['runners'] }
+  const assign: DeploymentEvent = { type: 'ASSIGN', node: 'runner', groups: ['runners'] }
   return async ({ path, needs, fails }) => {
-    const taskNow = (): string => contextAt(leader.view, stackAddress(path))?.task?.id ?? ''
-    if (needs !== undefined) await recordResolution(leader, path, taskNow())
+    const currentTaskId = (): string => contextAt(leader.view, deploymentStateAddress(path))?.task?.id ?? ''
+    if (needs !== undefined) await recordResolution(leader, path, currentTaskId())
     const results: readonly TaskResult[] = [
       { is: 'planned', counts: countChanges(changes), changes, text: '' },
       fails === true
@@ -98,7 +98,7 @@ function runnerOf({ leader, clock }: TestCore): (ordered: Ordered) => Promise<vo
         : { is: 'done', outputs: encodeCanonical({ id: path }) },
     ]
     for (const result of results) {
-      const task = taskNow()
+      const task = currentTaskId()
       await leader.submit(() => ({ input: factsInput({ path, task, events: [assign] }) }))
       await recordProgress({ leader, clock, random }, 'runner', {
         t: 'progress',

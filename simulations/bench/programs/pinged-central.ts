@@ -7,9 +7,9 @@ import { PING_INTERVAL_MS_MAX } from '../../../runtime/server/central/link-host/
 
 const resting = new Set<string>()
 // oxlint-disable-next-line typescript/unbound-method
-const { grantRest } = AgentLinks.prototype
-AgentLinks.prototype.grantRest = function (node: string): number {
-  const restMs = node.startsWith('rare') ? grantRest.call(this, node, PING_INTERVAL_MS_MAX) : 0
+const { grantPingDelay } = AgentLinks.prototype
+AgentLinks.prototype.grantPingDelay = function (node: string): number {
+  const restMs = node.startsWith('rare') ? grantPingDelay.call(this, node, PING_INTERVAL_MS_MAX) : 0
   if (restMs > 0) resting.add(node)
   return restMs
 }

@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { ChildProgram } from '../../kit/child-program.test.kit.ts'
 import { tempDir } from '../../kit/temp-dir.test.kit.ts'
-import { Arrivals } from '../arrivals.ts'
+import { ArrivalLatch } from '../arrivals.ts'
 import type { BenchContext } from '../bench.ts'
 import { startAgentProgram } from './agent.ts'
 import { applyManifests, createToken, startCentralProgram, untilServed } from './central.ts'
@@ -78,7 +78,7 @@ export async function startEtcdFleet(
       return { node, clients: await startClients(context, 'etcd', join(directory, 'node.sock')) }
     }),
   )
-  const acknowledged = new Arrivals(NODES)
+  const acknowledged = new ArrivalLatch(NODES)
   const watcher = await client.watch().prefix(`${layout}/acks/`).create()
   watcher.on('put', pair => acknowledged.arrived(pair.value.toString()))
   context.teardown(() => watcher.cancel())

@@ -19,7 +19,7 @@ const POLICY = { uses: 'gradual', with: { waves: ['1%', '10%', '50%', '100%'], b
 const AGENTS_PER_PROCESS = 2_500
 /** Rare enough that polling adds little to central's CPU time. */
 const SERVED_POLL_MS = 500
-const PATIENCE = { timeoutMs: 600_000 }
+const LONG_TIMEOUT = { timeoutMs: 600_000 }
 
 type Script = Parameters<typeof startCentralScript>[1]
 
@@ -79,7 +79,7 @@ export class SimulatedFleet {
       )
     }
     this.central = await pollUntil('a follower leads', findLeader, {
-      ...PATIENCE,
+      ...LONG_TIMEOUT,
       intervalMs: SERVED_POLL_MS,
     })
     this.followers = this.followers.filter(one => one !== this.central)
@@ -109,7 +109,7 @@ export class SimulatedFleet {
   /** Waits until central has recorded a report on every agent's current link. */
   async untilLinked(): Promise<void> {
     for (const crowd of this.#crowds)
-      await crowd.waitUntil('all agents are linked', () => crowd.stdout.endsWith('up\n'), PATIENCE)
+      await crowd.waitUntil('all agents are linked', () => crowd.stdout.endsWith('up\n'), LONG_TIMEOUT)
   }
 
   /** Rolls out revision 2, and waits until every agent has applied it. */
@@ -122,7 +122,7 @@ export class SimulatedFleet {
       { prefer: 'wait=60' },
     )
     if (status >= 300) throw new Error(`the change was rejected with status ${status}`)
-    await untilServed(http, GROUP, this.#agents, { ...PATIENCE, intervalMs: SERVED_POLL_MS })
+    await untilServed(http, GROUP, this.#agents, { ...LONG_TIMEOUT, intervalMs: SERVED_POLL_MS })
   }
 
   /** Requests the timeline of the rollout until it is complete, as the inspector does. */

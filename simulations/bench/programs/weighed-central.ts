@@ -54,7 +54,7 @@ function assumeGossip(): void {
     notify = listener
     return () => {}
   }
-  ClusterGossip.prototype.postFor = node => {
+  ClusterGossip.prototype.envelopesFor = node => {
     notify?.(node, { status: 'alive', epoch: 1 })
     return {}
   }

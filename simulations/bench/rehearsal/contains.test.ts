@@ -1,5 +1,5 @@
 import test from 'ava'
-import { contains, type Prediction, type RealOutcome, SLACK_MS } from './contains.ts'
+import { containsOutcome, type Prediction, type RealOutcome, SLACK_MS } from './contains.ts'
 
 const between = (min: number, max: number) => ({ min, p10: min, p50: min, p90: max, p99: max, max })
 
@@ -23,8 +23,8 @@ const COMMIT: RealOutcome = { end: 'committed', reason: null, endMs: 3_000, reje
 const ROLLBACK: RealOutcome = { ...COMMIT, end: 'rolled-back', reason: 'stage-timeout', endMs: 8_000 }
 
 test('a prediction contains an outcome only if end, reason, duration and rejections all match', t => {
-  t.true(contains(PREDICTION, COMMIT))
-  t.true(contains(PREDICTION, ROLLBACK))
+  t.true(containsOutcome(PREDICTION, COMMIT))
+  t.true(containsOutcome(PREDICTION, ROLLBACK))
   const others: readonly RealOutcome[] = [
     { ...COMMIT, endMs: 2_000 - SLACK_MS - 1 },
     { ...COMMIT, endMs: 4_000 + SLACK_MS + 1 },
@@ -34,7 +34,7 @@ test('a prediction contains an outcome only if end, reason, duration and rejecti
     { ...ROLLBACK, end: 'paused' },
   ]
   t.deepEqual(
-    others.filter(outcome => contains(PREDICTION, outcome)),
+    others.filter(outcome => containsOutcome(PREDICTION, outcome)),
     [],
   )
 })

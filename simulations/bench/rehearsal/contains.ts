@@ -35,7 +35,7 @@ export function matchingRuns(prediction: Prediction, { end, reason }: RealOutcom
  * A prediction contains an outcome if some runs ended the same way for the same reason, the real duration is within
  * their range, and no more nodes rejected the change than in the worst run.
  */
-export function contains(prediction: Prediction, outcome: RealOutcome): boolean {
+export function containsOutcome(prediction: Prediction, outcome: RealOutcome): boolean {
   const times = matchingRuns(prediction, outcome)?.times
   if (times === undefined || outcome.rejectedShare > prediction.rejected.max) return false
   return isBetween(outcome, times.min, times.max)

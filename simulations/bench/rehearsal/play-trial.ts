@@ -51,8 +51,8 @@ export async function runTrial(
   round: number,
 ): Promise<TrialResult> {
   const { slowP99Ms = SLOW_P99_MS_DEFAULT, rejectPercent = 0, deadProgram, upstream } = trial
-  const calm = { round, slowP99Ms, rejectPercent: 0 }
-  await resetCluster(cluster, calm, upstream === undefined ? IDLE_PATH : PATH)
+  const faultFree = { round, slowP99Ms, rejectPercent: 0 }
+  await resetCluster(cluster, faultFree, upstream === undefined ? IDLE_PATH : PATH)
   await applyManifests(cluster.http, [policyOf(GROUP, trial.policy)])
   if (upstream !== undefined) {
     const after = { groups: [UPSTREAM], soak: upstream.soak }
@@ -66,7 +66,7 @@ export async function runTrial(
     await untilNodes(cluster, 'a program is missed', nodes => nodes.some(one => one.programs === 'missing'))
   }
   const faults = trial.strikes ?? []
-  const entries = { ...calm, rejectPercent, fault: faults.find(isCausedByChange), isChanged: true }
+  const entries = { ...faultFree, rejectPercent, fault: faults.find(isCausedByChange), isChanged: true }
   const change = { apiVersion: 'konorkestra/v1', ...setOf(entries) }
   const flags = ['--slow', `p99=${slowP99Ms}ms`, '--reject', `${rejectPercent}%`, '--faults', 'none']
   const injectFlags = faults.flatMap(fault => ['--inject', injectedFaultText(fault)])
@@ -186,9 +186,9 @@ async function resetCluster(cluster: RealCluster, values: object, upstreamPath: 
   const { central, agents, programs, http } = cluster
   await Promise.all([central, ...agents.values(), ...programs.values()].map(mortal => mortal.start()))
   await abortChange(cluster)
-  const isThere = ({ liveness, programs: there }: GroupNodeView): boolean =>
+  const isNodeReady = ({ liveness, programs: there }: GroupNodeView): boolean =>
     liveness === 'alive' && there === 'running'
-  await untilNodes(cluster, 'all are back', nodes => nodes.every(isThere))
+  await untilNodes(cluster, 'all are back', nodes => nodes.every(isNodeReady))
   await until('the groups are at rest', async () =>
     (await groupsOf(cluster)).every(({ rollout }) => rollout === undefined),
   )
@@ -243,7 +243,7 @@ function until<T>(what: string, check: () => Promise<T>) {
   return pollUntil(what, () => pause(POLL_MS).then(check), { timeoutMs: WAIT_MS_MAX })
 }
 
-const AGAIN_MS = 200
+const RECONNECT_MS = 200
 
 /** Appends central's events to `events` from now on, without gaps even if central is killed. */
 async function followJournal(
@@ -269,7 +269,7 @@ async function followJournal(
   void (async () => {
     await read(first)
     while (!signal.aborted)
-      await pause(AGAIN_MS).then(() => read(open({ 'last-event-id': events.at(-1)?.id ?? '' })))
+      await pause(RECONNECT_MS).then(() => read(open({ 'last-event-id': events.at(-1)?.id ?? '' })))
   })()
 }
 

@@ -21,8 +21,8 @@ export const MEMBERS: ReadonlyMap<string, readonly string[]> = new Map<string, r
   [UPSTREAM, UPSTREAM_NODES],
   [GROUP, NODES],
 ])
-const MOODY_PROGRAM = fileURLToPath(new URL('moody-program.js', import.meta.url))
-const WAITING = { main: fileURLToPath(new URL('load-and-wait.js', import.meta.url)) }
+const FAULTY_PROGRAM = fileURLToPath(new URL('moody-program.js', import.meta.url))
+const PRELOADED_MAIN = { main: fileURLToPath(new URL('load-and-wait.js', import.meta.url)) }
 const START_MS_MAX = 120_000
 /** The startup time is the median of this many recent starts, because machine load varies. */
 const STARTS_KEPT = 3
@@ -107,7 +107,7 @@ export async function startRealCluster(context: BenchContext): Promise<RealClust
   const url = `http://${address}`
   const ports = ['--link', `127.0.0.1:${await freePort()}`, '--gossip', `127.0.0.1:${await freePort('udp')}`]
   const central = new RestartableProcess({
-    load: () => spawnKonor(context, ['up', '--data', dataDir, '--http', address, ...ports], WAITING),
+    load: () => spawnKonor(context, ['up', '--data', dataDir, '--http', address, ...ports], PRELOADED_MAIN),
     isServing: async () => (await fetch(`${url}/health/ready`)).ok,
   })
   await central.start()
@@ -142,13 +142,13 @@ async function restart(target: RestartableProcess): Promise<void> {
 function agentLauncher(context: BenchContext, node: string, socket: string, token: string): Launcher {
   const args = ['agent', '--data', dirname(socket), '--socket', socket, '--name', node, '--token', token]
   return {
-    load: () => spawnKonor(context, args, WAITING),
+    load: () => spawnKonor(context, args, PRELOADED_MAIN),
     isServing: ({ stdout }) => stdout.includes(socket),
   }
 }
 
 function processLauncher(context: BenchContext, group: string, socket: string, node: string): Launcher {
-  const args = [MOODY_PROGRAM, group, socket, node]
+  const args = [FAULTY_PROGRAM, group, socket, node]
   return {
     load: () => new ChildProgram(context, process.execPath, args, { env: QUICK_START }),
     isServing: () => true,

@@ -61,32 +61,33 @@ const JOBS_MAX = 64
 
 /** Parses the flags. Throws `KONOR_CLI_USAGE` with the expected form. */
 export function readRehearseFlags(flags: RehearseFlags): RehearseOptions {
-  refuseOfflineFlags(flags)
+  rejectOfflineFlags(flags)
   const seed =
-    flags.seed === undefined ? undefined : integer('--seed', flags.seed, 0, Number.MAX_SAFE_INTEGER)
-  const count = integer('--seeds', flags.seeds ?? String(SEEDS_DEFAULT), 1, REHEARSAL_SEEDS_MAX)
-  const slow = quantileTime('--slow', flags.slow ?? SLOW_DEFAULT)
-  if (slow.quantile !== 0.99) throw usage('--slow', 'p99=DURATION, such as p99=5s', flags.slow ?? '')
-  const strikes = [...(flags.inject ?? []), ...(flags.strike ?? [])].map(parseInjectedFault)
-  if (strikes.length > INJECTED_FAULTS_MAX)
-    throw usage('--inject', `at most ${INJECTED_FAULTS_MAX}`, String(strikes.length))
+    flags.seed === undefined ? undefined : parseInteger('--seed', flags.seed, 0, Number.MAX_SAFE_INTEGER)
+  const count = parseInteger('--seeds', flags.seeds ?? String(SEEDS_DEFAULT), 1, REHEARSAL_SEEDS_MAX)
+  const slow = parseQuantileTime('--slow', flags.slow ?? SLOW_DEFAULT)
+  if (slow.quantile !== 0.99) throw usageError('--slow', 'p99=DURATION, such as p99=5s', flags.slow ?? '')
+  const injected = [...(flags.inject ?? []), ...(flags.strike ?? [])].map(parseInjectedFault)
+  if (injected.length > INJECTED_FAULTS_MAX)
+    throw usageError('--inject', `at most ${INJECTED_FAULTS_MAX}`, String(injected.length))
   return {
     seeds: seed === undefined ? Array.from({ length: count }, (_, index) => index + 1) : [seed],
     isSingleSeed: seed !== undefined,
-    nodes: flags.nodes === undefined ? undefined : integer('--nodes', flags.nodes, 1, REHEARSAL_NODES_MAX),
-    processes: integer('--processes', flags.processes ?? '1', 0, REHEARSAL_PROCESSES_MAX),
+    nodes:
+      flags.nodes === undefined ? undefined : parseInteger('--nodes', flags.nodes, 1, REHEARSAL_NODES_MAX),
+    processes: parseInteger('--processes', flags.processes ?? '1', 0, REHEARSAL_PROCESSES_MAX),
     policy: flags.policy,
-    faults: profile(flags.faults ?? defaultFaults(strikes)),
-    strikes,
-    rejectShare: share('--reject', flags.reject ?? '0%'),
+    faults: parseFaultProfile(flags.faults ?? defaultFaults(injected)),
+    strikes: injected,
+    rejectShare: parseShare('--reject', flags.reject ?? '0%'),
     slowP99Ms: slow.ms,
-    jobs: flags.jobs === undefined ? undefined : integer('--jobs', flags.jobs, 1, JOBS_MAX),
+    jobs: flags.jobs === undefined ? undefined : parseInteger('--jobs', flags.jobs, 1, JOBS_MAX),
     limits: limitsOf(flags),
   }
 }
 
 /** Rejects offline-only flags, because a real cluster has its own nodes, processes and policies. */
-function refuseOfflineFlags({ nodes, processes, policy, jobs }: RehearseFlags): void {
+function rejectOfflineFlags({ nodes, processes, policy, jobs }: RehearseFlags): void {
   if (nodes !== undefined) return
   const given = Object.entries({ processes, policy, jobs }).find(([, value]) => value !== undefined)
   if (given === undefined) return
@@ -97,18 +98,18 @@ function refuseOfflineFlags({ nodes, processes, policy, jobs }: RehearseFlags): 
 function limitsOf(flags: RehearseFlags): RehearsalLimits {
   const { maxRollback, maxPaused, maxFailed, maxBlast, maxRejected, maxTime } = flags
   return {
-    ...(maxRollback === undefined ? {} : { maxRollback: share('--max-rollback', maxRollback) }),
-    ...(maxPaused === undefined ? {} : { maxPaused: share('--max-paused', maxPaused) }),
-    ...(maxFailed === undefined ? {} : { maxFailed: share('--max-failed', maxFailed) }),
-    ...(maxBlast === undefined ? {} : { maxBlast: share('--max-blast', maxBlast) }),
-    ...(maxRejected === undefined ? {} : { maxRejected: share('--max-rejected', maxRejected) }),
-    ...(maxTime === undefined ? {} : { maxTime: quantileTime('--max-time', maxTime) }),
+    ...(maxRollback === undefined ? {} : { maxRollback: parseShare('--max-rollback', maxRollback) }),
+    ...(maxPaused === undefined ? {} : { maxPaused: parseShare('--max-paused', maxPaused) }),
+    ...(maxFailed === undefined ? {} : { maxFailed: parseShare('--max-failed', maxFailed) }),
+    ...(maxBlast === undefined ? {} : { maxBlast: parseShare('--max-blast', maxBlast) }),
+    ...(maxRejected === undefined ? {} : { maxRejected: parseShare('--max-rejected', maxRejected) }),
+    ...(maxTime === undefined ? {} : { maxTime: parseQuantileTime('--max-time', maxTime) }),
   }
 }
 
-function profile(text: string): FaultProfile {
+function parseFaultProfile(text: string): FaultProfile {
   const found = FAULT_PROFILES.find(name => name === text)
-  if (found === undefined) throw usage('--faults', FAULT_PROFILES.join(', '), text)
+  if (found === undefined) throw usageError('--faults', FAULT_PROFILES.join(', '), text)
   return found
 }
 
@@ -117,41 +118,45 @@ function parseInjectedFault(text: string): InjectedFault {
   const [, name, node, at = '', lasts = ''] =
     /^([a-z-]+)(?:=([^,]+))?,at=([^,]+),for=([^,]+)$/.exec(text) ?? []
   if (name === undefined)
-    throw usage('--inject', 'KIND=NODE,at=DURATION,for=DURATION, such as node-lost=n2,at=1s,for=5m', text)
+    throw usageError(
+      '--inject',
+      'KIND=NODE,at=DURATION,for=DURATION, such as node-lost=n2,at=1s,for=5m',
+      text,
+    )
   const kind = INJECTED_FAULT_KINDS.find(known => known === name)
-  if (kind === undefined) throw usage('--inject', INJECTED_FAULT_KINDS.join(', '), name)
+  if (kind === undefined) throw usageError('--inject', INJECTED_FAULT_KINDS.join(', '), name)
   return { kind, ...(node === undefined ? {} : { node }), atMs: parseFaultMs(at), forMs: parseFaultMs(lasts) }
 }
 
 function parseFaultMs(text: string): number {
   const ms = parseDuration(text)
   if (ms !== undefined && ms <= REHEARSAL_HORIZON_MS) return ms
-  throw usage('--inject', `a duration of at most ${REHEARSAL_HORIZON_MS / 60_000}m, such as 8s`, text)
+  throw usageError('--inject', `a duration of at most ${REHEARSAL_HORIZON_MS / 60_000}m, such as 8s`, text)
 }
 
-function integer(flag: string, text: string, least: number, most: number): number {
+function parseInteger(flag: string, text: string, least: number, most: number): number {
   const value = Number(text)
   if (/^[0-9]+$/.test(text) && value >= least && value <= most) return value
-  throw usage(flag, `a number from ${least} to ${most}`, text)
+  throw usageError(flag, `a number from ${least} to ${most}`, text)
 }
 
 /** Parses `5%` as 0.05. */
-function share(flag: string, text: string): number {
+function parseShare(flag: string, text: string): number {
   const [, percent] = /^([0-9]+(?:\.[0-9]+)?)%$/.exec(text) ?? []
-  if (percent === undefined || Number(percent) > 100) throw usage(flag, 'a percentage such as 5%', text)
+  if (percent === undefined || Number(percent) > 100) throw usageError(flag, 'a percentage such as 5%', text)
   return Number(percent) / 100
 }
 
 /** Parses `p99=2m`. A bare duration means p100. */
-function quantileTime(flag: string, text: string): { readonly quantile: number; readonly ms: number } {
+function parseQuantileTime(flag: string, text: string): { readonly quantile: number; readonly ms: number } {
   const [, percent = '100', duration = ''] = /^(?:p([0-9]{1,3})=)?(.+)$/.exec(text) ?? []
   const ms = parseDuration(duration)
   const quantile = Number(percent) / 100
   if (ms === undefined || quantile <= 0 || quantile > 1)
-    throw usage(flag, 'pNN=DURATION, such as p99=2m', text)
+    throw usageError(flag, 'pNN=DURATION, such as p99=2m', text)
   return { quantile, ms }
 }
 
-function usage(flag: string, expected: string, got: string): KonorError {
+function usageError(flag: string, expected: string, got: string): KonorError {
   return new KonorError('KONOR_CLI_USAGE', `${flag}: expected ${expected}, got ${JSON.stringify(got)}`)
 }

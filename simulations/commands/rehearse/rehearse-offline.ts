@@ -4,7 +4,7 @@ import { offlineTopology } from '../../../runtime/core/rehearsals/offline-topolo
 import type { RehearsalOutcome } from '../../../runtime/core/rehearsals/rehearsal-outcome.ts'
 import { REHEARSAL_HORIZON_MS, type RehearsalSpec } from '../../../runtime/core/rehearsals/rehearsal-spec.ts'
 import type { RehearsalReport } from '../../../runtime/core/rehearsals/rehearsal-report.ts'
-import { reportOf, assumptionNotes } from '../../../runtime/core/rehearsals/report-of.ts'
+import { buildRehearsalReport, assumptionNotes } from '../../../runtime/core/rehearsals/report-of.ts'
 import {
   processNotes,
   refuseUntargetedFaults,
@@ -17,7 +17,7 @@ import type { RehearseOptions } from './rehearse-flags.ts'
 import { createWorkerRehearser } from './worker-rehearser.ts'
 import { KINDS } from '../../../runtime/kinds.ts'
 
-export interface OfflinePlay {
+export interface OfflineRunOptions {
   /** Stops the rehearsal early. The report then covers the completed seeds. */
   readonly signal: AbortSignal
   onOutcome(outcome: RehearsalOutcome, tally: Tally): void
@@ -27,7 +27,7 @@ export interface OfflinePlay {
 export async function rehearseOffline(
   files: readonly string[],
   options: RehearseOptions & { readonly nodes: number },
-  { signal, onOutcome }: OfflinePlay,
+  { signal, onOutcome }: OfflineRunOptions,
 ): Promise<RehearsalReport> {
   const documents = parseManifests(await readManifests(files), KINDS)
   const { nodes, processes, policy, faults, strikes, rejectShare, slowP99Ms, seeds } = options
@@ -56,5 +56,11 @@ export async function rehearseOffline(
     ...assumptionNotes(spec),
     ...processNotes(spec),
   ]
-  return reportOf(tally, { spec, seeds, version: programVersion(), limits: options.limits, notes })
+  return buildRehearsalReport(tally, {
+    spec,
+    seeds,
+    version: programVersion(),
+    limits: options.limits,
+    notes,
+  })
 }

@@ -67,8 +67,8 @@ function renderEnds({ ends, shares, runs }: RehearsalReport): string {
 
 function renderTimes({ commitMs, blastRadius, rejected }: RehearsalReport): string {
   const blast = `blast radius     worst ${percent(blastRadius.max)}, mean ${percent(blastRadius.mean)} of the nodes`
-  const harm = `${blast}\n${renderRejected(rejected)}`
-  if (commitMs === null) return `time to commit   never\n${harm}`
+  const impact = `${blast}\n${renderRejected(rejected)}`
+  if (commitMs === null) return `time to commit   never\n${impact}`
   const { p50, p90, p99, max } = commitMs
   const times = [
     `p50 ${duration(p50)}`,
@@ -76,7 +76,7 @@ function renderTimes({ commitMs, blastRadius, rejected }: RehearsalReport): stri
     `p99 ${duration(p99)}`,
     `max ${duration(max)}`,
   ]
-  return `time to commit   ${times.join(', ')}\n${harm}`
+  return `time to commit   ${times.join(', ')}\n${impact}`
 }
 
 /** Renders rejections separately, because a quorum can commit despite them and the outcome counts hide that. */

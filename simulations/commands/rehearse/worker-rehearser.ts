@@ -19,7 +19,7 @@ export function createWorkerRehearser(threads: number): Rehearser {
       const signal = AbortSignal.any([stop.signal, options.signal])
       const count = Math.max(1, Math.min(threads, seeds.length))
       try {
-        const all = Array.from({ length: count }, () => playInThread(spec, queue, { ...options, signal }))
+        const all = Array.from({ length: count }, () => runInWorker(spec, queue, { ...options, signal }))
         await Promise.all(all)
       } finally {
         stop.abort()
@@ -29,7 +29,7 @@ export function createWorkerRehearser(threads: number): Rehearser {
 }
 
 /** Runs one thread until the queue is empty or the signal aborts. */
-async function playInThread(
+async function runInWorker(
   spec: RehearsalSpec,
   queue: number[],
   options: RehearserRunOptions,

@@ -9,16 +9,16 @@ const STACK_LINES_MAX = 4
  * Like `simulate`, but reports uncaught exceptions and unhandled rejections as violations. Otherwise they would
  * terminate the process without naming the seed.
  */
-export const simulateCaught: typeof simulate = async (...args): Promise<SimulationResult> => {
-  const strays: unknown[] = []
-  const catchOne = (stray: unknown): void => void strays.push(stray)
+export const simulateCatchingErrors: typeof simulate = async (...args): Promise<SimulationResult> => {
+  const uncaught: unknown[] = []
+  const catchOne = (error: unknown): void => void uncaught.push(error)
   process.on('unhandledRejection', catchOne)
   process.on('uncaughtException', catchOne)
   try {
     const result = await simulate(...args)
     // Node emits unhandled rejections after the microtask queue drains.
     await turn()
-    const messages = new Set(strays.map(textOf))
+    const messages = new Set(uncaught.map(formatError))
     const violations = [...messages].map(text => ({ promise: 0, what: `uncaught ${text}` }))
     return violations.length === 0 ? result : { ...result, violations: [...violations, ...result.violations] }
   } finally {
@@ -28,7 +28,7 @@ export const simulateCaught: typeof simulate = async (...args): Promise<Simulati
 }
 
 /** Returns the error's message and the top of its stack. */
-function textOf(stray: unknown): string {
-  if (!(stray instanceof Error)) return String(stray)
-  return (stray.stack ?? stray.message).split('\n').slice(0, STACK_LINES_MAX).join('\n')
+function formatError(error: unknown): string {
+  if (!(error instanceof Error)) return String(error)
+  return (error.stack ?? error.message).split('\n').slice(0, STACK_LINES_MAX).join('\n')
 }

@@ -1,7 +1,7 @@
 import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
 import type { Origin } from '../../fork/start-fork.ts'
 import {
-  type Continued,
+  type ForkResult,
   continueFrom,
   FORK_FAULTS,
   type ForkFaults,
@@ -12,9 +12,9 @@ import { renderTrace } from '../../trace/render-trace.ts'
 import type { JobView } from '../../../runtime/core/contract/views.ts'
 import type { Journal } from '../../../runtime/journal/journal.ts'
 import type { Session } from '../../../runtime/cli/session.ts'
-import { programCommit, violationsText } from './render-run.ts'
-import { seedsOf } from './parse-simulate.ts'
-import { excerptOf, marked } from './render-failure.ts'
+import { programCommit, renderViolations } from './render-run.ts'
+import { parseSeeds } from './parse-simulate.ts'
+import { excerptTrace, markViolations } from './render-failure.ts'
 
 /** Maximum number of names in a header line. */
 const NAMES_MAX = 8
@@ -33,17 +33,17 @@ export async function continueJournal(
   flags: ContinueFlags,
 ): Promise<boolean> {
   const { io } = session
-  const faults = faultsOf(flags)
-  const seeds = seedsOf({ seeds: flags.seeds ?? '1..1' }) ?? { from: 1, to: 1 }
+  const faults = parseFaults(flags)
+  const seeds = parseSeeds({ seeds: flags.seeds ?? '1..1' }) ?? { from: 1, to: 1 }
   const origin = await originAt(journal, seq)
   const isText = session.format === 'table'
-  if (isText) io.out(headOf(origin, faults, seeds))
-  const runs: Continued[] = []
+  if (isText) io.out(renderHeader(origin, faults, seeds))
+  const runs: ForkResult[] = []
   for (let seed = seeds.from; seed <= seeds.to; seed++) {
     io.progress(`seed ${seed} of ${seeds.from}..${seeds.to}`)
     const run = await continueFrom(origin, seed, faults)
     runs.push(run)
-    if (run.violations.length > 0 && isText) io.out(failureOf(run))
+    if (run.violations.length > 0 && isText) io.out(renderFailure(run))
   }
   io.progress(undefined)
   const [first] = runs
@@ -58,12 +58,13 @@ export async function continueJournal(
   await session.print({
     data,
     names: openJobs(origin).map(id => `job/${id}`),
-    text: () => (runs.length === 1 && first !== undefined ? traceOf(first) : '') + outcomesOf(runs),
+    text: () =>
+      (runs.length === 1 && first !== undefined ? renderRunTrace(first) : '') + renderOutcomes(runs),
   })
   return runs.every(({ violations }) => violations.length === 0)
 }
 
-function faultsOf({ faults = 'none' }: ContinueFlags): ForkFaults {
+function parseFaults({ faults = 'none' }: ContinueFlags): ForkFaults {
   const known = FORK_FAULTS.find(one => one === faults)
   if (known !== undefined) return known
   throw new KonorError(
@@ -72,7 +73,7 @@ function faultsOf({ faults = 'none' }: ContinueFlags): ForkFaults {
   )
 }
 
-function headOf(
+function renderHeader(
   origin: Origin,
   faults: ForkFaults,
   { from, to }: { readonly from: number; readonly to: number },
@@ -96,30 +97,32 @@ function namesOf(names: readonly string[]): string {
   return `${names.slice(0, NAMES_MAX).join(', ')} and ${names.length - NAMES_MAX} more`
 }
 
-function traceOf({ traceLines, stormAtMs, violations }: Continued): string {
-  const lines = traceLines().filter(({ atMs }) => atMs >= Math.min(stormAtMs, 1))
-  const text = renderTrace(marked(lines, violations))
-  return text === '' ? '' : `\n${excerptOf(text)}`
+function renderRunTrace({ traceLines, faultPhaseAtMs, violations }: ForkResult): string {
+  const lines = traceLines().filter(({ atMs }) => atMs >= Math.min(faultPhaseAtMs, 1))
+  const text = renderTrace(markViolations(lines, violations))
+  return text === '' ? '' : `\n${excerptTrace(text)}`
 }
 
-function failureOf(run: Continued): string {
-  return `FAILED, seed ${run.options.seed}:\n${violationsText(run.violations)}`
+function renderFailure(run: ForkResult): string {
+  return `FAILED, seed ${run.options.seed}:\n${renderViolations(run.violations)}`
 }
 
 /** Summarizes the outcomes of each open job over all runs, most frequent first. */
-function outcomesOf(runs: readonly Continued[]): string {
-  const fates = new Map<string, Map<string, number>>()
+function renderOutcomes(runs: readonly ForkResult[]): string {
+  const outcomesByJob = new Map<string, Map<string, number>>()
   for (const { open } of runs)
     for (const job of open) {
-      const counts = fates.get(job.id) ?? new Map<string, number>()
-      const fate = jobOutcomeOf(job)
-      fates.set(job.id, counts.set(fate, (counts.get(fate) ?? 0) + 1))
+      const counts = outcomesByJob.get(job.id) ?? new Map<string, number>()
+      const jobOutcome = jobOutcomeOf(job)
+      outcomesByJob.set(job.id, counts.set(jobOutcome, (counts.get(jobOutcome) ?? 0) + 1))
     }
-  const lines = [...fates].flatMap(([id, counts]) => [
+  const lines = [...outcomesByJob].flatMap(([id, counts]) => [
     `job ${id}`,
     ...[...counts]
       .toSorted(([, a], [, b]) => b - a)
-      .map(([fate, times]) => `  ${runs.length === 1 ? '' : `${times} of ${runs.length}: `}${fate}`),
+      .map(
+        ([jobOutcome, times]) => `  ${runs.length === 1 ? '' : `${times} of ${runs.length}: `}${jobOutcome}`,
+      ),
   ])
   const broken = runs.filter(({ violations }) => violations.length > 0).length
   const verdict =

@@ -37,16 +37,18 @@ export interface SeedRange {
 }
 
 /** Returns the requested seeds, or undefined if none are specified. */
-export function seedsOf({ seed, seeds }: SimulateFlags): SeedRange | undefined {
-  if (seed !== undefined && seeds !== undefined) throw usage('specify --seed or --seeds, not both')
-  if (seed !== undefined) return { from: seedOf(seed), to: seedOf(seed) }
+export function parseSeeds({ seed, seeds }: SimulateFlags): SeedRange | undefined {
+  if (seed !== undefined && seeds !== undefined) throw usageError('specify --seed or --seeds, not both')
+  if (seed !== undefined) return { from: parseSeed(seed), to: parseSeed(seed) }
   if (seeds === undefined) return undefined
   const [from = '', to, ...more] = seeds.split('..')
   if (to === undefined || more.length > 0)
-    throw usage(`--seeds: expected A..B, such as 1..100, got ${JSON.stringify(seeds)}`)
-  const range = { from: seedOf(from), to: seedOf(to) }
-  if (range.to < range.from) throw usage(`--seeds: the first seed must not exceed the last, got ${seeds}`)
-  if (range.to - range.from >= SEEDS_MAX) throw usage(`--seeds: at most ${SEEDS_MAX} seeds, got ${seeds}`)
+    throw usageError(`--seeds: expected A..B, such as 1..100, got ${JSON.stringify(seeds)}`)
+  const range = { from: parseSeed(from), to: parseSeed(to) }
+  if (range.to < range.from)
+    throw usageError(`--seeds: the first seed must not exceed the last, got ${seeds}`)
+  if (range.to - range.from >= SEEDS_MAX)
+    throw usageError(`--seeds: at most ${SEEDS_MAX} seeds, got ${seeds}`)
   return range
 }
 
@@ -54,7 +56,8 @@ export function seedsOf({ seed, seeds }: SimulateFlags): SeedRange | undefined {
 export function givenOptions({ set = [], only }: SimulateFlags): Partial<SimulationOptions> {
   const parts = set.map(text => {
     const option = readOption(text)
-    if (option === undefined) throw usage(`--set: cannot set ${JSON.stringify(text)}${validValuesHint(text)}`)
+    if (option === undefined)
+      throw usageError(`--set: cannot set ${JSON.stringify(text)}${validValuesHint(text)}`)
     return option
   })
   const chosen = only === undefined ? {} : { only: only === 'none' ? [] : only.split(',') }
@@ -82,35 +85,35 @@ const KINDS: ReadonlyMap<string, readonly string[]> = new Map<string, readonly s
 ])
 
 /** Rejects flags that do not apply to a run of several seeds. */
-export function refuseForMany(flags: SimulateFlags): void {
+export function rejectSingleRunFlags(flags: SimulateFlags): void {
   const conflicting = (['only', 'shrink', 'trace'] as const).find(flag => flags[flag] !== undefined)
-  if (conflicting !== undefined) throw usage(`--${conflicting} applies to a single run: add --seed`)
+  if (conflicting !== undefined) throw usageError(`--${conflicting} applies to a single run: add --seed`)
   if (flags.for !== undefined && flags.seeds !== undefined)
-    throw usage('specify --for or --seeds, not both: --for runs random seeds')
+    throw usageError('specify --for or --seeds, not both: --for runs random seeds')
 }
 
-export function jobsOf({ jobs }: SimulateFlags): number {
+export function parseJobs({ jobs }: SimulateFlags): number {
   if (jobs === undefined) return 1
   if (/^([1-9]|[1-5]\d|6[0-4])$/.test(jobs)) return Number(jobs)
-  throw usage(`--jobs: expected a number from 1 to 64, got ${JSON.stringify(jobs)}`)
+  throw usageError(`--jobs: expected a number from 1 to 64, got ${JSON.stringify(jobs)}`)
 }
 
 /** Returns the `--for` duration in milliseconds, or undefined if it is not set. */
-export function durationOf(flags: SimulateFlags): number | undefined {
+export function parseForDuration(flags: SimulateFlags): number | undefined {
   if (flags.for === undefined) return undefined
   const durationMs = parseDuration(flags.for)
   if (durationMs === undefined || durationMs === 0)
-    throw usage(
+    throw usageError(
       `--for: expected a duration above zero, such as 90s, 10m or 1h30m, got ${JSON.stringify(flags.for)}`,
     )
   return durationMs
 }
 
-function seedOf(text: string): number {
+function parseSeed(text: string): number {
   if (SEED.test(text)) return Number(text)
-  throw usage(`a seed must be a non-negative integer, got ${JSON.stringify(text)}`)
+  throw usageError(`a seed must be a non-negative integer, got ${JSON.stringify(text)}`)
 }
 
-export function usage(message: string): KonorError {
+export function usageError(message: string): KonorError {
   return new KonorError('KONOR_CLI_USAGE', message)
 }

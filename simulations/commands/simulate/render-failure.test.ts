@@ -1,6 +1,6 @@
 import test from 'ava'
-import { excerptOf, marked, rebased } from './render-failure.ts'
-import { violationsText } from './render-run.ts'
+import { excerptTrace, markViolations, rebaseTime } from './render-failure.ts'
+import { renderViolations } from './render-run.ts'
 import { renderTrace } from '../../trace/render-trace.ts'
 
 const trace = Array.from({ length: 200 }, (_, index) => ({
@@ -11,7 +11,7 @@ const trace = Array.from({ length: 200 }, (_, index) => ({
 const broken = { promise: 2, what: 'n1/a saw web@2 at 12.345 s, which its policy never allowed' }
 
 test('a violation is marked at its time, and the excerpt leads up to it', t => {
-  const lines = excerptOf(renderTrace(marked(trace, [broken])))
+  const lines = excerptTrace(renderTrace(markViolations(trace, [broken])))
     .trimEnd()
     .split('\n')
   const mark = lines.findIndex(line => line.includes('!!'))
@@ -26,18 +26,18 @@ test('a violation is marked at its time, and the excerpt leads up to it', t => {
 })
 
 test('the excerpt shows the end of the trace if the violation has no time', t => {
-  const text = excerptOf(renderTrace(marked(trace, [{ promise: 5, what: 'it never settles' }])))
+  const text = excerptTrace(renderTrace(markViolations(trace, [{ promise: 5, what: 'it never settles' }])))
   t.regex(text, /did thing 199\n$/)
   t.false(text.includes('!!'))
 })
 
 test("a violation's time can be rebased to the start of the trace", t => {
-  t.is(rebased(broken, 12_000).what, 'n1/a saw web@2 at 0.345 s, which its policy never allowed')
+  t.is(rebaseTime(broken, 12_000).what, 'n1/a saw web@2 at 0.345 s, which its policy never allowed')
 })
 
 test('violations are truncated per guarantee, so that other guarantees stay visible', t => {
   const many = Array.from({ length: 100 }, (_, index) => ({ promise: 2, what: `finding ${index}` }))
-  const lines = violationsText([...many, { promise: 5, what: 'it never settles' }])
+  const lines = renderViolations([...many, { promise: 5, what: 'it never settles' }])
     .trimEnd()
     .split('\n')
   t.is(lines.length, 7)

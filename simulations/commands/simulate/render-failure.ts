@@ -11,7 +11,10 @@ const TURNS_SHOWN_MAX = 40
 const MARKS_MAX = 3
 
 /** Inserts a marker into the trace for each violation whose message contains a time. */
-export function marked(trace: readonly TraceLine[], violations: readonly Violation[]): readonly TraceLine[] {
+export function markViolations(
+  trace: readonly TraceLine[],
+  violations: readonly Violation[],
+): readonly TraceLine[] {
   const marks = violations.flatMap(({ what }): TraceLine[] => {
     const atMs = timeIn(what)
     return atMs === undefined ? [] : [{ atMs, who: '!!', what: `violation: ${what}`, kind: 'turn' }]
@@ -21,7 +24,7 @@ export function marked(trace: readonly TraceLine[], violations: readonly Violati
 }
 
 /** Rewrites a violation's time relative to the start of the trace. */
-export function rebased({ promise, what }: Violation, originMs: number): Violation {
+export function rebaseTime({ promise, what }: Violation, originMs: number): Violation {
   return {
     promise,
     what: what.replace(TIME, (_, s: string) => ` at ${(Number(s) - originMs / 1_000).toFixed(3)} s`),
@@ -32,7 +35,7 @@ export function rebased({ promise, what }: Violation, originMs: number): Violati
  * Returns the part of a trace that leads to its first marker, or to its end. Of earlier lines, it retains only faults
  * and operations.
  */
-export function excerptOf(text: string): string {
+export function excerptTrace(text: string): string {
   const lines = text.split('\n').slice(0, -1)
   if (lines.length <= LINES_SHOWN_MAX) return text
   const mark = lines.findIndex(line => MARK.test(line))

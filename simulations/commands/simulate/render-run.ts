@@ -38,12 +38,12 @@ const GUARANTEES: readonly string[] = [
 const SHOWN_PER_GUARANTEE_MAX = 3
 
 /** Returns the line that identifies a run. It suffices to reproduce the run. */
-export function identityOf(commit: string, options: SimulationOptions): string {
+export function renderRunIdentity(commit: string, options: SimulationOptions): string {
   return `seed ${options.seed}  commit ${commit}  ${describeOptions(options)}\n`
 }
 
 /** Returns the command that reproduces the run exactly. */
-export function commandOf(
+export function rerunCommand(
   { seed, only }: SimulationOptions,
   set: readonly string[],
   ...flags: string[]
@@ -53,17 +53,17 @@ export function commandOf(
   return ['konor simulate', `--seed ${seed}`, ...settings, ...chosen, ...flags].join(' ')
 }
 
-export function verdictOf(run: RunSummary): string {
+export function renderVerdict(run: RunSummary): string {
   const { violations, commits, records, events, virtualMs, traceHash } = run
   const figures = `${commits} commits, ${records} records, ${events} events in ${(virtualMs / 1_000).toFixed(0)} s of virtual time`
   if (violations.length === 0 && commits === 0)
     return `FAILED: no revision was committed, so the run proves nothing (${figures})\n`
   if (violations.length === 0) return `all invariants held: ${figures}, trace ${traceHash}\n`
-  return `FAILED (${figures}, trace ${traceHash})\n${violationsText(violations)}`
+  return `FAILED (${figures}, trace ${traceHash})\n${renderViolations(violations)}`
 }
 
 /** Formats violations by guarantee, in order of discovery. Shows the first few of each and counts the rest. */
-export function violationsText(violations: readonly Violation[]): string {
+export function renderViolations(violations: readonly Violation[]): string {
   const guarantees = [...new Set(violations.map(({ promise }) => promise))]
   return guarantees
     .map(promise => {

@@ -1,12 +1,12 @@
 import { summaryOf } from '../../run/run-summary.ts'
-import { playScenario, formatScenario, linesSinceStorm } from '../../scenarios/play-scenario.ts'
+import { playScenario, formatScenario, linesSinceFaultPhase } from '../../scenarios/play-scenario.ts'
 import type { Scenario } from '../../scenarios/scenario.ts'
 import { SCENARIOS } from '../../scenarios/scenarios.ts'
 import type { Session } from '../../../runtime/cli/session.ts'
 import type { SimulateFlags } from './parse-simulate.ts'
-import { rebased } from './render-failure.ts'
-import { verdictOf } from './render-run.ts'
-import { usage } from './parse-simulate.ts'
+import { rebaseTime } from './render-failure.ts'
+import { renderVerdict } from './render-run.ts'
+import { usageError } from './parse-simulate.ts'
 
 /** Flags that conflict with `--scenario`. */
 const CONFLICTING_FLAGS = ['seed', 'seeds', 'jobs', 'for', 'set', 'only', 'shrink'] as const
@@ -14,26 +14,26 @@ const CONFLICTING_FLAGS = ['seed', 'seeds', 'jobs', 'for', 'set', 'only', 'shrin
 /** Runs `konor simulate --scenario NAME`. Returns whether all guarantees held. */
 export async function runScenario(session: Session, flags: SimulateFlags, name: string): Promise<boolean> {
   const conflicting = CONFLICTING_FLAGS.find(flag => flags[flag] !== undefined)
-  if (conflicting !== undefined) throw usage(`--scenario cannot be combined with --${conflicting}`)
+  if (conflicting !== undefined) throw usageError(`--scenario cannot be combined with --${conflicting}`)
   if (name === 'list') return list(session)
   const scenario = SCENARIOS.find(one => one.name === name)
   if (scenario === undefined)
-    throw usage(
+    throw usageError(
       `--scenario: unknown scenario ${JSON.stringify(name)}. Use one of: ${SCENARIOS.map(one => one.name).join(', ')}`,
     )
   const result = await playScenario(scenario)
   const { violations: found, ...rest } = summaryOf(result)
-  const violations = found.map(one => rebased(one, result.stormAtMs))
+  const violations = found.map(one => rebaseTime(one, result.faultPhaseAtMs))
   const summary = { ...rest, violations }
   const { about, shows } = scenario
-  const story = linesSinceStorm(result)
+  const traceText = linesSinceFaultPhase(result)
   const { commits, traceHash } = summary
   const again = `rerun:  konor simulate --scenario ${name}\n`
   await session.print({
-    data: { scenario: name, shows, about, violations, commits, traceHash, story },
+    data: { scenario: name, shows, about, violations, commits, traceHash, story: traceText },
     names: [`scenario/${name}`],
     text: () =>
-      `${formatScenario(scenario, result)}\n${verdictOf(summary)}${violations.length === 0 ? '' : again}`,
+      `${formatScenario(scenario, result)}\n${renderVerdict(summary)}${violations.length === 0 ? '' : again}`,
   })
   return violations.length === 0 && commits > 0
 }

@@ -20,31 +20,32 @@ export async function runSeeds(options: RunSeedsOptions): Promise<void> {
 }
 
 async function work(options: RunSeedsOptions): Promise<void> {
-  while (!(await workUntilGone(options))) {
+  while (!(await runSeedsInChild(options))) {
     // Start a new process for the next seed. Each consumes at least one seed, so the loop terminates.
   }
 }
 
 /** Returns true if no seed is left, or false if the process exited during a run. */
-async function workUntilGone({ nextSeed, given, onRun }: RunSeedsOptions): Promise<boolean> {
+async function runSeedsInChild({ nextSeed, given, onRun }: RunSeedsOptions): Promise<boolean> {
   const child = fork(SEED_PROCESS)
-  let underWay: SimulationOptions | undefined
+  let inProgress: SimulationOptions | undefined
   try {
     return await new Promise<boolean>((resolve, reject) => {
       const next = (): void => {
         const seed = nextSeed()
-        underWay = seed === undefined ? undefined : optionsOfSeed(seed, given)
-        if (underWay === undefined) resolve(true)
-        else child.send(underWay)
+        inProgress = seed === undefined ? undefined : optionsOfSeed(seed, given)
+        if (inProgress === undefined) resolve(true)
+        else child.send(inProgress)
       }
       child.on('message', (answer: SeedResponse) => {
-        onRun('summary' in answer ? answer.summary : brokenRun(answer.options, answer.thrown))
+        onRun('summary' in answer ? answer.summary : crashedRunSummary(answer.options, answer.thrown))
         next()
       })
       child.once('error', reject)
       child.once('exit', (code, signal) => {
-        if (underWay === undefined) return reject(new Error(`a worker process exited with ${code ?? signal}`))
-        onRun(brokenRun(underWay, `its worker process exited with ${code ?? signal}`))
+        if (inProgress === undefined)
+          return reject(new Error(`a worker process exited with ${code ?? signal}`))
+        onRun(crashedRunSummary(inProgress, `its worker process exited with ${code ?? signal}`))
         resolve(false)
       })
       next()
@@ -56,7 +57,7 @@ async function workUntilGone({ nextSeed, given, onRun }: RunSeedsOptions): Promi
   }
 }
 
-function brokenRun(options: SimulationOptions, thrown: string): RunSummary {
+function crashedRunSummary(options: SimulationOptions, thrown: string): RunSummary {
   const violations = [{ promise: 0, what: `the run crashed: ${thrown}` }]
   return {
     options,

@@ -12,16 +12,16 @@ import type { Session } from '../../../runtime/cli/session.ts'
 import { FAULT_KINDS, type FaultKind } from '../../faults/fault.ts'
 import { OPERATION_KINDS, type OperationCount, type OperationKind } from '../../workload/admin-operation.ts'
 import {
-  durationOf,
+  parseForDuration,
   givenOptions,
-  jobsOf,
-  refuseForMany,
-  seedsOf,
+  parseJobs,
+  rejectSingleRunFlags,
+  parseSeeds,
   type SimulateFlags,
 } from './parse-simulate.ts'
-import { commandOf, identityOf, programCommit, verdictOf } from './render-run.ts'
-import { simulateCaught } from './catch-uncaught.ts'
-import { excerptOf, marked } from './render-failure.ts'
+import { rerunCommand, renderRunIdentity, programCommit, renderVerdict } from './render-run.ts'
+import { simulateCatchingErrors } from './catch-uncaught.ts'
+import { excerptTrace, markViolations } from './render-failure.ts'
 import { runScenario } from './run-scenario.ts'
 import { runSeeds } from './run-seeds.ts'
 import { awaitInterruption } from '../interruption.ts'
@@ -36,7 +36,7 @@ const EXIT_INTERRUPTED = 130
 /** Runs `konor simulate`. Returns whether all guarantees held. */
 export async function runSimulate(session: Session, flags: SimulateFlags): Promise<boolean> {
   if (flags.scenario !== undefined) return runScenario(session, flags, flags.scenario)
-  const seeds = seedsOf(flags)
+  const seeds = parseSeeds(flags)
   if (seeds !== undefined && seeds.from === seeds.to) return runOne(session, flags, seeds.from)
   return runMany(session, flags)
 }
@@ -44,33 +44,33 @@ export async function runSimulate(session: Session, flags: SimulateFlags): Promi
 async function runOne(session: Session, flags: SimulateFlags, seed: number): Promise<boolean> {
   const { io } = session
   const options = optionsOfSeed(seed, givenOptions(flags))
-  assertKnown(options)
+  assertKnownIds(options)
   let set = flags.set ?? []
   const isText = session.format === 'table'
-  if (isText) io.out(identityOf(programCommit(), options))
-  const first = await simulateCaught(options)
+  if (isText) io.out(renderRunIdentity(programCommit(), options))
+  const first = await simulateCatchingErrors(options)
   const failed = isFailed(first)
   const isShrunk = failed && flags.shrink === true
-  const found = isShrunk ? await shrunk(session, first) : undefined
+  const found = isShrunk ? await shrinkAndReport(session, first) : undefined
   const result = found?.result ?? first
   // Append the options that shrinking simplified, so that they override the caller's.
   set = [...set, ...Object.entries(found?.simpler ?? {}).map(([name, value]) => `${name}=${String(value)}`)]
-  const story = flags.trace === true ? { story: result.traceLines() } : {}
-  const data = { ...summaryOf(result), ...story }
+  const traceField = flags.trace === true ? { story: result.traceLines() } : {}
+  const data = { ...summaryOf(result), ...traceField }
   if (!isText) await session.print({ data, names: [`seed/${seed}`], text: () => '' })
   else {
     if (!failed && flags.shrink === true) io.out('nothing to shrink: no invariant was violated\n')
-    if (failed || flags.trace === true) io.out(traceOf(result, flags.trace === true, isShrunk))
-    io.out(verdictOf(summaryOf(result)))
-    if (failed) io.out(`rerun:  ${commandOf(result.options, set, '--trace')}\n`)
-    if (failed && flags.shrink !== true) io.out(`shrink: ${commandOf(result.options, set, '--shrink')}\n`)
+    if (failed || flags.trace === true) io.out(renderRunTrace(result, flags.trace === true, isShrunk))
+    io.out(renderVerdict(summaryOf(result)))
+    if (failed) io.out(`rerun:  ${rerunCommand(result.options, set, '--trace')}\n`)
+    if (failed && flags.shrink !== true) io.out(`shrink: ${rerunCommand(result.options, set, '--shrink')}\n`)
   }
   return !failed
 }
 
-async function shrunk({ io, format }: Session, failed: SimulationResult): ReturnType<typeof shrink> {
+async function shrinkAndReport({ io, format }: Session, failed: SimulationResult): ReturnType<typeof shrink> {
   const found = await shrink(failed, {
-    run: simulateCaught,
+    run: simulateCatchingErrors,
     nowMs: () => nodeClock.monotonicMs(),
     onRun: (phase, left, runs) =>
       io.progress(`shrinking, run ${runs}: trying ${left} faults and operations (${phase})`),
@@ -78,7 +78,7 @@ async function shrunk({ io, format }: Session, failed: SimulationResult): Return
   io.progress(undefined)
   const { faults, operations } = found.result
   const before = `${failed.faults.length} faults and ${failed.operations.length} operations`
-  const cut = found.isCut ? ' (stopped at the run or time limit, so a smaller case may exist)' : ''
+  const cut = found.reachedLimit ? ' (stopped at the run or time limit, so a smaller case may exist)' : ''
   if (format === 'table')
     io.out(
       `shrunk from ${before} to ${faults.length} and ${operations.length}, in ${found.runs} runs${cut}\n`,
@@ -87,7 +87,7 @@ async function shrunk({ io, format }: Session, failed: SimulationResult): Return
 }
 
 /** Rejects unknown IDs, which would otherwise be ignored silently. */
-function assertKnown(options: SimulationOptions): void {
+function assertKnownIds(options: SimulationOptions): void {
   const { faults, operations } = drawPlan({ ...options, only: null })
   const ids = new Set([...faults, ...operations].map(({ id }) => id))
   const unknown = options.only?.filter(id => !ids.has(id)) ?? []
@@ -98,10 +98,10 @@ function assertKnown(options: SimulationOptions): void {
 
 async function runMany(session: Session, flags: SimulateFlags): Promise<boolean> {
   const { io } = session
-  refuseForMany(flags)
+  rejectSingleRunFlags(flags)
   const sweep = new Sweep()
   const commit = programCommit()
-  const range = seedsOf(flags)
+  const range = parseSeeds(flags)
   const total = range === undefined ? '' : ` of ${range.to - range.from + 1}`
   const startedMs = nodeClock.monotonicMs()
   const onRun = (run: RunSummary): void => {
@@ -109,9 +109,9 @@ async function runMany(session: Session, flags: SimulateFlags): Promise<boolean>
     io.progress(`${sweep.runs}${total} seeds, ${sweep.failed.length} failed`)
     if (sweep.failed.at(-1) !== run || session.format !== 'table' || sweep.failed.length > FAILURES_SHOWN_MAX)
       return
-    io.out(identityOf(commit, run.options))
-    const commandWith = (flag: string): string => commandOf(run.options, flags.set ?? [], flag)
-    io.out(`${verdictOf(run)}rerun:  ${commandWith('--trace')}\nshrink: ${commandWith('--shrink')}\n`)
+    io.out(renderRunIdentity(commit, run.options))
+    const commandWith = (flag: string): string => rerunCommand(run.options, flags.set ?? [], flag)
+    io.out(`${renderVerdict(run)}rerun:  ${commandWith('--trace')}\nshrink: ${commandWith('--shrink')}\n`)
   }
   const source = seedSource(flags)
   const { signal } = awaitInterruption()
@@ -119,11 +119,11 @@ async function runMany(session: Session, flags: SimulateFlags): Promise<boolean>
   await runSeeds({
     nextSeed: () => (signal.aborted ? undefined : source()),
     given: givenOptions(flags),
-    jobs: jobsOf(flags),
+    jobs: parseJobs(flags),
     onRun,
   })
   const elapsedMs = nodeClock.monotonicMs() - startedMs
-  const holes = sweep.holes(givenOptions(flags).faults, givenOptions(flags).deeds)
+  const coverageGaps = sweep.coverageGaps(givenOptions(flags).faults, givenOptions(flags).deeds)
   const { runs, failed, events, virtualMs, commits, struck, done } = sweep
   const data = {
     commit,
@@ -135,32 +135,32 @@ async function runMany(session: Session, flags: SimulateFlags): Promise<boolean>
     commits,
     struck: Object.fromEntries(struck),
     done: Object.fromEntries(done),
-    holes,
+    coverageGaps,
   }
   await session.print({
     data,
     names: failed.map(({ options }) => `seed/${options.seed}`),
     text: () =>
       (signal.aborted ? `interrupted after ${runs}${total} seeds\n` : '') +
-      sweepText(sweep, elapsedMs, holes),
+      renderSweep(sweep, elapsedMs, coverageGaps),
   })
   const [first] = failed
   if (first !== undefined && session.format === 'table') {
     io.out(`\ntrace of failed seed ${first.options.seed}:\n`)
-    io.out(traceOf(await simulateCaught(first.options), false, false))
+    io.out(renderRunTrace(await simulateCatchingErrors(first.options), false, false))
   }
   if (signal.aborted) throw new ExitWith(EXIT_INTERRUPTED)
-  return failed.length === 0 && holes.length === 0
+  return failed.length === 0 && coverageGaps.length === 0
 }
 
 /** Returns a source of seeds: the requested range, or random seeds up to a time or count limit. */
 function seedSource(flags: SimulateFlags): () => number | undefined {
-  const range = seedsOf(flags)
+  const range = parseSeeds(flags)
   if (range !== undefined) {
     let next = range.from
     return () => (next > range.to ? undefined : next++)
   }
-  const untilMs = nodeClock.monotonicMs() + (durationOf(flags) ?? Infinity)
+  const untilMs = nodeClock.monotonicMs() + (parseForDuration(flags) ?? Infinity)
   let left = flags.for === undefined ? RANDOM_SEEDS : Infinity
   return () =>
     left-- > 0 && nodeClock.monotonicMs() < untilMs ? Math.floor(nodeRandom.fraction() * 2 ** 40) : undefined
@@ -171,14 +171,14 @@ function isFailed({ violations, commits }: SimulationResult): boolean {
 }
 
 /** Renders a run's trace. A shrunk run omits cluster startup. */
-function traceOf(result: SimulationResult, whole: boolean, isShrunk: boolean): string {
-  const { traceLines, stormAtMs, violations } = result
-  const lines = traceLines().filter(({ atMs }) => !isShrunk || atMs >= stormAtMs)
-  const text = renderTrace(marked(lines, violations))
-  return whole ? text : excerptOf(text)
+function renderRunTrace(result: SimulationResult, whole: boolean, isShrunk: boolean): string {
+  const { traceLines, faultPhaseAtMs, violations } = result
+  const lines = traceLines().filter(({ atMs }) => !isShrunk || atMs >= faultPhaseAtMs)
+  const text = renderTrace(markViolations(lines, violations))
+  return whole ? text : excerptTrace(text)
 }
 
-function sweepText(
+function renderSweep(
   { runs, failed, events, virtualMs, commits, struck, done }: Sweep,
   elapsedMs: number,
   holes: readonly string[],
@@ -234,7 +234,7 @@ export class Sweep {
   }
 
   /** Returns the fault kinds never injected and the operation kinds never completed, if the sweep is large enough. */
-  holes(
+  coverageGaps(
     faults: readonly FaultKind[] = FAULT_KINDS,
     operations: readonly OperationKind[] = OPERATION_KINDS,
   ): readonly (FaultKind | OperationKind)[] {

@@ -1,7 +1,7 @@
 import process from 'node:process'
 import { type RunSummary, summaryOf } from '../../run/run-summary.ts'
 import type { SimulationOptions } from '../../run/simulation-options.ts'
-import { simulateCaught } from './catch-uncaught.ts'
+import { simulateCatchingErrors } from './catch-uncaught.ts'
 
 /** The child process's response for one run. */
 export type SeedResponse =
@@ -19,7 +19,7 @@ process.once('disconnect', () => process.exit())
 
 async function runSeed(options: SimulationOptions): Promise<SeedResponse> {
   try {
-    return { summary: summaryOf(await simulateCaught(options)) }
+    return { summary: summaryOf(await simulateCatchingErrors(options)) }
   } catch (error) {
     return { options, thrown: error instanceof Error ? (error.stack ?? error.message) : String(error) }
   }

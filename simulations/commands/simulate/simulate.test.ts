@@ -5,7 +5,7 @@ import { summaryOf } from '../../run/run-summary.ts'
 import { simulate } from '../../run/simulate.ts'
 import { optionsOfSeed, readOption } from '../../run/simulation-options.ts'
 import { runKonor } from '../../kit/spawn-konor.test.kit.ts'
-import { commandOf, identityOf, verdictOf } from './render-run.ts'
+import { rerunCommand, renderRunIdentity, renderVerdict } from './render-run.ts'
 import { Sweep } from './run-simulate.ts'
 
 testInFull('a seed gives the same run in another process', async t => {
@@ -33,7 +33,7 @@ test('the first line lists all options of a run in the form that --set accepts',
   t.regex(identity, /^seed 3 {2}commit \S+ {2}nodes=2 groups=\d .* faults=none /)
   t.regex(verdict, /^all invariants held: \d+ commits, .* trace [0-9a-f]{16}$/)
   const options = optionsOfSeed(3)
-  const read = identityOf('c', options).trim().split(/ {2}/)[2]?.split(' ').map(readOption)
+  const read = renderRunIdentity('c', options).trim().split(/ {2}/)[2]?.split(' ').map(readOption)
   t.deepEqual({ seed: 3, only: null, ...Object.assign({}, ...(read ?? [])) }, options)
   t.is(readOption('nodes=many'), undefined)
   t.is(readOption('faults=crash+weather'), undefined)
@@ -68,16 +68,16 @@ test('renamed options, faults and operations are accepted under both names, and 
   for (const [current, deprecated] of names) {
     t.truthy(readOption(current))
     t.deepEqual(readOption(deprecated), readOption(current))
-    t.true(identityOf('c', optionsOfSeed(3, readOption(deprecated))).includes(` ${current} `), current)
+    t.true(renderRunIdentity('c', optionsOfSeed(3, readOption(deprecated))).includes(` ${current} `), current)
   }
 })
 
 test('a violation names its guarantee, and the printed command reproduces the run', async t => {
   const run = summaryOf(await simulate(optionsOfSeed(2, { only: [], faultCount: 0 })))
   const broken = { ...run, violations: [{ promise: 4, what: 'n1 went back' }] }
-  t.regex(verdictOf(broken), /violated: 4\. a node returns to earlier content only .*\n +n1 went back\n/)
-  t.regex(verdictOf({ ...run, commits: 0 }), /^FAILED: no revision was committed/)
-  const command = commandOf({ ...run.options, only: ['f1', 'd2'] }, ['nodes=3'], '--trace')
+  t.regex(renderVerdict(broken), /violated: 4\. a node returns to earlier content only .*\n +n1 went back\n/)
+  t.regex(renderVerdict({ ...run, commits: 0 }), /^FAILED: no revision was committed/)
+  const command = rerunCommand({ ...run.options, only: ['f1', 'd2'] }, ['nodes=3'], '--trace')
   t.is(command, 'konor simulate --seed 2 --set nodes=3 --only f1,d2 --trace')
 })
 
@@ -86,12 +86,12 @@ test('a sweep has a coverage gap if a fault was never injected or an operation n
   const sweep = new Sweep()
   const done = { change: { done: 1, refused: 0 }, cancel: { done: 0, refused: 3 } }
   for (let count = 0; count < 199; count++) sweep.add({ ...run, struck: { crash: 1 }, done })
-  t.deepEqual(sweep.holes(), [])
+  t.deepEqual(sweep.coverageGaps(), [])
   sweep.add({ ...run, struck: { pause: 1 }, done })
-  t.false(sweep.holes().some(kind => kind === 'crash' || kind === 'pause' || kind === 'change'))
-  t.true(sweep.holes().includes('partition'))
-  t.deepEqual(sweep.holes(['crash'], ['change']), [])
-  t.deepEqual(sweep.holes([], ['change', 'cancel']), ['cancel'])
+  t.false(sweep.coverageGaps().some(kind => kind === 'crash' || kind === 'pause' || kind === 'change'))
+  t.true(sweep.coverageGaps().includes('partition'))
+  t.deepEqual(sweep.coverageGaps(['crash'], ['change']), [])
+  t.deepEqual(sweep.coverageGaps([], ['change', 'cancel']), ['cancel'])
   t.is(sweep.failed.length, 0)
 })
 

@@ -46,7 +46,7 @@ export function claimBytes(claim: Claim): number {
 }
 
 /** Returns the bytes available for piggybacked claims. */
-export function roomBytes(kind: MemberlistMessage['kind']): number {
+export function availableBytes(kind: MemberlistMessage['kind']): number {
   return UDP_BUFFER_BYTES - ENCRYPTION_BYTES - COMPOUND_HEADER_BYTES - ownBytes(kind)
 }
 

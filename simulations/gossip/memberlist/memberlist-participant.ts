@@ -9,7 +9,7 @@ import {
   peerSuspicionMs,
   type Timer,
 } from './memberlist-config.ts'
-import { type Claim, type MemberlistMessage, packetBytes, roomBytes } from './memberlist-message.ts'
+import { type Claim, type MemberlistMessage, packetBytes, availableBytes } from './memberlist-message.ts'
 import { MemberlistQueue } from './memberlist-queue.ts'
 import { Feistel } from '../../../runtime/network/gossip/core/probe-order.ts'
 
@@ -34,7 +34,7 @@ interface Probe {
   contacted: boolean
 }
 
-interface Helping {
+interface IndirectProbe {
   readonly requester: number
   readonly seq: number
   readonly nackAtMs: number
@@ -49,7 +49,7 @@ export interface MemberlistOptions {
   readonly onEvent: (observer: number, kind: NodeState | 'updated', node: number, nowMs: number) => void
 }
 
-const UNTOUCHED: NodeRecord = { state: 'alive', incarnation: 1, version: 0, sinceMs: -Infinity }
+const INITIAL_RECORD: NodeRecord = { state: 'alive', incarnation: 1, version: 0, sinceMs: -Infinity }
 
 /** memberlist's probe order, which reshuffles the whole list for each pass. */
 class ShuffledRound {
@@ -88,7 +88,7 @@ export class MemberlistParticipant implements Participant<MemberlistMessage> {
   readonly #wire: Wire<MemberlistMessage>
   readonly #changed = new Map<number, NodeRecord>()
   readonly #timers = new Map<number, Timer>()
-  readonly #helping = new Map<number, Helping>()
+  readonly #indirectProbes = new Map<number, IndirectProbe>()
   readonly #queue = new MemberlistQueue()
   readonly #order: ShuffledRound
   #probe: Probe | undefined
@@ -120,7 +120,7 @@ export class MemberlistParticipant implements Participant<MemberlistMessage> {
     if (probe !== undefined) wakeMs = Math.min(wakeMs, probe.indirect ? probe.deadlineMs : probe.indirectAtMs)
     if (this.#queue.size > 0) wakeMs = Math.min(wakeMs, this.#gossipAtMs)
     for (const timer of this.#timers.values()) wakeMs = Math.min(wakeMs, dueMs(timer))
-    for (const { nackAtMs } of this.#helping.values()) wakeMs = Math.min(wakeMs, nackAtMs)
+    for (const { nackAtMs } of this.#indirectProbes.values()) wakeMs = Math.min(wakeMs, nackAtMs)
     return wakeMs
   }
 
@@ -153,7 +153,7 @@ export class MemberlistParticipant implements Participant<MemberlistMessage> {
         if (this.#probe?.seq === message.seq) this.#probe.nacks++
         return
       case 'indirect-ping':
-        return this.#help(nowMs, from, message.seq, message.target)
+        return this.#probeIndirectly(nowMs, from, message.seq, message.target)
       case 'push-pull':
         if (message.answers) this.#pushPull(from, false)
         return
@@ -170,9 +170,9 @@ export class MemberlistParticipant implements Participant<MemberlistMessage> {
 
   tick(nowMs: number): void {
     if (this.#queue.size === 0) this.#alignGossip(nowMs)
-    for (const [seq, help] of this.#helping) {
+    for (const [seq, help] of this.#indirectProbes) {
       if (help.nackAtMs > nowMs) continue
-      this.#helping.delete(seq)
+      this.#indirectProbes.delete(seq)
       if (help.nack) this.#send(help.requester, { kind: 'nack', seq: help.seq, claims: [] })
     }
     this.#supervise(nowMs)
@@ -237,9 +237,9 @@ export class MemberlistParticipant implements Participant<MemberlistMessage> {
     }
     if (probe.deadlineMs > nowMs) return
     this.#probe = undefined
-    if (probe.contacted) return this.#adjust(-1)
+    if (probe.contacted) return this.#adjustAwareness(-1)
     const { expectedNacks, nacks, target, incarnation } = probe
-    this.#adjust(expectedNacks > 0 ? Math.max(0, expectedNacks - nacks) : 1)
+    this.#adjustAwareness(expectedNacks > 0 ? Math.max(0, expectedNacks - nacks) : 1)
     this.#apply(nowMs, { kind: 'suspect', node: target, incarnation, from: this.#number }, 'gossip')
   }
 
@@ -247,18 +247,18 @@ export class MemberlistParticipant implements Participant<MemberlistMessage> {
     if (this.#probe?.seq === seq) {
       if (this.#probe.deadlineMs < nowMs) return
       this.#probe = undefined
-      return this.#adjust(-1)
+      return this.#adjustAwareness(-1)
     }
-    const help = this.#helping.get(seq)
+    const help = this.#indirectProbes.get(seq)
     if (help === undefined) return
-    this.#helping.delete(seq)
+    this.#indirectProbes.delete(seq)
     this.#send(help.requester, { kind: 'ack', seq: help.seq, claims: [] })
   }
 
-  #help(nowMs: number, requester: number, requesterSeq: number, target: number): void {
+  #probeIndirectly(nowMs: number, requester: number, requesterSeq: number, target: number): void {
     const seq = this.#seq++
     const nackAtMs = nowMs + this.#config.probeTimeoutMs
-    this.#helping.set(seq, { requester, seq: requesterSeq, nackAtMs, nack: this.#config.nacks })
+    this.#indirectProbes.set(seq, { requester, seq: requesterSeq, nackAtMs, nack: this.#config.nacks })
     this.#send(target, { kind: 'ping', seq, claims: [] })
   }
 
@@ -321,7 +321,7 @@ export class MemberlistParticipant implements Participant<MemberlistMessage> {
 
   #refute(nowMs: number, accused: number): void {
     this.#incarnation = Math.max(this.#incarnation, accused) + 1
-    this.#adjust(1)
+    this.#adjustAwareness(1)
     this.#set(this.#number, 'alive', this.#incarnation, this.#version, nowMs)
     this.#queue.put(this.#ownClaim())
   }
@@ -334,7 +334,7 @@ export class MemberlistParticipant implements Participant<MemberlistMessage> {
       (_, { state, sinceMs }) => state !== 'dead' || nowMs - sinceMs <= gossipToTheDeadMs,
     )
     for (const peer of peers) {
-      const claims = this.#queue.take(roomBytes('gossip'), limit)
+      const claims = this.#queue.take(availableBytes('gossip'), limit)
       if (claims.length === 0) return
       this.#transmit(peer, { kind: 'gossip', claims })
     }
@@ -354,7 +354,7 @@ export class MemberlistParticipant implements Participant<MemberlistMessage> {
   /** `sendMsg`: piggybacks queued claims on the message. */
   #send(to: number, message: MemberlistMessage & { readonly claims: readonly Claim[] }): void {
     const limit = peerRetransmitLimit(this.#config, this.#live)
-    const claims = this.#queue.take(roomBytes(message.kind), limit)
+    const claims = this.#queue.take(availableBytes(message.kind), limit)
     this.#transmit(to, claims.length === 0 ? message : { ...message, claims })
   }
 
@@ -394,13 +394,13 @@ export class MemberlistParticipant implements Participant<MemberlistMessage> {
     return { kind: 'alive', node: this.#number, incarnation: this.#incarnation, version: this.#version }
   }
 
-  #adjust(delta: number): void {
+  #adjustAwareness(delta: number): void {
     const worst = this.#config.awarenessMaxMultiplier - 1
     this.#awareness = Math.min(worst, Math.max(0, this.#awareness + delta))
   }
 
   #get(node: number): NodeRecord {
-    return this.#changed.get(node) ?? UNTOUCHED
+    return this.#changed.get(node) ?? INITIAL_RECORD
   }
 
   #set(node: number, state: NodeState, incarnation: number, version: number, sinceMs: number): void {

@@ -23,11 +23,11 @@ export class MemberlistQueue {
     this.#entries.push({ claim, order: this.#order++, transmits: 0 })
   }
 
-  take(roomBytes: number, limit: number): Claim[] {
+  take(availableBytes: number, limit: number): Claim[] {
     if (this.#entries.length === 0) return []
     this.#entries.sort((a, b) => a.transmits - b.transmits || b.order - a.order)
     const taken: Claim[] = []
-    let leftBytes = roomBytes
+    let leftBytes = availableBytes
     let finished = false
     for (const entry of this.#entries) {
       const sizeBytes = claimBytes(entry.claim)

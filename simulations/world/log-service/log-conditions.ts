@@ -24,7 +24,7 @@ export interface LogConditions {
   dedupeMs: number
 }
 
-export const GOOD_LOG: Readonly<LogConditions> = {
+export const HEALTHY_LOG: Readonly<LogConditions> = {
   slowMs: 0,
   lagMs: 0.5,
   requestsLost: 0,

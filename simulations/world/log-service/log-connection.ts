@@ -57,7 +57,7 @@ export class LogConnection implements LogService, LogSubscriber {
     return this.#drop({ kind: 'remove', key, upToRevision })
   }
 
-  cut(firstSeq: number): Promise<void> {
+  truncate(firstSeq: number): Promise<void> {
     return this.#drop({ kind: 'cut', firstSeq })
   }
 
@@ -93,7 +93,7 @@ export class LogConnection implements LogService, LogSubscriber {
     const { service } = this
     if (!this.program.isAlive) return
     service.world.after(this.#outboundDelayMs(), () => {
-      if (service.isCutFrom(this.#machine) || service.isOnOldSide(this.#machine)) return
+      if (service.isCutFrom(this.#machine) || service.isOnMinoritySide(this.#machine)) return
       for (const subscriber of service.subscribers) subscriber.onBroadcast(message)
     })
   }
@@ -117,7 +117,7 @@ export class LogConnection implements LogService, LogSubscriber {
   }
 
   onBroadcast(message: Uint8Array): void {
-    if (this.hits('heartbeatsLost')) return
+    if (this.drawsFault('heartbeatsLost')) return
     this.program.later(this.inboundDelayMs(), () => {
       if (!this.isUnreachable()) for (const listener of this.#listeners) listener(message)
     })
@@ -125,7 +125,7 @@ export class LogConnection implements LogService, LogSubscriber {
 
   /** Returns whether messages from the service currently cannot reach this program. */
   isUnreachable(): boolean {
-    return this.service.isCutTo(this.#machine) || this.service.isOnOldSide(this.#machine)
+    return this.service.isCutTo(this.#machine) || this.service.isOnMinoritySide(this.#machine)
   }
 
   /** Returns the delay from the service to this program. */
@@ -144,7 +144,7 @@ export class LogConnection implements LogService, LogSubscriber {
   }
 
   /** Returns whether this fault occurs now. A fraction of 0 consumes no randomness. */
-  hits(
+  drawsFault(
     share:
       | 'requestsLost'
       | 'requestsLate'
@@ -202,15 +202,15 @@ export class LogConnection implements LogService, LogSubscriber {
   #send<T>(work: (answer: (value: T) => void) => void, onResponse: (value: T) => void): void {
     const { service, program } = this
     // A program that has ended sends nothing.
-    if (!program.isAlive || this.hits('requestsLost')) return
+    if (!program.isAlive || this.drawsFault('requestsLost')) return
     const { ambiguous } = service.store.conditions
-    const isUnclear = ambiguous > 0 && service.random.fraction() < ambiguous
-    if (isUnclear && service.random.fraction() < 0.5) return
-    const lateMs = this.hits('requestsLate') ? RESPONSE_TIMEOUT_MS + service.exponential(LATE_MS) : 0
+    const isAmbiguous = ambiguous > 0 && service.random.fraction() < ambiguous
+    if (isAmbiguous && service.random.fraction() < 0.5) return
+    const lateMs = this.drawsFault('requestsLate') ? RESPONSE_TIMEOUT_MS + service.exponential(LATE_MS) : 0
     service.world.after(this.#outboundDelayMs() + lateMs, () => {
       if (service.isCutFrom(this.#machine)) return
       work(value => {
-        if (isUnclear || this.hits('responsesLost')) return
+        if (isAmbiguous || this.drawsFault('responsesLost')) return
         service.world.after(this.inboundDelayMs(), () => {
           if (!service.isCutTo(this.#machine)) program.enter(() => onResponse(value))
         })
@@ -265,12 +265,13 @@ class LogConsumer {
   #deliver(seq: number): void {
     const { service } = this.#connection
     const [message] = service.log.read(seq, 1, service.log.operations)
-    if (message?.seq !== seq || this.#connection.isUnreachable() || this.#connection.hits('skipped')) return
-    if (this.#connection.hits('stalls')) this.#isSilent = true
+    if (message?.seq !== seq || this.#connection.isUnreachable() || this.#connection.drawsFault('skipped'))
+      return
+    if (this.#connection.drawsFault('stalls')) this.#isSilent = true
     const delayMs = this.#connection.inboundDelayMs() + service.exponential(service.conditions.lagMs)
     this.#lastArrivalMs = Math.max(this.#lastArrivalMs, service.world.nowMs + delayMs)
     this.#arrive(message, this.#lastArrivalMs - service.world.nowMs)
-    if (this.#connection.hits('duplicated'))
+    if (this.#connection.drawsFault('duplicated'))
       this.#arrive(message, delayMs + service.exponential(REDELIVERY_MS))
   }
 

@@ -9,7 +9,7 @@ import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.
 import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
 import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
 import type { Checkpoint, JournalRecord } from '../../../runtime/journal/journal.ts'
-import { GOOD_LOG, type LogConditions } from './log-conditions.ts'
+import { HEALTHY_LOG, type LogConditions } from './log-conditions.ts'
 import { type Operation, type Removal, ReplicatedLog } from './replicated-log.ts'
 
 /** Number of replicas, including the leader. */
@@ -25,7 +25,7 @@ interface Proposal {
 }
 
 /** The minority side of a partition: the old leader's clients and their last view. */
-interface OldSide {
+interface MinoritySide {
   readonly machines: ReadonlySet<string>
   readonly operations: number
   readonly untilMs: number
@@ -48,14 +48,14 @@ export class SimulatedLog {
   readonly machine: Machine
   readonly store: JournalStore
   readonly random: SeededRandom
-  readonly conditions: LogConditions = { ...GOOD_LOG }
+  readonly conditions: LogConditions = { ...HEALTHY_LOG }
   payloadBytesMax = 1024 * 1024
   readonly log = new ReplicatedLog()
   readonly subscribers = new Set<LogSubscriber>()
   readonly #proposals: Proposal[] = []
   /** For each follower replica, how many operations are visible from which time. Both values ascend. */
-  readonly #shown: { readonly atMs: number; readonly operations: number }[][] = []
-  #oldSide: OldSide | undefined
+  readonly #visibleOperations: { readonly atMs: number; readonly operations: number }[][] = []
+  #minoritySide: MinoritySide | undefined
   #isElecting = false
   #term = 1
 
@@ -65,7 +65,7 @@ export class SimulatedLog {
     this.machine = machine
     this.store = store
     this.random = store.random.fork('log service')
-    for (let replica = 1; replica < REPLICAS; replica++) this.#shown.push([])
+    for (let replica = 1; replica < REPLICAS; replica++) this.#visibleOperations.push([])
   }
 
   get world(): World {
@@ -82,8 +82,8 @@ export class SimulatedLog {
     return !this.machine.isUp || this.network.isBlocked(this.machine.name, name)
   }
 
-  isOnOldSide(machine: string): boolean {
-    return this.#oldSide?.machines.has(machine) === true
+  isOnMinoritySide(machine: string): boolean {
+    return this.#minoritySide?.machines.has(machine) === true
   }
 
   /** Handles a publish request. `answer` may be called now, later or never. */
@@ -93,7 +93,7 @@ export class SimulatedLog {
     expectedSeq: number,
     answer: (outcome: PublishOutcome) => void,
   ): void {
-    const old = this.#oldSide
+    const old = this.#minoritySide
     if (old?.machines.has(writer.machine.name) === true) {
       const lastSeq = this.log.lastSeq(old.operations)
       if (this.world.nowMs > old.untilMs) return answer({ kind: 'nobody' })
@@ -109,7 +109,7 @@ export class SimulatedLog {
       one.kind === 'message' ? [one.messageId] : [],
     )
     const isRace = pending.length > 0 && this.random.fraction() < 0.5
-    if (pending.includes(operation.messageId) || isRace || this.#isHit(this.conditions.inFlight))
+    if (pending.includes(operation.messageId) || isRace || this.#drawsFault(this.conditions.inFlight))
       return answer({ kind: 'in-flight' })
     // Pending proposals count, although they may never commit.
     const lastSeq = this.log.lastSeq(this.log.operations) + pending.length
@@ -123,7 +123,7 @@ export class SimulatedLog {
     expectedRevision: number | undefined,
     answer: (outcome: PutOutcome) => void,
   ): void {
-    const old = this.#oldSide
+    const old = this.#minoritySide
     if (old?.machines.has(writer.machine.name) === true)
       return this.world.nowMs > old.untilMs ? answer({ kind: 'nobody' }) : undefined
     if (this.#isElecting) return answer({ kind: 'nobody' })
@@ -141,13 +141,13 @@ export class SimulatedLog {
    * Returns the number of operations visible on the replica that serves this machine, or undefined if none responds.
    */
   operationsFor(machine: string, from: 'any' | 'leader'): number | undefined {
-    const old = this.#oldSide
+    const old = this.#minoritySide
     const { nowMs } = this.world
     if (old?.machines.has(machine) === true)
       return nowMs > old.untilMs && from === 'leader' ? undefined : old.operations
     if (from === 'leader') return this.#isElecting ? undefined : this.log.operations
     const replica = this.random.integer(REPLICAS)
-    const shown = this.#shown[replica - 1]
+    const shown = this.#visibleOperations[replica - 1]
     if (shown === undefined) return this.log.operations
     return shown.findLast(({ atMs }) => atMs <= nowMs)?.operations ?? 0
   }
@@ -172,17 +172,17 @@ export class SimulatedLog {
   }
 
   /**
-   * Partitions the leader together with these machines, and the majority elects a new one. `healSides` ends the
+   * Partitions the leader together with these machines, and the majority elects a new one. `healPartition` ends the
    * partition.
    */
   isolateLeader(machines: Iterable<string>, electionMs: number): void {
     const { operations } = this.log
-    this.#oldSide = { machines: new Set(machines), operations, untilMs: this.world.nowMs + STEP_DOWN_MS }
+    this.#minoritySide = { machines: new Set(machines), operations, untilMs: this.world.nowMs + STEP_DOWN_MS }
     this.changeLeader(electionMs)
   }
 
-  healSides(): void {
-    this.#oldSide = undefined
+  healPartition(): void {
+    this.#minoritySide = undefined
   }
 
   #propose(operation: Operation, writer: Program, committed: Proposal['committed']): void {
@@ -200,7 +200,7 @@ export class SimulatedLog {
   #commit(operation: Operation, writer: Program): { readonly seq: number; readonly revision: number } {
     const { nowMs } = this.world
     const at = this.log.commit(operation, nowMs)
-    for (const shown of this.#shown) {
+    for (const shown of this.#visibleOperations) {
       const atMs = Math.max(shown.at(-1)?.atMs ?? 0, nowMs + this.exponential(this.conditions.lagMs))
       // Prune old entries, because reads need only the newest visible one.
       while ((shown[1]?.atMs ?? Number.POSITIVE_INFINITY) <= nowMs) shown.shift()
@@ -226,7 +226,7 @@ export class SimulatedLog {
     for (const record of recordsInMessage(log, operation.bytes)) {
       disk.records.push(record)
       disk.seqById.set(record.id, record.seq)
-      world.trace.note(world.nowMs, 'append', writer.name, record.payload)
+      world.trace.record(world.nowMs, 'append', writer.name, record.payload)
     }
     store.appended(world.nowMs)
   }
@@ -235,7 +235,7 @@ export class SimulatedLog {
     return meanMs === 0 ? 0 : this.random.exponential(meanMs)
   }
 
-  #isHit(share: number): boolean {
+  #drawsFault(share: number): boolean {
     return share > 0 && this.random.fraction() < share
   }
 }

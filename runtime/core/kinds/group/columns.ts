@@ -3,7 +3,7 @@ import { displayName } from '../../contract/display-name.ts'
 import type { GroupNodeView, GroupView, RevisionView } from '../../contract/views.ts'
 import type { ProcessView } from '../../contract/process-view.ts'
 import type { Column } from '../column.ts'
-import { isUnhealthy, isWaitingToStart, troubleOf } from './spread.ts'
+import { isUnhealthy, isWaitingToStart, describeUnhealthyProcess } from './spread.ts'
 
 export const groupColumns: readonly Column<GroupView>[] = [
   { title: 'NAME', cell: group => group.name },
@@ -85,7 +85,7 @@ function countOf({ counts, candidate, rollout }: GroupView, name: 'applied' | 'h
 
 function processesText(processes: readonly ProcessView[] = []): string {
   const names = [...new Set(processes.map(({ process }) => process))].join(',')
-  return troubleOf(processes) ?? (names === '' ? 'none' : names)
+  return describeUnhealthyProcess(processes) ?? (names === '' ? 'none' : names)
 }
 
 function progressText(node: GroupNodeView): string | undefined {

@@ -14,7 +14,7 @@ import type { GroupDocument } from '../../manifest/manifest-document.ts'
 import type { Problem } from '../../manifest/problems.ts'
 import { nameSchema, nodeLabelsSchema, pathSchema } from '../../manifest/schemas.ts'
 import { defineKind } from '../kind.ts'
-import { tableBelow, tableOf } from '../part.ts'
+import { listSection, tableSection } from '../part.ts'
 import { namespaceColumn } from '../plain-kind.ts'
 import { groupColumns, groupNodeColumns, heldColumns, revisionColumns } from './columns.ts'
 import {
@@ -144,14 +144,14 @@ export const group = defineKind<GroupView>({
   nameOf: view => view.name,
   columns: [...groupColumns, namespaceColumn],
   parts: [
-    tableOf('Reasons', reasonsOf, [{ title: 'REASON', cell: row => row.reason }]),
-    tableOf('Overrides', (view: GroupView) => view.overrides ?? [], [
+    tableSection('Reasons', reasonsOf, [{ title: 'REASON', cell: row => row.reason }]),
+    tableSection('Overrides', (view: GroupView) => view.overrides ?? [], [
       { title: 'WHERE', cell: ({ where }) => labelsText({ labels: where }) },
       { title: 'SET', cell: ({ set }) => set },
     ]),
-    tableOf('Held paths', (view: GroupView) => view.held, heldColumns),
-    tableBelow('Nodes', 'nodes', groupNodeColumns),
-    tableBelow('Revisions', 'revisions', revisionColumns, { newest: true }),
+    tableSection('Held paths', (view: GroupView) => view.held, heldColumns),
+    listSection('Nodes', 'nodes', groupNodeColumns),
+    listSection('Revisions', 'revisions', revisionColumns, { newest: true }),
   ],
 })
 

@@ -2,7 +2,7 @@ import type { ProcessView } from '../../contract/process-view.ts'
 import type { GroupView } from '../../contract/views.ts'
 
 /** How many of a group's nodes have a revision. */
-export interface Spread {
+export interface RevisionProgress {
   readonly done: number
   readonly of: number
   /**
@@ -17,7 +17,10 @@ export function countedNodes({ nodes, absent = 0 }: GroupView['counts']): number
 }
 
 /** Returns the progress of the candidate, or else of the committed revision. */
-export function spreadOf({ counts, rollout }: Pick<GroupView, 'counts' | 'rollout'>): Spread {
+export function revisionProgressOf({
+  counts,
+  rollout,
+}: Pick<GroupView, 'counts' | 'rollout'>): RevisionProgress {
   const counted = countedNodes(counts)
   // Older centrals do not report separate counts for agents and processes.
   const reported: Partial<Record<string, number>> = rollout?.counts ?? counts
@@ -27,7 +30,7 @@ export function spreadOf({ counts, rollout }: Pick<GroupView, 'counts' | 'rollou
 }
 
 /** Describes the first unhealthy process, such as `billing has stopped`. Returns undefined if all are healthy. */
-export function troubleOf(processes: readonly ProcessView[] = []): string | undefined {
+export function describeUnhealthyProcess(processes: readonly ProcessView[] = []): string | undefined {
   const one = processes.find(each => each.state !== 'running' || isUnhealthy(each))
   if (one === undefined) return restartsOf(processes) ?? waitOf(processes)
   const { process, instance, state, said: message } = one
@@ -68,8 +71,8 @@ const STATE_DESCRIPTIONS = {
 } as const satisfies Record<ProcessView['state'], string>
 
 /** Returns true if every process runs the group's revision and every agent serves it. */
-export function isSpread(group: Pick<GroupView, 'counts' | 'rollout'>): boolean {
-  const { done, of } = spreadOf(group)
+export function isFullyRolledOut(group: Pick<GroupView, 'counts' | 'rollout'>): boolean {
+  const { done, of } = revisionProgressOf(group)
   const reported: Partial<Record<string, number>> = group.counts
   return (
     of > 0 &&

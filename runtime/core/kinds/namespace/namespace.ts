@@ -59,7 +59,7 @@ export const namespace = plainKind<NamespaceSpec>({
   ),
   check: ({ notify: hooks = [], schema }, _, path) => [
     ...(typeof schema === 'object' ? Object.keys(schema) : []).flatMap(place => {
-      const message = placeFault(path, place)
+      const message = schemaKeyProblem(path, place)
       return message === undefined ? [] : [{ pointer: pointerOf(['spec', 'schema', place]), message }]
     }),
     ...hooks.flatMap(({ url }, index) => {
@@ -86,7 +86,7 @@ export const namespace = plainKind<NamespaceSpec>({
  * the ConfigSet at the Namespace itself. Any other key would match no ConfigSet, so the values that its schema seals
  * would be stored in plaintext.
  */
-function placeFault(namespace: string, place: string): string | undefined {
+function schemaKeyProblem(namespace: string, place: string): string | undefined {
   if (place === '' || isPath(`${namespace}/${place}`)) return undefined
   const steps = stepsFrom(namespace, place)
   const meant = steps.join('/')

@@ -10,11 +10,11 @@ import type { Checks, DocumentText } from '../../manifest/document-kind.ts'
 import { pointerOf, type Step } from '../../manifest/json-pointer.ts'
 import { array, closed, mapOf, text } from '../../manifest/json-schema.ts'
 import type { PolicyDocument } from '../../manifest/manifest-document.ts'
-import { hintFor } from '../../manifest/nearest-name.ts'
+import { didYouMean } from '../../manifest/nearest-name.ts'
 import type { Problem } from '../../manifest/problems.ts'
 import { nameSchema } from '../../manifest/schemas.ts'
 import { defineKind, type Kind } from '../kind.ts'
-import { dataOf } from '../part.ts'
+import { yamlSection } from '../part.ts'
 import { namespaceColumn, sourceColumn } from '../plain-kind.ts'
 
 const sentences = { anyOf: [{ type: 'string' }, array(text())] }
@@ -100,7 +100,7 @@ export function policyKind(known: ReadonlyMap<string, Pick<PolicyDefinition, 'op
       sourceColumn,
       namespaceColumn,
     ],
-    parts: [dataOf('Machine', (policy: PolicyView) => policy.machine)],
+    parts: [yamlSection('Machine', (policy: PolicyView) => policy.machine)],
   })
 }
 
@@ -111,7 +111,7 @@ interface PolicySpec extends Partial<Pick<PolicyDocument, 'uses' | 'with' | 'mac
 }
 
 /** The schema of the `then` option has validated this shape. */
-interface Use {
+interface PolicyUse {
   readonly uses: string
   readonly with?: PolicyDocument['with']
 }
@@ -125,14 +125,14 @@ function checkPolicy(
   if (known.has(name)) {
     return [{ pointer: '/metadata/name', message: 'this name is reserved for a built-in policy' }]
   }
-  if (machine !== undefined) return checkOwn(document, machine, checks)
+  if (machine !== undefined) return checkCustomMachine(document, machine, checks)
   if (uses === '') return [{ pointer: '/spec', message: 'expected `uses` or a custom `machine`' }]
   return checkUse({ uses, with: options }, [], known, checks)
 }
 
 /** Validates a built-in policy and its options, including the policy nested in `then`. */
 function checkUse(
-  { uses, with: options = {} }: Use,
+  { uses, with: options = {} }: PolicyUse,
   at: readonly Step[],
   known: ReadonlyMap<string, Pick<PolicyDefinition, 'options' | 'check'>>,
   checks: Checks,
@@ -140,7 +140,7 @@ function checkUse(
   const used = known.get(uses)
   if (used === undefined) {
     const names = [...known.keys()]
-    const message = `unknown policy; expected one of ${names.join(', ')}${hintFor(uses, names)}`
+    const message = `unknown policy; expected one of ${names.join(', ')}${didYouMean(uses, names)}`
     return [problemAt([...at, 'uses'], message)]
   }
   const within = [...at, 'with']
@@ -150,15 +150,15 @@ function checkUse(
   if (wrong.length > 0) return wrong
   const { then } = options
   const follows =
-    typeof then === 'object' ? checkUse(then as unknown as Use, [...within, 'then'], known, checks) : []
+    typeof then === 'object' ? checkUse(then as unknown as PolicyUse, [...within, 'then'], known, checks) : []
   return follows.length > 0 ? follows : checks.json(options, ['spec', ...within])
 }
 
-function checkOwn({ uses, with: options }: PolicyDocument, machine: PolicyMachine, checks: Checks) {
+function checkCustomMachine({ uses, with: options }: PolicyDocument, machine: PolicyMachine, checks: Checks) {
   if (uses !== 'machine')
     return [problemAt(['uses'], 'expected either `uses` or a custom `machine`, not both')]
   const wrong = checkMachine(machine, options).map(({ at, message, actual: written = '', known = [] }) =>
-    problemAt(['machine', ...at], `${message}${hintFor(written, known)}`),
+    problemAt(['machine', ...at], `${message}${didYouMean(written, known)}`),
   )
   return wrong.length > 0 ? wrong : checks.json(options, ['spec', 'with'])
 }

@@ -8,7 +8,7 @@ import {
 import { phaseFor } from '../../../../actors/vocabulary/counts.ts'
 import { FOLD_VERSION, SINCE } from '../../../../actors/vocabulary/fold-version.ts'
 import { send } from '../../../../actors/vocabulary/instruction.ts'
-import { type ActorRecord, contextOf, isIn } from '../../kernel/actor-record.ts'
+import { type ActorRecord, contextOf, isInState } from '../../kernel/actor-record.ts'
 import type { CommandHandler } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 
@@ -49,7 +49,7 @@ export function mayBeAbsent(
   foldVersion: number = FOLD_VERSION,
 ): boolean {
   const record = view.get(subscriptionAddress(group, node))
-  if (record === undefined || !isIn(record, 'following')) return false
+  if (record === undefined || !isInState(record, 'following')) return false
   const subscription = contextOf(record)
   if (!subscription.offline) return false
   if (foldVersion >= SINCE.gracefulLeaveEndsWaiting && hasLeft(view.get(nodeAddress(node)))) return true
@@ -64,7 +64,7 @@ export function hasLeft(node: ActorRecord | undefined): boolean {
 /** Returns true if the node has reported any progress on its group's current rollout. */
 export function hasStartedRollout(view: StateView, subscription: SubscriptionContext): boolean {
   const record = view.get(groupAddress(subscription.group))
-  if (record === undefined || !isIn(record, 'rolling')) return false
+  if (record === undefined || !isInState(record, 'rolling')) return false
   const { name, candidate, tracked } = contextOf(record)
   const rollout = view.get(rolloutAddress(name, candidate?.revision ?? tracked ?? 0))
   return rollout !== undefined && phaseFor(subscription, contextOf(rollout)) !== 'pending'

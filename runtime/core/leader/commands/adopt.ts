@@ -12,7 +12,7 @@ import { acceptJob } from './declare.ts'
 import { bundleFor, bundleDigests } from '../../../../actors/vocabulary/layering.ts'
 
 /** A generation that a central of this cluster signed as committed. */
-export interface Signed extends Generation {
+export interface SignedGeneration extends Generation {
   readonly timeline: number
 }
 
@@ -20,7 +20,7 @@ export interface AdoptBody {
   readonly group: string
   /** The node that presented the signed revision. */
   readonly node: string
-  readonly signed: Signed
+  readonly signed: SignedGeneration
   /** The highest revision that the node has seen. */
   readonly highest: Revision
   /**
@@ -63,7 +63,7 @@ export const adoptCommand: CommandHandler = (view, input) => {
  * Returns true if a takeover has not recorded this generation yet. Returns false once the group has committed a change
  * that started after the takeover.
  */
-export function isUnseenGeneration(view: StateView, group: string, signed: Signed): boolean {
+export function isUnseenGeneration(view: StateView, group: string, signed: SignedGeneration): boolean {
   const cluster = view.get(CLUSTER)
   const takenOverSeq = cluster && contextOf(cluster).takenOverSeq
   const { committed, shown } = groupNamed(view, group) ?? {}
@@ -74,7 +74,7 @@ export function isUnseenGeneration(view: StateView, group: string, signed: Signe
  * Returns true if the generation was committed in a history that this journal lacks, and its content differs from the
  * committed content.
  */
-export function isFromLostHistory(view: StateView, group: string, signed: Signed): boolean {
+export function isFromLostHistory(view: StateView, group: string, signed: SignedGeneration): boolean {
   const { committed, shown } = groupNamed(view, group) ?? {}
   return (
     !!committed &&

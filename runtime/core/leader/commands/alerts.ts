@@ -3,7 +3,7 @@ import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
 import { emit, type Instruction, spawn, send } from '../../../../actors/vocabulary/instruction.ts'
 import type { AlertContent, Delivery } from '../../../../actors/alert/statechart.ts'
 import type { AlertNotification } from '../../../../actors/receiver/statechart.ts'
-import { isDone, isIn } from '../../kernel/actor-record.ts'
+import { isDone, isInState } from '../../kernel/actor-record.ts'
 import type { Audit, CommandHandler, CommandResult } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { refuse } from './refusals.ts'
@@ -34,7 +34,7 @@ export const alertCommand: CommandHandler = (view, input, _, { foldVersion }) =>
   const address = alertAddress(kind, subject)
   const record = view.get(address)
   const isOpen = record !== undefined && !isDone(record)
-  const isRaised = isOpen && isIn(record, 'raised')
+  const isRaised = isOpen && isInState(record, 'raised')
   if (isRaised === (body.change === 'raise')) return { reply: null, instructions: [] }
   const audit: Audit = { action: `alert.${body.change}`, resource: address, detail: { kind, subject } }
   const { targets, dropped } = deliverable(view, body, foldVersion)

@@ -1,10 +1,14 @@
 // Approvals cover a group's values, selector and policy, regardless of which document is edited.
 
-import { type Address, addressNamed, kindOf, restOf } from '../../../../actors/vocabulary/address.ts'
-import { groupAddress, policyAddress, stackAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { type Address, addressNamed, kindOf, pathAfterKind } from '../../../../actors/vocabulary/address.ts'
+import {
+  groupAddress,
+  policyAddress,
+  deploymentStateAddress,
+} from '../../../../actors/vocabulary/addresses.ts'
 import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
 import { checksNamedBy } from '../../../../policies/kit/check-options.ts'
-import { firstOf } from '../../../lib/ports/first-of.ts'
+import { findMap } from '../../../lib/ports/first-of.ts'
 import { hasOwnership, ownerOf } from '../../governance/access.ts'
 import {
   approvalsIn,
@@ -12,7 +16,7 @@ import {
   namespacesOf,
   rollbackNeedsApproval,
 } from '../../governance/namespaces.ts'
-import type { Person } from '../../governance/person.ts'
+import type { User } from '../../governance/person.ts'
 import type { NamespaceSpec } from '../../governance/vocabulary.ts'
 import { contextAt, liveContexts } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -28,18 +32,18 @@ import { changesWhatRuns, wasPublished } from './group-changes.ts'
 import { nodesIn } from './in-use.ts'
 import { checkPaths } from './role-checks.ts'
 
-type Refused = InputRefusal | undefined
+type MaybeRefusal = InputRefusal | undefined
 type Changes = Pick<DeclareBody, 'sets' | 'groups' | 'policies' | 'documents' | 'references'>
 
 /** Maps the path of each Namespace that requires approvals to one of its affected groups or documents. */
-type Affected = ReadonlyMap<string, Address>
+type AffectedByNamespace = ReadonlyMap<string, Address>
 
 /** Returns the Namespaces that must approve these changes, because their documents or groups are affected. */
-export function affectedBy(view: StateView, changes: Changes): Affected {
+export function affectedBy(view: StateView, changes: Changes): AffectedByNamespace {
   const { sets, groups, documents = [], references = [] } = changes
   const policies = changes.policies.filter(policy => changesPolicy(view, policy)).map(({ name }) => name)
   const checks = documents.filter(({ kind }) => kind === 'check').map(({ name }) => name)
-  const users = usersOfPolicies(view, [...policies, ...policiesNaming(view, checks)])
+  const users = usersOfPolicies(view, [...policies, ...policiesUsingChecks(view, checks)])
   const respecified = groups.filter(group => changesWhatRuns(groupNamed(view, group.name), group))
   const reached = new Set([
     ...sets.flatMap(({ path }) => groupsLayering(view, path).map(({ name }) => name)),
@@ -47,7 +51,7 @@ export function affectedBy(view: StateView, changes: Changes): Affected {
     ...users.groups,
     // Runners execute the code of the offers that name them.
     ...references.flatMap(({ to, needs }) =>
-      needs === 'control' && kindOf(to) === 'group' ? restOf(to) : [],
+      needs === 'control' && kindOf(to) === 'group' ? pathAfterKind(to) : [],
     ),
   ])
   const owned = [
@@ -71,7 +75,7 @@ function pathsOfGroup(view: StateView, name: string): readonly (string | undefin
   return group === undefined ? [] : [group.namespace, ...pathsOf(group)]
 }
 
-function policiesNaming(view: StateView, checks: readonly string[]): readonly string[] {
+function policiesUsingChecks(view: StateView, checks: readonly string[]): readonly string[] {
   if (checks.length === 0) return []
   return liveContexts(view.list('policy'))
     .filter(one => checksNamedBy(one.with).some(name => checks.includes(name)))
@@ -81,7 +85,7 @@ function policiesNaming(view: StateView, checks: readonly string[]): readonly st
 function protectedNamespaces(
   view: StateView,
   subjects: readonly (readonly [Address, readonly (string | undefined)[]])[],
-): Affected {
+): AffectedByNamespace {
   const affected = new Map<string, Address>()
   const seen = new Set<string>()
   for (const [subject, paths] of subjects)
@@ -96,30 +100,30 @@ function protectedNamespaces(
 }
 
 /** Operators are exempt from these rules, because they can change the Namespaces that require approvals. */
-function isExempt(view: StateView, person: Person): boolean {
+function isExempt(view: StateView, person: User): boolean {
   return person.isOperator || !hasOwnership(view)
 }
 
-/** Denies a direct change that requires a change request. `whyNotPublish` counts the approvals of a request. */
-export function checkApprovals(view: StateView, person: Person, body: DeclareBody): Refused {
+/** Denies a direct change that requires a change request. `whyPublishRefused` counts the approvals of a request. */
+export function checkApprovals(view: StateView, person: User, body: DeclareBody): MaybeRefusal {
   if (isExempt(view, person) || body.request !== undefined) return undefined
   const isRollback =
     body.action === UNDO_ACTION ||
     (body.action === ROLLBACK_ACTION &&
       body.sets.every(({ path, declare }) => declare !== null && wasPublished(view, path, declare.digest)))
-  const how = howToProceed(body)
+  const how = approvalAdvice(body)
   return (
-    firstOf([...affectedBy(view, body)], ([path, subject]) => {
+    findMap([...affectedBy(view, body)], ([path, subject]) => {
       const isInstant = isRollback && !rollbackNeedsApproval(namespacesOf(view, path))
       if (isInstant && checkPaths(view, person, [path]) === undefined) return undefined
       return requestNeeded(view, path, `this changes ${subject}`, how)
     }) ??
-    firstOf(body.orders ?? [], order => checkOutputs(view, order)) ??
+    findMap(body.orders ?? [], order => checkOutputs(view, order)) ??
     checkNotLowered(view, body)
   )
 }
 
-function howToProceed({ sets, documents = [], job }: DeclareBody): string {
+function approvalAdvice({ sets, documents = [], job }: DeclareBody): string {
   if (documents.some(({ declare }) => declare === null)) return 'a request cannot delete, so ask an operator'
   if (sets.some(({ declare }) => declare === null))
     return 'a request cannot delete, so remove it from its groups by request first, or ask an operator'
@@ -128,7 +132,7 @@ function howToProceed({ sets, documents = [], job }: DeclareBody): string {
 }
 
 /** Deleting a group removes its configuration from its nodes. */
-export function checkDeletionApproved(view: StateView, person: Person, group: string): Refused {
+export function checkDeletionApproved(view: StateView, person: User, group: string): MaybeRefusal {
   if (isExempt(view, person) || nodesIn(view, group).length === 0) return undefined
   const [path] = protectedNamespaces(view, [[groupAddress(group), pathsOfGroup(view, group)]]).keys()
   const how = 'remove its nodes first, or ask an operator'
@@ -136,8 +140,8 @@ export function checkDeletionApproved(view: StateView, person: Person, group: st
 }
 
 /** A deployment's outputs are values of the groups that layer them, so the same users must approve its plans. */
-export function checkOutputs(view: StateView, { path, order }: PlacedOrder): Refused {
-  const before = contextAt(view, stackAddress(path))?.declared.spec.for ?? []
+export function checkOutputs(view: StateView, { path, order }: PlacedOrder): MaybeRefusal {
+  const before = contextAt(view, deploymentStateAddress(path))?.declared.spec.for ?? []
   const wanted = order.to === 'change' ? (order.spec.for ?? []) : []
   const groups = [...before, ...wanted, ...groupsLayering(view, path).map(({ name }) => name)]
   const own = namespacesOf(view, path)
@@ -145,7 +149,7 @@ export function checkOutputs(view: StateView, { path, order }: PlacedOrder): Ref
     view,
     groups.map(name => [groupAddress(name), pathsOfGroup(view, name)]),
   )
-  return firstOf([...affected], ([at, subject]) => {
+  return findMap([...affected], ([at, subject]) => {
     const theirs = namespacesOf(view, at)
     const isRelated = own.some(one => one.path === at) || theirs.some(one => one.path === own[0]?.path)
     if (isRelated && approvalsIn(own) >= approvalsIn(theirs)) return undefined
@@ -159,14 +163,14 @@ export function checkOutputs(view: StateView, { path, order }: PlacedOrder): Ref
 }
 
 /** Otherwise an admin could turn approvals off, change a value and turn them on again. */
-function checkNotLowered(view: StateView, { documents = [] }: DeclareBody): Refused {
+function checkNotLowered(view: StateView, { documents = [] }: DeclareBody): MaybeRefusal {
   const changes = documents.filter(({ kind }) => kind === 'namespace')
   const instead = new Map(
     changes.flatMap(({ name, declare }) =>
       declare === null ? [] : [[name, declare.spec as NamespaceSpec] as const],
     ),
   )
-  return firstOf(changes, ({ name, declare }) => {
+  return findMap(changes, ({ name, declare }) => {
     const before = namespacesOf(view, name)
     const after = namespacesOf(view, declare === null ? name.slice(0, name.lastIndexOf('/')) : name, instead)
     if (

@@ -2,7 +2,7 @@ import { type Address, kindOf } from '../../../../actors/vocabulary/address.ts'
 import { FOLD_VERSION } from '../../../../actors/vocabulary/fold-version.ts'
 import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
 import { isGoverned, ownerOf } from '../../governance/access.ts'
-import { isPerson, personOf } from '../../governance/person.ts'
+import { isUser, userOf } from '../../governance/person.ts'
 import type { Input } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { operatorsOnly } from './role-checks.ts'
@@ -23,10 +23,10 @@ export function authorizeCommand(
   foldVersion: number = FOLD_VERSION,
 ): InputRefusal | undefined {
   const isOwnedSource = kindOf(by as Address) === 'source' && ownerOf(view, by as Address) !== undefined
-  if (!isGoverned(view) || !(isPerson(by) || isOwnedSource)) return undefined
+  if (!isGoverned(view) || !(isUser(by) || isOwnedSource)) return undefined
   const command = registry.commands.get(route)
   // A Source records its sync result with a command that is otherwise reserved for the leader.
   if (isOwnedSource && route === 'sync') return undefined
   const rule = command?.scope === 'admin' ? command.authorize : operatorsOnly
-  return rule(view, personOf(view, by), body as never, foldVersion)
+  return rule(view, userOf(view, by), body as never, foldVersion)
 }

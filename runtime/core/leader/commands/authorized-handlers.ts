@@ -2,10 +2,10 @@ import { configSetAddress } from '../../../../actors/vocabulary/address.ts'
 import { CLUSTER, groupAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
 import type { InputRefusal, Stamp } from '../../../../actors/vocabulary/instruction.ts'
-import { firstOf } from '../../../lib/ports/first-of.ts'
+import { findMap } from '../../../lib/ports/first-of.ts'
 import type { Input, CommandHandler } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { whyNotCaller } from './caller-status.ts'
+import { whyCallerInvalid } from './caller-status.ts'
 import { authorizeCommand } from './authorize.ts'
 import type { Command, FoldHooks } from './command.ts'
 
@@ -26,7 +26,7 @@ function authorized(command: Command, commands: Commands, hooks: readonly FoldHo
     const denied =
       checkCaller(command, view, input, at) ??
       authorizeCommand({ view, registry: { commands } }, input, position.foldVersion) ??
-      firstOf(hooks, hook => hook.authorize?.(view, input))
+      findMap(hooks, hook => hook.authorize?.(view, input))
     if (denied === undefined) return command.apply(view, input, at, position)
     const resource = position.foldVersion < SINCE.auditNamesRefused ? CLUSTER : subjectOf(input)
     return { refuse: denied, audit: { action: input.route, resource, detail: { denied: true } } }
@@ -54,7 +54,7 @@ function checkCaller(
   input: Input,
   at: Stamp,
 ): InputRefusal | undefined {
-  const why = whyNotCaller(view, input.by, at.wallMs)
+  const why = whyCallerInvalid(view, input.by, at.wallMs)
   if (why !== undefined) {
     const message = `${input.by} ${why}: nothing was changed`
     return { code: 'KONOR_ENGINE_DENIED', message, details: { needed, route: input.route } }

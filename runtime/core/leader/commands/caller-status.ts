@@ -1,26 +1,26 @@
-import { type Address, kindOf, restOf } from '../../../../actors/vocabulary/address.ts'
-import { isLockedOut, personOf } from '../../governance/person.ts'
+import { type Address, kindOf, pathAfterKind } from '../../../../actors/vocabulary/address.ts'
+import { isLockedOut, userOf } from '../../governance/person.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 
 /**
  * Returns why a principal may not write, regardless of its roles. The text reads as a suffix to the principal's name.
  */
-export function whyNotCaller(view: StateView, by: string, wallMs: number): string | undefined {
-  return whyNotKey(view, by, wallMs) ?? whyNotUser(view, by)
+export function whyCallerInvalid(view: StateView, by: string, wallMs: number): string | undefined {
+  return whyKeyInvalid(view, by, wallMs) ?? whyUserInvalid(view, by)
 }
 
 /** Returns why a signed-in user may not write. Team membership may have changed since the sign-in. */
-function whyNotUser(view: StateView, by: string): string | undefined {
-  if (kindOf(by as Address) !== 'person' || personOf(view, by).teams.size > 0) return undefined
-  return isLockedOut(view, restOf(by as Address)) ? 'was locked out' : 'is in no team'
+function whyUserInvalid(view: StateView, by: string): string | undefined {
+  if (kindOf(by as Address) !== 'person' || userOf(view, by).teams.size > 0) return undefined
+  return isLockedOut(view, pathAfterKind(by as Address)) ? 'was locked out' : 'is in no team'
 }
 
 /**
  * Returns why an API key may not write. The key may have been revoked while the request was in flight. Returns
  * undefined for the root key and for callers that are not keys.
  */
-function whyNotKey(view: StateView, by: string, wallMs: number): string | undefined {
+function whyKeyInvalid(view: StateView, by: string, wallMs: number): string | undefined {
   const record = kindOf(by as Address) === 'key' ? view.get(by as Address<'key'>) : undefined
   if (record === undefined) return undefined
   if (isDone(record)) return 'was revoked'

@@ -8,7 +8,7 @@ import {
   addressOf,
   configSetAddress,
   kindOf,
-  restOf,
+  pathAfterKind,
 } from '../../../../actors/vocabulary/address.ts'
 import { accessOf } from '../../governance/access.ts'
 import { effectDoneCommand, timerDueCommand } from '../../kernel/fold.ts'
@@ -32,7 +32,7 @@ export const bootstrapCommand: CommandHandler = (view, input, _, { foldVersion }
   if (view.get(CLUSTER) !== undefined) return { instructions: [] }
   const audit: Audit = { action: 'cluster.bootstrap', resource: CLUSTER, detail: {} }
   // The first claim precedes the cluster actor, which records claims.
-  const event = { type: 'BEGAN', ...accessIn(input, foldVersion) } as const
+  const event = { type: 'BEGAN', ...accessModeField(input, foldVersion) } as const
   const started = foldVersion < SINCE.takeOver ? [] : [send(CLUSTER, event)]
   return { audit, instructions: [spawn(CLUSTER, input.body as unknown as InputOf<'cluster'>), ...started] }
 }
@@ -47,7 +47,7 @@ export const claimCommand: CommandHandler = (view, input, _, { timeline, epoch, 
   const instructions = [claimed, send(CLUSTER, { type: 'CLAIMED' })]
   if (foldVersion < SINCE.takeOver) return { instructions }
   const { role } = input.body as { readonly role?: ClaimRole }
-  const mode = accessIn(input, foldVersion)
+  const mode = accessModeField(input, foldVersion)
   instructions.push(send(CLUSTER, { type: 'BEGAN', ...(role === undefined ? {} : { role }), ...mode }))
   const isChanged =
     view.get(CLUSTER) !== undefined && digestOf(mode.access ?? OPEN) !== digestOf(accessOf(view) ?? OPEN)
@@ -64,7 +64,7 @@ export const claimCommand: CommandHandler = (view, input, _, { timeline, epoch, 
 const OPEN = { strict: false, operators: null }
 
 /** Returns the access mode of a new leader. The record omits default values. */
-function accessIn({ body }: Input, foldVersion: number): { readonly access?: AccessMode } {
+function accessModeField({ body }: Input, foldVersion: number): { readonly access?: AccessMode } {
   if (foldVersion < SINCE.accessMode) return {}
   return { access: { ...OPEN, ...(body as { readonly access?: Partial<AccessMode> }).access } }
 }
@@ -114,9 +114,9 @@ export const thawCommand: CommandHandler = (view, input, at, position) => {
 /** Delegates to the kernel's timer command, but ignores the timers of frozen rollouts. The thaw reschedules those. */
 export const timerCommand: CommandHandler = (view, input, at, position) => {
   const { address, timer } = input.body as { readonly address: Address; readonly timer: string }
-  const isHeldUp = kindOf(address) === POLICY_RUN && !timer.startsWith(CHECK_TIMER_PREFIX)
-  const passes = contextAt(view, addressOf('rollout', restOf(address)))?.passesFreeze === true
-  return isHeldUp && !passes && freezeOf(view)?.sinceMs !== undefined
+  const isPausedByFreeze = kindOf(address) === POLICY_RUN && !timer.startsWith(CHECK_TIMER_PREFIX)
+  const passes = contextAt(view, addressOf('rollout', pathAfterKind(address)))?.passesFreeze === true
+  return isPausedByFreeze && !passes && freezeOf(view)?.sinceMs !== undefined
     ? { instructions: [] }
     : timerDueCommand(view, input, at, position)
 }

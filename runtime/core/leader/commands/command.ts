@@ -1,6 +1,6 @@
 // The types of commands, and of the hooks through which a module takes part in them.
 import type { Input, CommandHandler } from '../../kernel/input.ts'
-import type { Person } from '../../governance/person.ts'
+import type { User } from '../../governance/person.ts'
 import type { AccessRule } from './role-checks.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { InputRefusal, Instruction } from '../../../../actors/vocabulary/instruction.ts'
@@ -27,7 +27,7 @@ export interface FoldHooks {
   /** RBAC rules for declaring or deleting a document, by its singular kind. Without a rule, only operators may. */
   readonly documentRules?: Readonly<Record<string, DocumentRule>>
   /** RBAC rule for a whole declaration. It runs after the document rules. */
-  authorizeDeclaration?(view: StateView, person: Person, body: DeclareBody): InputRefusal | undefined
+  authorizeDeclaration?(view: StateView, person: User, body: DeclareBody): InputRefusal | undefined
   /** Admission control for a declaration, such as a quota. It applies to every caller. */
   admit?(view: StateView, by: string, body: DeclareBody): InputRefusal | undefined
   /** Returns instructions that run after a declaration has stored its documents. */
@@ -36,8 +36,4 @@ export interface FoldHooks {
   afterJob?(view: StateView, body: DeclareBody): readonly Instruction[]
 }
 
-export type DocumentRule = (
-  view: StateView,
-  person: Person,
-  change: DocumentChange,
-) => InputRefusal | undefined
+export type DocumentRule = (view: StateView, person: User, change: DocumentChange) => InputRefusal | undefined

@@ -44,7 +44,7 @@ import {
   forgetProcessCommand,
   undrainNodeCommand,
 } from './nodes.ts'
-import { allowPersonCommand, meetCommand, revokePersonCommand } from './users.ts'
+import { allowUserCommand, recordUserCommand, revokeUserCommand } from './users.ts'
 import { requestCommand } from './requests.ts'
 import { cancelCommand, controlCommand, rollbackCommand } from './rollout.ts'
 import { createTokenCommand, redeemCommand, revokeTokenCommand } from './tokens.ts'
@@ -54,7 +54,7 @@ import { skipWaitCommand } from './waits.ts'
 
 const COMMANDS = {
   announce: { scope: 'admin', authorize: operatorsOnly, apply: announceCommand },
-  'allow-person': { scope: 'admin', authorize: operatorsOnly, apply: allowPersonCommand },
+  'allow-person': { scope: 'admin', authorize: operatorsOnly, apply: allowUserCommand },
   barrier: { scope: 'admin', authorize: changesNothing, apply: barrierCommand },
   cancel: { scope: 'admin', authorize: checkCancel, apply: cancelCommand, isControl: true },
   control: { scope: 'admin', authorize: checkNamedGroup, apply: controlCommand, isControl: true },
@@ -66,12 +66,12 @@ const COMMANDS = {
   'forget-process': { scope: 'admin', authorize: checkNode, apply: forgetProcessCommand },
   freeze: { scope: 'admin', authorize: checkEveryGroup, apply: freezeCommand, isControl: true },
   'hand-over': { scope: 'admin', authorize: operatorsOnly, apply: handOverCommand },
-  // `whyNotStep` authorizes this command. A denial is audited under the change request.
+  // `whyStepRefused` authorizes this command. A denial is audited under the change request.
   propose: { scope: 'admin', authorize: checkedByHandler, apply: requestCommand },
   'remove-node': { scope: 'admin', authorize: checkNode, apply: removeNodeCommand },
   reveal: { scope: 'admin', authorize: checkReveal, apply: revealCommand },
   'revoke-key': { scope: 'admin', authorize: operatorsOnly, apply: revokeKeyCommand },
-  'revoke-person': { scope: 'admin', authorize: operatorsOnly, apply: revokePersonCommand },
+  'revoke-person': { scope: 'admin', authorize: operatorsOnly, apply: revokeUserCommand },
   'revoke-token': { scope: 'admin', authorize: checkTokenRevocation, apply: revokeTokenCommand },
   rollback: { scope: 'admin', authorize: checkRollback, apply: rollbackCommand },
   // Only the root key can rotate the root key, with or without Namespaces.
@@ -99,7 +99,7 @@ const COMMANDS = {
   forget: { scope: 'system', apply: forgetCommand },
   'link-faults': { scope: 'system', apply: linkFaultsCommand },
   liveness: { scope: 'system', apply: livenessCommand },
-  meet: { scope: 'system', apply: meetCommand },
+  meet: { scope: 'system', apply: recordUserCommand },
   receiver: { scope: 'system', apply: receiverCommand },
   timer: { scope: 'system', apply: timerCommand },
 } as const satisfies Readonly<Record<string, Command>>

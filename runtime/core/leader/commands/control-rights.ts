@@ -3,53 +3,57 @@
 import { jobAddress, nodeAddress, tokenAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
 import type { TokenContext } from '../../../../actors/token/statechart.ts'
-import type { Person } from '../../governance/person.ts'
+import type { User } from '../../governance/person.ts'
 import { contextAt, contextOf } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { checkGroup, checkNewMachines } from './group-rights.ts'
-import { boundTo, checkOwnsMachines } from './machine-rights.ts'
+import { tokenLabelsOf, checkOwnsMachines } from './machine-rights.ts'
 import { checkEditor, checkPaths, operatorsOnly } from './role-checks.ts'
 
 import { checkDeletionApproved } from './approvals.ts'
 import { isStrict } from '../../governance/access.ts'
-import { firstOf } from '../../../lib/ports/first-of.ts'
+import { findMap } from '../../../lib/ports/first-of.ts'
 
-type Refused = InputRefusal | undefined
+type MaybeRefusal = InputRefusal | undefined
 
 export function checkNamedGroup(
   view: StateView,
-  person: Person,
+  person: User,
   { group }: { readonly group: string },
-): Refused {
+): MaybeRefusal {
   return checkGroup(view, person, group)
 }
 
 export function checkGroupDeletion(
   view: StateView,
-  person: Person,
+  person: User,
   { group }: { readonly group: string },
-): Refused {
+): MaybeRefusal {
   return checkGroup(view, person, group) ?? checkDeletionApproved(view, person, group)
 }
 
-export function checkCancel(view: StateView, person: Person, { job }: { readonly job: string }): Refused {
+export function checkCancel(view: StateView, person: User, { job }: { readonly job: string }): MaybeRefusal {
   const { groups = [], stacks = [] } = contextAt(view, jobAddress(job)) ?? {}
   return (
-    firstOf(groups, group => checkGroup(view, person, group)) ??
-    firstOf(stacks, path => checkEditor(view, person, path))
+    findMap(groups, group => checkGroup(view, person, group)) ??
+    findMap(stacks, path => checkEditor(view, person, path))
   )
 }
 
-export function checkReveal(view: StateView, person: Person, { path }: { readonly path: string }): Refused {
+export function checkReveal(
+  view: StateView,
+  person: User,
+  { path }: { readonly path: string },
+): MaybeRefusal {
   return checkPaths(view, person, [path])
 }
 
 export function checkNewToken(
   view: StateView,
-  person: Person,
+  person: User,
   token: TokenContext,
   foldVersion: number,
-): Refused {
+): MaybeRefusal {
   return (
     checkToken(view, person, token) ??
     (token.group === undefined ? undefined : checkNewMachines(view, person, token.group, foldVersion))
@@ -58,28 +62,28 @@ export function checkNewToken(
 
 export function checkTokenRevocation(
   view: StateView,
-  person: Person,
+  person: User,
   { id }: { readonly id: string },
-): Refused {
+): MaybeRefusal {
   const record = view.get(tokenAddress(id))
   return record === undefined ? undefined : checkToken(view, person, contextOf(record))
 }
 
-function checkToken(view: StateView, person: Person, { group, binds }: TokenContext): Refused {
+function checkToken(view: StateView, person: User, { group, binds }: TokenContext): MaybeRefusal {
   const refusal = checkOwnsMachines(view, person, binds)
   return refusal ?? (group === undefined ? undefined : checkGroup(view, person, group))
 }
 
-export function checkNode(view: StateView, person: Person, { node }: { readonly node: string }): Refused {
-  const bound = boundTo(view, node)
+export function checkNode(view: StateView, person: User, { node }: { readonly node: string }): MaybeRefusal {
+  const bound = tokenLabelsOf(view, node)
   if (bound !== undefined) return checkOwnsMachines(view, person, bound)
   const groups = Object.keys(contextAt(view, nodeAddress(node))?.groups ?? {})
   if (groups.length === 0 && isStrict(view)) return operatorsOnly(view, person)
-  return firstOf(groups, group => checkGroup(view, person, group))
+  return findMap(groups, group => checkGroup(view, person, group))
 }
 
 /** A freeze stops the rollouts of every team. */
-export function checkEveryGroup(view: StateView, person: Person): Refused {
+export function checkEveryGroup(view: StateView, person: User): MaybeRefusal {
   if (isStrict(view)) return operatorsOnly(view, person)
-  return firstOf(view.list('group'), record => checkGroup(view, person, contextOf(record).name))
+  return findMap(view.list('group'), record => checkGroup(view, person, contextOf(record).name))
 }

@@ -7,7 +7,7 @@ import {
   type Replan,
   WIDE_PLAN_GROUPS,
 } from '../../../../actors/job/context.ts'
-import type { Order } from '../../../../actors/stack/context.ts'
+import type { DeploymentOperation } from '../../../../actors/stack/context.ts'
 import { type Address, documentAddress } from '../../../../actors/vocabulary/address.ts'
 import { groupAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
@@ -17,14 +17,14 @@ import type { GroupPlan, ResolvedPolicy } from '../../../../actors/vocabulary/gr
 import { type Instruction, spawn, send } from '../../../../actors/vocabulary/instruction.ts'
 import type { Pin, Revision } from '../../../../actors/vocabulary/revision.ts'
 import { hasOwnership } from '../../governance/access.ts'
-import { type ActorRecord, contextOf, isDone, isIn, contextAt } from '../../kernel/actor-record.ts'
+import { type ActorRecord, contextOf, isDone, isInState, contextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { Reference } from '../../manifest/references.ts'
 import { declaredPolicy } from '../state-queries.ts'
 import type { Idempotency } from './idempotency.ts'
 import type { Origin } from '../../../../actors/configset/statechart.ts'
 import { type Layering, variantFields } from '../../../../actors/vocabulary/layering.ts'
-import type { After, GroupOrder } from '../../../../actors/vocabulary/group-order.ts'
+import type { AfterSpec, GroupOrder } from '../../../../actors/vocabulary/group-order.ts'
 
 /**
  * A new version of one path, as the dispatcher prepared it. `base` is the head that it was derived from, or 0 for a
@@ -69,7 +69,7 @@ export const WITHDRAW_ACTION = 'deployment.withdraw'
 /** An operation (`order`) for the deployment at a path. */
 export interface PlacedOrder {
   readonly path: string
-  readonly order: Order
+  readonly order: DeploymentOperation
 }
 
 export type GroupChange = {
@@ -82,7 +82,7 @@ export type GroupChange = {
   readonly absentAfter?: string
   readonly processes?: readonly string[]
   readonly selector?: NodeLabels
-  readonly after?: After
+  readonly after?: AfterSpec
 }
 
 export type PolicyChange = {
@@ -271,7 +271,7 @@ export function replacedJobs(view: StateView, { job, sets }: DeclareBody): reado
   if (declared.size === 0) return []
   return view
     .list('job')
-    .filter(record => !isDone(record) && !isIn(record, 'rolling') && !isIn(record, 'following'))
+    .filter(record => !isDone(record) && !isInState(record, 'rolling') && !isInState(record, 'following'))
     .filter(record => isOverwrittenBy(contextOf(record), job, declared))
 }
 
@@ -303,6 +303,6 @@ function editedKeys({ edits = [] }: Pick<JobInput, 'edits'>, path: string): read
 export function rollingGroups(view: StateView, names: readonly string[]): readonly string[] {
   return names.filter(name => {
     const record = view.get(groupAddress(name))
-    return record !== undefined && !isDone(record) && isIn(record, 'rolling')
+    return record !== undefined && !isDone(record) && isInState(record, 'rolling')
   })
 }

@@ -5,9 +5,9 @@ import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
 import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
 import { isSameSelector } from '../../../../actors/vocabulary/node-labels.ts'
-import { firstOf } from '../../../lib/ports/first-of.ts'
+import { findMap } from '../../../lib/ports/first-of.ts'
 import { namespacesOf, rollbackNeedsApproval } from '../../governance/namespaces.ts'
-import { type Person, personOf } from '../../governance/person.ts'
+import { type User, userOf } from '../../governance/person.ts'
 import { contextOf, contextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import {
@@ -29,7 +29,7 @@ import { changesWhatRuns, hasSameLayers, wasPublished } from './group-changes.ts
 import { checkNewOwner, checkPolicy, checkOwnedDocument } from './owner-rights.ts'
 import type { FoldHooks } from './command.ts'
 import { jobsInGroup } from './waits.ts'
-import { type Address, kindOf, restOf } from '../../../../actors/vocabulary/address.ts'
+import { type Address, kindOf, pathAfterKind } from '../../../../actors/vocabulary/address.ts'
 import { groupPaths, ownerOf } from '../../governance/access.ts'
 
 const NAMED_BY_PATH = new Set(['configset', 'rule', 'schema'])
@@ -37,27 +37,27 @@ const NAMED_BY_PATH = new Set(['configset', 'rule', 'schema'])
 export function checkDeclared(
   hooks: readonly FoldHooks[],
   view: StateView,
-  person: Person,
+  person: User,
   body: DeclareBody,
   foldVersion: number,
 ): InputRefusal | undefined {
   const { sets, groups, policies, documents = [], retry, request, action } = body
   const superseded =
     body.supersede === true && foldVersion >= SINCE.supersedeNeedsRights
-      ? othersRollouts(view, person, body.job.groups)
+      ? groupsWithOthersChanges(view, person, body.job.groups)
       : []
   const replaced =
     body.supersede === true && foldVersion >= SINCE.supersedeEndsWaitingJobs
       ? othersQueuedJobGroups(view, person, body)
       : []
   // An urgent change skips what `promote` and `skip-wait` skip.
-  const hurried = body.job?.immediate === 'urgent' ? body.job.groups : []
+  const urgentGroups = body.job?.immediate === 'urgent' ? body.job.groups : []
   // Resealing changes no approved value.
   if (action === SEAL_ACTION) return operatorsOnly(view, person)
   return (
     (action === UNDO_ACTION ? checkUndo(view, person, body.job.undoes ?? '') : undefined) ??
     checkReferences(view, person, body.references ?? []) ??
-    firstOf(sets, ({ path, declare }) => {
+    findMap(sets, ({ path, declare }) => {
       const namespaces = namespacesOf(view, path)
       if (namespaces.length === 0) return undefined
       // The command checks the whole change request, part of which may already be applied.
@@ -68,16 +68,18 @@ export function checkDeclared(
         return checkRestore(view, person, path)
       return requireRole(namespaces, person, 'editor', path) ?? needsRequest(namespaces, path)
     }) ??
-    firstOf(groups, group => checkGroupChange(view, person, group, foldVersion)) ??
-    firstOf(policies, policy => checkPolicy(view, person, policy)) ??
-    firstOf([...retry, ...superseded, ...replaced, ...hurried], group => checkGroup(view, person, group)) ??
-    firstOf(documents, change => checkDocument(hooks, view, person, change)) ??
-    firstOf(hooks, hook => hook.authorizeDeclaration?.(view, person, body)) ??
+    findMap(groups, group => checkGroupChange(view, person, group, foldVersion)) ??
+    findMap(policies, policy => checkPolicy(view, person, policy)) ??
+    findMap([...retry, ...superseded, ...replaced, ...urgentGroups], group =>
+      checkGroup(view, person, group),
+    ) ??
+    findMap(documents, change => checkDocument(hooks, view, person, change)) ??
+    findMap(hooks, hook => hook.authorizeDeclaration?.(view, person, body)) ??
     checkApprovals(view, person, body)
   )
 }
 
-function checkRestore(view: StateView, person: Person, path: string): InputRefusal | undefined {
+function checkRestore(view: StateView, person: User, path: string): InputRefusal | undefined {
   const namespaces = namespacesOf(view, path)
   return (
     checkPaths(view, person, [path]) ??
@@ -86,11 +88,11 @@ function checkRestore(view: StateView, person: Person, path: string): InputRefus
 }
 
 /** Undoing a job needs the right to roll back each path and each group's layers that it changed. */
-export function checkUndo(view: StateView, person: Person, id: string): InputRefusal | undefined {
+export function checkUndo(view: StateView, person: User, id: string): InputRefusal | undefined {
   const { touched = [], relayered = [] } = contextAt(view, jobAddress(id)) ?? {}
   return (
-    firstOf(touched, path => checkRestore(view, person, path)) ??
-    firstOf(relayered, group => checkGroup(view, person, group))
+    findMap(touched, path => checkRestore(view, person, path)) ??
+    findMap(relayered, group => checkGroup(view, person, group))
   )
 }
 
@@ -98,7 +100,7 @@ export function checkUndo(view: StateView, person: Person, id: string): InputRef
 function checkDocument(
   hooks: readonly FoldHooks[],
   view: StateView,
-  person: Person,
+  person: User,
   change: DocumentChange,
 ): InputRefusal | undefined {
   switch (change.kind) {
@@ -115,7 +117,7 @@ function checkDocument(
   }
 }
 
-export function checkAdmin(view: StateView, person: Person, path: string): InputRefusal | undefined {
+export function checkAdmin(view: StateView, person: User, path: string): InputRefusal | undefined {
   const namespaces = namespacesOf(view, path)
   return namespaces.length === 0
     ? operatorsOnly(view, person)
@@ -124,7 +126,7 @@ export function checkAdmin(view: StateView, person: Person, path: string): Input
 
 function checkGroupChange(
   view: StateView,
-  person: Person,
+  person: User,
   group: GroupChange,
   foldVersion: number,
 ): InputRefusal | undefined {
@@ -147,31 +149,35 @@ function checkGroupChange(
 }
 
 /** Returns the groups that are rolling out another user's change, or in which such a change is waiting. */
-function othersRollouts(view: StateView, person: Person, groups: readonly string[]): readonly string[] {
+function groupsWithOthersChanges(
+  view: StateView,
+  person: User,
+  groups: readonly string[],
+): readonly string[] {
   return groups.filter(name =>
     jobsInGroup(view, name).some(id => {
       const job = contextAt(view, jobAddress(id))
-      return job === undefined || personOf(view, job.by).identity !== person.identity
+      return job === undefined || userOf(view, job.by).identity !== person.identity
     }),
   )
 }
 
 /** Returns the groups of other users' queued jobs that this job would supersede. */
-function othersQueuedJobGroups(view: StateView, person: Person, body: DeclareBody): readonly string[] {
+function othersQueuedJobGroups(view: StateView, person: User, body: DeclareBody): readonly string[] {
   return replacedJobs(view, body)
     .map(record => contextOf(record))
-    .filter(({ by }) => personOf(view, by).identity !== person.identity)
+    .filter(({ by }) => userOf(view, by).identity !== person.identity)
     .flatMap(({ groups }) => groups)
 }
 
 /** A document must not grant its author permissions that they lack on the resources that it references. */
 function checkReferences(
   view: StateView,
-  person: Person,
+  person: User,
   references: readonly AddedReference[],
 ): InputRefusal | undefined {
   if (person.isOperator) return undefined
-  return firstOf(references, ({ from, to, needs }) => {
+  return findMap(references, ({ from, to, needs }) => {
     if (needs === 'order') return undefined
     const paths = governingPaths(view, to)
     if (needs === 'control' && paths.length === 0) {
@@ -185,7 +191,7 @@ function checkReferences(
 
 /** Returns the paths in Namespaces whose roles govern a resource. */
 function governingPaths(view: StateView, address: Address): readonly string[] {
-  const [kind, name, owner] = [kindOf(address), restOf(address), ownerOf(view, address)]
+  const [kind, name, owner] = [kindOf(address), pathAfterKind(address), ownerOf(view, address)]
   const unowned = kind === 'group' ? groupPaths(view, name) : NAMED_BY_PATH.has(kind) ? [`/${name}`] : []
   return (owner === undefined ? unowned : [owner]).filter(path => namespacesOf(view, path).length > 0)
 }

@@ -9,7 +9,7 @@ import {
 } from '../../../../actors/vocabulary/addresses.ts'
 import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
 import { type Instruction, spawn, type Stamp, send } from '../../../../actors/vocabulary/instruction.ts'
-import { firstOf } from '../../../lib/ports/first-of.ts'
+import { findMap } from '../../../lib/ports/first-of.ts'
 import { hasOwnership } from '../../governance/access.ts'
 import { contextOf, isDone, contextAt } from '../../kernel/actor-record.ts'
 import type { Audit, CommandHandler, CommandResult } from '../../kernel/input.ts'
@@ -36,11 +36,11 @@ import {
   refuseOnlyNamespace,
   refuseOwningNamespace,
 } from './in-use.ts'
-import { updateOpenRequests, whyNotPublish } from './requests.ts'
+import { updateOpenRequests, whyPublishRefused } from './requests.ts'
 import { refuse } from './refusals.ts'
-import { moveNodes, whyNotMove, whyNotSelect } from './selectors.ts'
+import { moveNodes, whyMoveRefused, whySelectorRefused } from './selectors.ts'
 import type { FoldHooks } from './command.ts'
-import { overtakeWaits } from './waits.ts'
+import { supersedeWaits } from './waits.ts'
 import { isSameAfter } from './group-changes.ts'
 
 /** Maximum number of open jobs. Central rejects further applies with a retryable error. */
@@ -56,7 +56,7 @@ export function declareCommand(hooks: readonly FoldHooks[]): CommandHandler {
     const { documents = [] } = body
     const audit = auditOf(view, body)
     const refused =
-      whyNotPublish(view, input.by, body, audit, position.foldVersion) ??
+      whyPublishRefused(view, input.by, body, audit, position.foldVersion) ??
       checkBaseVersions(view, body, audit) ??
       checkUnused(view, body, audit, position.foldVersion) ??
       refuseOwningNamespace(view, documents, audit) ??
@@ -65,7 +65,7 @@ export function declareCommand(hooks: readonly FoldHooks[]): CommandHandler {
       (body.job.immediate === 'undo' ? undefined : checkOpenJobLimit(view, audit))
     if (refused !== undefined) return refused
     const moves = movesOf(view, body.groups)
-    const moveRefusal = whyNotSelect(view, body, moves) ?? whyNotMove(view, moves)
+    const moveRefusal = whySelectorRefused(view, body, moves) ?? whyMoveRefused(view, moves)
     if (moveRefusal !== undefined) return { refuse: moveRefusal, audit }
     return {
       audit,
@@ -86,7 +86,7 @@ export function declareCommand(hooks: readonly FoldHooks[]): CommandHandler {
           ? cancelSuperseded(view, body)
           : []),
         ...(body.supersede === true ? rollBackSuperseded(view, body.job) : []),
-        ...overtakeWaits(view, input.by, body, position.foldVersion),
+        ...supersedeWaits(view, input.by, body, position.foldVersion),
         ...stopReplaced(body),
         ...updateOpenRequests(view, body, input.by),
         ...acceptJob(view, body.job),
@@ -141,7 +141,7 @@ function admit(
   body: DeclareBody,
   audit: Audit,
 ): CommandResult | undefined {
-  const refusal = firstOf(hooks, hook => hook.admit?.(view, by, body))
+  const refusal = findMap(hooks, hook => hook.admit?.(view, by, body))
   return refusal && { refuse: refusal, audit }
 }
 

@@ -2,7 +2,7 @@
 
 import { CLUSTER, nodeAddress, subscriptionAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { type Instruction, send } from '../../../../actors/vocabulary/instruction.ts'
-import { contextAt, contextOf, isDone, isIn, valueOf, liveAt } from '../../kernel/actor-record.ts'
+import { contextAt, contextOf, isDone, isInState, stateValueOf, liveAt } from '../../kernel/actor-record.ts'
 import type { CommandHandler } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { mayBeAbsent } from './absence.ts'
@@ -33,11 +33,11 @@ export function mayBeForgotten(view: StateView, node: string): boolean {
   const record = liveAt(view, nodeAddress(node))
   if (record === undefined) return false
   const { ephemeral, groups } = contextOf(record)
-  const { liveness } = valueOf(record) as { readonly liveness: string }
+  const { liveness } = stateValueOf(record) as { readonly liveness: string }
   if (ephemeral !== true || (liveness !== 'left' && liveness !== 'offline')) return false
   return Object.keys(groups).every(group => {
     const subscription = view.get(subscriptionAddress(group, node))
-    const isCounted = subscription !== undefined && isIn(subscription, 'following')
+    const isCounted = subscription !== undefined && isInState(subscription, 'following')
     return !isCounted || mayBeAbsent(view, { group, node })
   })
 }

@@ -7,7 +7,7 @@ import { contextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { GroupChange } from './declare-body.ts'
 import { isSameLayering } from '../../../../actors/vocabulary/layering.ts'
-import type { After } from '../../../../actors/vocabulary/group-order.ts'
+import type { AfterSpec } from '../../../../actors/vocabulary/group-order.ts'
 
 /** Every field except the labels affects what a group's nodes run or how a change reaches them. */
 export function changesWhatRuns(before: GroupContext | undefined, after: GroupChange): boolean {
@@ -22,7 +22,7 @@ export function changesWhatRuns(before: GroupContext | undefined, after: GroupCh
   )
 }
 
-export function isSameAfter(one: After | undefined, other: After | undefined): boolean {
+export function isSameAfter(one: AfterSpec | undefined, other: AfterSpec | undefined): boolean {
   return digestOf(one ?? null) === digestOf(other ?? null)
 }
 

@@ -4,16 +4,16 @@ import type { GroupContext, GroupRevision } from '../../../../actors/group/conte
 import { groupAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
 import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
-import { firstOf } from '../../../lib/ports/first-of.ts'
+import { findMap } from '../../../lib/ports/first-of.ts'
 import { groupPaths } from '../../governance/access.ts'
 import { namespacesOf, rollbackNeedsApproval } from '../../governance/namespaces.ts'
-import type { Person } from '../../governance/person.ts'
-import { contextOf, isIn, liveAt, liveContextAt } from '../../kernel/actor-record.ts'
+import type { User } from '../../governance/person.ts'
+import { contextOf, isInState, liveAt, liveContextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { checkPaths, needsRequest } from './role-checks.ts'
 
 /** Controlling a group requires the publisher role in its owning Namespace or, without an owner, at every layer. */
-export function checkGroup(view: StateView, person: Person, group: string): InputRefusal | undefined {
+export function checkGroup(view: StateView, person: User, group: string): InputRefusal | undefined {
   return checkPaths(view, person, groupPaths(view, group))
 }
 
@@ -23,7 +23,7 @@ export function checkGroup(view: StateView, person: Person, group: string): Inpu
  */
 export function checkNewMachines(
   view: StateView,
-  person: Person,
+  person: User,
   group: string,
   foldVersion: number,
 ): InputRefusal | undefined {
@@ -33,7 +33,11 @@ export function checkNewMachines(
     return ofLayers
   const { committed, candidate, previous } = contextOf(record)
   // A committed rollout can still be rolled back.
-  const revisions = [committed, candidate, isIn(record, 'rolling') && candidate === null ? previous : null]
+  const revisions = [
+    committed,
+    candidate,
+    isInState(record, 'rolling') && candidate === null ? previous : null,
+  ]
   const refusal = checkPaths(
     view,
     person,
@@ -50,7 +54,7 @@ export function checkNewMachines(
 /** A rollback exposes the paths of its target revision. Stopping a rollout in progress exposes nothing new. */
 export function checkRollback(
   view: StateView,
-  person: Person,
+  person: User,
   { group, to }: { readonly group: string; readonly to: number | null },
   foldVersion: number,
 ): InputRefusal | undefined {
@@ -60,7 +64,7 @@ export function checkRollback(
   const paths = [...layers, ...needed]
   return (
     checkPaths(view, person, needed) ??
-    firstOf(paths, path => {
+    findMap(paths, path => {
       const namespaces = namespacesOf(view, path)
       return rollbackNeedsApproval(namespaces) ? needsRequest(namespaces, path) : undefined
     })
@@ -73,7 +77,7 @@ export function setsOf(view: StateView, group: string): readonly string[] {
 
 function setsOfTarget(view: StateView, group: string, to: number | null): readonly string[] {
   const record = liveAt(view, groupAddress(group))
-  if (record === undefined || (to === null && isIn(record, 'rolling'))) return []
+  if (record === undefined || (to === null && isInState(record, 'rolling'))) return []
   return rollbackTarget(contextOf(record), to)?.sets ?? []
 }
 

@@ -94,7 +94,7 @@ export function refuseOnlyNamespace(
     .filter(one => namespacesOf(view, one.path)[0]?.path === path)
     .map(one => one.path)
   if (opened.length === 0) {
-    const hasStacks = foldVersion >= SINCE.onlyNamespaceOfStackStays && hasBelow(view, 'stack', path)
+    const hasStacks = foldVersion >= SINCE.onlyNamespaceOfDeploymentStays && hasBelow(view, 'stack', path)
     const why = `without Namespace ${path}, every API key could read and change the deployments below it`
     return hasStacks ? refuse('KONOR_ENGINE_IN_USE', why, { path }, audit) : undefined
   }

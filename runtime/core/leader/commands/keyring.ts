@@ -1,7 +1,7 @@
 import type { KeyringPhase } from '../../../../actors/keyring/statechart.ts'
 import { KEYRING } from '../../../../actors/vocabulary/addresses.ts'
 import { type Instruction, spawn, send } from '../../../../actors/vocabulary/instruction.ts'
-import { contextOf, isIn, valueOf } from '../../kernel/actor-record.ts'
+import { contextOf, isInState, stateValueOf } from '../../kernel/actor-record.ts'
 import type { CommandHandler } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { refuse } from './refusals.ts'
@@ -16,8 +16,8 @@ export const rotateKeyringCommand: CommandHandler = (view, input) => {
   const record = view.get(KEYRING)
   const generation = record === undefined ? FIRST_GENERATION : contextOf(record).generation
   const audit = { action: 'keyring.rotate', resource: KEYRING, detail: { generation: generation + 1 } }
-  if (record !== undefined && !isIn(record, 'settled')) {
-    const phase = valueOf(record)
+  if (record !== undefined && !isInState(record, 'settled')) {
+    const phase = stateValueOf(record)
     const message = `the rotation to key ${generation} is still in phase ${String(phase)}: wait for it to finish`
     return refuse('KONOR_GOSSIP_ROTATING', message, { generation, phase }, audit)
   }
@@ -45,7 +45,7 @@ export const advanceKeyringCommand: CommandHandler = (view, input) => {
   }
   const record = view.get(KEYRING)
   const isCurrentPhase =
-    record !== undefined && isIn(record, phase) && contextOf(record).generation === generation
+    record !== undefined && isInState(record, phase) && contextOf(record).generation === generation
   if (!isCurrentPhase) return { reply: null, instructions: [] }
   return {
     audit: {

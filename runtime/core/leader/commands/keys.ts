@@ -1,5 +1,5 @@
 import type { KeyContext } from '../../../../actors/key/statechart.ts'
-import { type Address, restOf } from '../../../../actors/vocabulary/address.ts'
+import { type Address, pathAfterKind } from '../../../../actors/vocabulary/address.ts'
 import { CLUSTER, keyAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { spawn, send } from '../../../../actors/vocabulary/instruction.ts'
 import { isRootKey } from '../../governance/person.ts'
@@ -51,7 +51,7 @@ export const createKeyCommand: CommandHandler = idempotent((view, input, _, posi
 /** Replaces the root key. Only the root key may request this. */
 export const rotateRootKeyCommand: CommandHandler = idempotent((view, input, _, position) => {
   const { serial, digest } = input.body as { readonly serial: string; readonly digest: string }
-  const name = restOf(input.by as Address)
+  const name = pathAfterKind(input.by as Address)
   // An SSO user may have the same name.
   const isRootCaller = input.by === keyAddress(name) && isRootKey(view, name)
   const audit: Audit = { action: 'key.rotate', resource: keyAddress(name), detail: {} }

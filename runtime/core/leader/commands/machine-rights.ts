@@ -5,7 +5,7 @@ import { nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
 import type { NodeLabels } from '../../../../actors/vocabulary/node-labels.ts'
 import { isAtLeast, namespacePaths, namespacesOf, roleIn } from '../../governance/namespaces.ts'
-import type { Person } from '../../governance/person.ts'
+import type { User } from '../../governance/person.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 
@@ -13,22 +13,22 @@ import type { StateView } from '../../kernel/kernel-state.ts'
 const SUGGESTIONS_MAX = 3
 
 /** A node receives the values of every group that selects it, from any team, so only the owners may add one. */
-export function checkOwnsMachines(view: StateView, person: Person, machines: NodeLabels | undefined) {
+export function checkOwnsMachines(view: StateView, person: User, machines: NodeLabels | undefined) {
   return machines && check(view, person, machines, 'admin', 'add or remove', '--namespace')
 }
 
-export function checkSelectsMachines(view: StateView, person: Person, selector: NodeLabels | undefined) {
+export function checkSelectsMachines(view: StateView, person: User, selector: NodeLabels | undefined) {
   return selector && check(view, person, selector, 'publisher', 'select', 'spec.nodesOf:')
 }
 
 /** Returns the node's token labels, which determine its owner, or undefined if it has none. */
-export function boundTo(view: StateView, node: string): NodeLabels | undefined {
+export function tokenLabelsOf(view: StateView, node: string): NodeLabels | undefined {
   return contextAt(view, nodeAddress(node))?.bound
 }
 
 function check(
   view: StateView,
-  person: Person,
+  person: User,
   { namespace }: NodeLabels,
   needed: 'admin' | 'publisher',
   action: string,

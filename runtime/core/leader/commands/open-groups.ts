@@ -8,7 +8,7 @@ import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { FOLD_VERSION, SINCE } from '../../../../actors/vocabulary/fold-version.ts'
 import { type Instruction, send } from '../../../../actors/vocabulary/instruction.ts'
 import { isGoverned } from '../../governance/access.ts'
-import { EVERYONE, memberOf, personOf } from '../../governance/person.ts'
+import { EVERYONE, memberOf, userOf } from '../../governance/person.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { groupNamed } from '../state-queries.ts'
 import type { DeclareBody } from './declare-body.ts'
@@ -18,7 +18,7 @@ import { liveContextAt } from '../../kernel/actor-record.ts'
 
 /** Whether a principal has the roles to add a node to a group. */
 export function mayAddNodes(view: StateView, by: string, group: string, foldVersion = FOLD_VERSION): boolean {
-  return checkNewMachines(view, personOf(view, by), group, foldVersion) === undefined
+  return checkNewMachines(view, userOf(view, by), group, foldVersion) === undefined
 }
 
 export function isOpenGroup(view: StateView, group: string, foldVersion = FOLD_VERSION): boolean {
@@ -56,7 +56,7 @@ export function recordOpenJoin(
 
 /** Whether roles limit what this principal may do. */
 function isRestricted(view: StateView, by: string, foldVersion: number): boolean {
-  return foldVersion >= SINCE.groupIdentity && isGoverned(view) && !personOf(view, by).isOperator
+  return foldVersion >= SINCE.groupIdentity && isGoverned(view) && !userOf(view, by).isOperator
 }
 
 function isChanged(before: GroupContext | undefined, declared: DeclareBody['groups'][number]): boolean {

@@ -4,9 +4,9 @@
 import { type Address, addressNamed, documentAddress } from '../../../../actors/vocabulary/address.ts'
 import { policyAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
-import { firstOf } from '../../../lib/ports/first-of.ts'
+import { findMap } from '../../../lib/ports/first-of.ts'
 import { hasOwnership, isStrict, ownerOf } from '../../governance/access.ts'
-import { type Person, personOf } from '../../governance/person.ts'
+import { type User, userOf } from '../../governance/person.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { declaredPolicy, usersOfPolicies } from '../state-queries.ts'
@@ -14,20 +14,25 @@ import { changesPolicy, type DocumentChange, type PolicyChange } from './declare
 import { checkGroup } from './group-rights.ts'
 import { checkPaths, operatorsOnly } from './role-checks.ts'
 
-type Refused = InputRefusal | undefined
+type MaybeRefusal = InputRefusal | undefined
 
 /** Checks the caller's role in the owning Namespace. Falls back to `unowned` if there is no owner. */
-function checkOwner(view: StateView, person: Person, address: Address, unowned: () => Refused): Refused {
+function checkOwner(
+  view: StateView,
+  person: User,
+  address: Address,
+  unowned: () => MaybeRefusal,
+): MaybeRefusal {
   const owner = ownerOf(view, address)
   return owner === undefined ? unowned() : checkPaths(view, person, [owner])
 }
 
 /** Only a publisher of a Namespace can make it the owner of a document. */
-export function checkNewOwner(view: StateView, person: Person, owner: string | undefined): Refused {
+export function checkNewOwner(view: StateView, person: User, owner: string | undefined): MaybeRefusal {
   return owner === undefined ? undefined : checkPaths(view, person, [owner])
 }
 
-export function checkPolicy(view: StateView, person: Person, policy: PolicyChange): Refused {
+export function checkPolicy(view: StateView, person: User, policy: PolicyChange): MaybeRefusal {
   if (!changesPolicy(view, policy)) return undefined
   const isNewAndOwned = policy.namespace !== undefined && declaredPolicy(view, policy.name) === undefined
   return (
@@ -38,21 +43,21 @@ export function checkPolicy(view: StateView, person: Person, policy: PolicyChang
 
 export function checkPolicyDeletion(
   view: StateView,
-  person: Person,
+  person: User,
   { policy }: { readonly policy: string },
-): Refused {
+): MaybeRefusal {
   return hasOwnership(view) ? checkPolicyOwner(view, person, policy) : undefined
 }
 
 /** Without an owner, a policy belongs to the groups and offers that use it. An unused one belongs to its author. */
-function checkPolicyOwner(view: StateView, person: Person, name: string): Refused {
+function checkPolicyOwner(view: StateView, person: User, name: string): MaybeRefusal {
   return checkOwner(view, person, policyAddress(name), () => {
     const { groups, offers } = usersOfPolicies(view, [name])
-    const ofGroups = firstOf(groups, group => checkGroup(view, person, group))
+    const ofGroups = findMap(groups, group => checkGroup(view, person, group))
     if (ofGroups !== undefined || !hasOwnership(view) || person.isOperator) return ofGroups
-    if (groups.length + offers.length > 0) return firstOf(offers, offer => checkOffer(view, person, offer))
+    if (groups.length + offers.length > 0) return findMap(offers, offer => checkOffer(view, person, offer))
     const author = declaredPolicy(view, name)?.by
-    const isOwn = author === undefined || personOf(view, author).identity === person.identity
+    const isOwn = author === undefined || userOf(view, author).identity === person.identity
     if (isOwn && !isStrict(view)) return undefined
     const who = isStrict(view) ? 'an operator' : `${author} or an operator`
     const message = `policy ${name} has no owner and is unused, so only ${who} may change it: set metadata.namespace to give it an owner`
@@ -61,7 +66,7 @@ function checkPolicyOwner(view: StateView, person: Person, name: string): Refuse
 }
 
 /** An offer is code that runners execute with cloud credentials. */
-export function checkOffer(view: StateView, person: Person, name: string): Refused {
+export function checkOffer(view: StateView, person: User, name: string): MaybeRefusal {
   const address = addressNamed('offer', name)
   return checkOwner(view, person, address, () => {
     const team = contextAt(view, address)?.spec['owner']
@@ -72,10 +77,10 @@ export function checkOffer(view: StateView, person: Person, name: string): Refus
 /** Authorizes a change to a document that a Namespace can own. `unowned` decides if the document has no owner. */
 export function checkOwnedDocument(
   view: StateView,
-  person: Person,
+  person: User,
   { kind, name, declare }: DocumentChange,
-  unowned: () => Refused,
-): Refused {
+  unowned: () => MaybeRefusal,
+): MaybeRefusal {
   const address = documentAddress(kind, name)
   const isNew = contextAt(view, address)?.head.deleted !== false
   if (isNew && declare?.namespace !== undefined) return checkNewOwner(view, person, declare.namespace)

@@ -3,7 +3,7 @@ import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
 import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
 import { isGoverned } from '../../governance/access.ts'
 import { sameIdentityAs } from '../../governance/person.ts'
-import { type ActorRecord, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
+import { type ActorRecord, contextOf, isDone, isInState } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 
 /** Maximum number of open change requests. */
@@ -12,13 +12,13 @@ export const PROPOSALS_OPEN_MAX = 1_000
 export const PROPOSALS_PER_PERSON_MAX = 100
 
 /** Returns the change requests to withdraw so that `by` can open a new one, or a refusal. */
-export function roomForRequest(
+export function requestsToWithdraw(
   view: StateView,
   by: string,
   foldVersion: number,
 ): readonly Address<'proposal'>[] | InputRefusal {
   const open = view.list('proposal').filter(record => !isDone(record))
-  if (foldVersion >= SINCE.limitsPerPerson && isGoverned(view)) {
+  if (foldVersion >= SINCE.limitsPerUser && isGoverned(view)) {
     const isTheirs = sameIdentityAs(view, by)
     const own = open.filter(record => isTheirs(contextOf(record).authors[0] ?? ''))
     // The new request replaces one of the user's own, so the cluster's total does not grow.
@@ -44,7 +44,7 @@ function makeRoom(
   if (needed <= 0) return []
   if (foldVersion < SINCE.abandonedRequestsEvicted) return undefined
   const abandoned = open
-    .filter(record => isIn(record, 'rejected') || isIn(record, 'stale'))
+    .filter(record => isInState(record, 'rejected') || isInState(record, 'stale'))
     .sort((a, b) => a.changedSeq - b.changedSeq)
   return abandoned.length < needed ? undefined : abandoned.slice(0, needed).map(({ address }) => address)
 }

@@ -1,4 +1,4 @@
-import type { Approval, RequestContext, Wording } from '../../../../actors/request/statechart.ts'
+import type { Approval, RequestContext, RequestDraft } from '../../../../actors/request/statechart.ts'
 import { addressNamed, configSetAddress } from '../../../../actors/vocabulary/address.ts'
 import { groupAddress, policyAddress, requestAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { Digest } from '../../../../actors/vocabulary/canonical/digest.ts'
@@ -10,7 +10,7 @@ import {
   spawn,
   send,
 } from '../../../../actors/vocabulary/instruction.ts'
-import { firstOf } from '../../../lib/ports/first-of.ts'
+import { findMap } from '../../../lib/ports/first-of.ts'
 import { hasOwnership, isStrict } from '../../governance/access.ts'
 import {
   approvalsIn,
@@ -20,10 +20,17 @@ import {
   namespacesOf,
   roleIn,
 } from '../../governance/namespaces.ts'
-import { noticeTargets } from '../../governance/notify.ts'
-import { type Person, personOf } from '../../governance/person.ts'
+import { requestWebhookTargets } from '../../governance/notify.ts'
+import { type User, userOf } from '../../governance/person.ts'
 import { requestPaths, reviewPaths } from '../../governance/reader.ts'
-import { type ActorRecord, contextOf, isDone, isIn, valueOf, contextAt } from '../../kernel/actor-record.ts'
+import {
+  type ActorRecord,
+  contextOf,
+  isDone,
+  isInState,
+  stateValueOf,
+  contextAt,
+} from '../../kernel/actor-record.ts'
 import type { Audit, CommandHandler, CommandResult } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { Role } from '../../governance/vocabulary.ts'
@@ -32,11 +39,11 @@ import { changesPolicy, type DeclareBody } from './declare-body.ts'
 import { requireRole, checkPaths } from './role-checks.ts'
 import { type Idempotency, storeReceipt, idempotent } from './idempotency.ts'
 import { notFound, refuse } from './refusals.ts'
-import { roomForRequest } from './request-limits.ts'
+import { requestsToWithdraw } from './request-limits.ts'
 import { storedText } from '../../../../actors/vocabulary/stored-text.ts'
 
 /** Maximum number of queued webhook notifications (`notice` actors). */
-export const NOTICES_WAITING_MAX = 1_000
+export const NOTIFICATIONS_WAITING_MAX = 1_000
 
 /** Publishing uses the `declare` command instead. `moved` marks a request stale because its plan changed. */
 export type RecordedRequestStep = 'create' | 'edit' | 'submit' | 'approve' | 'reject' | 'withdraw' | 'moved'
@@ -45,7 +52,7 @@ export interface RequestStepBody {
   readonly step: RecordedRequestStep
   readonly id: string
   /** For `create`, `edit` and `submit`: the proposed change, prepared against the state at this record. */
-  readonly wording?: Omit<Wording, 'needed'>
+  readonly wording?: Omit<RequestDraft, 'needed'>
   readonly title?: string
   readonly reason?: string
   readonly idempotency?: Idempotency | null
@@ -59,11 +66,11 @@ export const requestCommand: CommandHandler = idempotent((view, input, _, positi
   const address = requestAddress(id)
   const detail = { ...(reason === null ? {} : { reason }), plan: wording?.plan ?? body.digest ?? null }
   const audit: Audit = { action: `request.${step}`, resource: address, detail }
-  const person = personOf(view, input.by)
+  const person = userOf(view, input.by)
   const found = view.get(address)
   const before = found === undefined ? undefined : contextOf(found)
   if (before === undefined && step !== 'create') return notFound('request', id, audit)
-  const denied = whyNotStep(view, person, before, body, position.foldVersion)
+  const denied = whyStepRefused(view, person, before, body, position.foldVersion)
   if (denied !== undefined) return { refuse: denied, audit }
   if (
     step === 'moved' &&
@@ -73,10 +80,10 @@ export const requestCommand: CommandHandler = idempotent((view, input, _, positi
     return { instructions: [], reply: { request: id } }
   const { by } = input
   if (step === 'create') {
-    const room = roomForRequest(view, by, position.foldVersion)
+    const room = requestsToWithdraw(view, by, position.foldVersion)
     if ('code' in room) return { refuse: room, audit }
     const title = body.title ?? ''
-    const created = spawn(address, { id, by, title, ...(contentFields(view, wording) as Wording) })
+    const created = spawn(address, { id, by, title, ...(contentFields(view, wording) as RequestDraft) })
     const reply = { request: id }
     const { requestEvicted } = storedText({ fold: position.foldVersion })
     const withdrawn = room.map(one => send(one, { type: 'WITHDRAW', by: 'system', reason: requestEvicted }))
@@ -108,14 +115,16 @@ export const requestCommand: CommandHandler = idempotent((view, input, _, positi
     return refuse('KONOR_ENGINE_PLAN_MOVED', message, { expected: body.digest ?? null, found: digest }, audit)
   }
   // A repeated approval replaces the user's earlier one, even if it uses another of their keys.
-  const isTheirs = (one: Approval): boolean => personOf(view, one.by).identity === person.identity
-  const others = before.approvals.filter(one => !isTheirs(one))
+  const isBySameUser = (one: Approval): boolean => userOf(view, one.by).identity === person.identity
+  const others = before.approvals.filter(one => !isBySameUser(one))
   const isEnough = findMissingApprovals(view, before, [...others, { by }]) === undefined
-  const instead = before.approvals.filter(isTheirs).map(one => one.by)
+  const instead = before.approvals.filter(isBySameUser).map(one => one.by)
   // An approver has since lost the role, or more approvals are required. The request stays approved and collects the
   // missing ones.
   const isShort =
-    found !== undefined && isIn(found, 'approved') && findMissingApprovals(view, before, before.approvals)
+    found !== undefined &&
+    isInState(found, 'approved') &&
+    findMissingApprovals(view, before, before.approvals)
   const type = isShort && position.foldVersion >= SINCE.approvalsAddedLater ? 'ADD_APPROVAL' : 'APPROVE'
   return { audit, instructions: [send(address, { ...event, type, digest, isEnough, instead })], whenAccepted }
 })
@@ -126,17 +135,17 @@ export const requestCommand: CommandHandler = idempotent((view, input, _, positi
  */
 function isReviewedAs(request: ActorRecord<'proposal'> | undefined, plan: Digest | undefined): boolean {
   if (request === undefined || contextOf(request).plan !== plan) return false
-  return isIn(request, 'pending-review') || isIn(request, 'approved')
+  return isInState(request, 'pending-review') || isInState(request, 'approved')
 }
 
 /** Returns the webhook targets for a step. Creates no notifications past the limit, to protect the shared outbox. */
 function notificationFields(
   view: StateView,
-  what: readonly (Pick<Wording, 'base' | 'affects'> | undefined)[],
+  what: readonly (Pick<RequestDraft, 'base' | 'affects'> | undefined)[],
 ) {
   const paths = what.flatMap(one => (one === undefined ? [] : reviewPaths(view, one)))
-  const notify = noticeTargets(view, paths)
-  const hasRoom = view.count('notice') + notify.length <= NOTICES_WAITING_MAX
+  const notify = requestWebhookTargets(view, paths)
+  const hasRoom = view.count('notice') + notify.length <= NOTIFICATIONS_WAITING_MAX
   if (notify.length === 0) return {}
   return { notify, ...(hasRoom ? {} : { isCrowded: true }) }
 }
@@ -150,16 +159,16 @@ function contentFields(view: StateView, wording: RequestStepBody['wording']) {
 /** Restricts a request without paths to its authors, because no Namespace defines who else may act on it. */
 function requireAuthor(
   view: StateView,
-  person: Person,
+  person: User,
   { id, authors }: Pick<RequestContext, 'id' | 'authors'>,
 ): InputRefusal | undefined {
   if (person.isOperator || (namespacePaths(view).length === 0 && !isStrict(view))) return undefined
-  if (authors.some(by => personOf(view, by).identity === person.identity)) return undefined
+  if (authors.some(by => userOf(view, by).identity === person.identity)) return undefined
   const message = `request ${id} changes no path yet, so only its authors can access it`
   return { code: 'KONOR_ENGINE_DENIED', message, details: { authors } }
 }
 
-const NEEDED: Readonly<Partial<Record<RecordedRequestStep, Role>>> = {
+const ROLE_BY_STEP: Readonly<Partial<Record<RecordedRequestStep, Role>>> = {
   create: 'editor',
   edit: 'editor',
   submit: 'editor',
@@ -168,24 +177,24 @@ const NEEDED: Readonly<Partial<Record<RecordedRequestStep, Role>>> = {
 }
 
 /** Returns why a user may not perform a step, regardless of the request's state. */
-export function whyNotStep(
+export function whyStepRefused(
   view: StateView,
-  person: Person,
+  person: User,
   before: RequestContext | undefined,
   { step, id, wording }: RequestStepBody,
   foldVersion: number = FOLD_VERSION,
 ): InputRefusal | undefined {
-  const isAuthor = before?.authors.some(by => personOf(view, by).identity === person.identity) === true
+  const isAuthor = before?.authors.some(by => userOf(view, by).identity === person.identity) === true
   if (step === 'approve' && isAuthor) {
     const message = `${person.principal} is an author of request ${id}: another user must approve it`
     return { code: 'KONOR_REQUEST_OWN', message, details: { authors: before?.authors ?? [] } }
   }
   if (step === 'withdraw' && isAuthor) return undefined
-  const pathsOf = NEEDED[step] === 'publisher' ? reviewPaths : requestPaths
+  const pathsOf = ROLE_BY_STEP[step] === 'publisher' ? reviewPaths : requestPaths
   const isOfNoPath = before !== undefined && pathsOf(view, before).length === 0
   const kept = isOfNoPath && step !== 'moved' ? requireAuthor(view, person, before) : undefined
   if (kept !== undefined && foldVersion >= SINCE.pathlessRequestsForAuthors) return kept
-  const needed = step === 'withdraw' ? 'admin' : NEEDED[step]
+  const needed = step === 'withdraw' ? 'admin' : ROLE_BY_STEP[step]
   if (needed === undefined) return undefined
   const paths = [before, wording].flatMap(one => (one === undefined ? [] : pathsOf(view, one)))
   const governed = paths
@@ -194,7 +203,7 @@ export function whyNotStep(
   const refusals = governed.map(({ path, namespaces }) => requireRole(namespaces, person, needed, path))
   // Each path is approved by its own publishers, so a publisher of any one path may approve or reject.
   const mayReview = needed === 'publisher' && refusals.includes(undefined)
-  return mayReview ? undefined : firstOf(refusals, refusal => refusal)
+  return mayReview ? undefined : findMap(refusals, refusal => refusal)
 }
 
 /** Returns the first path that lacks enough approvals from its publishers. */
@@ -203,8 +212,8 @@ function findMissingApprovals(
   { authors, ...wording }: Pick<RequestContext, 'base' | 'affects' | 'authors'>,
   approvals: readonly Pick<Approval, 'by'>[],
 ): { readonly path: string; readonly found: number; readonly needed: number } | undefined {
-  const wrote = new Set(authors.map(by => personOf(view, by).identity))
-  const others = approvals.map(({ by }) => personOf(view, by)).filter(({ identity }) => !wrote.has(identity))
+  const wrote = new Set(authors.map(by => userOf(view, by).identity))
+  const others = approvals.map(({ by }) => userOf(view, by)).filter(({ identity }) => !wrote.has(identity))
   for (const path of reviewPaths(view, wording)) {
     const namespaces: readonly Namespace[] = namespacesOf(view, path)
     const publishers = others.filter(one => isAtLeast(roleIn(namespaces, one), 'publisher'))
@@ -216,7 +225,7 @@ function findMissingApprovals(
 }
 
 /** Returns why a job may not publish its change request. Checks roles again against the current state. */
-export function whyNotPublish(
+export function whyPublishRefused(
   view: StateView,
   by: string,
   body: DeclareBody,
@@ -227,12 +236,12 @@ export function whyNotPublish(
   const { id, force } = body.request
   const record = view.get(requestAddress(id))
   if (record === undefined) return notFound('request', id, audit)
-  if (isDone(record) || (force === undefined && !isIn(record, 'approved'))) {
-    const message = `request ${id} is ${String(valueOf(record))}: only an approved request can be published`
+  if (isDone(record) || (force === undefined && !isInState(record, 'approved'))) {
+    const message = `request ${id} is ${String(stateValueOf(record))}: only an approved request can be published`
     return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { request: id }, audit)
   }
   const context = contextOf(record)
-  const person = personOf(view, by)
+  const person = userOf(view, by)
   // A force-published draft is compiled only now, and may change more paths than it listed.
   const declared =
     foldVersion < SINCE.publishChecksAllPaths
@@ -243,8 +252,8 @@ export function whyNotPublish(
   const concerned = { ...context, affects, base: { ...context.base, ...Object.fromEntries(declared) } }
   const needed = force === undefined ? 'publisher' : 'admin'
   const denied =
-    whyNotPublishAs(view, person, context, needed, foldVersion) ??
-    whyNotPublishAs(view, person, concerned, needed, foldVersion)
+    whyPublisherRefused(view, person, context, needed, foldVersion) ??
+    whyPublisherRefused(view, person, concerned, needed, foldVersion)
   if (denied !== undefined) return { refuse: denied, audit }
   const lacking =
     force === undefined
@@ -266,9 +275,9 @@ export function lacksApprovals(view: StateView, request: RequestContext): InputR
  * Requires the publisher to have the role at each affected path. `authorizeCommand` checks the layers of a new group.
  * A request without paths has no admin, so only its authors may publish it without approvals.
  */
-export function whyNotPublishAs(
+export function whyPublisherRefused(
   view: StateView,
-  person: Person,
+  person: User,
   request: Pick<RequestContext, 'id' | 'authors' | 'base' | 'affects'>,
   needed: Role,
   foldVersion: number = FOLD_VERSION,

@@ -1,23 +1,23 @@
 // The building blocks of command authorization. Each check returns a refusal, or undefined if allowed.
 
 import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
-import { firstOf } from '../../../lib/ports/first-of.ts'
+import { findMap } from '../../../lib/ports/first-of.ts'
 import {
   approvalsIn,
   isAtLeast,
   type Namespace,
   namespacesOf,
-  OUTSIDE,
+  FALLBACK_NAMESPACE,
   roleIn,
 } from '../../governance/namespaces.ts'
-import type { Person } from '../../governance/person.ts'
+import type { User } from '../../governance/person.ts'
 import type { Role } from '../../governance/vocabulary.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 
 /** Decides whether a user may send a command with this body. Returns undefined if allowed. */
 export type AccessRule = (
   view: StateView,
-  person: Person,
+  person: User,
   body: never,
   foldVersion: number,
 ) => InputRefusal | undefined
@@ -27,23 +27,23 @@ export function checkedByHandler(): undefined {
   return undefined
 }
 
-export function checkEditor(view: StateView, person: Person, path: string): InputRefusal | undefined {
+export function checkEditor(view: StateView, person: User, path: string): InputRefusal | undefined {
   return checkPaths(view, person, [path], 'editor')
 }
 
 export function checkPaths(
   view: StateView,
-  person: Person,
+  person: User,
   paths: readonly string[],
   needed: Role = 'publisher',
 ): InputRefusal | undefined {
-  return firstOf(paths, path => {
+  return findMap(paths, path => {
     const namespaces = namespacesOf(view, path)
     return namespaces.length === 0 ? undefined : requireRole(namespaces, person, needed, path)
   })
 }
 
-export function operatorsOnly(_: StateView, { principal, isOperator }: Person): InputRefusal | undefined {
+export function operatorsOnly(_: StateView, { principal, isOperator }: User): InputRefusal | undefined {
   if (isOperator) return undefined
   return {
     code: 'KONOR_ENGINE_DENIED',
@@ -55,13 +55,13 @@ export function operatorsOnly(_: StateView, { principal, isOperator }: Person): 
 /** Returns a refusal if the user lacks the required role. */
 export function requireRole(
   namespaces: readonly Namespace[],
-  person: Person,
+  person: User,
   needed: Role,
   path: string,
 ): InputRefusal | undefined {
   const role = roleIn(namespaces, person)
   if (isAtLeast(role, needed)) return undefined
-  if (namespaces[0] === OUTSIDE) {
+  if (namespaces[0] === FALLBACK_NAMESPACE) {
     const message = `${path} is in no Namespace. With strict access only operators may use it, and ${person.principal} is not one`
     return { code: 'KONOR_ENGINE_DENIED', message, details: { path, needed, role: null } }
   }

@@ -9,7 +9,14 @@ import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
 import { type Stamp, send } from '../../../../actors/vocabulary/instruction.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import type { CancelMode, JobInput } from '../../../../actors/job/context.ts'
-import { type ActorRecord, contextAt, contextOf, isDone, isIn, valueOf } from '../../kernel/actor-record.ts'
+import {
+  type ActorRecord,
+  contextAt,
+  contextOf,
+  isDone,
+  isInState,
+  stateValueOf,
+} from '../../kernel/actor-record.ts'
 import type { Audit, CommandHandler, CommandResult } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { acceptJob, checkOpenJobLimit } from './declare.ts'
@@ -43,7 +50,7 @@ export const controlCommand: CommandHandler = (view, input, at, position) => {
   const moved = checkSeenRevision(record, seen, audit)
   if (moved !== undefined) return moved
   // A rollout in progress comes before the changes that wait behind it.
-  const wait = isIn(record, 'rolling') ? undefined : waitOf(view, group)
+  const wait = isInState(record, 'rolling') ? undefined : waitOf(view, group)
   if (wait !== undefined) {
     const reply = { job: wait.job }
     const instructions = [
@@ -54,8 +61,8 @@ export const controlCommand: CommandHandler = (view, input, at, position) => {
     const message = `group ${group} is waiting for its upstream groups: it has no rollout to ${action}. To start the rollout now, run konor rollout skip-wait ${group}`
     return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { group, state: 'waiting' }, audit)
   }
-  if (!isIn(record, 'rolling') || revision === undefined) {
-    const state = valueOf(record)
+  if (!isInState(record, 'rolling') || revision === undefined) {
+    const state = stateValueOf(record)
     const message = `group ${group} is ${typeof state === 'string' ? state : 'rolling'}: it has no rollout to ${action}`
     return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { group, state }, audit)
   }
@@ -144,7 +151,7 @@ export const rollbackCommand: CommandHandler = (view, input, _, position) => {
   const moved = checkSeenRevision(record, seen, audit)
   if (moved !== undefined) return moved
   const target = rollbackTarget(contextOf(record), to)
-  const isRolling = isIn(record, 'rolling')
+  const isRolling = isInState(record, 'rolling')
   if (to !== null && target === undefined) return notFound(`revision of ${group}`, String(to), audit)
   if (!isRolling && target === undefined) {
     const message = `group ${group} has no earlier revision to roll back to`
@@ -184,7 +191,7 @@ export const cancelCommand: CommandHandler = (view, input, _, position) => {
   if (settled !== undefined) return settled
   const record = view.get(jobAddress(job))
   if (record === undefined) return notFound('job', job, audit)
-  if (isIn(record, 'following')) {
+  if (isInState(record, 'following')) {
     const by = contextOf(record).supersededBy
     const message = `job ${by} has taken over the changes of job ${job}: cancel that job, or run konor job undo ${by}`
     return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { job, supersededBy: by }, audit)

@@ -4,19 +4,25 @@ import { groupAddress, nodeAddress, subscriptionAddress } from '../../../../acto
 import { type InputRefusal, type Instruction, send } from '../../../../actors/vocabulary/instruction.ts'
 import {
   BOUND_LABELS_MAX,
-  boundAfter,
+  mergeTokenLabels,
   labelsText,
   type NodeLabels,
 } from '../../../../actors/vocabulary/node-labels.ts'
 import { namespacesOf } from '../../governance/namespaces.ts'
-import { contextOf, isDone, valueOf, isIn, liveContextAt } from '../../kernel/actor-record.ts'
+import { contextOf, isDone, stateValueOf, isInState, liveContextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { LINK_GROUPS_MAX } from '../../../network/links/message-bounds.ts'
 import { freezeOf, groupNamed } from '../state-queries.ts'
-import { groupsSelecting, joinedVia, type NodeMoves, nodesSelected, reselecting } from '../selection.ts'
+import {
+  groupsSelecting,
+  joinedVia,
+  type NodeMoves,
+  nodesSelected,
+  groupsWithChangedSelector,
+} from '../selection.ts'
 import type { DeclareBody } from './declare-body.ts'
 import { peerScopeOf } from '../peer-scope.ts'
-import type { Content } from '../../../../actors/vocabulary/group-plan.ts'
+import type { RevisionContent } from '../../../../actors/vocabulary/group-plan.ts'
 import { bundleFor } from '../../../../actors/vocabulary/layering.ts'
 
 /** Maximum number of group joins and leaves in one apply. In a larger fleet, the limit is the node count. */
@@ -26,12 +32,12 @@ const NODE_MOVES_MAX = 5_000
  * Returns why the groups cannot have these selectors now. A selector takes effect immediately, so a warning would be
  * too late.
  */
-export function whyNotSelect(
+export function whySelectorRefused(
   view: StateView,
   { groups, documents = [] }: DeclareBody,
   moves: readonly NodeMoves[],
 ): InputRefusal | undefined {
-  for (const { name: group, sets, selector } of reselecting(view, groups)) {
+  for (const { name: group, sets, selector } of groupsWithChangedSelector(view, groups)) {
     if (selector === undefined) continue
     const { namespace } = selector
     const isDeclaredHere = documents.some(({ kind, name }) => kind === 'namespace' && name === namespace)
@@ -60,7 +66,7 @@ export function whyNotSelect(
 }
 
 /** Returns why these node moves are not allowed now. */
-export function whyNotMove(view: StateView, moves: readonly NodeMoves[]): InputRefusal | undefined {
+export function whyMoveRefused(view: StateView, moves: readonly NodeMoves[]): InputRefusal | undefined {
   if (moves.length === 0) return undefined
   const running = moves.find(({ group }) => (groupNamed(view, group)?.committed ?? null) !== null)
   if (running !== undefined && freezeOf(view) !== null) {
@@ -107,7 +113,7 @@ export function bindLabels(
     const message = `node ${node} belongs to ${has}, but the token is for nodes of ${wants}: remove the node first`
     return { code: 'KONOR_ENGINE_NOT_POSSIBLE', message, details: { node } }
   }
-  const bound = boundAfter(before, token)
+  const bound = mergeTokenLabels(before, token)
   if (Object.keys(bound.labels).length > BOUND_LABELS_MAX) {
     const message = `with this token ${node} would have more than ${BOUND_LABELS_MAX} labels from tokens`
     return { code: 'KONOR_ENGINE_INVALID', message, details: { bound: 'BOUND_LABELS_MAX' } }
@@ -117,14 +123,14 @@ export function bindLabels(
   const leaving = groupsSelecting(view, before).filter(
     group => group !== own && !selecting.includes(group) && joinedVia(view, group, node) === 'labels',
   )
-  const revarying = changeVariants(view, node, bound, leaving)
-  if ('code' in revarying) return revarying
+  const variantChanges = changeVariants(view, node, bound, leaving)
+  if ('code' in variantChanges) return variantChanges
   return (
     checkGroupLimit(view, node, joining.length - leaving.length + Number(own !== undefined)) ?? [
       send(nodeAddress(node), { type: 'BIND', bound }),
       ...joining.map(group => select(view, group, node)),
       ...leaving.map(group => send(nodeAddress(node), { type: 'LEAVE_GROUP', group })),
-      ...revarying,
+      ...variantChanges,
     ]
   )
 }
@@ -149,11 +155,11 @@ function changeVariants(
     const group = contextOf(record)
     if (peerScopeOf(group, known.bound) === peerScopeOf(group, bound)) continue
     instructions.push(send(record.address, { type: 'REKEY' }))
-    const differs = (one: Content | null): boolean =>
+    const differs = (one: RevisionContent | null): boolean =>
       one !== null && bundleFor(one, known.bound).digest !== bundleFor(one, bound).digest
     if (!differs(group.committed) && !differs(group.candidate)) continue
     const isFrozen = freezeOf(view) !== null
-    if (isFrozen || isIn(record, 'rolling')) {
+    if (isFrozen || isInState(record, 'rolling')) {
       const message = `this token changes the overrides of node ${node} in group ${name}, which must wait until the rollout or the freeze ends`
       return {
         code: isFrozen ? 'KONOR_ENGINE_FROZEN' : 'KONOR_LINK_BUSY',
@@ -172,7 +178,7 @@ function changeVariants(
  */
 function select(view: StateView, group: string, node: string): Instruction {
   const record = view.get(nodeAddress(node))
-  const state = record === undefined || isDone(record) ? {} : valueOf(record)
+  const state = record === undefined || isDone(record) ? {} : stateValueOf(record)
   const { liveness, lifecycle } = state as { readonly liveness?: string; readonly lifecycle?: string }
   const selected = {
     offline: liveness === 'offline' || liveness === 'left',

@@ -2,14 +2,14 @@
 // permission.
 
 import type { TokenContext } from '../../../../actors/token/statechart.ts'
-import { type Address, hasKind, restOf } from '../../../../actors/vocabulary/address.ts'
+import { type Address, hasKind, pathAfterKind } from '../../../../actors/vocabulary/address.ts'
 import { FOLD_VERSION, SINCE } from '../../../../actors/vocabulary/fold-version.ts'
 import { isGoverned } from '../../governance/access.ts'
-import { isRootKey, isPerson, personOf } from '../../governance/person.ts'
+import { isRootKey, isUser, userOf } from '../../governance/person.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { groupNamed } from '../state-queries.ts'
-import { whyNotCaller } from './caller-status.ts'
+import { whyCallerInvalid } from './caller-status.ts'
 import { checkNewToken } from './control-rights.ts'
 
 /**
@@ -24,10 +24,10 @@ export function whyTokenInvalid(
   if (foldVersion < SINCE.groupIdentity || !isGoverned(view)) return undefined
   if (!hasItsGroup(view, token)) return `its group ${token.group} was deleted`
   const { by } = token
-  if (!isPerson(by)) return undefined
-  const why = hasItsKey(view, token) ? whyNotCaller(view, by, wallMs) : 'was revoked'
+  if (!isUser(by)) return undefined
+  const why = hasItsKey(view, token) ? whyCallerInvalid(view, by, wallMs) : 'was revoked'
   if (why !== undefined) return `its creator ${by} ${why}`
-  const refusal = checkNewToken(view, personOf(view, by), token, foldVersion)
+  const refusal = checkNewToken(view, userOf(view, by), token, foldVersion)
   return refusal && `its creator ${by} no longer has the required role`
 }
 
@@ -43,7 +43,7 @@ export function hasItsGroup(view: StateView, { group, createdSeq = 0 }: TokenCon
  */
 function hasItsKey(view: StateView, { by, keySerial, createdAtMs }: TokenContext): boolean {
   const address = by as Address
-  if (!hasKind(address, 'key') || isRootKey(view, restOf(address))) return true
+  if (!hasKind(address, 'key') || isRootKey(view, pathAfterKind(address))) return true
   const key = contextAt(view, address)
   if (key === undefined) return false
   // Tokens of earlier releases have no serial.

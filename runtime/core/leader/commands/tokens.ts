@@ -10,8 +10,8 @@ import { type Instruction, spawn, type Stamp, send } from '../../../../actors/vo
 import { grantOf, type TokenContext } from '../../../../actors/token/statechart.ts'
 import { isGoverned } from '../../governance/access.ts'
 import { namespacesOf } from '../../governance/namespaces.ts'
-import { personOf, sameIdentityAs } from '../../governance/person.ts'
-import { type ActorRecord, contextAt, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
+import { userOf, sameIdentityAs } from '../../governance/person.ts'
+import { type ActorRecord, contextAt, contextOf, isDone, isInState } from '../../kernel/actor-record.ts'
 import type { Audit, CommandHandler, CommandResult } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { groupNamed } from '../state-queries.ts'
@@ -46,7 +46,7 @@ export const createTokenCommand: CommandHandler = idempotent((view, input, at, p
   const namespace = token.binds?.namespace
   if (namespace !== undefined && namespacesOf(view, namespace)[0]?.path !== namespace)
     return notFound('namespace', namespace, audit)
-  if (position.foldVersion >= SINCE.limitsPerPerson && hasTooManyTokens(view, input.by, at)) {
+  if (position.foldVersion >= SINCE.limitsPerUser && hasTooManyTokens(view, input.by, at)) {
     const message = `the limit of ${TOKENS_PER_PERSON_MAX} active tokens per user is reached: revoke some`
     const details = { bound: 'TOKENS_PER_PERSON_MAX', max: TOKENS_PER_PERSON_MAX }
     return refuse('KONOR_ENGINE_QUEUE_FULL', message, details, audit)
@@ -72,20 +72,24 @@ export const createTokenCommand: CommandHandler = idempotent((view, input, at, p
         expiresAtMs,
         by: input.by,
         ...life,
-        ...(position.foldVersion >= SINCE.groupIdentity && basisOf(view, input.by, at)),
+        ...(position.foldVersion >= SINCE.groupIdentity && creationFields(view, input.by, at)),
       }),
     ],
   }
 })
 
-function basisOf(view: StateView, by: string, at: Stamp): Pick<TokenContext, 'createdSeq' | 'keySerial'> {
+function creationFields(
+  view: StateView,
+  by: string,
+  at: Stamp,
+): Pick<TokenContext, 'createdSeq' | 'keySerial'> {
   const address = by as Address
   const key = hasKind(address, 'key') ? contextAt(view, address) : undefined
   return { createdSeq: at.seq, ...(key && { keySerial: key.serial }) }
 }
 
 function hasTooManyTokens(view: StateView, by: string, at: Stamp): boolean {
-  if (view.count('token') < TOKENS_PER_PERSON_MAX || !isGoverned(view) || personOf(view, by).isOperator)
+  if (view.count('token') < TOKENS_PER_PERSON_MAX || !isGoverned(view) || userOf(view, by).isOperator)
     return false
   const isTheirs = sameIdentityAs(view, by)
   const own = view
@@ -96,7 +100,7 @@ function hasTooManyTokens(view: StateView, by: string, at: Stamp): boolean {
 
 function isSpent(record: ActorRecord<'token'>, at: Stamp): boolean {
   const { ephemeral, expiresAtMs } = contextOf(record)
-  return (isIn(record, 'exhausted') && ephemeral !== true) || expiresAtMs < at.wallMs
+  return (isInState(record, 'exhausted') && ephemeral !== true) || expiresAtMs < at.wallMs
 }
 
 /** Returns the tokens that can admit no new nodes, least recently used first. */
@@ -141,10 +145,10 @@ export const redeemCommand: CommandHandler = (view, input, at, { foldVersion }) 
   // An unknown ID and a wrong secret get the same error, so only a token's holder can learn its state.
   if (record === undefined || token === undefined || token.secretDigest !== body.secretDigest)
     return refused('unknown', UNKNOWN, audit)
-  if (isIn(record, 'revoked')) return refused('revoked', 'the token was revoked', audit)
+  if (isInState(record, 'revoked')) return refused('revoked', 'the token was revoked', audit)
   if (!token.redeemedBy.includes(body.key)) {
     const nodes = token.uses === 1 ? 'one node' : `${token.uses} nodes`
-    if (isIn(record, 'exhausted'))
+    if (isInState(record, 'exhausted'))
       return refused('exhausted', `the token is used up: ${nodes} already joined with it`, audit)
     if (at.wallMs > token.expiresAtMs)
       return refused('expired', `the token expired at ${new Date(token.expiresAtMs).toISOString()}`, audit)

@@ -1,9 +1,9 @@
-import type { PersonContext } from '../../../../actors/person/statechart.ts'
-import { personAddress } from '../../../../actors/vocabulary/addresses.ts'
+import type { UserContext } from '../../../../actors/person/statechart.ts'
+import { userAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
 import { type Instruction, spawn, send } from '../../../../actors/vocabulary/instruction.ts'
 import { currentRecord, resolveUser } from '../../governance/person.ts'
-import { type ActorRecord, contextOf, isIn } from '../../kernel/actor-record.ts'
+import { type ActorRecord, contextOf, isInState } from '../../kernel/actor-record.ts'
 import type { Audit, CommandHandler } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { refuse } from './refusals.ts'
@@ -12,14 +12,14 @@ import { refuse } from './refusals.ts'
 const PEOPLE_MAX = 20_000
 
 /** `renews` means that only the issue time is new. */
-type MeetBody = PersonContext & { readonly renews?: boolean }
+type RecordUserBody = UserContext & { readonly renews?: boolean }
 
 /**
  * Records a user whose token passed signature, issuer, audience and time validation. Ignores a token older than the
  * last one, because two valid tokens would otherwise grant and revoke permissions alternately.
  */
-export const meetCommand: CommandHandler = (view, input, _, { foldVersion }) => {
-  const { name: called, renews, ...claims } = input.body as unknown as MeetBody
+export const recordUserCommand: CommandHandler = (view, input, _, { foldVersion }) => {
+  const { name: called, renews, ...claims } = input.body as unknown as RecordUserBody
   const { subject, fits, issuedAtMs } = claims
   const { name, record } = resolveUser(view, { name: called, ...(subject === undefined ? {} : { subject }) })
   const known = record && contextOf(record)
@@ -30,13 +30,13 @@ export const meetCommand: CommandHandler = (view, input, _, { foldVersion }) => 
     renews !== true &&
     hadName === name &&
     (subject === undefined || known.subject === subject)
-  const isLockedAndRenamed = record !== undefined && isIn(record, 'locked') && hadName !== name
+  const isLockedAndRenamed = record !== undefined && isInState(record, 'locked') && hadName !== name
   if (known !== undefined && (isKnown || isLockedAndRenamed || known.issuedAtMs > issuedAtMs))
     return { reply: null, instructions: [] }
-  const address = personAddress(name)
+  const address = userAddress(name)
   const before = hadName === name ? {} : { before: hadName }
   const audit: Audit = { action: 'person.meet', resource: address, detail: { fits: [...fits], ...before } }
-  const renamed = hadName === name ? [] : [send(personAddress(hadName), { type: 'RENAMED', now: name })]
+  const renamed = hadName === name ? [] : [send(userAddress(hadName), { type: 'RENAMED', now: name })]
   if (view.get(address) !== undefined)
     return { audit, reply: null, instructions: [...renamed, send(address, { type: 'MET', ...claims })] }
   const room = makeRoomForUser(view, foldVersion)
@@ -48,10 +48,10 @@ export const meetCommand: CommandHandler = (view, input, _, { foldVersion }) => 
  * Locks a user out, including all of their API keys and browser sessions. Also works for a name that has never signed
  * in.
  */
-export const revokePersonCommand: CommandHandler = (view, input, _, { foldVersion }) => {
+export const revokeUserCommand: CommandHandler = (view, input, _, { foldVersion }) => {
   const { name } = input.body as { readonly name: string }
   const record = currentRecord(view, name)
-  const address = record?.address ?? personAddress(name)
+  const address = record?.address ?? userAddress(name)
   const audit: Audit = { action: 'person.revoke', resource: address, detail: {} }
   const lock = send(address, { type: 'LOCK', by: input.by })
   if (record !== undefined) return { audit, reply: null, instructions: [lock] }
@@ -61,9 +61,9 @@ export const revokePersonCommand: CommandHandler = (view, input, _, { foldVersio
   return { audit, reply: null, instructions: [...room, placeholder, lock] }
 }
 
-export const allowPersonCommand: CommandHandler = (view, input) => {
+export const allowUserCommand: CommandHandler = (view, input) => {
   const { name } = input.body as { readonly name: string }
-  const address = currentRecord(view, name)?.address ?? personAddress(name)
+  const address = currentRecord(view, name)?.address ?? userAddress(name)
   const audit: Audit = { action: 'person.allow', resource: address, detail: {} }
   return { audit, instructions: [send(address, { type: 'ALLOW', expectsReply: true })] }
 }
@@ -73,7 +73,7 @@ function makeRoomForUser(view: StateView, foldVersion: number): readonly Instruc
   if (view.count('person') - view.ended('person').length < PEOPLE_MAX) return []
   if (foldVersion < SINCE.idleUsersEvicted) return undefined
   const isIdle = (one: ActorRecord<'person'>): boolean =>
-    !isIn(one, 'locked') && (isIn(one, 'renamed') || contextOf(one).fits.length === 0)
+    !isInState(one, 'locked') && (isInState(one, 'renamed') || contextOf(one).fits.length === 0)
   const [oldest] = view
     .list('person')
     .filter(isIdle)

@@ -1,7 +1,7 @@
 // Commands for a group whose change waits for upstream groups.
 import type { ActorIndex, StateView } from '../../kernel/kernel-state.ts'
 import type { WaitContext } from '../../../../actors/wait/statechart.ts'
-import { type ActorRecord, contextAt, contextOf, isDone, isIn } from '../../kernel/actor-record.ts'
+import { type ActorRecord, contextAt, contextOf, isDone, isInState } from '../../kernel/actor-record.ts'
 import type { Address } from '../../../../actors/vocabulary/address.ts'
 import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
 import { waitAddress, groupAddress, jobAddress } from '../../../../actors/vocabulary/addresses.ts'
@@ -12,7 +12,7 @@ import { notFound, refuse } from './refusals.ts'
 import { send, type Instruction } from '../../../../actors/vocabulary/instruction.ts'
 import type { DeclareBody } from './declare-body.ts'
 import { checkGroup } from './group-rights.ts'
-import { personOf } from '../../governance/person.ts'
+import { userOf } from '../../governance/person.ts'
 
 /** Indexes the waits at `wait/GROUP/JOB`. */
 const BY_GROUP: ActorIndex<'wait'> = {
@@ -38,7 +38,7 @@ export function waitsOf(view: StateView, group: string): readonly WaitContext[] 
 /** Returns the oldest change that waits for this group's upstream groups, or else for its lock. */
 export function waitOf(view: StateView, group: string): WaitContext | undefined {
   const records = waitRecordsOf(view, group)
-  const record = records.find(one => !isIn(one, 'due') && !isIn(one, 'planning')) ?? records[0]
+  const record = records.find(one => !isInState(one, 'due') && !isInState(one, 'planning')) ?? records[0]
   return record && contextOf(record)
 }
 
@@ -92,7 +92,7 @@ export function stopWaits(
  * Stops the changes that wait in the groups of a superseding job. Before fold version 16, a rollback also ended the
  * ordered jobs that would have delayed it.
  */
-export function overtakeWaits(
+export function supersedeWaits(
   view: StateView,
   by: string,
   { job, supersede }: DeclareBody,
@@ -111,10 +111,10 @@ export function overtakeWaits(
     if (ordered.length === 0) return []
     const shared = other.touched.filter(path => job.touched.includes(path)).length
     const hasMore = shared < other.touched.length || other.relayered.length > 0 || other.stacks !== undefined
-    const isRelated = shared > 0 && (isIn(record, 'rolling') || !hasMore)
-    if (!isRelated && other.groups.some(group => checkGroup(view, personOf(view, by), group) !== undefined))
+    const isRelated = shared > 0 && (isInState(record, 'rolling') || !hasMore)
+    if (!isRelated && other.groups.some(group => checkGroup(view, userOf(view, by), group) !== undefined))
       return []
-    return isIn(record, 'rolling')
+    return isInState(record, 'rolling')
       ? ordered.map(group => send(waitAddress(group), { type: 'STOP', job: other.id, reason }))
       : [send(record.address, { type: 'REPLACED', by: job.id })]
   })

@@ -1,7 +1,7 @@
 import { pointerOf, type Step } from '../json-pointer.ts'
 import type { Problem } from '../problems.ts'
 import { type Fields, FLAG_FIELDS, FLAG_KEY, isFields, isFlagEntry } from './flag.ts'
-import { firstOf } from '../../../lib/ports/first-of.ts'
+import { findMap } from '../../../lib/ports/first-of.ts'
 import { flagd, SILENT } from './flagd-library.ts'
 
 /** Maximum size of one flag as JSON. `checkEntries` limits its depth, like that of any value. */
@@ -76,18 +76,18 @@ export function flagProblem(value: unknown, at: readonly Step[]): Problem | unde
     return problem([FLAG_KEY], 'expected an object with state, variants and defaultVariant')
   if (Buffer.byteLength(JSON.stringify(flag)) > FLAG_BYTES_MAX)
     return problem([FLAG_KEY], `expected a flag of at most ${FLAG_BYTES_MAX / 1024} KiB as JSON`)
-  const fault = fieldFault(flag)
+  const fault = fieldProblem(flag)
   if (fault !== undefined) return problem([FLAG_KEY, ...fault.steps], fault.message)
   const { targeting = {}, variants } = flag
   return targetingProblem(targeting, variants as Fields, [...at, FLAG_KEY, 'targeting'])
 }
 
-interface Fault {
+interface FlagProblem {
   readonly steps: readonly Step[]
   readonly message: string
 }
 
-function fieldFault(flag: Fields): Fault | undefined {
+function fieldProblem(flag: Fields): FlagProblem | undefined {
   const unknown = Object.keys(flag).find(field => !FLAG_FIELDS.includes(field))
   if (unknown !== undefined)
     return { steps: [unknown], message: `unknown field: expected one of ${FLAG_FIELDS.join(', ')}` }
@@ -101,10 +101,10 @@ function fieldFault(flag: Fields): Fault | undefined {
     const hint = typeof defaultVariant === 'string' ? '' : ', as a string'
     return { steps: ['defaultVariant'], message: `expected the name of one of the flag's variants${hint}` }
   }
-  return variantFault(variants) ?? metadataFault(metadata)
+  return variantProblem(variants) ?? metadataProblem(metadata)
 }
 
-function variantFault(variants: Fields): Fault | undefined {
+function variantProblem(variants: Fields): FlagProblem | undefined {
   const type = typeof Object.values(variants)[0]
   for (const [name, value] of Object.entries(variants)) {
     const steps = ['variants', name]
@@ -120,7 +120,7 @@ function variantFault(variants: Fields): Fault | undefined {
   return undefined
 }
 
-function metadataFault(metadata: unknown): Fault | undefined {
+function metadataProblem(metadata: unknown): FlagProblem | undefined {
   if (!isFields(metadata)) return { steps: ['metadata'], message: 'expected an object' }
   const name = Object.keys(metadata).find(one => typeof metadata[one] === 'object')
   if (name === undefined) return undefined
@@ -140,7 +140,7 @@ function targetingProblem(targeting: unknown, variants: Fields, at: readonly Ste
       message: `expected at most ${TARGETING_TERMS_MAX} operators and arguments`,
     }
   return (
-    firstOf(rules, shapeProblem) ?? schemaProblem(targeting, rules) ?? resultProblem(targeting, variants, at)
+    findMap(rules, shapeProblem) ?? schemaProblem(targeting, rules) ?? resultProblem(targeting, variants, at)
   )
 }
 
@@ -202,7 +202,7 @@ function resultProblem(result: unknown, variants: Fields, at: readonly Step[]): 
   if (operator === 'fractional') return sharesProblem(items, variants, within)
   if (operator !== 'if') return undefined
   // Conditions and results alternate, and the last item is the result if no condition holds.
-  return firstOf(items, (item, index) =>
+  return findMap(items, (item, index) =>
     index % 2 === 1 || index === items.length - 1
       ? resultProblem(item, variants, [...within, index])
       : undefined,
@@ -223,7 +223,7 @@ function sharesProblem(
         message: `expected weights of 0 or more, with a sum of 1 to ${WEIGHTS_MAX}`,
       }
   }
-  return firstOf(items, (item, index) =>
+  return findMap(items, (item, index) =>
     Array.isArray(item) ? resultProblem(item[0], variants, [...at, index, 0]) : undefined,
   )
 }

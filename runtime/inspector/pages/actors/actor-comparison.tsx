@@ -4,7 +4,7 @@ import type { MomentView, RecordsView } from '../../../core/contract/record-view
 import type { EntryDiff, EventView } from '../../../core/contract/views.ts'
 import { navigate, useRoute, withQuery } from '../../app/route.ts'
 import { getJson, problemOf } from '../../data/api.ts'
-import { momentOf, useMoment } from '../../data/moment.ts'
+import { pointInTimeOf, usePointInTime } from '../../data/moment.ts'
 import { useResource } from '../../data/resource.ts'
 import { EntryChanges } from '../../parts/diff.tsx'
 import { Loaded, Panel, useAttempt } from '../../parts/panel.tsx'
@@ -24,11 +24,11 @@ const DAY_MS = 86_400_000
 /** Compares the actor with its state after the record `?since=`. Defaults to the state before its last change. */
 export function ActorComparison({ path, actor, events }: ActorComparisonProps) {
   const route = useRoute()
-  const { seq } = useMoment()
-  const chosen = momentOf(route.query.get('since')).seq
+  const { seq } = usePointInTime()
+  const chosen = pointInTimeOf(route.query.get('since')).seq
   const since = chosen ?? actor.changedSeq - 1
   const before = useResource<ActorAtView>(since > 0 ? `${path}?at=${since}` : undefined, {
-    isAtItsOwnTime: true,
+    hasOwnPointInTime: true,
   })
   const [thenAt, pageAt] = [useTimeOf(since), useTimeOf(seq ?? 0)]
   const [short, setShort] = useState<number>()
@@ -40,15 +40,15 @@ export function ActorComparison({ path, actor, events }: ActorComparisonProps) {
     navigate(withQuery(route, { since: String(found.seq) }), { replace: true })
   }
   const wasAbsent = since === 0 || before.problem?.status === 404
-  const compared = (was: ActorAtView | undefined) => (
+  const renderComparison = (was: ActorAtView | undefined) => (
     <>
       <div class="two-moments">
-        <Moment
+        <ActorSnapshot
           title={since === 0 ? 'Before the first record' : `After record ${since}`}
           at={thenAt}
           actor={was}
         />
-        <Moment title={seq === undefined ? 'Now' : `After record ${seq}`} at={pageAt} actor={actor} />
+        <ActorSnapshot title={seq === undefined ? 'Now' : `After record ${seq}`} at={pageAt} actor={actor} />
       </div>
       <Changes changes={changesOf(was, actor)} />
     </>
@@ -67,7 +67,7 @@ export function ActorComparison({ path, actor, events }: ActorComparisonProps) {
           The journal covers less than one day, so this comparison starts at its oldest record.
         </p>
       )}
-      {wasAbsent ? compared(undefined) : <Loaded of={before}>{compared}</Loaded>}
+      {wasAbsent ? renderComparison(undefined) : <Loaded of={before}>{renderComparison}</Loaded>}
     </Panel>
   )
 }
@@ -75,7 +75,7 @@ export function ActorComparison({ path, actor, events }: ActorComparisonProps) {
 /** Returns when a record was written. Undefined for 0, and while loading. */
 function useTimeOf(seq: number): string | undefined {
   const { data } = useResource<RecordsView>(seq > 0 ? `/records?around=${seq}&limit=1` : undefined, {
-    isAtItsOwnTime: true,
+    hasOwnPointInTime: true,
   })
   return data?.items.find(one => one.seq === seq)?.at
 }
@@ -108,13 +108,13 @@ function SinceChoice({ chosen, events }: SinceChoiceProps) {
   )
 }
 
-interface MomentProps {
+interface ActorSnapshotProps {
   readonly title: string
   readonly at: string | undefined
   readonly actor: ActorAtView | undefined
 }
 
-function Moment({ title, at, actor }: MomentProps) {
+function ActorSnapshot({ title, at, actor }: ActorSnapshotProps) {
   return (
     <div>
       <h3>{title}</h3>

@@ -4,7 +4,7 @@ import type { EventView, Page } from '../../../core/contract/views.ts'
 import { activePaths } from '../../../core/drawing/statechart-graph.ts'
 import { useList } from '../../app/list.ts'
 import { Statechart } from '../../statechart/statechart.tsx'
-import { useMoment } from '../../data/moment.ts'
+import { usePointInTime } from '../../data/moment.ts'
 import { readNewestFirst } from '../../data/read-newest-first.ts'
 import { type Resource, useResource } from '../../data/resource.ts'
 import { JsonView } from '../../parts/json-view.tsx'
@@ -34,7 +34,7 @@ interface TimelineProps {
 /** Shows an actor's statechart, context and events, all at one cursor position in the journal. */
 export function ActorPage({ address }: { readonly address: string }) {
   const path = `/actors/${address.split('/').map(encodeURIComponent).join('/')}`
-  const { seq } = useMoment()
+  const { seq } = usePointInTime()
   const actor = useResource<ActorAtView>(path, { isOpen: ({ ended }) => !ended })
   const events = useEvents(`${path}/events`, actor.data?.changedSeq)
   return (
@@ -48,7 +48,7 @@ export function ActorPage({ address }: { readonly address: string }) {
             <Panel title="Statechart">
               <Statechart
                 chart={found.chart as unknown as StateConfig}
-                lit={activePaths(found.value)}
+                highlighted={activePaths(found.value)}
                 follows
               >
                 <h3>Context</h3>
@@ -70,17 +70,17 @@ export function ActorPage({ address }: { readonly address: string }) {
  * been idle, it uses the record that last changed the actor.
  */
 function useEvents(path: string, changedSeq: number | undefined): Resource<readonly EventView[]> {
-  const { seq = changedSeq } = useMoment()
+  const { seq = changedSeq } = usePointInTime()
   const recent = useList<EventView>(
     path,
-    { isOfAllTimes: true, read: readNewestFirst(EVENTS_MAX) },
+    { spansAllHistory: true, read: readNewestFirst(EVENTS_MAX) },
     EVENTS_MAX,
   )
   const { items = [], next = null } = recent.data ?? {}
   const last = items.at(-1)
   const isOlder = seq !== undefined && next !== null && (last === undefined || seq < seqOf(last.id))
   const then = useResource<Page<EventView>>(isOlder ? `${path}?limit=${EVENTS_MAX}&at=${seq}` : undefined, {
-    isAtItsOwnTime: true,
+    hasOwnPointInTime: true,
     read: readNewestFirst(EVENTS_MAX),
   })
   return { ...recent, data: recent.data && [...items, ...(then.data?.items ?? [])] }
@@ -135,7 +135,7 @@ function ActorState({ actor }: { readonly actor: ActorAtView }) {
 /** Shows an actor's events on a slider. The slider selects the record that the whole page shows. */
 function Timeline({ events, changedSeq }: TimelineProps) {
   const route = useRoute()
-  const { seq } = useMoment()
+  const { seq } = usePointInTime()
   const records = [...new Set(events.map(({ id }) => seqOf(id)))].sort((a, b) => a - b)
   const chosen =
     seq === undefined

@@ -3,7 +3,7 @@ import type { ActorView } from '../../../core/contract/actor-views.ts'
 import type { RecordsView, RecordView } from '../../../core/contract/record-views.ts'
 import { useAll } from '../../app/list.ts'
 import { useRoute } from '../../app/route.ts'
-import { momentOf, useMoment } from '../../data/moment.ts'
+import { pointInTimeOf, usePointInTime } from '../../data/moment.ts'
 import { useResource } from '../../data/resource.ts'
 import { Heading } from '../../parts/panel.tsx'
 import { addressHref, clockTime } from '../../parts/format-text.ts'
@@ -55,7 +55,7 @@ export function ActorsPage() {
         caption={`Actors of kind ${explainKind(kind)}`}
         empty="No actors of this kind."
         keyOf={({ address }) => address}
-        wordsOf={({ address, state }) => `${address} ${state}`}
+        searchTextOf={({ address, state }) => `${address} ${state}`}
         columns={[
           { title: 'Address', cell: ({ address }) => <a href={addressHref(address)}>{address}</a> },
           { title: 'State', cell: ({ state, ended }) => (ended ? `${state} (ended)` : state) },
@@ -72,17 +72,17 @@ export function ActorsPage() {
  */
 function RecentRecords() {
   const route = useRoute()
-  const { seq } = useMoment()
-  const chosen = momentOf(route.query.get('record')).seq
+  const { seq } = usePointInTime()
+  const chosen = pointInTimeOf(route.query.get('record')).seq
   const around = seq === undefined ? '' : `&around=${seq}`
   const { data } = useResource<RecordsView>(`/records?limit=${RECORDS_MAX}${around}`, {
-    isAtItsOwnTime: true,
+    hasOwnPointInTime: true,
   })
   const records = (data?.items ?? []).filter(one => one.seq <= (seq ?? Infinity)).toReversed()
   const shown = chosen ?? seq ?? (records.find(({ events }) => events.length > 0) ?? records[0])?.seq
   // A user with access to only part of the cluster gets no records, but still sees the list.
   if (shown === undefined) return null
-  const listed = records.map(one => [one.seq, lineOf(one)] as const)
+  const listed = records.map(one => [one.seq, formatRecord(one)] as const)
   const choices = records.some(one => one.seq === shown) ? listed : [String(shown), ...listed]
   const choice = (
     <QuerySelect class="record-choice" label="Record" name="record" value={shown} choices={choices} />
@@ -90,7 +90,7 @@ function RecentRecords() {
   return <Messages key={shown} seq={shown} aside={choice} />
 }
 
-function lineOf({ seq, at, action, by, cause, events }: RecordView): string {
+function formatRecord({ seq, at, action, by, cause, events }: RecordView): string {
   const what =
     action === undefined ? [cause, events[0]?.type].filter(Boolean).join(' → ') : `${action} by ${by}`
   return `${seq} · ${clockTime(at)} ${what}`

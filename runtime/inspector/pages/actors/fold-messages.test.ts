@@ -8,7 +8,7 @@ const message = fc.record({ from: address, to: address, event: fc.constantFrom('
 test("folding loses no message, leaves few parties per kind, and keeps the page's actor separate", t => {
   fc.assert(
     fc.property(fc.array(message, { maxLength: 40 }), address, (messages, own) => {
-      const { parties, steps } = foldMessages(messages, own)
+      const { participants, steps } = foldMessages(messages, own)
       t.is(
         steps.reduce((sum, { count }) => sum + count, 0),
         messages.length,
@@ -24,8 +24,8 @@ test("folding loses no message, leaves few parties per kind, and keeps the page'
           steps.filter(one => one.from === from && one.to === to && one.event === event).length <=
             UNFOLDED_MAX,
         )
-      for (const { kind, addresses } of parties) {
-        t.true(parties.filter(one => one.kind === kind && one.id !== own).length <= UNFOLDED_MAX)
+      for (const { kind, addresses } of participants) {
+        t.true(participants.filter(one => one.kind === kind && one.id !== own).length <= UNFOLDED_MAX)
         t.true(addresses.length === 1 || !addresses.includes(own))
       }
     }),

@@ -3,7 +3,7 @@ import type { RecordDetailView } from '../../../core/contract/record-views.ts'
 type Message = RecordDetailView['messages'][number]
 
 /** One actor, or all actors of a kind if there are many. */
-export interface Party {
+export interface Participant {
   /** The actor's address, or `KIND/*`. */
   readonly id: string
   readonly kind: string
@@ -12,8 +12,8 @@ export interface Party {
 
 /** One message between two parties, or all identical messages if there are many. */
 export interface MessageStep {
-  readonly from: Party
-  readonly to: Party
+  readonly from: Participant
+  readonly to: Participant
   readonly event: string
   readonly count: number
 }
@@ -27,26 +27,26 @@ export const UNFOLDED_MAX = 3
  */
 export function foldMessages(messages: readonly Message[], own?: string) {
   const addresses = [...new Set(messages.flatMap(({ from, to }) => [from, to]))]
-  const parties = new Map<string, Party>()
-  const partyOf = (address: string): Party => {
+  const participants = new Map<string, Participant>()
+  const participantOf = (address: string): Participant => {
     const kind = kindOf(address)
     const alike = addresses.filter(one => one !== own && kindOf(one) === kind)
     const isFolded = address !== own && alike.length > UNFOLDED_MAX
     const id = isFolded ? `${kind}/*` : address
-    const party = parties.get(id) ?? { id, kind, addresses: isFolded ? alike : [address] }
-    parties.set(id, party)
-    return party
+    const participant = participants.get(id) ?? { id, kind, addresses: isFolded ? alike : [address] }
+    participants.set(id, participant)
+    return participant
   }
   const steps = new Map<string, MessageStep>()
   const all = messages.map(({ event, ...ends }) => {
-    const [from, to] = [partyOf(ends.from), partyOf(ends.to)]
+    const [from, to] = [participantOf(ends.from), participantOf(ends.to)]
     return { from, to, event, alike: `${from.id} ${to.id} ${event}` }
   })
   for (const [index, { from, to, event, alike }] of all.entries()) {
     const key = all.filter(one => one.alike === alike).length > UNFOLDED_MAX ? alike : String(index)
     steps.set(key, { from, to, event, count: (steps.get(key)?.count ?? 0) + 1 })
   }
-  return { parties: [...parties.values()], steps: [...steps.values()] }
+  return { participants: [...participants.values()], steps: [...steps.values()] }
 }
 
 function kindOf(address: string): string {

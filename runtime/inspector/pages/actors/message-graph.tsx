@@ -2,9 +2,9 @@ import { useEffect, useMemo, useRef } from 'preact/hooks'
 import type { DrawnState } from '../../../core/drawing/statechart-drawing.ts'
 import { type GraphNode, CHAR_WIDTH, LINE } from '../../../core/drawing/statechart-graph.ts'
 import { Arrowheads, LabelText } from '../../statechart/statechart-picture.tsx'
-import { keepInView, usePlaced } from '../../statechart/statechart.tsx'
+import { keepInView, useLayout } from '../../statechart/statechart.tsx'
 import { addressHref } from '../../parts/format-text.ts'
-import type { Party, MessageStep } from './fold-messages.ts'
+import type { Participant, MessageStep } from './fold-messages.ts'
 
 /** The sender of the messages that come directly from an input. */
 export const ROUTER = 'router'
@@ -13,7 +13,7 @@ const NAME_LENGTH_MAX = 20
 const EVENTS_NAMED_MAX = 3
 
 interface MessageGraphProps {
-  readonly parties: readonly Party[]
+  readonly participants: readonly Participant[]
   readonly steps: readonly MessageStep[]
   /** Index of the current step. */
   readonly at: number
@@ -22,8 +22,8 @@ interface MessageGraphProps {
 }
 
 /** Draws actors as boxes and messages as arrows. Later steps are dimmed. */
-export function MessageGraph({ parties, steps, at, seq, own }: MessageGraphProps) {
-  const drawn = usePlaced(useMemo(() => graphOf(parties, steps), [steps]))
+export function MessageGraph({ participants, steps, at, seq, own }: MessageGraphProps) {
+  const drawn = useLayout(useMemo(() => graphOf(participants, steps), [steps]))
   const frame = useRef<HTMLDivElement>(null)
   useEffect(() => keepInView(frame.current), [drawn, at])
   if (drawn === 'failed') return <p role="alert">The message graph could not be drawn.</p>
@@ -52,7 +52,7 @@ export function MessageGraph({ parties, steps, at, seq, own }: MessageGraphProps
               key={box.id}
               box={box}
               href={hrefOf(
-                parties.find(({ id }) => id === box.id),
+                participants.find(({ id }) => id === box.id),
                 seq,
               )}
               classes={[
@@ -64,8 +64,8 @@ export function MessageGraph({ parties, steps, at, seq, own }: MessageGraphProps
               ]}
             />
           ))}
-          {drawn.transitions.map(({ id, plates, lines }) => (
-            <LabelText key={id} plate={plates[0]} lines={lines} isRaised={id === underWay?.id} />
+          {drawn.transitions.map(({ id, labelBackgrounds, lines }) => (
+            <LabelText key={id} plate={labelBackgrounds[0]} lines={lines} isRaised={id === underWay?.id} />
           ))}
         </svg>
       )}
@@ -96,18 +96,18 @@ function Box({ box: { id, borders, title, notes }, href, classes }: BoxProps) {
 }
 
 /** A single actor links to its page at this record. A merged party links to the list of its kind. */
-function hrefOf(party: Party | undefined, seq: number): string | undefined {
-  if (party === undefined || party.id === ROUTER) return undefined
-  return party.addresses.length > 1
-    ? `/actors?kind=${party.kind}&at=${seq}`
-    : `${addressHref(party.id)}?at=${seq}`
+function hrefOf(participant: Participant | undefined, seq: number): string | undefined {
+  if (participant === undefined || participant.id === ROUTER) return undefined
+  return participant.addresses.length > 1
+    ? `/actors?kind=${participant.kind}&at=${seq}`
+    : `${addressHref(participant.id)}?at=${seq}`
 }
 
 function arrowId({ from, to }: MessageStep): string {
   return `${from.id}>${to.id}`
 }
 
-function graphOf(parties: readonly Party[], steps: readonly MessageStep[]): GraphNode {
+function graphOf(participants: readonly Participant[], steps: readonly MessageStep[]): GraphNode {
   const edges = [...new Map(steps.map(one => [arrowId(one), one]))].map(([id, { from, to }]) => {
     const events = [...new Set(steps.filter(one => arrowId(one) === id).map(({ event }) => event))]
     const lines = events.length > EVENTS_NAMED_MAX ? [...events.slice(0, EVENTS_NAMED_MAX - 1), '…'] : events
@@ -130,10 +130,10 @@ function graphOf(parties: readonly Party[], steps: readonly MessageStep[]): Grap
     'elk.layered.spacing.nodeNodeBetweenLayers': '18',
     'elk.layered.spacing.edgeNodeBetweenLayers': '14',
   }
-  return { id: '#messages', labels: [], layoutOptions, children: parties.map(boxOf), edges }
+  return { id: '#messages', labels: [], layoutOptions, children: participants.map(boxOf), edges }
 }
 
-function boxOf({ id, kind, addresses }: Party): GraphNode {
+function boxOf({ id, kind, addresses }: Participant): GraphNode {
   const isMany = addresses.length > 1
   const text = id === ROUTER ? 'input' : isMany ? `${addresses.length} × ${kind}` : kind
   const name = isMany ? '' : id.slice(kind.length + 1)

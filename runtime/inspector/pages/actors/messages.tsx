@@ -6,7 +6,7 @@ import { useResource } from '../../data/resource.ts'
 import { Loaded, Panel } from '../../parts/panel.tsx'
 import { Time } from '../../parts/time.tsx'
 import { plural } from '../../parts/format-text.ts'
-import { foldMessages, type Party, type MessageStep } from './fold-messages.ts'
+import { foldMessages, type Participant, type MessageStep } from './fold-messages.ts'
 import { MessageGraph, ROUTER } from './message-graph.tsx'
 
 interface MessagesProps {
@@ -21,7 +21,7 @@ export function Messages({ seq, own, aside }: MessagesProps) {
   // Pin the record that the user is stepping through, so that a busy actor does not replace it.
   const [held, setHeld] = useState<{ readonly seq: number; readonly at: number }>()
   const shown = held?.seq ?? seq
-  const record = useResource<RecordDetailView>(`/records/${shown}`, { isAtItsOwnTime: true })
+  const record = useResource<RecordDetailView>(`/records/${shown}`, { hasOwnPointInTime: true })
   const newer = shown !== seq && (
     <button type="button" onClick={() => setHeld(undefined)}>
       Show record {seq}
@@ -47,7 +47,7 @@ interface PlaybackProps {
 
 function Playback({ record, own, at, onStep }: PlaybackProps) {
   const { seq, messages, moreMessages, inputs } = record
-  const { parties, steps } = useMemo(() => foldMessages(messages, own), [messages, own])
+  const { participants, steps } = useMemo(() => foldMessages(messages, own), [messages, own])
   const causes = [...new Set(inputs.map(({ route, by }) => `${route} from ${by}`))]
   const head = (
     <p>
@@ -66,21 +66,21 @@ function Playback({ record, own, at, onStep }: PlaybackProps) {
   return (
     <div class="chart-desk">
       <div class="chart-stage">
-        <MessageGraph parties={parties} steps={steps} at={at} seq={seq} own={own} />
+        <MessageGraph participants={participants} steps={steps} at={at} seq={seq} own={own} />
       </div>
       <div class="chart-side">
         {head}
         <Stepper noun="step" count={steps.length} at={at} onStep={onStep} />
-        <StepList label="messages" lines={steps.map(lineOf)} at={at} onStep={onStep} />
+        <StepList label="messages" lines={steps.map(formatStep)} at={at} onStep={onStep} />
       </div>
     </div>
   )
 }
 
-function lineOf({ from, to, event, count }: MessageStep): string {
+function formatStep({ from, to, event, count }: MessageStep): string {
   return `${nameOf(from)} → ${nameOf(to)}: ${event}${count > 1 ? `, ${count} times` : ''}`
 }
 
-function nameOf({ id, kind, addresses }: Party): string {
+function nameOf({ id, kind, addresses }: Participant): string {
   return id === ROUTER ? 'input' : addresses.length > 1 ? `${addresses.length} × ${kind}` : id
 }

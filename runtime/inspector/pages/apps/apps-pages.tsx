@@ -2,7 +2,7 @@ import type { AppView } from '../../../core/contract/fleet-views.ts'
 import { useAll } from '../../app/list.ts'
 import { send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
-import { Action, OnlyNow } from '../../parts/action.tsx'
+import { Action, LiveOnly } from '../../parts/action.tsx'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { type Column, Table, ListTable } from '../../parts/table.tsx'
 import { Status } from '../../parts/status.tsx'
@@ -11,7 +11,7 @@ import { commitText } from '../../parts/format-text.ts'
 import { NodeLink } from '../../parts/links.tsx'
 
 /** Always poll, because application reports produce no journal event. */
-const ALWAYS = { isMoving: () => true } as const
+const ALWAYS_POLL = { changesContinuously: () => true } as const
 
 const columns: readonly Column<AppView>[] = [
   { title: 'Application', cell: app => <a href={appHref(app)}>{app.name}</a> },
@@ -28,22 +28,22 @@ export function AppsPage() {
   return (
     <>
       <Heading title="Apps" />
-      <OnlyNow what="Applications">
+      <LiveOnly what="Applications">
         <AppsList />
-      </OnlyNow>
+      </LiveOnly>
     </>
   )
 }
 
 function AppsList() {
-  const apps = useAll<AppView>('/apps', ALWAYS)
+  const apps = useAll<AppView>('/apps', ALWAYS_POLL)
   return (
     <ListTable
       of={apps}
       caption="Applications from Git"
       empty="No applications. To deploy Compose applications from Git, start an agent with konor agent --apps."
       keyOf={appHref}
-      wordsOf={wordsOf}
+      searchTextOf={searchTextOf}
       columns={columns}
     />
   )
@@ -54,16 +54,16 @@ export function AppPage({ name }: { readonly name: string }) {
   return (
     <>
       <Heading title={name} kind="app" />
-      <OnlyNow what="Applications">
+      <LiveOnly what="Applications">
         <AppDetails name={name} />
-      </OnlyNow>
+      </LiveOnly>
     </>
   )
 }
 
 function AppDetails({ name }: { readonly name: string }) {
   const path = `/apps/${name.split('/').map(encodeURIComponent).join('/')}`
-  const app = useResource<AppView>(path, ALWAYS)
+  const app = useResource<AppView>(path, ALWAYS_POLL)
   return (
     <Loaded of={app}>
       {found => (
@@ -121,13 +121,13 @@ function AppActions({ app: { state, node }, path, name }: AppActionsProps) {
       <Action
         {...common('retry')}
         effect="The agent tries to deploy the latest commit again."
-        unless={state === 'failed' ? undefined : 'only a failed application can be retried'}
+        disabledReason={state === 'failed' ? undefined : 'only a failed application can be retried'}
       />
     </div>
   )
 }
 
-function wordsOf({ node, name, state, reason }: AppView): string {
+function searchTextOf({ node, name, state, reason }: AppView): string {
   return [node, name, state, reason].join(' ')
 }
 

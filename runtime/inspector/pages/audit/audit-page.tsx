@@ -9,7 +9,7 @@ import { JsonView } from '../../parts/json-view.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Table } from '../../parts/table.tsx'
 import { Age } from '../../parts/time.tsx'
-import { addressHref, capital, localText } from '../../parts/format-text.ts'
+import { addressHref, capitalize, formatLocalInput } from '../../parts/format-text.ts'
 import { StepLink } from '../../parts/links.tsx'
 import { SetDiffs } from '../jobs/job-diff.tsx'
 
@@ -30,7 +30,7 @@ export function AuditPage() {
   const path = `/audit?${[...given, 'diff=true'].join('&')}`
   const audit = useList<AuditView>(
     path,
-    { read: readNewestFirst(ENTRIES_MAX), isAtItsOwnTime: query.has(CURSOR) },
+    { read: readNewestFirst(ENTRIES_MAX), hasOwnPointInTime: query.has(CURSOR) },
     ENTRIES_MAX,
   )
   const choose = (name: string, value: string | null): void =>
@@ -41,7 +41,7 @@ export function AuditPage() {
       <p class="fields">
         {Object.entries(FILTERS).map(([name, example]) => (
           <label key={name}>
-            {capital(name)}{' '}
+            {capitalize(name)}{' '}
             <input
               type="search"
               value={query.get(name) ?? ''}
@@ -53,7 +53,7 @@ export function AuditPage() {
         {TIMES.map(name => (
           <TimeField
             key={name}
-            label={capital(name)}
+            label={capitalize(name)}
             value={query.get(name)}
             choose={value => choose(name, value)}
           />
@@ -135,7 +135,7 @@ function TimeField({ label, value, choose }: TimeFieldProps) {
       {label}{' '}
       <input
         type="datetime-local"
-        value={typed ?? (value === null ? '' : localText(value))}
+        value={typed ?? (value === null ? '' : formatLocalInput(value))}
         onInput={({ currentTarget }) => setTyped(currentTarget.value)}
         onBlur={finish}
         onKeyDown={({ key }) => key === 'Enter' && finish()}

@@ -1,7 +1,7 @@
 import type { MomentView } from '../../../core/contract/record-views.ts'
 import type { DiffView, GroupNodeView, GroupView } from '../../../core/contract/views.ts'
 import { useAll } from '../../app/list.ts'
-import { momentOf } from '../../data/moment.ts'
+import { pointInTimeOf } from '../../data/moment.ts'
 import { useResource } from '../../data/resource.ts'
 import { Copyable } from '../../parts/action.tsx'
 import { EntryChanges } from '../../parts/diff.tsx'
@@ -9,10 +9,10 @@ import { displayName } from '../../../core/contract/display-name.ts'
 import { Loaded, Panel } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { LongTable } from '../../parts/table.tsx'
-import { fullText, plural, groupHref, nodeHref } from '../../parts/format-text.ts'
+import { formatDateTime, plural, groupHref, nodeHref } from '../../parts/format-text.ts'
 import { GroupValues } from '../groups/running-values.tsx'
 
-const AT_OWN_TIME = { isAtItsOwnTime: true } as const
+const OWN_POINT_IN_TIME = { hasOwnPointInTime: true } as const
 
 interface GroupAtTimeProps {
   readonly name: string
@@ -22,13 +22,13 @@ interface GroupAtTimeProps {
 
 /** Shows a group's revision, values and node reports at a point in time. */
 export function GroupAtTime({ name, time, moment: { seq, at, until } }: GroupAtTimeProps) {
-  const { pathAt } = momentOf(String(seq))
+  const { pathAt } = pointInTimeOf(String(seq))
   const path = groupHref(name)
-  const group = useResource<GroupView>(pathAt(path), AT_OWN_TIME)
+  const group = useResource<GroupView>(pathAt(path), OWN_POINT_IN_TIME)
   if (group.problem?.status === 404)
     return (
       <p class="note warn">
-        Group {name} did not exist on {fullText(time)}.
+        Group {name} did not exist on {formatDateTime(time)}.
       </p>
     )
   return (
@@ -37,7 +37,7 @@ export function GroupAtTime({ name, time, moment: { seq, at, until } }: GroupAtT
         <>
           <section class="review" aria-label="Result">
             <h2>
-              On {fullText(time)}, {name}{' '}
+              On {formatDateTime(time)}, {name}{' '}
               {committed === null ? 'had no revision yet' : `ran revision ${committed.revision}`}
             </h2>
             {committed !== null && (
@@ -50,7 +50,7 @@ export function GroupAtTime({ name, time, moment: { seq, at, until } }: GroupAtT
                     : `Processes had applied it on ${plural(counts.applied, 'node')}.`}
                 </p>
                 <p>
-                  The revision was committed on {fullText(committed.at)}
+                  The revision was committed on {formatDateTime(committed.at)}
                   {committed.by !== undefined && ` by ${committed.by}`}
                   {committed.job !== undefined && (
                     <>
@@ -66,8 +66,8 @@ export function GroupAtTime({ name, time, moment: { seq, at, until } }: GroupAtT
               <Candidate path={path} pathAt={pathAt} from={committed?.revision} to={rollout.revision} />
             )}
             <p class="quiet">
-              This result uses node reports up to journal record {seq}, written on {fullText(at)}
-              {until !== undefined && `. The next record was written on ${fullText(until)}`}.{' '}
+              This result uses node reports up to journal record {seq}, written on {formatDateTime(at)}
+              {until !== undefined && `. The next record was written on ${formatDateTime(until)}`}.{' '}
               <a href={pathAt(path)}>View the group at that time</a>
             </p>
             <Copyable
@@ -100,7 +100,7 @@ function Candidate({
   to,
 }: PartProps & { readonly from: number | undefined; readonly to: number }) {
   const diffPath = from === undefined ? undefined : pathAt(`${path}/diff?from=${from}&to=${to}`)
-  const changes = useResource<DiffView>(diffPath, AT_OWN_TIME).data?.groups.flatMap(one => one.changes)
+  const changes = useResource<DiffView>(diffPath, OWN_POINT_IN_TIME).data?.groups.flatMap(one => one.changes)
   return (
     <>
       <p class="note warn">Revision {to} was rolling out. The node list shows which nodes had received it.</p>
@@ -111,11 +111,11 @@ function Candidate({
 
 /** Nodes that ran something else come first, so that they are not lost among thousands. */
 function Nodes({ path, pathAt, committed }: PartProps & { readonly committed: number | undefined }) {
-  const isUsual = ({ liveness, active, processes }: GroupNodeView): boolean =>
+  const isNominal = ({ liveness, active, processes }: GroupNodeView): boolean =>
     liveness === 'alive' &&
     active === committed &&
     processes.every(({ revision, state }) => revision === committed && state === 'running')
-  const nodes = useAll<GroupNodeView>(pathAt(`${path}/nodes`), AT_OWN_TIME)
+  const nodes = useAll<GroupNodeView>(pathAt(`${path}/nodes`), OWN_POINT_IN_TIME)
   return (
     <Panel title="Nodes at that time">
       <Loaded of={nodes}>
@@ -124,11 +124,11 @@ function Nodes({ path, pathAt, committed }: PartProps & { readonly committed: nu
             caption="Nodes at that time"
             empty="The group had no nodes."
             keyOf={({ node }) => node}
-            wordsOf={one => `${one.node} ${one.liveness} ${programsText(one)}`}
+            searchTextOf={one => `${one.node} ${one.liveness} ${programsText(one)}`}
             isAll={next === null}
             prefix="node-"
             pageRows={20}
-            rows={[...items.filter(one => !isUsual(one)), ...items.filter(isUsual)]}
+            rows={[...items.filter(one => !isNominal(one)), ...items.filter(isNominal)]}
             columns={[
               { title: 'Node', cell: ({ node }) => <a href={pathAt(nodeHref(node))}>{node}</a> },
               { title: 'State', cell: ({ liveness }) => <Status is={liveness} /> },

@@ -5,7 +5,7 @@ import { useAll } from '../../app/list.ts'
 import { navigate, useRoute } from '../../app/route.ts'
 import { useResource } from '../../data/resource.ts'
 import { Heading, Loaded } from '../../parts/panel.tsx'
-import { localText } from '../../parts/format-text.ts'
+import { formatLocalInput } from '../../parts/format-text.ts'
 import { GroupAtTime } from './group-at-time.tsx'
 
 const ZONE = new Intl.DateTimeFormat().resolvedOptions().timeZone
@@ -32,8 +32,8 @@ function yesterdayAtNoon(): string {
 }
 
 function LookupForm({ group, time }: { readonly group: string; readonly time: string | null }) {
-  const groups = useAll<GroupView>('/groups', { isOfAllTimes: true }).data?.items ?? []
-  const [typed, setTyped] = useState({ group, time: localText(time ?? yesterdayAtNoon(), 'seconds') })
+  const groups = useAll<GroupView>('/groups', { spansAllHistory: true }).data?.items ?? []
+  const [typed, setTyped] = useState({ group, time: formatLocalInput(time ?? yesterdayAtNoon(), 'seconds') })
   const show = (event: SubmitEvent): void => {
     event.preventDefault()
     const at = new Date(typed.time)
@@ -76,6 +76,8 @@ function LookupForm({ group, time }: { readonly group: string; readonly time: st
 }
 
 function LookupResult({ group, time }: { readonly group: string; readonly time: string }) {
-  const moment = useResource<MomentView>(`/moment?time=${encodeURIComponent(time)}`, { isAtItsOwnTime: true })
+  const moment = useResource<MomentView>(`/moment?time=${encodeURIComponent(time)}`, {
+    hasOwnPointInTime: true,
+  })
   return <Loaded of={moment}>{found => <GroupAtTime name={group} time={time} moment={found} />}</Loaded>
 }

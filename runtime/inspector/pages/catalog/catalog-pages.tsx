@@ -3,7 +3,7 @@ import { useList } from '../../app/list.ts'
 import { useRoute } from '../../app/route.ts'
 import { useResource } from '../../data/resource.ts'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
-import { useAddressText } from '../../parts/table.tsx'
+import { useUrlText } from '../../parts/table.tsx'
 import { Time } from '../../parts/time.tsx'
 import { namesText, offerHref } from '../../parts/format-text.ts'
 import { OrderForm } from './order-form.tsx'
@@ -12,7 +12,7 @@ import { Upgrade } from './upgrade.tsx'
 import { KeywordFilter } from '../../parts/inputs.tsx'
 
 export function CatalogPage() {
-  const [text, setText] = useAddressText('find', {})
+  const [text, setText] = useUrlText('find', {})
   const wanted = useRoute().query.get('find') ?? ''
   const offers = useList<OfferView>(
     wanted === '' ? '/catalog' : `/catalog?search=${encodeURIComponent(wanted)}`,
@@ -34,7 +34,7 @@ export function CatalogPage() {
                     <a href={offerHref(offer.name)}>{offer.name}</a>
                   </header>
                   <p class="reason">{offer.about}</p>
-                  <p class="quiet">{factsOf(offer)}</p>
+                  <p class="quiet">{summarizeOffer(offer)}</p>
                 </article>
               ))}
             </div>
@@ -67,7 +67,7 @@ function NoOffers() {
   )
 }
 
-function factsOf({ version, fallback, engines, owner }: OfferView): string {
+function summarizeOffer({ version, fallback, engines, owner }: OfferView): string {
   const ordered = fallback === undefined ? version : `${fallback} (version ${version} was rolled back)`
   return `Version ${ordered}. Engine: ${engines.join(' or ')}.${owner === undefined ? '' : ` Owner: ${owner}.`}`
 }
@@ -82,7 +82,8 @@ export function OfferPage({ name }: { readonly name: string }) {
           <>
             <p class="reason">{found.about}</p>
             <p class="quiet">
-              {factsOf(found)} Available to: {namesText(found.for)}. Updated: <Time at={found.updatedAt} />.
+              {summarizeOffer(found)} Available to: {namesText(found.for)}. Updated:{' '}
+              <Time at={found.updatedAt} />.
             </p>
             <Upgrade offer={name} />
             <Panel title="New deployment">

@@ -1,5 +1,5 @@
 import { isReference, OUTPUT_KEY } from '../../../core/manifest/output-references.ts'
-import { valueOf } from '../config/typed-value.ts'
+import { parseTypedText } from '../config/typed-value.ts'
 
 type Json = Readonly<Record<string, unknown>>
 
@@ -16,7 +16,15 @@ export interface Field {
 }
 
 /** Schema keywords that allow no fields other than those in `properties`. */
-const PLAIN = new Set(['$schema', '$defs', 'type', 'title', 'description', 'properties', 'required'])
+const CLOSED_SCHEMA_KEYWORDS = new Set([
+  '$schema',
+  '$defs',
+  'type',
+  'title',
+  'description',
+  'properties',
+  'required',
+])
 
 /** `chosen` holds a deployment's current values. A value that the field cannot display is edited as JSON. */
 export function fieldsOf(form: Json, chosen: Json): readonly Field[] {
@@ -27,8 +35,8 @@ export function fieldsOf(form: Json, chosen: Json): readonly Field[] {
     const choices: readonly unknown[] = Array.isArray(schema['enum']) ? schema['enum'] : listed
     return {
       name,
-      title: textIn(schema['title']) ?? name,
-      about: textIn(schema['description']),
+      title: asString(schema['title']) ?? name,
+      about: asString(schema['description']),
       kind: kindOf(schema['type'], choices, Object.hasOwn(chosen, name) ? chosen[name] : undefined),
       choices,
       isRequired: required.includes(name) && schema['default'] === undefined,
@@ -38,7 +46,7 @@ export function fieldsOf(form: Json, chosen: Json): readonly Field[] {
 }
 
 function kindOf(type: unknown, choices: readonly unknown[], value: unknown): Field['kind'] {
-  if (referredIn(value) !== undefined) return 'reference'
+  if (referenceTargetOf(value) !== undefined) return 'reference'
   const isNew = value === undefined
   if (choices.length > 0)
     return isNew || choices.some(one => JSON.stringify(one) === JSON.stringify(value)) ? 'choice' : 'JSON'
@@ -47,8 +55,8 @@ function kindOf(type: unknown, choices: readonly unknown[], value: unknown): Fie
 }
 
 /** Returns `PATH#OUTPUT` if the whole value is a reference. */
-export function referredIn(value: unknown): string | undefined {
-  return isReference(value) ? textIn(value[OUTPUT_KEY]) : undefined
+export function referenceTargetOf(value: unknown): string | undefined {
+  return isReference(value) ? asString(value[OUTPUT_KEY]) : undefined
 }
 
 export function referenceTo(text: string): Json {
@@ -58,23 +66,25 @@ export function referenceTo(text: string): Json {
 /** Returns the values that have no field. Undefined if there are none and the form allows none. */
 export function extraValuesOf(form: Json, chosen: Json): Json | undefined {
   const known = mapOf(form['properties'])
-  const further = Object.entries(chosen).filter(([name]) => !Object.hasOwn(known, name))
-  const isOpen = Object.entries(form).some(([word, value]) => !PLAIN.has(word) && value !== false)
-  return isOpen || further.length > 0 ? Object.fromEntries(further) : undefined
+  const extraValues = Object.entries(chosen).filter(([name]) => !Object.hasOwn(known, name))
+  const isOpen = Object.entries(form).some(
+    ([word, value]) => !CLOSED_SCHEMA_KEYWORDS.has(word) && value !== false,
+  )
+  return isOpen || extraValues.length > 0 ? Object.fromEntries(extraValues) : undefined
 }
 
 /** Returns a field's text for a value, or an empty string for no value. */
-export function textOf({ kind }: Field, value: unknown): string {
+export function formatFieldValue({ kind }: Field, value: unknown): string {
   if (value === undefined) return ''
-  if (kind === 'reference') return referredIn(value) ?? ''
+  if (kind === 'reference') return referenceTargetOf(value) ?? ''
   return kind === 'text' && typeof value === 'string' ? value : JSON.stringify(value)
 }
 
 /** Parses a field's text into a value or an error. An empty field has no value. */
-export function readField({ kind }: Field, text: string): ReturnType<typeof valueOf> {
+export function readField({ kind }: Field, text: string): ReturnType<typeof parseTypedText> {
   if (kind === 'text' ? text === '' : text.trim() === '') return { value: undefined }
   if (kind === 'reference') return { value: referenceTo(text.trim()) }
-  return valueOf({ type: kind === 'choice' ? 'JSON' : kind, text })
+  return parseTypedText({ type: kind === 'choice' ? 'JSON' : kind, text })
 }
 
 export function isMap(value: unknown): value is Json {
@@ -85,6 +95,6 @@ function mapOf(value: unknown): Json {
   return isMap(value) ? value : {}
 }
 
-function textIn(value: unknown): string | undefined {
+function asString(value: unknown): string | undefined {
   return typeof value === 'string' ? value : undefined
 }

@@ -3,7 +3,7 @@ import { useId } from 'preact/hooks'
 import type { GroupView } from '../../../core/contract/views.ts'
 import { useAll } from '../../app/list.ts'
 import { valueText } from '../../parts/format-text.ts'
-import { type Field, textOf } from './form-fields.ts'
+import { type Field, formatFieldValue } from './form-fields.ts'
 import { Options } from '../../parts/inputs.tsx'
 
 interface AriaProps {
@@ -19,12 +19,12 @@ interface LabelledProps {
   readonly isRequired?: boolean
   /** Shown next to the label. */
   readonly aside?: ComponentChildren
-  readonly faults: readonly string[]
+  readonly fieldErrors: readonly string[]
   readonly children: (aria: AriaProps) => ComponentChildren
 }
 
 /** A control with its label, description and errors, linked by ARIA attributes. */
-export function Labelled({ title, about, isRequired = false, aside, faults, children }: LabelledProps) {
+export function Labelled({ title, about, isRequired = false, aside, fieldErrors, children }: LabelledProps) {
   const id = useId()
   return (
     <div class="field">
@@ -35,13 +35,13 @@ export function Labelled({ title, about, isRequired = false, aside, faults, chil
       {children({
         id,
         'aria-describedby': `${id}-about`,
-        'aria-invalid': faults.length > 0,
+        'aria-invalid': fieldErrors.length > 0,
         'aria-required': isRequired,
       })}
       <div id={`${id}-about`}>
-        {faults.map(fault => (
-          <p class="bad" key={fault}>
-            {fault}
+        {fieldErrors.map(fieldError => (
+          <p class="bad" key={fieldError}>
+            {fieldError}
           </p>
         ))}
         {about !== undefined && <p class="quiet">{about}</p>}
@@ -53,20 +53,20 @@ export function Labelled({ title, about, isRequired = false, aside, faults, chil
 interface FieldInputProps {
   readonly field: Field
   readonly text: string
-  readonly faults: readonly string[]
+  readonly fieldErrors: readonly string[]
   readonly edit: (text: string) => void
   /** Switches between a value and a reference. Omitted if the field accepts no reference. */
   readonly refer?: (isReferring: boolean) => void
 }
 
-const HOW = {
+const INPUT_HINTS = {
   JSON: 'Enter JSON.',
   reference: 'Enter a deployment path and an output name, such as /platform/network#id.',
 } as const
 
-export function FieldInput({ field, text, faults, edit, refer }: FieldInputProps) {
+export function FieldInput({ field, text, fieldErrors, edit, refer }: FieldInputProps) {
   const { title, kind, choices, isRequired, fallback } = field
-  const how = kind === 'JSON' || kind === 'reference' ? HOW[kind] : undefined
+  const how = kind === 'JSON' || kind === 'reference' ? INPUT_HINTS[kind] : undefined
   const about = how === undefined ? field.about : `${field.about ?? ''} ${how}`
   const other = kind === 'reference' ? 'Enter a value' : 'Use a deployment output'
   const aside = refer && (
@@ -84,7 +84,7 @@ export function FieldInput({ field, text, faults, edit, refer }: FieldInputProps
     edit(currentTarget.value)
   const typed = { value: text, placeholder, onInput, autocomplete: 'off', spellcheck: false }
   return (
-    <Labelled {...{ title, about, isRequired, aside, faults }}>
+    <Labelled {...{ title, about, isRequired, aside, fieldErrors }}>
       {aria => {
         if (kind === 'JSON') return <textarea {...aria} {...typed} rows={3} />
         if (kind !== 'choice')
@@ -99,7 +99,7 @@ export function FieldInput({ field, text, faults, edit, refer }: FieldInputProps
         return (
           <select {...aria} value={text} onInput={onInput}>
             <option value="">{placeholder ?? 'not set'}</option>
-            <Options of={choices.map(choice => [textOf(field, choice), valueText(choice)])} />
+            <Options of={choices.map(choice => [formatFieldValue(field, choice), valueText(choice)])} />
           </select>
         )
       }}
@@ -109,11 +109,11 @@ export function FieldInput({ field, text, faults, edit, refer }: FieldInputProps
 
 interface GroupsInputProps {
   readonly chosen: readonly string[]
-  readonly faults: readonly string[]
+  readonly fieldErrors: readonly string[]
   readonly choose: (groups: readonly string[]) => void
 }
 
-export function GroupsInput({ chosen, faults, choose }: GroupsInputProps) {
+export function GroupsInput({ chosen, fieldErrors, choose }: GroupsInputProps) {
   const groups = useAll<GroupView>('/groups')
   const names = [...new Set([...(groups.data?.items ?? []).map(({ name }) => name), ...chosen])]
   return (
@@ -139,9 +139,9 @@ export function GroupsInput({ chosen, faults, choose }: GroupsInputProps) {
         ))}
       </div>
       <div>
-        {faults.map(fault => (
-          <p class="bad" key={fault}>
-            {fault}
+        {fieldErrors.map(fieldError => (
+          <p class="bad" key={fieldError}>
+            {fieldError}
           </p>
         ))}
         <p class="quiet">

@@ -1,7 +1,7 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { DeploymentView, OfferView } from '../../../core/contract/deployment-views.ts'
 import type { Problem } from '../../data/api.ts'
-import { useUnsent } from '../../data/unsent.ts'
+import { useUnsavedInput } from '../../data/unsent.ts'
 import { ProblemNotice } from '../../parts/panel.tsx'
 import { type Field, fieldsOf, extraValuesOf, referenceTo } from './form-fields.ts'
 import { FieldInput, GroupsInput, Labelled } from './inputs.tsx'
@@ -20,7 +20,13 @@ const PATH = '/metadata/path'
 const GROUPS = '/spec/for'
 const PREFIX = '/spec/prefix'
 /** Shared defaults for the built-in fields, which are not part of the offer's form. */
-const OWN = { name: '', kind: 'text', choices: [], isRequired: false, fallback: undefined } as const
+const BUILT_IN_FIELD = {
+  name: '',
+  kind: 'text',
+  choices: [],
+  isRequired: false,
+  fallback: undefined,
+} as const
 
 interface OrderFormProps {
   readonly offer: OfferView
@@ -35,11 +41,11 @@ export function OrderForm({ offer: newest, before }: OrderFormProps) {
   // A field's initial value determines its kind.
   const [samples, setSamples] = useState<Readonly<Record<string, unknown>>>(before?.with ?? {})
   const fields = fieldsOf(offer.form, samples)
-  const further = extraValuesOf(offer.form, before?.with ?? {})
+  const extraValues = extraValuesOf(offer.form, before?.with ?? {})
   const [first] = useState(() => draftOf(offer.form, fields, before))
   const [draft, setDraft] = useState(first)
   const [refusal, setRefusal] = useState<Problem>()
-  useUnsent(draft !== first)
+  useUnsavedInput(draft !== first)
   const form = useRef<HTMLDivElement>(null)
   useLayoutEffect(() => form.current?.querySelector<HTMLElement>('[aria-invalid=true]')?.focus(), [refusal])
 
@@ -48,14 +54,16 @@ export function OrderForm({ offer: newest, before }: OrderFormProps) {
   const command = isReadable ? orderCommand(order, fields, before) : undefined
   const places = [
     ...fields.map(({ name }) => pointerTo(name)),
-    ...(further === undefined ? [] : [VALUES_POINTER]),
+    ...(extraValues === undefined ? [] : [VALUES_POINTER]),
     ...(before === undefined ? [PATH] : []),
     GROUPS,
     PREFIX,
   ]
-  const faults = [...unreadable, ...(refusal?.faults ?? [])]
-  const faultsAt = (place: string): readonly string[] =>
-    faults.filter(fault => fieldPointerOf(fault, places) === place).map(({ message }) => message)
+  const fieldErrors = [...unreadable, ...(refusal?.fieldErrors ?? [])]
+  const fieldErrorsAt = (place: string): readonly string[] =>
+    fieldErrors
+      .filter(fieldError => fieldPointerOf(fieldError, places) === place)
+      .map(({ message }) => message)
   const change = (part: Partial<Draft>): void => setDraft(now => ({ ...now, ...part }))
   const refer = (name: string, isReferring: boolean): void => {
     setSamples({ ...samples, [name]: isReferring ? referenceTo('') : undefined })
@@ -71,12 +79,12 @@ export function OrderForm({ offer: newest, before }: OrderFormProps) {
           </p>
         )}
         <Inputs
-          {...{ offer, before, fields, draft, faultsAt, change, refer }}
-          hasFurther={further !== undefined}
+          {...{ offer, before, fields, draft, fieldErrorsAt, change, refer }}
+          hasExtraValues={extraValues !== undefined}
         />
       </div>
       <OrderReview {...{ order, command, before, isReadable }} refuse={setRefusal}>
-        {refusal !== undefined && <Refusal problem={refusal} places={places} />}
+        {refusal !== undefined && <SubmitError problem={refusal} places={places} />}
       </OrderReview>
     </div>
   )
@@ -86,26 +94,26 @@ interface InputsProps {
   readonly offer: OfferView
   readonly before: DeploymentView | undefined
   readonly fields: readonly Field[]
-  readonly hasFurther: boolean
+  readonly hasExtraValues: boolean
   readonly draft: Draft
-  readonly faultsAt: (place: string) => readonly string[]
+  readonly fieldErrorsAt: (place: string) => readonly string[]
   readonly change: (part: Partial<Draft>) => void
   readonly refer: (name: string, isReferring: boolean) => void
 }
 
-function Inputs({ offer, before, fields, hasFurther, draft, faultsAt, change, refer }: InputsProps) {
+function Inputs({ offer, before, fields, hasExtraValues, draft, fieldErrorsAt, change, refer }: InputsProps) {
   return (
     <>
       {before === undefined && (
         <FieldInput
           field={{
-            ...OWN,
+            ...BUILT_IN_FIELD,
             title: 'Path',
             isRequired: true,
             about: `For example, /shop/staging/${offer.name}. The path names the deployment and the ConfigSet that holds its outputs.`,
           }}
           text={draft.path}
-          faults={faultsAt(PATH)}
+          fieldErrors={fieldErrorsAt(PATH)}
           edit={path => change({ path })}
         />
       )}
@@ -117,33 +125,37 @@ function Inputs({ offer, before, fields, hasFurther, draft, faultsAt, change, re
           key={field.name}
           field={field}
           text={draft.texts.get(field.name) ?? ''}
-          faults={faultsAt(pointerTo(field.name))}
+          fieldErrors={fieldErrorsAt(pointerTo(field.name))}
           edit={text => change({ texts: new Map(draft.texts).set(field.name, text) })}
           refer={isReferring => refer(field.name, isReferring)}
         />
       ))}
-      {hasFurther && (
+      {hasExtraValues && (
         <FieldInput
           field={{
-            ...OWN,
+            ...BUILT_IN_FIELD,
             kind: 'JSON',
             title: 'Additional values',
             about: 'An object with the values that have no field above.',
           }}
-          text={draft.further}
-          faults={faultsAt(VALUES_POINTER)}
-          edit={further => change({ further })}
+          text={draft.extraValues}
+          fieldErrors={fieldErrorsAt(VALUES_POINTER)}
+          edit={extraValues => change({ extraValues })}
         />
       )}
-      <GroupsInput chosen={draft.groups} faults={faultsAt(GROUPS)} choose={groups => change({ groups })} />
+      <GroupsInput
+        chosen={draft.groups}
+        fieldErrors={fieldErrorsAt(GROUPS)}
+        choose={groups => change({ groups })}
+      />
       <FieldInput
         field={{
-          ...OWN,
+          ...BUILT_IN_FIELD,
           title: 'Prefix',
           about: 'Added to the start of each output name. Use it when a group has two deployments.',
         }}
         text={draft.prefix}
-        faults={faultsAt(PREFIX)}
+        fieldErrors={fieldErrorsAt(PREFIX)}
         edit={prefix => change({ prefix })}
       />
     </>
@@ -154,7 +166,11 @@ type VersionInputProps = Pick<InputsProps, 'offer' | 'draft' | 'change'> & { rea
 
 function VersionInput({ offer, before, draft, change }: VersionInputProps) {
   return (
-    <Labelled title="Offer version" faults={[]} about={`The fields below are from version ${offer.version}.`}>
+    <Labelled
+      title="Offer version"
+      fieldErrors={[]}
+      about={`The fields below are from version ${offer.version}.`}
+    >
       {aria => (
         <select
           {...aria}
@@ -170,14 +186,14 @@ function VersionInput({ offer, before, draft, change }: VersionInputProps) {
 }
 
 /** Omits errors that are already shown at their field. */
-function Refusal({ problem, places }: { readonly problem: Problem; readonly places: readonly string[] }) {
-  const others = problem.faults.filter(fault => fieldPointerOf(fault, places) === undefined)
-  const isAtFields = others.length < problem.faults.length
+function SubmitError({ problem, places }: { readonly problem: Problem; readonly places: readonly string[] }) {
+  const others = problem.fieldErrors.filter(fieldError => fieldPointerOf(fieldError, places) === undefined)
+  const isAtFields = others.length < problem.fieldErrors.length
   const message = isAtFields
     ? 'Central rejected this deployment. Correct the marked fields.'
     : problem.message
   const errors = others
-    .filter(fault => !message.includes(fault.message))
-    .map(fault => `${fault.pointer ?? ''} ${fault.message}`)
+    .filter(fieldError => !message.includes(fieldError.message))
+    .map(fieldError => `${fieldError.pointer ?? ''} ${fieldError.message}`)
   return <ProblemNotice problem={{ message, errors }} />
 }

@@ -45,9 +45,9 @@ export function OrderReview({ order, command, before, isReadable, refuse, childr
     before === undefined ? `${path} already exists` : 'the deployment changed while you were editing'
   const preview = usePreview(order, refuse)
   const noPlan = useBlocker(incomplete)
-  const place = async (): Promise<void> => {
+  const submitOrder = async (): Promise<void> => {
     try {
-      await refuseConcurrentChange(path, agreed)
+      await assertNoConcurrentChange(path, agreed)
       lastOrdered.set(await send<JobView>('POST', '/apply', { body: order }))
       navigate(deploymentHref(path))
       window.scrollTo(0, 0)
@@ -76,10 +76,10 @@ export function OrderReview({ order, command, before, isReadable, refuse, childr
         <Action
           verb="deploy"
           object={`${uses} at ${path}`}
-          unless={incomplete ?? (isOther ? taken : undefined)}
+          disabledReason={incomplete ?? (isOther ? taken : undefined)}
           command={command}
           effect={<DeployEffect groups={groups} />}
-          act={place}
+          act={submitOrder}
         />
       </div>
       <div role="status">
@@ -138,7 +138,7 @@ function ConflictNotice({ existing, agree }: ConflictNoticeProps) {
 }
 
 /** Re-checks for a concurrent change, because the page may be seconds old. */
-async function refuseConcurrentChange(path: string, agreed: DeploymentView | undefined): Promise<void> {
+async function assertNoConcurrentChange(path: string, agreed: DeploymentView | undefined): Promise<void> {
   const now = await getJson<DeploymentView>(deploymentHref(path)).catch((thrown: unknown) => {
     // The apply itself rejects an invalid path, with an error at that field.
     if (thrown instanceof Problem && (thrown.status === 404 || thrown.status === 400)) return undefined

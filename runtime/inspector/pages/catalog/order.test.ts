@@ -41,7 +41,7 @@ test('a command is shown only if it is equivalent, and it clears the fields that
   } as unknown as DeploymentView
   const fields = fieldsOf({ properties }, {})
   const commandFor = (name: string, text: string) => {
-    const draft = { path: '/db', texts: new Map([[name, text]]), further: '', groups: [], prefix: '' }
+    const draft = { path: '/db', texts: new Map([[name, text]]), extraValues: '', groups: [], prefix: '' }
     return orderCommand(orderOf('pg', fields, draft, before).order, fields, before)
   }
   t.is(commandFor('text', '16'), "konor deploy pg /db text=16 --for '' --prefix ''")

@@ -1,8 +1,15 @@
 import type { DeploymentView, OfferView } from '../../../core/contract/deployment-views.ts'
 import { isInDesiredState } from '../../../core/contract/deployment-states.ts'
-import type { Fault } from '../../data/api.ts'
+import type { FieldError } from '../../data/api.ts'
 import { isInexact, isPlainKey, isParsedByCli, isShort, quoted } from '../config/change-commands.ts'
-import { type Field, extraValuesOf, isMap, readField, referredIn, textOf } from './form-fields.ts'
+import {
+  type Field,
+  extraValuesOf,
+  isMap,
+  readField,
+  referenceTargetOf,
+  formatFieldValue,
+} from './form-fields.ts'
 
 /** The contents of a deployment form. */
 export interface Draft {
@@ -10,7 +17,7 @@ export interface Draft {
   /** Keyed by field name. */
   readonly texts: ReadonlyMap<string, string>
   /** A JSON object of the values that have no field. */
-  readonly further: string
+  readonly extraValues: string
   readonly groups: readonly string[]
   readonly prefix: string
   /** The offer version. Omitted for a new deployment, which gets the latest. */
@@ -28,11 +35,11 @@ export function pointerTo(name: string): string {
 /** Returns an empty draft, or one with the values of `before`. */
 export function draftOf(form: OfferView['form'], fields: readonly Field[], before?: DeploymentView): Draft {
   const chosen = new Map(Object.entries(before?.with ?? {}))
-  const further = extraValuesOf(form, before?.with ?? {}) ?? {}
+  const extraValues = extraValuesOf(form, before?.with ?? {}) ?? {}
   return {
     path: before?.path ?? '',
-    texts: new Map(fields.map(field => [field.name, textOf(field, chosen.get(field.name))])),
-    further: Object.keys(further).length === 0 ? '' : JSON.stringify(further, null, 2),
+    texts: new Map(fields.map(field => [field.name, formatFieldValue(field, chosen.get(field.name))])),
+    extraValues: Object.keys(extraValues).length === 0 ? '' : JSON.stringify(extraValues, null, 2),
     groups: before?.for ?? [],
     prefix: before?.prefix ?? '',
     ...(before && { version: before.version }),
@@ -44,15 +51,16 @@ export function draftOf(form: OfferView['form'], fields: readonly Field[], befor
  */
 export function orderOf(uses: string, fields: readonly Field[], draft: Draft, before?: DeploymentView) {
   const { path, groups, prefix, version } = draft
-  const unreadable: Fault[] = []
+  const unreadable: FieldError[] = []
   const values = fields.flatMap(field => {
     const read = readField(field, draft.texts.get(field.name) ?? '')
-    if ('wrong' in read) unreadable.push({ pointer: pointerTo(field.name), message: read.wrong })
-    return 'wrong' in read || read.value === undefined ? [] : [[field.name, read.value] as const]
+    if ('problem' in read) unreadable.push({ pointer: pointerTo(field.name), message: read.problem })
+    return 'problem' in read || read.value === undefined ? [] : [[field.name, read.value] as const]
   })
-  const further = objectIn(draft.further)
-  if (further === undefined) unreadable.push({ pointer: VALUES_POINTER, message: 'expected a JSON object' })
-  const chosen = { ...further, ...Object.fromEntries(values) }
+  const extraValues = parseJsonObject(draft.extraValues)
+  if (extraValues === undefined)
+    unreadable.push({ pointer: VALUES_POINTER, message: 'expected a JSON object' })
+  const chosen = { ...extraValues, ...Object.fromEntries(values) }
   const { labels = {}, share = [], upgrade } = before ?? {}
   // A manifest without a version gets the running one. Only a ready deployment is known to show that version.
   const isRunning =
@@ -77,7 +85,7 @@ export function orderOf(uses: string, fields: readonly Field[], draft: Draft, be
   return { order, unreadable }
 }
 
-function objectIn(text: string): Readonly<Record<string, unknown>> | undefined {
+function parseJsonObject(text: string): Readonly<Record<string, unknown>> | undefined {
   try {
     const value: unknown = text.trim() === '' ? {} : JSON.parse(text)
     return isMap(value) ? value : undefined
@@ -109,7 +117,7 @@ export function orderCommand(
     spec.uses,
     metadata.path === '' ? 'PATH' : quoted(metadata.path),
     ...entries.map(([name, value]) => {
-      const referred = referredIn(value)
+      const referred = referenceTargetOf(value)
       if (referred !== undefined) return `--from ${quoted(`${name}=${referred}`)}`
       return quoted(`${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`)
     }),
@@ -122,7 +130,7 @@ export function orderCommand(
 
 /** Returns the pointer of the field that an error belongs to, or undefined for an error in the whole form. */
 export function fieldPointerOf(
-  { pointer = '', message }: Fault,
+  { pointer = '', message }: FieldError,
   places: readonly string[],
 ): string | undefined {
   // A missing field is reported on its parent object, with the field's name in the message.

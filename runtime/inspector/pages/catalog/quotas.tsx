@@ -46,14 +46,14 @@ export function Quotas() {
         prefix="quota-"
         empty=""
         rows={limits}
-        keyOf={wordsOf}
-        {...{ isAll, columns, wordsOf }}
+        keyOf={searchTextOf}
+        {...{ isAll, columns, searchTextOf }}
       />
     </Panel>
   )
 }
 
-function wordsOf({ path, of }: Limit): string {
+function searchTextOf({ path, of }: Limit): string {
   return `${path} ${of}`
 }
 
@@ -66,7 +66,7 @@ export function QuotasAt({ path, uses }: { readonly path: string; readonly uses:
   return (
     <ul class="plain" aria-label="Quotas">
       {limits.map(limit => (
-        <li key={wordsOf(limit)} class="reason">
+        <li key={searchTextOf(limit)} class="reason">
           Quota for {limit.of} in {limit.path}: <Used of={limit} />
         </li>
       ))}

@@ -1,7 +1,7 @@
 import type { UpgradeView } from '../../../core/contract/upgrade-views.ts'
 import { send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
-import { useBlockerAt } from '../../data/session.ts'
+import { usePermissionBlocker } from '../../data/session.ts'
 import { Action } from '../../parts/action.tsx'
 import { displayName } from '../../../core/contract/display-name.ts'
 import {
@@ -15,22 +15,23 @@ import { Table } from '../../parts/table.tsx'
 import { Time } from '../../parts/time.tsx'
 import { deploymentHref, offerHref } from '../../parts/format-text.ts'
 
-interface Of {
+interface UpgradeProps {
   readonly of: UpgradeView
 }
 
-const GATE = 'The usual approval rules apply to each deployment’s plan.'
+const APPROVAL_NOTE = 'The usual approval rules apply to each deployment’s plan.'
 const EFFECTS: Readonly<Record<UpgradeAction, (of: UpgradeView) => string>> = {
   start: ({ latest, policy }) =>
-    `Version ${latest} rolls out to the deployments in waves, with policy ${policy}. ${GATE}`,
+    `Version ${latest} rolls out to the deployments in waves, with policy ${policy}. ${APPROVAL_NOTE}`,
   retry: ({ version }) =>
-    `Version ${version} rolls out in waves to the deployments that are still behind. ${GATE}`,
+    `Version ${version} rolls out in waves to the deployments that are still behind. ${APPROVAL_NOTE}`,
   pause: () => 'No more deployments start to upgrade. Operations in progress continue.',
   resume: () => 'The upgrade continues with the remaining deployments.',
   promote: ({ wave }) =>
     `The upgrade stops waiting for wave ${wave}. Plans that need approval still wait for their teams’ publishers.`,
-  abort: () => `The upgrade stops, and the upgraded deployments roll back. ${GATE}`,
-  undo: ({ version }) => `All deployments that were upgraded to version ${version} roll back. ${GATE}`,
+  abort: () => `The upgrade stops, and the upgraded deployments roll back. ${APPROVAL_NOTE}`,
+  undo: ({ version }) =>
+    `All deployments that were upgraded to version ${version} roll back. ${APPROVAL_NOTE}`,
 }
 
 /**
@@ -38,7 +39,7 @@ const EFFECTS: Readonly<Record<UpgradeAction, (of: UpgradeView) => string>> = {
  */
 export function Upgrade({ offer }: { readonly offer: string }) {
   const upgrade = useResource<UpgradeView>(`${offerHref(offer)}/rollout`, {
-    isMoving: ({ state, needsPerson }) => OPEN_UPGRADE_STATES.includes(state) && !needsPerson,
+    changesContinuously: ({ state, needsPerson }) => OPEN_UPGRADE_STATES.includes(state) && !needsPerson,
   })
   const { data, problem } = upgrade
   if (
@@ -55,7 +56,7 @@ export function Upgrade({ offer }: { readonly offer: string }) {
             <Summary of={found} />
             <UpgradeActions of={found} />
             {found.waves.length > 0 && <Waves of={found} />}
-            {found.deployments.length > 0 && <Behind of={found} />}
+            {found.deployments.length > 0 && <OutdatedDeployments of={found} />}
           </>
         )}
       </Loaded>
@@ -63,7 +64,7 @@ export function Upgrade({ offer }: { readonly offer: string }) {
   )
 }
 
-function Summary({ of: { state, version, reason, until, counts } }: Of) {
+function Summary({ of: { state, version, reason, until, counts } }: UpgradeProps) {
   const some = Object.entries(counts).filter(([, count]) => count > 0)
   return (
     <div role="status">
@@ -77,9 +78,9 @@ function Summary({ of: { state, version, reason, until, counts } }: Of) {
 }
 
 /** Each action names the displayed upgrade and wave. Central rejects it if they have changed since. */
-function UpgradeActions({ of }: Of) {
+function UpgradeActions({ of }: UpgradeProps) {
   const { offer, actions, number, wave, policy } = of
-  const blocker = useBlockerAt(`upgrade/${offer}`)
+  const blocker = usePermissionBlocker(`upgrade/${offer}`)
   const unnamed =
     policy === undefined
       ? `the offer has no upgrade policy. Run konor rollout start offer/${offer} --policy NAME`
@@ -91,8 +92,8 @@ function UpgradeActions({ of }: Of) {
           key={verb}
           verb={verb === 'undo' ? 'roll back' : verb}
           object={`offer/${offer}`}
-          isGrave={verb === 'abort' || verb === 'undo'}
-          unless={blocker ?? unnamed}
+          isDestructive={verb === 'abort' || verb === 'undo'}
+          disabledReason={blocker ?? unnamed}
           command={`konor rollout ${verb} offer/${offer}`}
           effect={EFFECTS[verb](of)}
           act={() =>
@@ -106,7 +107,7 @@ function UpgradeActions({ of }: Of) {
   )
 }
 
-function Waves({ of: { waves, wave, policy } }: Of) {
+function Waves({ of: { waves, wave, policy } }: UpgradeProps) {
   return (
     <Table
       caption={`Waves of policy ${policy}`}
@@ -125,7 +126,7 @@ function Waves({ of: { waves, wave, policy } }: Of) {
   )
 }
 
-function Behind({ of: { deployments } }: Of) {
+function OutdatedDeployments({ of: { deployments } }: UpgradeProps) {
   return (
     <Table
       caption="Not upgraded"

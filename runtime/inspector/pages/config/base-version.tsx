@@ -20,9 +20,9 @@ export interface BaseVersion {
   /** The possible base versions, if there are several. */
   readonly choices: readonly RunningView[]
   /** Whether the user must choose a base version. */
-  readonly isUnclear: boolean
+  readonly isAmbiguous: boolean
   /** Why no change is possible yet. */
-  readonly unless: string | undefined
+  readonly disabledReason: string | undefined
   choose(version: number | undefined): void
 }
 
@@ -32,7 +32,7 @@ export function useBaseVersion(declared: SetPage): BaseVersion {
   const [chosen, choose] = useState<{ readonly version: number; readonly declared: number }>()
   // The choice is void if another user has created a new version since.
   const from = chosen?.declared === declared.version ? chosen.version : undefined
-  const isUnclear = startsFrom.length > 1 && from === undefined
+  const isAmbiguous = startsFrom.length > 1 && from === undefined
   const version = from ?? (startsFrom.length === 1 ? startsFrom[0]?.version : undefined)
   const isOther = version !== undefined && version !== declared.version
   const then = useResource<SetPage>(isOther ? `/config${path}/?version=${version}&limit=1000` : undefined)
@@ -46,8 +46,8 @@ export function useBaseVersion(declared: SetPage): BaseVersion {
     from,
     isLoaded,
     choices: choices.length > 1 ? choices : [],
-    isUnclear,
-    unless: isUnclear
+    isAmbiguous,
+    disabledReason: isAmbiguous
       ? 'groups run different versions, so choose a base version'
       : isLoaded
         ? undefined
@@ -63,21 +63,21 @@ interface BaseVersionChoiceProps {
 
 /** Lets the user choose the base version if groups do not run the head. */
 export function BaseVersionChoice({ start, declared }: BaseVersionChoiceProps) {
-  const { choices, version, isUnclear, choose } = start
+  const { choices, version, isAmbiguous, choose } = start
   if (choices.length === 0) return null
-  const textOf = ({ version: one, groups }: RunningView): string =>
+  const versionLabel = ({ version: one, groups }: RunningView): string =>
     [
       `version ${one}`,
       one === declared ? ' (latest)' : '',
       groups.length > 0 ? `: ${namesText(groups)}` : '',
     ].join('')
-  const versions = choices.map(one => [one.version, textOf(one)] as const)
+  const versions = choices.map(one => [one.version, versionLabel(one)] as const)
   return (
     <p class="fields">
       <Select
         label="Base version"
-        value={isUnclear ? '' : version}
-        choices={isUnclear ? [['', 'choose a version'], ...versions] : versions}
+        value={isAmbiguous ? '' : version}
+        choices={isAmbiguous ? [['', 'choose a version'], ...versions] : versions}
         choose={value => choose(value === '' ? undefined : Number(value))}
       />
     </p>

@@ -5,7 +5,7 @@ import { typedEntries } from '../../../cli/typed-entries.ts'
 import { changeCommands } from './change-commands.ts'
 
 /** Returns the arguments that a shell would pass to `konor`. */
-async function wordsOf(command: string): Promise<readonly string[]> {
+async function searchTextOf(command: string): Promise<readonly string[]> {
   const script = `konor() { printf '%s\\0' "$@"; }; ${command}`
   const { stdout } = await promisify(execFile)('sh', ['-c', script])
   return stdout.split('\0').slice(0, -1)
@@ -20,14 +20,14 @@ test('the suggested command sets the values that the page shows', async t => {
   ]
   for (const set of changes) {
     const { apply = '' } = changeCommands('/shop', { set, remove: [] })
-    const [verb, action, path, ...rest] = await wordsOf(apply)
+    const [verb, action, path, ...rest] = await searchTextOf(apply)
     t.deepEqual([verb, action, path], ['config', 'set', '/shop'])
     const isAsText = rest[0] === '--string'
     t.deepEqual({ ...typedEntries(rest.slice(isAsText ? 1 : 0), isAsText) }, set)
   }
   const { apply = '', request = '' } = changeCommands('/shop', { set: {}, remove: ['a key', 'b'] })
-  t.deepEqual(await wordsOf(apply), ['config', 'rm', '/shop', 'a key', 'b'])
-  t.deepEqual((await wordsOf(request)).slice(3), ['--remove', 'a key', '--remove', 'b', '--submit'])
+  t.deepEqual(await searchTextOf(apply), ['config', 'rm', '/shop', 'a key', 'b'])
+  t.deepEqual((await searchTextOf(request)).slice(3), ['--remove', 'a key', '--remove', 'b', '--submit'])
 })
 
 test('suggests no command if a single one cannot make the change', t => {

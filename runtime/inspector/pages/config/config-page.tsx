@@ -36,7 +36,7 @@ export function ConfigListPage() {
           </>
         }
         keyOf={({ path }) => path}
-        wordsOf={({ path }) => path}
+        searchTextOf={({ path }) => path}
         columns={[
           {
             title: 'Path',
@@ -104,7 +104,7 @@ function UsedBy({ path, name }: { readonly path: string; readonly name?: string 
         caption={title}
         empty="No group that you may view uses this ConfigSet."
         keyOf={({ group }) => group}
-        wordsOf={one => `${one.group} ${processesText(one)} ${overriddenText(one)}`}
+        searchTextOf={one => `${one.group} ${processesText(one)} ${overriddenText(one)}`}
         prefix="used-"
         pageRows={10}
         columns={[

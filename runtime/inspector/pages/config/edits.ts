@@ -1,7 +1,7 @@
 import type { EntryDiff } from '../../../core/contract/views.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
-import { isTypedSecret, type TypedText, valueOf } from './typed-value.ts'
+import { isTypedSecret, type TypedText, parseTypedText } from './typed-value.ts'
 
 /** Unapplied edits by key. Null removes the key. */
 export type Edits = Readonly<Record<string, TypedText | null>>
@@ -75,8 +75,8 @@ export function changesOf(edits: Edits, items: Items): readonly EntryDiff[] {
   return Object.entries(edits).flatMap(([key, text]) => {
     const before = items.find(one => one.key === key)?.value
     if (text === null) return before === undefined ? [] : [{ key, op: 'removed', before } as EntryDiff]
-    const read = valueOf(text)
-    if ('wrong' in read || JSON.stringify(read.value) === JSON.stringify(before)) return []
+    const read = parseTypedText(text)
+    if ('problem' in read || JSON.stringify(read.value) === JSON.stringify(before)) return []
     if (before === undefined) return [{ key, op: 'added', after: read.value } as EntryDiff]
     // A typed secret is always a new value. Only central re-seals an unchanged one.
     return [{ key, op: 'changed', before, after: read.value, resealed: false } as EntryDiff]

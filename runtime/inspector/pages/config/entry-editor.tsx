@@ -1,9 +1,9 @@
 import { type Flag, FLAG_KEY } from '../../../core/manifest/flags/flag.ts'
 import { useState } from 'preact/hooks'
-import { useMoment } from '../../data/moment.ts'
+import { usePointInTime } from '../../data/moment.ts'
 import { session } from '../../data/session.ts'
 import { useStore } from '../../data/store.ts'
-import { useUnsent } from '../../data/unsent.ts'
+import { useUnsavedInput } from '../../data/unsent.ts'
 import { Value } from '../../parts/redacted.tsx'
 import { Panel, useAttempt } from '../../parts/panel.tsx'
 import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
@@ -36,7 +36,7 @@ export function EntryEditor({ set: declared }: { readonly set: SetPage }) {
   const canEdit = useCanEdit()
   const isReader = useStore(session)?.role === 'viewer'
   const made = effectiveEdits(edits, set.items)
-  useUnsent(Object.keys(made).length > 0)
+  useUnsavedInput(Object.keys(made).length > 0)
   return (
     <Panel title="Values" aside={isReader && <span class="quiet">Your API key is read-only.</span>}>
       {editing.dropped.length > 0 && (
@@ -82,7 +82,7 @@ export function EntryEditor({ set: declared }: { readonly set: SetPage }) {
 }
 
 function useCanEdit(): boolean {
-  const { seq } = useMoment()
+  const { seq } = usePointInTime()
   return useStore(session)?.role === 'admin' && seq === undefined
 }
 

@@ -9,7 +9,7 @@ import {
   withPercent,
 } from '../../../core/manifest/flags/split.ts'
 import { valueText } from '../../parts/format-text.ts'
-import { type TypedText, valueOf } from './typed-value.ts'
+import { type TypedText, parseTypedText } from './typed-value.ts'
 
 /** Returns a stored flag with its unapplied edit. A flag that may contain a secret is shown like any other value. */
 export function shownFlag(
@@ -18,8 +18,8 @@ export function shownFlag(
   text: TypedText | null | undefined,
 ): Flag | undefined {
   if (text === null || flagIn(stored) === undefined) return undefined
-  const read = text === undefined ? { value: stored } : valueOf(text)
-  return 'wrong' in read || isLikelySecret(name, read.value) ? undefined : flagIn(read.value)
+  const read = text === undefined ? { value: stored } : parseTypedText(text)
+  return 'problem' in read || isLikelySecret(name, read.value) ? undefined : flagIn(read.value)
 }
 
 interface FlagProps {

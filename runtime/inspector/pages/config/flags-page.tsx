@@ -39,7 +39,7 @@ export function FlagsPage() {
               rows={items}
               isAll={!incomplete}
               keyOf={({ key }) => key}
-              wordsOf={({ key, paths, groups }) =>
+              searchTextOf={({ key, paths, groups }) =>
                 [key, ...paths, ...groups.map(({ group }) => group)].join(' ')
               }
               columns={[

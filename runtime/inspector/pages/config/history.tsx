@@ -2,7 +2,7 @@ import type { GroupView, HistoryView } from '../../../core/contract/views.ts'
 import { useList } from '../../app/list.ts'
 import { navigate } from '../../app/route.ts'
 import { useResource } from '../../data/resource.ts'
-import { useBlockerAt } from '../../data/session.ts'
+import { usePermissionBlocker } from '../../data/session.ts'
 import { EntryChanges } from '../../parts/diff.tsx'
 import { Loaded, Panel } from '../../parts/panel.tsx'
 import { PreviewedAction } from '../../parts/previewed-action.tsx'
@@ -16,7 +16,7 @@ import { Overridden } from '../../parts/overridden.tsx'
 
 const VERSIONS_MAX = 20
 /** Versions shown for one key. Users mostly want the last change, and the page's values are below this list. */
-const OF_KEY_MAX = 5
+const KEY_VERSIONS_MAX = 5
 
 export function History({ path }: { readonly path: string }) {
   const history = useList<HistoryView>(`/history${path}?changes=true`, {}, VERSIONS_MAX)
@@ -48,15 +48,19 @@ interface KeyHistoryProps {
 
 /** Shows who changed a key, when and why. */
 export function KeyHistory({ path, name, running = [] }: KeyHistoryProps) {
-  const history = useList<HistoryView>(`/history${path}?key=${encodeURIComponent(name)}`, {}, OF_KEY_MAX)
+  const history = useList<HistoryView>(
+    `/history${path}?key=${encodeURIComponent(name)}`,
+    {},
+    KEY_VERSIONS_MAX,
+  )
   return (
     <div class="key-history">
       <Panel title={`History of ${name}`} aside={<a href={pathHref(path)}>Close</a>}>
         {running
           .flatMap(({ version, groups }) => groups.map(group => ({ version, group })))
-          .slice(0, OF_KEY_MAX)
+          .slice(0, KEY_VERSIONS_MAX)
           .map(one => (
-            <RunsOlder key={one.group} {...one} />
+            <OlderVersionNotice key={one.group} {...one} />
           ))}
         <Loaded of={history}>
           {({ items, next }) => (
@@ -79,7 +83,7 @@ export function KeyHistory({ path, name, running = [] }: KeyHistoryProps) {
 }
 
 /** A group's undo creates no version, so it does not appear in the list of versions. */
-function RunsOlder({ group, version }: { readonly group: string; readonly version: number }) {
+function OlderVersionNotice({ group, version }: { readonly group: string; readonly version: number }) {
   const href = groupHref(group)
   const { committed, candidate } = useResource<GroupView>(href).data ?? {}
   return (
@@ -175,8 +179,8 @@ function Restore({ path, version, head }: RestoreProps) {
       <PreviewedAction
         verb="restore"
         object={`version ${version} of ${path}`}
-        isGrave
-        unless={useBlockerAt(`configset${path}`)}
+        isDestructive
+        disabledReason={usePermissionBlocker(`configset${path}`)}
         command={`konor config undo ${path} --to ${version}`}
         effect={`Every key returns to its value in version ${version}, so all later changes of this ConfigSet are discarded. To undo only one change, open its job.`}
         write={{

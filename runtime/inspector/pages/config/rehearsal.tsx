@@ -19,7 +19,7 @@ export function Rehearsal({ set, change }: RehearsalProps) {
   const [id, setId] = useState<string>()
   const [notice, attempt] = useAttempt()
   const found = useResource<RehearsalView>(id === undefined ? undefined : `/rehearsals/${id}`, {
-    isMoving: ({ state }) => state === 'running',
+    changesContinuously: ({ state }) => state === 'running',
   })
   const begin = async (): Promise<void> => {
     const text = JSON.stringify(documentOf(set, change))

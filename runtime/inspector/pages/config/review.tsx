@@ -3,17 +3,17 @@ import type { EntryDiff, DiffView } from '../../../core/contract/views.ts'
 import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
 import { navigate } from '../../app/route.ts'
 import { send, Problem, problemOf } from '../../data/api.ts'
-import { useBlockerAt } from '../../data/session.ts'
+import { usePermissionBlocker } from '../../data/session.ts'
 import { Action } from '../../parts/action.tsx'
 import { EntryChanges } from '../../parts/diff.tsx'
 import { namesText, plural } from '../../parts/format-text.ts'
 import { PreviewedAction } from '../../parts/previewed-action.tsx'
-import { layersOf, useReach } from '../groups/reach.ts'
+import { layersOf, useAffectedGroups } from '../groups/reach.ts'
 import { type Change, changeCommands } from './change-commands.ts'
 import { changesOf, type Edits } from './edits.ts'
 import { Rehearsal } from './rehearsal.tsx'
 import type { IsSecret } from './secrets.ts'
-import { valueOf } from './typed-value.ts'
+import { parseTypedText } from './typed-value.ts'
 import type { Editing } from './use-edits.ts'
 import type { BaseVersion } from './base-version.tsx'
 import { MESSAGE_LENGTH_MAX } from '../../../core/contract/change-message.ts'
@@ -40,16 +40,19 @@ interface EditEffectProps {
 /** Shows the changes, their impact and a rehearsal before anything is sent. */
 export function Review({ start, edits, editing, isSecret, approvals }: ReviewProps) {
   const { set, from } = start
-  const { forget: done, acceptMeanwhile } = editing
-  const reach = useReach(group => layersOf(group).includes(set.path))
+  const { forget: done, acceptConcurrentChanges } = editing
+  const reach = useAffectedGroups(group => layersOf(group).includes(set.path))
   const changes = changesOf(edits, set.items)
-  const wrong = Object.entries(edits).find(([, text]) => text !== null && 'wrong' in valueOf(text))
-  const denied = useBlockerAt(`configset${set.path}`)
+  const wrong = Object.entries(edits).find(([, text]) => text !== null && 'problem' in parseTypedText(text))
+  const denied = usePermissionBlocker(`configset${set.path}`)
   // Typing the same value that another user has just set overwrites nothing.
-  const meanwhile = editing.meanwhile.filter(({ key }) => changes.some(one => one.key === key))
-  const others = `${namesText(meanwhile.map(({ key }) => key))} changed while you were editing`
+  const concurrentChanges = editing.concurrentChanges.filter(({ key }) =>
+    changes.some(one => one.key === key),
+  )
+  const others = `${namesText(concurrentChanges.map(({ key }) => key))} changed while you were editing`
   const unreadable = wrong && `the value of ${wrong[0]} is invalid`
-  const unless = denied ?? start.unless ?? unreadable ?? (meanwhile.length > 0 ? others : undefined)
+  const disabledReason =
+    denied ?? start.disabledReason ?? unreadable ?? (concurrentChanges.length > 0 ? others : undefined)
   const open = changes
     .filter(({ key, after }) => !isSecret(key) && isLikelySecret(key, after))
     .map(({ key }) => key)
@@ -68,7 +71,7 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
     <section class="review">
       <h3>Review changes</h3>
       <EntryChanges changes={changes} isSecret={isSecret} />
-      <ConcurrentChanges changes={meanwhile} isSecret={isSecret} accept={acceptMeanwhile} />
+      <ConcurrentChanges changes={concurrentChanges} isSecret={isSecret} accept={acceptConcurrentChanges} />
       {open.length > 0 && <SealChoice open={open} isSealing={isSealing} setSealing={setSealing} />}
       <p>{reach.text}</p>
       {approvals > 0 && (
@@ -83,7 +86,9 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
           count={changes.length}
           message={message.trim()}
           effect={reach.text}
-          unless={unless ?? (approvals > 0 ? 'this path requires an approved change request' : undefined)}
+          disabledReason={
+            disabledReason ?? (approvals > 0 ? 'this path requires an approved change request' : undefined)
+          }
           command={command.apply}
         />
         <RequestAction
@@ -91,7 +96,7 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
           change={body}
           count={changes.length}
           title={message.trim()}
-          unless={unless}
+          disabledReason={disabledReason}
           command={command.request}
           done={done}
         />
@@ -131,8 +136,10 @@ function ApplyAction({
       {...action}
       verb="apply"
       object={`${plural(count, isUrgent ? 'urgent change' : 'change')} to ${set.path}`}
-      isGrave={isUrgent}
-      unless={action.unless ?? (isUrgent && message === '' ? 'an urgent change needs a message' : undefined)}
+      isDestructive={isUrgent}
+      disabledReason={
+        action.disabledReason ?? (isUrgent && message === '' ? 'an urgent change needs a message' : undefined)
+      }
       effect={isUrgent ? URGENT_EFFECT : action.effect}
       write={{ method: 'PATCH', path: `/config${set.path}/`, query, body: change, ifMatch, message }}
     />
@@ -207,7 +214,7 @@ interface RequestActionProps {
   readonly change: Change
   readonly count: number
   readonly title: string
-  readonly unless: string | undefined
+  readonly disabledReason: string | undefined
   readonly command: string | undefined
   readonly done: () => void
 }
@@ -217,7 +224,7 @@ function RequestAction({
   change,
   count,
   title,
-  unless,
+  disabledReason,
   command,
   done,
 }: RequestActionProps) {
@@ -226,7 +233,7 @@ function RequestAction({
     <Action
       verb="request"
       object={`${plural(count, 'change')} to ${set.path}`}
-      unless={unless}
+      disabledReason={disabledReason}
       effect="This submits a change request for review. Nothing changes until the request is approved and published."
       command={command}
       act={async () => {

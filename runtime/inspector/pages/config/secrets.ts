@@ -1,5 +1,5 @@
 import type { Schema } from '../../../core/manifest/json-schema.ts'
-import { notesOf } from '../../../core/manifest/schema-notes.ts'
+import { annotationsOf } from '../../../core/manifest/schema-notes.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import { useResource } from '../../data/resource.ts'
 import type { SetPage } from './set-page.ts'
@@ -18,7 +18,7 @@ export function useSecrets({ items, rules }: SetPage): IsSecret {
     // Central also ignores a deleted schema.
     if (found.data === undefined) return found.problem?.status !== 404
     try {
-      return notesOf(found.data.schema, key).isEncrypted
+      return annotationsOf(found.data.schema, key).isEncrypted
     } catch {
       return true
     }

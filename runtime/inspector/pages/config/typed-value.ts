@@ -20,7 +20,7 @@ export function typedTextOf(value: unknown): TypedText {
 
 /** Whether the value looks like a secret or will, so that it is hidden from the first character. */
 export function isTypedSecret(name: string, { type, text }: TypedText): boolean {
-  const read = valueOf({ type, text })
+  const read = parseTypedText({ type, text })
   if ((type === 'JSON' || type === 'auto') && 'value' in read && isLikelySecret(name, read.value)) return true
   return (
     ((type === 'text' || type === 'auto') && isSecretName(name)) ||
@@ -29,20 +29,25 @@ export function isTypedSecret(name: string, { type, text }: TypedText): boolean 
 }
 
 /** Parses the text into a value or an error. */
-export function valueOf({ type, text }: TypedText): { readonly value: unknown } | { readonly wrong: string } {
+export function parseTypedText({
+  type,
+  text,
+}: TypedText): { readonly value: unknown } | { readonly problem: string } {
   if (type === 'auto') return inferValue(text)
   if (type === 'text') return { value: text }
   if (type === 'true or false')
     return text === 'true' || text === 'false'
       ? { value: text === 'true' }
-      : { wrong: 'expected true or false' }
+      : { problem: 'expected true or false' }
   if (type === 'number') {
     const number = Number(text)
-    return text.trim() === '' || !Number.isFinite(number) ? { wrong: 'expected a number' } : { value: number }
+    return text.trim() === '' || !Number.isFinite(number)
+      ? { problem: 'expected a number' }
+      : { value: number }
   }
   try {
     return { value: JSON.parse(text) }
   } catch (thrown) {
-    return { wrong: thrown instanceof Error ? thrown.message : 'expected JSON' }
+    return { problem: thrown instanceof Error ? thrown.message : 'expected JSON' }
   }
 }

@@ -1,7 +1,7 @@
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import type { EntryDiff } from '../../../core/contract/views.ts'
 import { useStoredDraft } from '../../data/stored-drafts.ts'
-import { useMoment } from '../../data/moment.ts'
+import { usePointInTime } from '../../data/moment.ts'
 import { rebasedBaseline, changedSince, type Draft, type Edits, withoutSecrets } from './edits.ts'
 import type { IsSecret } from './secrets.ts'
 import type { TypedText } from './typed-value.ts'
@@ -11,11 +11,11 @@ export interface Editing {
   readonly edits: Edits
   readonly dropped: Draft['dropped']
   /** Concurrent changes to the edited keys. */
-  readonly meanwhile: readonly EntryDiff[]
+  readonly concurrentChanges: readonly EntryDiff[]
   /** Undefined discards the key's edit. */
   edit(key: string, text: TypedText | null | undefined): void
   /** Accepts the current values as the baseline. */
-  acceptMeanwhile(): void
+  acceptConcurrentChanges(): void
   forget(): void
 }
 
@@ -29,7 +29,7 @@ export function draftName(path: string): string {
 /** Tracks the user's edits, each with the value that the user saw at its start. The edits survive navigation. */
 export function useEdits({ set: { path, items }, from, isLoaded }: BaseVersion, isSecret: IsSecret): Editing {
   const [kept = NONE, keep] = useStoredDraft<Draft>(draftName(path))
-  const { edits, begun: stored, dropped } = useMoment().seq === undefined ? kept : NONE
+  const { edits, begun: stored, dropped } = usePointInTime().seq === undefined ? kept : NONE
   // JSON omits undefined, which marks a key that did not exist.
   const baseline = Object.fromEntries(
     Object.keys(edits).map(key => [key, Object.hasOwn(stored, key) ? stored[key] : undefined]),
@@ -47,20 +47,20 @@ export function useEdits({ set: { path, items }, from, isLoaded }: BaseVersion, 
     if (from === undefined || from === fromBefore || Object.keys(edits).length === 0) return
     set({ edits, begun: rebasedBaseline(baseline, before, items) })
   }, [from, items, isLoaded])
-  const nowAt = (key: string): unknown => items.find(one => one.key === key)?.value
+  const currentValueOf = (key: string): unknown => items.find(one => one.key === key)?.value
   return {
     edits,
     dropped,
-    meanwhile: isLoaded ? changedSince(baseline, items) : [],
+    concurrentChanges: isLoaded ? changedSince(baseline, items) : [],
     edit(key, text) {
       const { [key]: _, ...others } = edits
       const { [key]: seen, ...seenOfOthers } = baseline
       if (text === undefined) return set({ edits: others, begun: seenOfOthers })
-      const before = Object.hasOwn(baseline, key) ? seen : nowAt(key)
+      const before = Object.hasOwn(baseline, key) ? seen : currentValueOf(key)
       set({ edits: { ...others, [key]: text }, begun: { ...seenOfOthers, [key]: before } })
     },
-    acceptMeanwhile: () =>
-      set({ edits, begun: Object.fromEntries(Object.keys(edits).map(key => [key, nowAt(key)])) }),
+    acceptConcurrentChanges: () =>
+      set({ edits, begun: Object.fromEntries(Object.keys(edits).map(key => [key, currentValueOf(key)])) }),
     forget: () => set(NONE),
   }
 }

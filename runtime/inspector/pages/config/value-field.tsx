@@ -1,5 +1,5 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { type TypedText, typedTextOf, VALUE_TYPES, type ValueType, valueOf } from './typed-value.ts'
+import { type TypedText, typedTextOf, VALUE_TYPES, type ValueType, parseTypedText } from './typed-value.ts'
 import { Options } from '../../parts/inputs.tsx'
 
 /** Longer text scrolls. */
@@ -23,8 +23,8 @@ export function ValueField({ name, text, isSecret, edit }: ValueFieldProps) {
   const field = useRef<HTMLTextAreaElement>(null)
   // The button that opened this field is gone, so restore the keyboard focus.
   useLayoutEffect(() => field.current?.focus(), [])
-  const read = valueOf(text)
-  const isWrong = 'wrong' in read
+  const read = parseTypedText(text)
+  const isWrong = 'problem' in read
   return (
     <span>
       <TypeSelect of={name} text={text} choose={type => edit({ ...text, type })} />{' '}
@@ -50,7 +50,7 @@ export function ValueField({ name, text, isSecret, edit }: ValueFieldProps) {
       />
       {/* JSON parser errors quote the text. */}
       {isWrong && (
-        <span class="wrong">{isMasked && text.type !== 'auto' ? `expected ${text.type}` : read.wrong}</span>
+        <span class="wrong">{isMasked && text.type !== 'auto' ? `expected ${text.type}` : read.problem}</span>
       )}
     </span>
   )
@@ -64,7 +64,7 @@ interface TypeSelectProps {
 
 /** Selects a value's type. The choice `auto` names the type that it infers. */
 export function TypeSelect({ of, text, choose }: TypeSelectProps) {
-  const read = valueOf({ ...text, type: 'auto' })
+  const read = parseTypedText({ ...text, type: 'auto' })
   const inferred = 'value' in read ? typedTextOf(read.value).type : 'JSON'
   return (
     <select

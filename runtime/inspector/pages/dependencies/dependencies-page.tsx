@@ -6,14 +6,14 @@ import { Copyable } from '../../parts/action.tsx'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { type Column, LongTable } from '../../parts/table.tsx'
 import { deploymentHref, plural, groupHref } from '../../parts/format-text.ts'
-import { DeploymentStatus, isUnderWay } from '../deployments/deployment-status.tsx'
+import { DeploymentStatus, isInProgress } from '../deployments/deployment-status.tsx'
 import { dependenciesHref, Links } from '../deployments/references.tsx'
-import type { Placed } from '../../../core/drawing/statechart-drawing.ts'
-import { offerOf, pictureOf } from '../../../core/drawing/dependency-picture.ts'
+import type { PlacedNode } from '../../../core/drawing/statechart-drawing.ts'
+import { offerOf, drawDependencies } from '../../../core/drawing/dependency-picture.ts'
 import { type Box, folderOf } from '../../../core/drawing/collapse-dependencies.ts'
 import type { Shape } from '../../../core/drawing/shapes.ts'
 import { withQuery } from '../../app/route.ts'
-import { placeInWorker } from '../../statechart/statechart.tsx'
+import { layOutInWorker } from '../../statechart/statechart.tsx'
 
 const NAMED_MAX = 20
 
@@ -32,7 +32,7 @@ interface DependencyGraphProps {
 export function DependenciesPage({ path }: { readonly path?: string }) {
   const query = path === undefined ? '' : `?path=${encodeURIComponent(path)}`
   const graph = useResource<DependenciesView>(`/dependencies${query}`, {
-    isOpen: ({ nodes }) => nodes.some(isUnderWay),
+    isOpen: ({ nodes }) => nodes.some(isInProgress),
   })
   return (
     <>
@@ -48,7 +48,7 @@ export function DependenciesPage({ path }: { readonly path?: string }) {
       <Loaded of={graph}>
         {view => (
           <>
-            {view.touches !== undefined && <Touches touches={view.touches} />}
+            {view.touches !== undefined && <AffectedResources touches={view.touches} />}
             {view.nodes.length === 0 ? <NoReferences /> : <Graph view={view} path={path} />}
             {path === undefined && view.unconnected > 0 && (
               <p class="quiet">
@@ -75,7 +75,7 @@ function NoReferences() {
   )
 }
 
-function Touches({ touches: { deployments, groups, hasOthers } }: { readonly touches: Touched }) {
+function AffectedResources({ touches: { deployments, groups, hasOthers } }: { readonly touches: Touched }) {
   return (
     <Panel title="Impact of an output change">
       {deployments.length > 0 && (
@@ -110,7 +110,7 @@ function Graph({ view, path }: { readonly view: DependenciesView; readonly path:
           keyOf={node => node.path}
           rows={view.nodes}
           isAll
-          {...{ columns, wordsOf }}
+          {...{ columns, searchTextOf }}
         />
       </Panel>
     </>
@@ -133,18 +133,18 @@ function columnsOf({ edges }: DependenciesView): readonly Column<DependencyNode>
   ]
 }
 
-function wordsOf({ path, state, uses }: DependencyNode): string {
+function searchTextOf({ path, state, uses }: DependencyNode): string {
   return `${path} ${state} ${uses}`
 }
 
 /** The graph of `konor get dependencies -o svg`, with links. */
 function DependencyGraph({ view, selected }: DependencyGraphProps) {
-  const picture = useMemo(() => pictureOf(view, selected), [view, selected])
+  const picture = useMemo(() => drawDependencies(view, selected), [view, selected])
   const key = JSON.stringify(picture.graph)
-  const [laid, setLaid] = useState<{ readonly key: string; readonly placed?: Placed }>()
+  const [laid, setLaid] = useState<{ readonly key: string; readonly placed?: PlacedNode }>()
   useEffect(() => {
     let isGone = false
-    placeInWorker(picture.graph).then(
+    layOutInWorker(picture.graph).then(
       placed => isGone || setLaid({ key, placed }),
       () => isGone || setLaid({ key }),
     )

@@ -19,7 +19,7 @@ import { Table } from '../../parts/table.tsx'
 import { Time } from '../../parts/time.tsx'
 import {
   addressHref,
-  capital,
+  capitalize,
   deploymentHref,
   offerHref,
   pathHref,
@@ -28,15 +28,15 @@ import {
 import { OrderForm } from '../catalog/order-form.tsx'
 import { lastOrdered } from '../catalog/order-review.tsx'
 import { JobLog } from '../jobs/job-log.tsx'
-import { DeploymentStatus, isUnderWay, nextStepText } from './deployment-status.tsx'
+import { DeploymentStatus, isInProgress, nextStepText } from './deployment-status.tsx'
 import { OfferVersion } from './deployments-page.tsx'
 import { EnginePlan, Resources, UnknownChanges, ApprovalEffect } from './engine-plan.tsx'
-import { dependenciesHref, hasReference, References, Referring } from './references.tsx'
+import { dependenciesHref, hasReference, References, ValueWithReferences } from './references.tsx'
 import { NodeLink, LinkList } from '../../parts/links.tsx'
 import { send } from '../../data/api.ts'
-import { Action, OnlyNow } from '../../parts/action.tsx'
+import { Action, LiveOnly } from '../../parts/action.tsx'
 
-interface Of {
+interface DeploymentProps {
   readonly of: DeploymentView
 }
 
@@ -65,7 +65,7 @@ interface DeploymentActionsProps {
 }
 
 export function DeploymentPage({ path }: { readonly path: string }) {
-  const deployment = useResource<DeploymentView>(deploymentHref(path), { isMoving: isUnderWay })
+  const deployment = useResource<DeploymentView>(deploymentHref(path), { changesContinuously: isInProgress })
   const isChanging = useRoute().query.has('change')
   const { data, problem } = deployment
   if (data !== undefined && problem?.status === 404)
@@ -88,14 +88,20 @@ export function DeploymentPage({ path }: { readonly path: string }) {
       </Heading>
       <Loaded of={deployment}>
         {found =>
-          found.shared ? <Shared of={found} /> : isChanging ? <Change of={found} /> : <Details of={found} />
+          found.shared ? (
+            <SharedDeployment of={found} />
+          ) : isChanging ? (
+            <Change of={found} />
+          ) : (
+            <Details of={found} />
+          )
         }
       </Loaded>
     </>
   )
 }
 
-function Shared({ of: { path, uses, outputs, shared } }: Of) {
+function SharedDeployment({ of: { path, uses, outputs, shared } }: DeploymentProps) {
   const sealed = Object.fromEntries((shared?.sealed ?? []).map(name => [name, 'sealed']))
   return (
     <Panel title="Outputs" aside={<a href={dependenciesHref(path)}>View change impact</a>}>
@@ -107,7 +113,7 @@ function Shared({ of: { path, uses, outputs, shared } }: Of) {
   )
 }
 
-function Change({ of }: Of) {
+function Change({ of }: DeploymentProps) {
   const [before] = useState(of)
   const offer = useResource<OfferView>(offerHref(before.uses))
   return (
@@ -125,13 +131,13 @@ function Change({ of }: Of) {
   )
 }
 
-function Details({ of }: Of) {
+function Details({ of }: DeploymentProps) {
   const { path, state, planDigest, diagnostics = [], unknown, job } = of
   const fetchedPlan = useResource<EnginePlanView>(planDigest && `/engine-plans${path}`)
   // The two responses arrive separately. Show and promote a plan only with the state that it belongs to.
   const plan = fetchedPlan.data?.digest === planDigest ? fetchedPlan.data : undefined
   const ordered = useStore(lastOrdered)
-  const tone = isUnderWay(of) ? 'busy' : DEPLOYMENT_TONES[state] === 'bad' ? 'bad' : 'warn'
+  const tone = isInProgress(of) ? 'busy' : DEPLOYMENT_TONES[state] === 'bad' ? 'bad' : 'warn'
   return (
     <>
       <Facts of={of} />
@@ -176,7 +182,7 @@ function Details({ of }: Of) {
   )
 }
 
-function Facts({ of }: Of) {
+function Facts({ of }: DeploymentProps) {
   const { by, updatedAt, engine, on, seenAt, lookedAt, nextLookAt, unlooked } = of
   return (
     <>
@@ -212,7 +218,7 @@ function Facts({ of }: Of) {
       </p>
       {unlooked !== undefined && (
         <p class="note warn">
-          <Reason text={capital(unlooked)} />
+          <Reason text={capitalize(unlooked)} />
         </p>
       )}
     </>
@@ -238,7 +244,7 @@ function Diagnostics({ diagnostics }: { readonly diagnostics: readonly Diagnosti
   )
 }
 
-function Outputs({ of: { path, outputs, for: groups, rollout } }: Of) {
+function Outputs({ of: { path, outputs, for: groups, rollout } }: DeploymentProps) {
   const isAny = Object.keys(outputs).length > 0
   const job = useResource<JobView>(rollout && `/jobs/${rollout}`).data
   return (
@@ -276,7 +282,7 @@ function Values({ caption, values, empty }: ValuesProps) {
           title: 'Value',
           cell: ([name, value]) =>
             hasReference(value) && !isLikelySecret(name, value) ? (
-              <Referring value={value} />
+              <ValueWithReferences value={value} />
             ) : (
               <Value {...{ name, value }} />
             ),
@@ -330,7 +336,7 @@ function DeploymentActions({ deployment, plan }: DeploymentActionsProps) {
             key={verb}
             verb={verb === 'undo' ? 'roll back' : verb}
             object={path}
-            isGrave={verb === 'abort'}
+            isDestructive={verb === 'abort'}
             command={`konor rollout ${verb} ${path}`}
             effect={
               <>
@@ -342,15 +348,15 @@ function DeploymentActions({ deployment, plan }: DeploymentActionsProps) {
           />
         ),
       )}
-      <OnlyNow>
+      <LiveOnly>
         <button type="button" onClick={() => navigate(`${url}?change=1`)}>
           Edit
         </button>
-      </OnlyNow>
+      </LiveOnly>
       <Action
         verb="delete"
         object={path}
-        isGrave
+        isDestructive
         command={`konor delete deployment ${path}`}
         effect="The runner creates a plan that destroys all resources of this deployment. The plan appears on this page and waits until a publisher promotes it."
         act={() => send('DELETE', url)}
@@ -362,14 +368,14 @@ function DeploymentActions({ deployment, plan }: DeploymentActionsProps) {
 /** Sends the digest of the displayed plan. Central rejects the approval if the plan has changed since. */
 function Promote({ deployment: { path, unknown, planDigest }, plan }: DeploymentActionsProps) {
   const isUnread = unknown === undefined && plan === undefined
-  const isGrave =
+  const isDestructive =
     unknown !== undefined || (plan !== undefined && plan.counts.replace + plan.counts.destroy > 0)
   return (
     <Action
       verb="promote"
       object={path}
-      isGrave={isGrave}
-      unless={isUnread ? 'the plan is still loading' : undefined}
+      isDestructive={isDestructive}
+      disabledReason={isUnread ? 'the plan is still loading' : undefined}
       command={`konor rollout promote ${path}`}
       effect={
         unknown === undefined ? (

@@ -1,16 +1,16 @@
 import type { DeploymentsView, DeploymentView } from '../../../core/contract/deployment-views.ts'
 import { DEPLOYMENT_TONES } from '../../../core/contract/deployment-states.ts'
 import { Status } from '../../parts/status.tsx'
-import { capital } from '../../parts/format-text.ts'
+import { capitalize } from '../../parts/format-text.ts'
 
 type State = Pick<DeploymentView, 'state' | 'held' | 'unlooked'>
 
 /** Runners accept work and disconnect without any event about the deployment. */
-export function isUnderWay({ state }: State): boolean {
+export function isInProgress({ state }: State): boolean {
   return DEPLOYMENT_TONES[state] === 'busy'
 }
 
-export function isAnyUnderWay({ counts }: DeploymentsView): boolean {
+export function isAnyInProgress({ counts }: DeploymentsView): boolean {
   return counts.changing + counts.deleting > 0
 }
 
@@ -30,5 +30,5 @@ export function DeploymentStatus({ of: { state, held, unlooked } }: { readonly o
 
 /** Returns central's description of what must happen next, or an empty string. */
 export function nextStepText({ waitsFor, held = '' }: DeploymentView): string {
-  return waitsFor === undefined ? capital(held) : `Waiting for ${waitsFor}`
+  return waitsFor === undefined ? capitalize(held) : `Waiting for ${waitsFor}`
 }

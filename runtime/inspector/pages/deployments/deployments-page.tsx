@@ -7,9 +7,9 @@ import { useResource } from '../../data/resource.ts'
 import { Heading, Loaded } from '../../parts/panel.tsx'
 import { Reason } from '../../parts/status.tsx'
 import { ContinueDeployment } from '../../parts/control-button.tsx'
-import { type Column, Table, useAddressText } from '../../parts/table.tsx'
+import { type Column, Table, useUrlText } from '../../parts/table.tsx'
 import { deploymentHref, namesText, offerHref } from '../../parts/format-text.ts'
-import { DeploymentStatus, isAnyUnderWay, nextStepText, totalOf } from './deployment-status.tsx'
+import { DeploymentStatus, isAnyInProgress, nextStepText, totalOf } from './deployment-status.tsx'
 import { KeywordFilter, Select } from '../../parts/inputs.tsx'
 
 /** Maps URL parameters to API parameters. */
@@ -21,10 +21,10 @@ const FILTERS = {
   behind: 'behind',
   shared: 'shared',
 } as const
-const TICKS = { behind: 'Outdated offer version', shared: 'Shared by other teams' } as const
+const CHECKBOX_FILTERS = { behind: 'Outdated offer version', shared: 'Shared by other teams' } as const
 const PAGE_ROWS = 50
 /** Changing a filter resets the cursor. */
-const FROM_THE_START = { cursor: null } as const
+const RESET_CURSOR = { cursor: null } as const
 
 export function OfferVersion({ of }: { readonly of: DeploymentView }) {
   const { uses, version, running = version, latest, behind } = of
@@ -65,7 +65,7 @@ export function DeploymentsPage() {
     const value = query.get(own)?.trim()
     if (value) apiQuery.set(name, own === 'below' && !value.startsWith('/') ? `/${value}` : value)
   }
-  const deployments = useResource<DeploymentsView>(`/deployments?${apiQuery}`, { isOpen: isAnyUnderWay })
+  const deployments = useResource<DeploymentsView>(`/deployments?${apiQuery}`, { isOpen: isAnyInProgress })
   // Keep the previous rows until the new ones load, to avoid layout shift.
   const last = useRef(deployments)
   if (deployments.data !== undefined || deployments.problem !== undefined) last.current = deployments
@@ -107,12 +107,12 @@ export function DeploymentsPage() {
 
 function Filters() {
   const route = useRoute()
-  const [words, setWords] = useAddressText('find', FROM_THE_START)
-  const [below, setBelow] = useAddressText('below', FROM_THE_START)
+  const [words, setWords] = useUrlText('find', RESET_CURSOR)
+  const [below, setBelow] = useUrlText('below', RESET_CURSOR)
   const uses = route.query.get('uses') ?? ''
   const offers = useAll<OfferView>('/catalog').data?.items.map(({ name }) => name) ?? []
   const choose = (name: string, value: string): void =>
-    navigate(withQuery(route, { ...FROM_THE_START, [name]: value }), { replace: true })
+    navigate(withQuery(route, { ...RESET_CURSOR, [name]: value }), { replace: true })
   return (
     <p class="fields">
       <KeywordFilter of="Deployments" text={words} setText={setWords} />
@@ -132,7 +132,7 @@ function Filters() {
         choices={[...new Set(['', ...offers, uses])].map(name => [name, name || 'any'])}
         choose={name => choose('uses', name)}
       />
-      {Object.entries(TICKS).map(([name, title]) => (
+      {Object.entries(CHECKBOX_FILTERS).map(([name, title]) => (
         <label class="ticked" key={name}>
           <input
             type="checkbox"
@@ -151,7 +151,7 @@ function Counts({ of }: { readonly of: DeploymentsView }) {
   const route = useRoute()
   const chosen = route.query.get('state')?.split(',') ?? []
   const states = DEPLOYMENT_STATES.filter(state => of.counts[state] > 0 || chosen.includes(state))
-  const hrefOf = (state: string): string => withQuery(route, { ...FROM_THE_START, state })
+  const hrefOf = (state: string): string => withQuery(route, { ...RESET_CURSOR, state })
   return (
     <p class="fields counts" role="status" hidden={states.length === 0}>
       <a href={hrefOf('')} aria-current={chosen.length === 0}>
@@ -170,7 +170,7 @@ function Pagination({ next }: { readonly next: string | null }) {
   const route = useRoute()
   return (
     <p class="fields">
-      {route.query.has('cursor') && <a href={withQuery(route, FROM_THE_START)}>First page</a>}
+      {route.query.has('cursor') && <a href={withQuery(route, RESET_CURSOR)}>First page</a>}
       {next !== null && <a href={withQuery(route, { cursor: next })}>Next</a>}
     </p>
   )

@@ -13,7 +13,7 @@ export function EnginePlan({ plan }: { readonly plan: EnginePlanView }) {
   return (
     <>
       <p>{countsText(plan)}</p>
-      <Losses plan={plan} />
+      <DestructiveChanges plan={plan} />
       <Notes plan={plan} />
       <Resources changes={others} count={plan.counts.add + plan.counts.change} />
       {plan.text !== '' && (
@@ -35,7 +35,7 @@ function countsText({ counts }: EnginePlanView): string {
     : `${some.map(action => `${counts[action]} to ${action}`).join(', ')}.`
 }
 
-function Losses({ plan: { changes, counts } }: { readonly plan: EnginePlanView }) {
+function DestructiveChanges({ plan: { changes, counts } }: { readonly plan: EnginePlanView }) {
   const count = counts.replace + counts.destroy
   if (count === 0) return null
   return (
@@ -99,7 +99,7 @@ export function UnknownChanges({ changes }: { readonly changes: readonly Resourc
 export function ApprovalEffect({ plan }: { readonly plan: EnginePlanView }) {
   return (
     <>
-      <Losses plan={plan} />
+      <DestructiveChanges plan={plan} />
       <Notes plan={plan} />
       <p>{countsText(plan)} The runner applies exactly this plan once it has all required approvals.</p>
     </>

@@ -47,7 +47,7 @@ export function hasReference(value: unknown): boolean {
 }
 
 /** Renders an input value. Each reference, at any depth, links to its deployment. */
-export function Referring({ value }: { readonly value: unknown }) {
+export function ValueWithReferences({ value }: { readonly value: unknown }) {
   return (
     <code class="value">
       {JSON.stringify(value)

@@ -46,7 +46,7 @@ export function Comparison({ groups }: { readonly groups: readonly GroupView[] }
             <LongTable
               caption="Values by key and group"
               empty="These groups have no values."
-              {...{ columns, rows: items, keyOf, statesOf, wordsOf: keyOf, isAll: true }}
+              {...{ columns, rows: items, keyOf, statesOf, searchTextOf: keyOf, isAll: true }}
             />
           </Panel>
         </>

@@ -15,7 +15,7 @@ import { labelsText } from '../../../../actors/vocabulary/node-labels.ts'
 const CHAINS_MAX = 6
 
 /** The part of a group that determines its place in a chain. */
-interface Linked {
+interface ChainMember {
   readonly name: string
   readonly after?: { readonly groups: readonly string[] }
 }
@@ -163,7 +163,7 @@ function AddGroup({
 }
 
 /** Returns each set of groups that `after` connects, in rollout order. */
-function chainsOf(groups: readonly Linked[]): readonly (readonly string[])[] {
+function chainsOf(groups: readonly ChainMember[]): readonly (readonly string[])[] {
   const neighbors = new Map(groups.map(({ name }) => [name, [] as string[]]))
   for (const { name, after } of groups)
     for (const upstream of after?.groups.filter(one => neighbors.has(one)) ?? []) {
@@ -183,7 +183,7 @@ function chainsOf(groups: readonly Linked[]): readonly (readonly string[])[] {
 }
 
 /** Moves each group behind its upstream groups, and otherwise keeps the order. */
-function inRolloutOrder(names: readonly string[], groups: readonly Linked[]): readonly string[] {
+function inRolloutOrder(names: readonly string[], groups: readonly ChainMember[]): readonly string[] {
   return byDepth(names, depthsOf(groups))
 }
 
@@ -192,7 +192,7 @@ function byDepth(names: readonly string[], depths: ReadonlyMap<string, number>):
 }
 
 /** Returns the length of the longest path upstream from each group. */
-function depthsOf(groups: readonly Linked[]): ReadonlyMap<string, number> {
+function depthsOf(groups: readonly ChainMember[]): ReadonlyMap<string, number> {
   const upstream = new Map(groups.map(({ name, after }) => [name, after?.groups ?? []]))
   const depths = new Map<string, number>()
   const visit = (name: string): number => {

@@ -10,7 +10,7 @@ import { EntryChanges } from '../../parts/diff.tsx'
 import { Evidence } from '../../parts/evidence.tsx'
 import { namesText, plural } from '../../parts/format-text.ts'
 import { Panel, ProblemNotice } from '../../parts/panel.tsx'
-import { layersOf, useReach } from '../groups/reach.ts'
+import { layersOf, useAffectedGroups } from '../groups/reach.ts'
 import { Select } from '../../parts/inputs.tsx'
 
 /** The dialog shows the equivalent command only up to this many keys. */
@@ -114,7 +114,7 @@ function Promote({
       verb="promote"
       object={`${plural(keys.length, 'key')} to ${to ?? group}`}
       command={isPlain ? `konor config promote ${from} ${to} ${keys.join(' ')}` : undefined}
-      unless={to === undefined ? `${group} has no ConfigSet of its own` : undefined}
+      disabledReason={to === undefined ? `${group} has no ConfigSet of its own` : undefined}
       isShown={isShown}
       effect={
         <Preview
@@ -143,7 +143,7 @@ interface PreviewProps {
 function Preview({ pair, onLoad }: PreviewProps) {
   const [preview, setPreview] = useState<PromotionView>()
   const [problem, setProblem] = useState<Problem>()
-  const reach = useReach(group => layersOf(group).includes(pair.to ?? ''))
+  const reach = useAffectedGroups(group => layersOf(group).includes(pair.to ?? ''))
   useEffect(() => {
     const closed = new AbortController()
     send<PromotionView>('POST', '/promotions/preview', { body: pair, signal: closed.signal }).then(
@@ -182,8 +182,8 @@ function isPromotable({ values }: ComparedKey, source: Side, target: Side): bool
  * now. A new key goes to the target's counterpart of the source path. A path that both groups use is never the default.
  */
 function pairsOf(rows: readonly ComparedKey[], source: Side, target: Side, chosen?: string): readonly Pair[] {
-  const ownOf = (one: Side, other: Side) => one.sets.filter(path => !other.sets.includes(path))
-  const [sourceOwn, targetOwn] = [ownOf(source, target), ownOf(target, source)]
+  const exclusiveSets = (one: Side, other: Side) => one.sets.filter(path => !other.sets.includes(path))
+  const [sourceOwn, targetOwn] = [exclusiveSets(source, target), exclusiveSets(target, source)]
   const pairs = new Map<string, Pair>()
   for (const { key, values } of rows.filter(row => isPromotable(row, source, target))) {
     const from = values[source.at]?.from ?? ''

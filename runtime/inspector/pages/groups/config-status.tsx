@@ -39,7 +39,7 @@ export function ConfigStatus({ group }: { readonly group: GroupView }) {
       <section>
         <h2>Pending or held</h2>
         {candidate !== undefined && <p>Revision {candidate.revision} is rolling out.</p>}
-        <Held held={held} />
+        <HeldPaths held={held} />
         {candidate === undefined && held.length === 0 && <p class="quiet">None.</p>}
       </section>
     </div>
@@ -60,7 +60,7 @@ function Revision({ one: { revision, at, by, job } }: { readonly one: RevisionVi
 }
 
 /** Lists the versions that the group does not run, because they were rolled back or their job is still running. */
-export function Held({ held }: Pick<GroupView, 'held'>) {
+export function HeldPaths({ held }: Pick<GroupView, 'held'>) {
   return (
     <>
       {held.map(({ path, pinned, head, job }) => (

@@ -5,10 +5,10 @@ import { Shape } from '../../parts/status.tsx'
 import { Age } from '../../parts/time.tsx'
 import { RevisionChanges } from './revision-changes.tsx'
 import { RolloutCard } from './rollout-card.tsx'
-import { Held } from './config-status.tsx'
+import { HeldPaths } from './config-status.tsx'
 import { firstLineOf } from '../../../core/contract/change-message.ts'
 import { send, type Write } from '../../data/api.ts'
-import { useBlockerAt } from '../../data/session.ts'
+import { usePermissionBlocker } from '../../data/session.ts'
 import { Action } from '../../parts/action.tsx'
 import { abortText, promotionOf, ControlButton } from '../../parts/control-button.tsx'
 import { plural, groupHref } from '../../parts/format-text.ts'
@@ -27,7 +27,7 @@ export function CurrentRollout({ group }: { readonly group: GroupView }) {
       <div>
         {canKeepRunning(group) && (
           <div class="note warn">
-            <Held held={group.held} />
+            <HeldPaths held={group.held} />
           </div>
         )}
         {rollout !== undefined && (
@@ -37,7 +37,7 @@ export function CurrentRollout({ group }: { readonly group: GroupView }) {
             </h2>
             <RevisionChanges group={name} revision={rollout.revision} keysMax={KEYS_MAX} />
             <Author job={rollout.job} policy={rollout.policy} />
-            <RolloutCard group={group} isBare />
+            <RolloutCard group={group} hidesHeader />
           </>
         )}
       </div>
@@ -79,9 +79,9 @@ function RolloutActions({ group }: { readonly group: GroupView }) {
   const { name, state, candidate, committed, rollout, counts, held } = group
   const revision = candidate?.revision ?? committed?.revision
   const has = rollout?.wave?.nodes ?? counts.live
-  const isUnderWay = candidate !== undefined
-  const denied = useBlockerAt(`group/${name}`)
-  const none = denied ?? (isUnderWay ? undefined : 'no rollout is in progress')
+  const isInProgress = candidate !== undefined
+  const denied = usePermissionBlocker(`group/${name}`)
+  const none = denied ?? (isInProgress ? undefined : 'no rollout is in progress')
   // A group whose first rollout was rejected has no revision to match.
   const control = (verb: string, write: Write = {}) => ({
     verb,
@@ -97,39 +97,39 @@ function RolloutActions({ group }: { readonly group: GroupView }) {
         <span class="goes-on">
           <Action
             {...control('resume')}
-            unless={denied}
+            disabledReason={denied}
             effect={`The rollout of revision ${revision} continues. It has reached up to ${plural(has, 'node')}.`}
           />
         </span>
       ) : (
         <Action
           {...control('pause')}
-          unless={none}
+          disabledReason={none}
           effect={`No more nodes receive revision ${revision}. It has reached up to ${plural(has, 'node')}, and it stays there.`}
         />
       )}
       <span class={state === 'paused' || group.frozen !== undefined ? undefined : 'goes-on'}>
         <Action
           {...control('promote', promotionOf(rollout))}
-          unless={none}
+          disabledReason={none}
           effect={`The rollout of revision ${revision} advances to its next step.`}
         />
       </span>
       <Action
         {...control('abort')}
-        isGrave
-        unless={none}
+        isDestructive
+        disabledReason={none}
         effect={abortText(revision, committed?.revision, plural(has, 'node'))}
       />
       <Undo group={group} />
-      {(held.length > 0 || state === 'degraded') && !isUnderWay && (
-        <Action {...control('retry')} unless={denied} effect={<Retried group={group} />} />
+      {(held.length > 0 || state === 'degraded') && !isInProgress && (
+        <Action {...control('retry')} disabledReason={denied} effect={<RetryEffect group={group} />} />
       )}
     </div>
   )
 }
 
-function Retried({ group: { held, policy } }: { readonly group: GroupView }) {
+function RetryEffect({ group: { held, policy } }: { readonly group: GroupView }) {
   return (
     <>
       <p>Central rolls out the rejected or rolled-back change again with policy {policy}.</p>

@@ -2,7 +2,7 @@ import type { GroupNodeView, GroupView } from '../../../core/contract/views.ts'
 import { useAll } from '../../app/list.ts'
 import { useRoute, withQuery } from '../../app/route.ts'
 import { useResource } from '../../data/resource.ts'
-import { troubleOf } from '../../../core/kinds/group/spread.ts'
+import { describeUnhealthyProcess } from '../../../core/kinds/group/spread.ts'
 import { isAwaited, nodeStatusOf, urgencyOf } from '../../../core/contract/node-status.ts'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { LongTable } from '../../parts/table.tsx'
@@ -24,7 +24,7 @@ import { GroupValues } from './running-values.tsx'
 
 export function GroupPage({ name }: { readonly name: string }) {
   const path = groupHref(name)
-  const group = useResource<GroupView>(path, { isMoving: isRolling, isOpen })
+  const group = useResource<GroupView>(path, { changesContinuously: isRolling, isOpen })
   return (
     <>
       <Heading
@@ -102,15 +102,15 @@ function SelectedTimeline({
 
 function GroupNodes({ path, group }: { readonly path: string; readonly group: GroupView }) {
   const revision = group.rollout?.revision ?? group.committed?.revision
-  const isMoving = isRolling(group) && group.rollout?.needsPerson !== true
+  const changesContinuously = isRolling(group) && group.rollout?.needsPerson !== true
   const nodes = useAll<GroupNodeView>(`${path}/nodes?awaited=true`, {
-    isMoving: () => isMoving,
+    changesContinuously: () => changesContinuously,
     // A process exit or restart produces no event.
     isOpen: () => true,
   })
   return (
     <Panel title="Nodes" aside={<StepLink href={`/begin/machine?group=${group.name}`}>Add a node</StepLink>}>
-      <NodeMap group={group.name} isRolling={isMoving} />
+      <NodeMap group={group.name} isRolling={changesContinuously} />
       <Loaded of={nodes}>
         {({ items, next }) => (
           <LongTable
@@ -122,8 +122,8 @@ function GroupNodes({ path, group }: { readonly path: string; readonly group: Gr
               .toSorted(
                 (a, b) => urgencyOf(nodeStatusOf(a, revision)) - urgencyOf(nodeStatusOf(b, revision)),
               )}
-            wordsOf={one =>
-              `${one.node} ${STATUS_STYLES[nodeStatusOf(one, revision)].words} ${reasonOf(one)}`
+            searchTextOf={one =>
+              `${one.node} ${STATUS_STYLES[nodeStatusOf(one, revision)].label} ${reasonOf(one)}`
             }
             isAll={next === null}
             prefix="node-"
@@ -150,7 +150,7 @@ function programNames(processes: GroupNodeView['processes']): string {
 }
 
 function reasonOf({ progress, fallback, processes }: GroupNodeView): string {
-  return progress?.reason ?? troubleOf(processes) ?? fallback?.reason ?? ''
+  return progress?.reason ?? describeUnhealthyProcess(processes) ?? fallback?.reason ?? ''
 }
 
 function Effective({ group }: { readonly group: string }) {

@@ -1,6 +1,6 @@
 import { labelsText } from '../../../../actors/vocabulary/node-labels.ts'
 import type { GroupView } from '../../../core/contract/views.ts'
-import { spreadOf } from '../../../core/kinds/group/spread.ts'
+import { revisionProgressOf } from '../../../core/kinds/group/spread.ts'
 import { useAll } from '../../app/list.ts'
 import { Heading } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
@@ -12,7 +12,7 @@ import { ListTable } from '../../parts/table.tsx'
 
 export function GroupsPage() {
   const groups = useAll<GroupView>('/groups', {
-    isMoving: ({ items }) => items.some(isRolling),
+    changesContinuously: ({ items }) => items.some(isRolling),
     isOpen: ({ items }) => items.some(isOpen),
   })
   return (
@@ -23,7 +23,7 @@ export function GroupsPage() {
         caption="Groups"
         empty="No groups yet."
         keyOf={({ name }) => name}
-        wordsOf={wordsOf}
+        searchTextOf={searchTextOf}
         statesOf={statesOf}
         columns={[
           { title: 'Group', cell: ({ name }) => <GroupLink name={name} /> },
@@ -45,7 +45,7 @@ export function GroupsPage() {
             title: 'Applied',
             cell: ({ counts }) => {
               if (counts.nodes === 0) return <span class="quiet">no nodes</span>
-              const { done, of, words } = spreadOf({ counts })
+              const { done, of, words } = revisionProgressOf({ counts })
               return words === 'applied' ? `${done}/${of}` : `${done}/${of} delivered`
             },
             isNumber: true,
@@ -67,6 +67,6 @@ function statesOf({ state, held, rollout, wentBack }: GroupView): readonly strin
   ]
 }
 
-function wordsOf({ name, state, reason = '', policy, held, labels }: GroupView): string {
+function searchTextOf({ name, state, reason = '', policy, held, labels }: GroupView): string {
   return [name, state, policy, labelsText({ labels }), reason, held.length === 0 ? '' : 'held'].join(' ')
 }

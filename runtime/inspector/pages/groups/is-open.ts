@@ -1,5 +1,5 @@
 import type { GroupView } from '../../../core/contract/views.ts'
-import { isSpread } from '../../../core/kinds/group/spread.ts'
+import { isFullyRolledOut } from '../../../core/kinds/group/spread.ts'
 
 export function isRolling({ state }: GroupView): boolean {
   return state === 'rolling'
@@ -7,5 +7,5 @@ export function isRolling({ state }: GroupView): boolean {
 
 /** Whether nodes may still be converging. Slow nodes apply a revision after it is committed. */
 export function isOpen({ state, counts }: GroupView): boolean {
-  return state === 'paused' || !isSpread({ counts })
+  return state === 'paused' || !isFullyRolledOut({ counts })
 }

@@ -5,14 +5,14 @@ import { plural } from '../../parts/format-text.ts'
 /** Maximum number of groups named. The rest are only counted. */
 const NAMED_MAX = 10
 
-export interface Reach {
+export interface AffectedGroups {
   readonly groups: readonly GroupView[]
   /** A description for the confirmation dialog. */
   readonly text: string
 }
 
 /** Returns the groups that a change affects. Reports nothing until all groups have loaded. */
-export function useReach(isReached: (group: GroupView) => boolean): Reach {
+export function useAffectedGroups(isReached: (group: GroupView) => boolean): AffectedGroups {
   const { data, problem } = useAll<GroupView>('/groups')
   if (data === undefined || data.next !== null) {
     const text =

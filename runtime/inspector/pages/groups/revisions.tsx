@@ -32,7 +32,9 @@ export function Revisions({ path, group }: { readonly path: string; readonly gro
               empty="No revisions yet."
               keyOf={({ revision }) => String(revision)}
               rows={items}
-              wordsOf={one => [one.revision, one.outcome, changeOf(one), one.by, reasonOf(one)].join(' ')}
+              searchTextOf={one =>
+                [one.revision, one.outcome, changeOf(one), one.by, reasonOf(one)].join(' ')
+              }
               isAll={next === null}
               prefix="revision-"
               columns={[

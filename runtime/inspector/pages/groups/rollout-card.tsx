@@ -1,32 +1,32 @@
 import { type NodeRolloutStatus, nodeStatusOf } from '../../../core/contract/node-status.ts'
 import type { GroupNodeView, GroupView } from '../../../core/contract/views.ts'
-import { countedNodes, spreadOf } from '../../../core/kinds/group/spread.ts'
+import { countedNodes, revisionProgressOf } from '../../../core/kinds/group/spread.ts'
 import { useList } from '../../app/list.ts'
 import { Reason, Status } from '../../parts/status.tsx'
 import { ContinueRollout } from '../../parts/control-button.tsx'
 import { useNow } from '../../parts/time.tsx'
-import { clockTime, namesText, plural, span, groupHref } from '../../parts/format-text.ts'
+import { clockTime, namesText, plural, formatSpan, groupHref } from '../../parts/format-text.ts'
 import { GroupLink } from '../../parts/links.tsx'
 
 interface RolloutCardProps {
   readonly group: GroupView
   /** Omits the heading and buttons, which the group's own page already has. */
-  readonly isBare?: boolean
+  readonly hidesHeader?: boolean
 }
 
 /** Summarizes a rollout: its progress, what it waits for, and its next deadline. */
-export function RolloutCard({ group, isBare = false }: RolloutCardProps) {
+export function RolloutCard({ group, hidesHeader = false }: RolloutCardProps) {
   const { name, rollout, counts } = group
   if (rollout === undefined) return null
   const { wave, policy, waitsFor, until, reason, revision } = rollout
-  const { done, of, words } = spreadOf(group)
+  const { done, of, words } = revisionProgressOf(group)
   const applied = (words === 'applied' ? wave?.applied : wave?.has) ?? done
   const counted = countedNodes(counts)
   const reached = wave?.nodes ?? counted
   const failed = wave?.failed ?? rollout.counts['rejected'] ?? 0
   return (
     <article class="card">
-      {!isBare && (
+      {!hidesHeader && (
         <header>
           <GroupLink name={name} />
           <span class="quiet">
@@ -55,10 +55,10 @@ export function RolloutCard({ group, isBare = false }: RolloutCardProps) {
       {(reason ?? waitsFor) !== undefined && (
         <p class="why">
           <Reason text={reason ?? waitsFor} />
-          {!isBare && <ContinueRollout group={group} />}
+          {!hidesHeader && <ContinueRollout group={group} />}
         </p>
       )}
-      {until !== undefined && <Until at={until} />}
+      {until !== undefined && <Countdown at={until} />}
     </article>
   )
 }
@@ -75,7 +75,7 @@ const IN_PROGRESS: ReadonlySet<NodeRolloutStatus> = new Set(['offered', 'stored'
 function WaitingFor({ group, revision }: { readonly group: string; readonly revision: number }) {
   const path = `${groupHref(group)}/nodes?awaited=true`
   const { items = [], next = null } =
-    useList<GroupNodeView>(path, { isMoving: () => true }, AWAITED_MAX).data ?? {}
+    useList<GroupNodeView>(path, { changesContinuously: () => true }, AWAITED_MAX).data ?? {}
   const names = items.filter(one => IN_PROGRESS.has(nodeStatusOf(one, revision))).map(({ node }) => node)
   if (names.length === 0) return null
   const text =
@@ -109,12 +109,12 @@ function Progress({ applied, reached, all, failed }: ProgressProps) {
   )
 }
 
-function Until({ at }: { readonly at: string }) {
+function Countdown({ at }: { readonly at: string }) {
   const ms = Date.parse(at) - useNow(1_000)
   return (
     <p class="quiet">
       Next deadline: {clockTime(at)}
-      {ms > 0 ? ` (in ${span(ms)})` : ''}
+      {ms > 0 ? ` (in ${formatSpan(ms)})` : ''}
     </p>
   )
 }

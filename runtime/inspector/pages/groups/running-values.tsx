@@ -35,7 +35,7 @@ export function GroupValues(props: ValuesProps) {
   const { data } = useResource<Page<GroupNodeView>>(
     pathAt(`${groupHref(group)}/nodes?limit=${CHOICES_MAX}`),
     {
-      isAtItsOwnTime: props.pathAt !== undefined,
+      hasOwnPointInTime: props.pathAt !== undefined,
     },
   )
   const names = new Set([...(data?.items.map(one => one.node) ?? []), ...(node === undefined ? [] : [node])])
@@ -64,7 +64,7 @@ export function RunningValues(props: ValuesProps & { readonly node: string | und
   const { group, node, caption, pathAt = path => path } = props
   const query = node === undefined ? '' : `?node=${encodeURIComponent(node)}`
   const values = useResource<ValuesView>(pathAt(`${groupHref(group)}/values${query}`), {
-    isAtItsOwnTime: props.pathAt !== undefined,
+    hasOwnPointInTime: props.pathAt !== undefined,
     // A node activates a revision without an event.
     isOpen: () => node !== undefined,
   })
@@ -88,7 +88,7 @@ export function RunningValues(props: ValuesProps & { readonly node: string | und
             empty="No values."
             keyOf={({ key }) => key}
             rows={found.items.toSorted((a, b) => byName(a.key, b.key))}
-            wordsOf={({ key, value, from }) =>
+            searchTextOf={({ key, value, from }) =>
               `${key} ${isLikelySecret(key, value) ? '' : valueText(value)} ${from}`
             }
             isAll

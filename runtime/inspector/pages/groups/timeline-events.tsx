@@ -4,7 +4,7 @@ import type {
   RolloutTimelineView,
 } from '../../../core/contract/timeline-views.ts'
 import { Shape, type Tone } from '../../parts/status.tsx'
-import { clockTime, plural, span } from '../../parts/format-text.ts'
+import { clockTime, plural, formatSpan } from '../../parts/format-text.ts'
 
 /** Number of recent events shown without expanding the list. */
 const SHOWN_MAX = 8
@@ -76,7 +76,7 @@ function linesOf({ decisions, checks, phases, endedAt }: RolloutTimelineView): r
 }
 
 export function durationText(ms: number): string {
-  return ms < 1_000 ? '<1s' : span(ms)
+  return ms < 1_000 ? '<1s' : formatSpan(ms)
 }
 
 /** Lists the decisions and check results. This is the text form of the picture. */

@@ -5,15 +5,15 @@ import type {
   NodeTimeline,
 } from '../../../core/contract/timeline-views.ts'
 import {
-  isTrouble,
+  isUnhealthyStatus,
   type NodeRolloutStatus,
   NODE_ROLLOUT_STATUSES,
 } from '../../../core/contract/node-status.ts'
-import { useMoment } from '../../data/moment.ts'
+import { usePointInTime } from '../../data/moment.ts'
 import { Shape } from '../../parts/status.tsx'
 import { clockTime, plural } from '../../parts/format-text.ts'
 import { NodeButton } from '../nodes/node-details-panel.tsx'
-import { Counts, STATUS_STYLES, Mark, useWidth } from '../nodes/node-statuses.tsx'
+import { Counts, STATUS_STYLES, StatusMark, useWidth } from '../nodes/node-statuses.tsx'
 import { checkLine, decisionLine, durationText, type Line } from './timeline-events.tsx'
 import { timeAxis } from './time-axis.ts'
 
@@ -65,7 +65,7 @@ export function TimelinePicture({ timeline }: { readonly timeline: RolloutTimeli
   const scale = scaleOf(timeline, widthPx)
   const { waves, phases, checks, decisions, endedAt, isPartial, isUndone } = timeline
   const ticks = ticksOf(scale)
-  const isPast = useMoment().seq !== undefined
+  const isPast = usePointInTime().seq !== undefined
   const present = isPartial ? 'loaded' : isPast ? 'then' : 'now'
   const undone = scale.fits('rolled back', 100 - scale.end) ? 'rolled back' : 'end'
   const people = decisions.map(decisionLine).filter(({ isPerson, tone }) => isPerson || tone !== 'busy')
@@ -110,8 +110,8 @@ function ticksOf({ moments, x, fits, end }: Scale): readonly { left: number; tex
     const [left, text, before] = [x(at), clockTime(at), ticks.at(-1)]
     const isFree =
       before === undefined || (before.text !== text && fits(`${before.text} `, left - before.left))
-    const hasRoom = left < end ? fits(text, end - left) : fits('now ', left - end) && fits(text, 100 - left)
-    if (isFree && hasRoom) ticks.push({ left, text })
+    const hasSpace = left < end ? fits(text, end - left) : fits('now ', left - end) && fits(text, 100 - left)
+    if (isFree && hasSpace) ticks.push({ left, text })
   }
   return ticks
 }
@@ -222,11 +222,11 @@ function Wave({ wave, title, scale }: WaveProps) {
       </p>
       {isBand && (
         <Row kind="band" label={<span class="quiet">{plural(nodes, 'node')}</span>}>
-          <Band wave={wave} scale={scale} />
+          <StatusAreaPlot wave={wave} scale={scale} />
         </Row>
       )}
-      {ways.map(way => (
-        <NodeProgressRow key={way.node} way={way} scale={scale} />
+      {ways.map(nodeTimeline => (
+        <NodeProgressRow key={nodeTimeline.node} nodeTimeline={nodeTimeline} scale={scale} />
       ))}
       {more > 0 && <p class="quiet more">and {plural(more, 'more node')} with problems</p>}
     </div>
@@ -234,22 +234,22 @@ function Wave({ wave, title, scale }: WaveProps) {
 }
 
 /** From the bottom up: the most advanced status first, and problems on top. */
-const STACKED = NODE_ROLLOUT_STATUSES.toReversed()
+const STACK_ORDER = NODE_ROLLOUT_STATUSES.toReversed()
 
 /** A stacked area plot of the statuses of a wave's nodes over time. */
-function Band({ wave: { counts, nodes }, scale: { x, end } }: Omit<WaveProps, 'title'>) {
-  const layers = STACKED.map((is, layer) => {
+function StatusAreaPlot({ wave: { counts, nodes }, scale: { x, end } }: Omit<WaveProps, 'title'>) {
+  const layers = STACK_ORDER.map((is, layer) => {
     const boxes = counts.map(({ at, nodes: by }, index) => {
       const count = by[is] ?? 0
       if (count === 0) return ''
       const next = counts[index + 1]
-      const below = STACKED.slice(0, layer).reduce((sum, lower) => sum + (by[lower] ?? 0), 0)
+      const below = STACK_ORDER.slice(0, layer).reduce((sum, lower) => sum + (by[lower] ?? 0), 0)
       // Use a minimum height, so that one failing node among thousands is visible.
-      const height = Math.max((100 * count) / nodes, isTrouble(is) ? 6 : 0)
+      const height = Math.max((100 * count) / nodes, isUnhealthyStatus(is) ? 6 : 0)
       const top = Math.max(0, 100 - (100 * below) / nodes - height)
       return `M${x(at)} ${top}H${next === undefined ? Math.max(end, x(at) + 1) : x(next.at)}v${height}H${x(at)}z`
     })
-    return <path key={is} class={`paint-${STATUS_STYLES[is].paint}`} d={boxes.join('')} />
+    return <path key={is} class={`paint-${STATUS_STYLES[is].colorClass}`} d={boxes.join('')} />
   })
   return (
     <svg viewBox="0 0 100 100" preserveAspectRatio="none">
@@ -259,20 +259,20 @@ function Band({ wave: { counts, nodes }, scale: { x, end } }: Omit<WaveProps, 't
 }
 
 function NodeProgressRow({
-  way: { node, steps },
+  nodeTimeline: { node, steps },
   scale,
 }: {
-  readonly way: NodeTimeline
+  readonly nodeTimeline: NodeTimeline
   readonly scale: Scale
 }) {
   const { x, end, timeline, fits } = scale
   const last: NodeRolloutStatus = steps.at(-1)?.is ?? 'offered'
   const label = (
     <NodeButton node={node} group={timeline.group} revision={timeline.revision}>
-      <Mark is={last} />
+      <StatusMark is={last} />
       {node}
       <span class="unseen">
-        : {steps.map(({ at, is }) => `${STATUS_STYLES[is].words} ${clockTime(at)}`).join(', ')}
+        : {steps.map(({ at, is }) => `${STATUS_STYLES[is].label} ${clockTime(at)}`).join(', ')}
       </span>
     </NodeButton>
   )
@@ -280,12 +280,16 @@ function NodeProgressRow({
     <Row label={label}>
       {steps.map(({ at, is, reason }, index) => {
         const next = steps[index + 1]
-        const to = next === undefined ? (timeline.isUndone && isTrouble(is) ? 100 : end) : x(next.at)
-        const { words, paint } = STATUS_STYLES[is]
-        const text = reason === undefined ? words : `${words}: ${reason}`
+        const to = next === undefined ? (timeline.isUndone && isUnhealthyStatus(is) ? 100 : end) : x(next.at)
+        const { label, colorClass } = STATUS_STYLES[is]
+        const text = reason === undefined ? label : `${label}: ${reason}`
         return (
-          <span class={`step paint-${paint}`} style={between(x(at), to)} title={`${clockTime(at)} ${text}`}>
-            {isTrouble(is) && fits(words, to - x(at)) && text}
+          <span
+            class={`step paint-${colorClass}`}
+            style={between(x(at), to)}
+            title={`${clockTime(at)} ${text}`}
+          >
+            {isUnhealthyStatus(is) && fits(label, to - x(at)) && text}
           </span>
         )
       })}

@@ -1,8 +1,8 @@
 import type { DiffView } from '../../../core/contract/views.ts'
 import type { GroupView } from '../../../core/contract/views.ts'
 import { send } from '../../data/api.ts'
-import { useBlockerAt } from '../../data/session.ts'
-import { useMoment } from '../../data/moment.ts'
+import { usePermissionBlocker } from '../../data/session.ts'
+import { usePointInTime } from '../../data/moment.ts'
 import { useResource } from '../../data/resource.ts'
 import { Action } from '../../parts/action.tsx'
 import { EntryChanges } from '../../parts/diff.tsx'
@@ -19,17 +19,17 @@ interface UndoProps {
 /** Restores earlier content as a new revision. */
 export function Undo({ group, to }: UndoProps) {
   const { name, candidate, committed } = group
-  const denied = useBlockerAt(`group/${name}`)
+  const denied = usePermissionBlocker(`group/${name}`)
   const current = candidate?.revision ?? committed?.revision
-  const { revision, isSent = false, unless } = useUndoTarget(group, to)
+  const { revision, isSent = false, disabledReason } = useUndoTarget(group, to)
   return (
     <Action
       verb="roll back"
       object={to === undefined ? name : `${name} to revision ${to}`}
       label={to === undefined ? undefined : `Roll back to revision ${to}`}
       command={`konor rollout undo ${name}${to === undefined ? '' : ` --to ${to}`}`}
-      isGrave
-      unless={denied ?? unless}
+      isDestructive
+      disabledReason={denied ?? disabledReason}
       effect={<UndoPreview group={group} from={current} to={revision} />}
       act={() =>
         send('POST', `${groupHref(name)}/rollback`, {
@@ -48,11 +48,11 @@ interface UndoTarget {
   /** Whether the request names the revision. Otherwise central chooses it. */
   readonly isSent?: boolean
   /** Why no undo is possible now. */
-  readonly unless?: string
+  readonly disabledReason?: string
 }
 
 function useUndoTarget({ name, candidate, committed, previous }: GroupView, chosen?: number): UndoTarget {
-  const isPast = useMoment().seq !== undefined
+  const isPast = usePointInTime().seq !== undefined
   // The target is not always the previous revision. Central skips revisions that differ only in the ciphertext of
   // sealed values.
   const asksCentral = chosen === undefined && candidate === undefined && previous !== undefined && !isPast
@@ -63,12 +63,12 @@ function useUndoTarget({ name, candidate, committed, previous }: GroupView, chos
   // A running rollout is aborted, and the committed revision stays.
   if (candidate !== undefined) return { revision: committed?.revision }
   if (previous === undefined)
-    return { revision: committed?.revision, unless: 'the group has no earlier revision' }
+    return { revision: committed?.revision, disabledReason: 'the group has no earlier revision' }
   if (isPast) return { revision: committed?.revision }
   // An older central does not support this request.
   if (data === undefined && problem?.isUnavailable === false) return { revision: previous.revision }
   if (typeof data?.to === 'number') return { revision: data.to, isSent: true }
-  return { unless: problem?.message ?? 'the previous revision is still loading' }
+  return { disabledReason: problem?.message ?? 'the previous revision is still loading' }
 }
 
 interface UndoPreviewProps {

@@ -13,7 +13,7 @@ export function useRolloutTimeline(
   const path = `${groupHref(group)}/revisions/${revision}/timeline${query}`
   return useResource<RolloutTimelineView>(revision === undefined ? undefined : path, {
     read: readWhole,
-    isMoving: ({ endedAt, unknown, phases }) =>
+    changesContinuously: ({ endedAt, unknown, phases }) =>
       endedAt === undefined && unknown === undefined && phases.at(-1)?.waitsFor !== 'person',
     // Slow nodes continue after the rollout finishes, without events.
     isOpen: ({ waves, endedAt }) =>

@@ -51,7 +51,7 @@ function NameField({ label, list, value, choose }: NameFieldProps) {
   const [isUsed, setUsed] = useState(false)
   const [typed, setTyped] = useState<string>()
   const { data } = useAll<{ readonly name?: string; readonly path?: string }>(isUsed ? list : undefined, {
-    isAtItsOwnTime: true,
+    hasOwnPointInTime: true,
   })
   return (
     <label>

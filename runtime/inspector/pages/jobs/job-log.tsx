@@ -2,7 +2,7 @@ import type { ComponentChildren } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import type { JobLogView } from '../../../core/contract/deployment-views.ts'
 import { useResource } from '../../data/resource.ts'
-import { OnlyNow } from '../../parts/action.tsx'
+import { LiveOnly } from '../../parts/action.tsx'
 import { Loaded, Panel } from '../../parts/panel.tsx'
 
 /** Within this distance of the end, the view follows new lines. */
@@ -19,9 +19,9 @@ interface JobLogProps {
 export function JobLog({ job, path, aside }: JobLogProps) {
   return (
     <Panel title="Log" aside={aside}>
-      <OnlyNow what="Logs">
+      <LiveOnly what="Logs">
         <Parts job={job} only={path} />
-      </OnlyNow>
+      </LiveOnly>
     </Panel>
   )
 }
@@ -29,7 +29,7 @@ export function JobLog({ job, path, aside }: JobLogProps) {
 /** Polls instead of streaming, because a stream would use one of the browser's six connections in each tab. */
 function Parts({ job, only }: { readonly job: string; readonly only: string | undefined }) {
   const log = useResource<JobLogView>(`/jobs/${encodeURIComponent(job)}/log`, {
-    isMoving: ({ isEnded }) => !isEnded,
+    changesContinuously: ({ isEnded }) => !isEnded,
   })
   return (
     <Loaded of={log}>

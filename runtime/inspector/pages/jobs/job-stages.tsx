@@ -1,7 +1,7 @@
 import type { GroupView, JobView, StepView } from '../../../core/contract/views.ts'
 import { send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
-import { useBlockerAt } from '../../data/session.ts'
+import { usePermissionBlocker } from '../../data/session.ts'
 import { Action } from '../../parts/action.tsx'
 import { Panel } from '../../parts/panel.tsx'
 import { Reason, Status } from '../../parts/status.tsx'
@@ -76,7 +76,7 @@ function StageGroup({ job, step }: { readonly job: JobView; readonly step: StepV
 function Wait({ job, name }: { readonly job: string; readonly name: string }) {
   const path = groupHref(name)
   const waiting = useResource<GroupView>(path).data?.waiting
-  const blocker = useBlockerAt(`group/${name}`)
+  const blocker = usePermissionBlocker(`group/${name}`)
   if (waiting?.job !== job) return null
   return (
     <>
@@ -90,7 +90,7 @@ function Wait({ job, name }: { readonly job: string; readonly name: string }) {
           verb="skip"
           object={`the wait of ${name}`}
           label="Skip the wait"
-          unless={blocker}
+          disabledReason={blocker}
           command={`konor rollout skip-wait ${name}`}
           effect={`The change is ${waiting.reason}. It rolls out to ${name} now. The audit log records the skip.`}
           act={() => send('POST', `${path}/rollout/skip-wait`)}

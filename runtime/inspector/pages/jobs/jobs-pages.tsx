@@ -56,7 +56,7 @@ export function JobsPage() {
           query === '' ? 'No jobs yet. Every change creates a job.' : 'No retained job matches these filters.'
         }
         keyOf={({ id }) => id}
-        wordsOf={wordsOf}
+        searchTextOf={searchTextOf}
         statesOf={statesOf}
         columns={[
           {
@@ -114,7 +114,7 @@ function statesOf({ state, needsPerson }: JobView): readonly string[] {
   return needsPerson ? [state, 'waits for a person'] : [state]
 }
 
-function wordsOf(job: JobView): string {
+function searchTextOf(job: JobView): string {
   const { id, kind, state, summary, message, reason, by, request } = job
   const requested = request === undefined ? [] : [request.title, ...request.authors, ...request.approvers]
   return [id, kind, state, summary, message, ...targetsOf(job), reason, by, ...requested].join(' ')
@@ -124,7 +124,7 @@ const ENDED = new Set(['succeeded', 'failed', 'cancelled'])
 
 export function JobPage({ id }: { readonly id: string }) {
   const path = `/jobs/${encodeURIComponent(id)}`
-  const job = useResource<JobView>(path, { isMoving: ({ state }) => !ENDED.has(state) })
+  const job = useResource<JobView>(path, { changesContinuously: ({ state }) => !ENDED.has(state) })
   return (
     <>
       <Heading
@@ -285,12 +285,12 @@ function Rollouts({ job: { id, groups } }: { readonly job: JobView }) {
 }
 
 function Rollout({ job, name }: { readonly job: string; readonly name: string }) {
-  const { data } = useResource<GroupView>(groupHref(name), { isMoving: () => true })
+  const { data } = useResource<GroupView>(groupHref(name), { changesContinuously: () => true })
   return data?.rollout?.job === job ? <RolloutCard group={data} /> : null
 }
 
 /** Shown while this job is the reason that the group holds a path. */
-function Keep({
+function KeepPathAction({
   job,
   name,
   isNamed,
@@ -324,7 +324,7 @@ function JobActions({ job, path }: { readonly job: JobView; readonly path: strin
     <div class="actions">
       {undoCommand({ kind, job: id }) !== undefined && <UndoJob id={id} />}
       {stopped.slice(0, ROLLOUTS_MAX).map(({ group }) => (
-        <Keep key={group} job={id} name={group} isNamed={groups.length > 1} />
+        <KeepPathAction key={group} job={id} name={group} isNamed={groups.length > 1} />
       ))}
       {stopped.length > ROLLOUTS_MAX && (
         <span class="quiet">
@@ -334,8 +334,8 @@ function JobActions({ job, path }: { readonly job: JobView; readonly path: strin
       <Action
         verb="cancel"
         object="this job"
-        isGrave
-        unless={isEnded ? 'the job has already ended' : undefined}
+        isDestructive
+        disabledReason={isEnded ? 'the job has already ended' : undefined}
         command={`konor job cancel ${id} --abort`}
         effect={effects.join(' ') || 'The job stops without further changes.'}
         act={() => send('POST', `${path}/cancel`, { body: { mode: 'abort-and-observe' } })}
@@ -343,7 +343,7 @@ function JobActions({ job, path }: { readonly job: JobView; readonly path: strin
       <Action
         verb="retry"
         object="this job"
-        unless={state === 'failed' ? undefined : 'only a failed job can be retried'}
+        disabledReason={state === 'failed' ? undefined : 'only a failed job can be retried'}
         command={`konor job retry ${id}`}
         effect={`Central tries the change again for ${namesText(targetsOf(job))}.`}
         act={async () => {

@@ -7,7 +7,7 @@ export function UndoJob({ id }: { readonly id: string }) {
     <PreviewedAction
       verb="undo"
       object="this change"
-      isGrave
+      isDestructive
       command={`konor job undo ${id}`}
       effect="Central restores the earlier values at once. It does not wait for waves, windows or a freeze. Later changes of other keys stay."
       write={{ method: 'POST', path: `/jobs/${encodeURIComponent(id)}/undo` }}

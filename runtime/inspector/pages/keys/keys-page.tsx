@@ -3,11 +3,18 @@ import type { ApiKeyView, NewApiKey } from '../../../core/contract/access-views.
 import type { DocumentView } from '../../../core/contract/views.ts'
 import { useAll } from '../../app/list.ts'
 import { send } from '../../data/api.ts'
-import { session, useBlockerAt } from '../../data/session.ts'
+import { session, usePermissionBlocker } from '../../data/session.ts'
 import { useStore } from '../../data/store.ts'
-import { useUnsent } from '../../data/unsent.ts'
-import { Action, OnlyNow } from '../../parts/action.tsx'
-import { DOTS, Field, Form, SecretText, useOneTimeSecret, wordsIn } from '../../parts/form.tsx'
+import { useUnsavedInput } from '../../data/unsent.ts'
+import { Action, LiveOnly } from '../../parts/action.tsx'
+import {
+  SECRET_PLACEHOLDER,
+  Field,
+  Form,
+  SecretText,
+  useOneTimeSecret,
+  splitList,
+} from '../../parts/form.tsx'
 import { Heading, Loaded, Panel, FocusedHeading } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { LongTable } from '../../parts/table.tsx'
@@ -26,7 +33,7 @@ const EMPTY = { name: '', teams: '', may: 'change', expires: '90d' }
 
 /** Lists, creates and revokes API keys. */
 export function KeysPage() {
-  const denied = useBlockerAt('key/new')
+  const denied = usePermissionBlocker('key/new')
   return (
     <>
       <Heading title="API keys" />
@@ -35,9 +42,9 @@ export function KeysPage() {
       </p>
       <NewKey denied={denied} />
       <Panel title="All keys">
-        <OnlyNow what="API keys">
+        <LiveOnly what="API keys">
           <Keys denied={denied} />
-        </OnlyNow>
+        </LiveOnly>
       </Panel>
     </>
   )
@@ -50,7 +57,7 @@ function NewKey({ denied }: { readonly denied: string | undefined }) {
     set: (value: string) => setTyped({ ...typed, [name]: value }),
   })
   const [made, setMade] = useOneTimeSecret<NewApiKey>()
-  useUnsent(made !== undefined)
+  useUnsavedInput(made !== undefined)
   const teams = useAll<DocumentView>('/teams').data?.items.map(({ name = '' }) => name) ?? []
   const name = typed.name.trim()
   const make = async (): Promise<void> => {
@@ -58,7 +65,7 @@ function NewKey({ denied }: { readonly denied: string | undefined }) {
     const body = {
       name,
       readOnly: may === 'read',
-      teams: wordsIn(typed.teams),
+      teams: splitList(typed.teams),
       ...(expires !== '' && { expires }),
     }
     setMade(await send<NewApiKey>('POST', '/keys', { body }))
@@ -71,7 +78,7 @@ function NewKey({ denied }: { readonly denied: string | undefined }) {
         label="Create key"
         denied={denied}
         isDone={made !== undefined}
-        lacks={unsaved ?? (name === '' ? 'enter a name' : undefined)}
+        missingInput={unsaved ?? (name === '' ? 'enter a name' : undefined)}
         act={make}
       >
         <div class="form-row">
@@ -107,7 +114,7 @@ function CreatedKey({ made, done }: { readonly made: NewApiKey; readonly done: (
   return (
     <section class="review" aria-label="New API key">
       <FocusedHeading>API key {made.id}</FocusedHeading>
-      <SecretText name="the key" text={made.key} redacted={DOTS} />
+      <SecretText name="the key" text={made.key} redacted={SECRET_PLACEHOLDER} />
       <p>
         Copy the key now. It is shown only once. Use it to sign in here, or pass it to <code>konor</code> in{' '}
         <code>KONOR_API_KEY</code>.
@@ -128,7 +135,7 @@ function Keys({ denied }: { readonly denied: string | undefined }) {
           caption="API keys"
           empty="No API keys."
           keyOf={({ id }) => id}
-          wordsOf={({ id, state, teams, person = '' }) => [id, state, person, ...teams].join(' ')}
+          searchTextOf={({ id, state, teams, person = '' }) => [id, state, person, ...teams].join(' ')}
           isAll={next === null}
           rows={items.toSorted((a, b) => Number(b.state === 'active') - Number(a.state === 'active'))}
           columns={[
@@ -164,8 +171,8 @@ function Revoke({ one, denied }: { readonly one: ApiKeyView; readonly denied: st
     <Action
       verb="revoke"
       object={`the key ${one.id}`}
-      isGrave
-      unless={isRootKey ? 'the root key cannot be revoked. Replace it with konor key rotate' : denied}
+      isDestructive
+      disabledReason={isRootKey ? 'the root key cannot be revoked. Replace it with konor key rotate' : denied}
       effect={`The key stops working immediately, and its browser sessions end${isOwn ? ', including this one' : ''}. You cannot undo this.`}
       command={`konor key revoke ${one.id}`}
       act={() => send('DELETE', `/keys/${encodeURIComponent(one.id)}`)}

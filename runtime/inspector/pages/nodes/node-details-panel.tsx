@@ -15,7 +15,7 @@ import { STATUS_STYLES, NodeStatusTag } from './node-statuses.tsx'
 /** Maximum number of groups shown per node. The node's page shows all. */
 const GROUPS_MAX = 3
 
-interface Shown {
+interface SelectedNode {
   readonly node: string
   /** Defaults to the page's group, or to the node's groups. */
   readonly group?: string
@@ -24,12 +24,12 @@ interface Shown {
 }
 
 /** Opens `NodeDetailsPanel`. The selection is in the URL, so that it can be shared. */
-export function showNode({ node, group, revision }: Shown): void {
+export function showNode({ node, group, revision }: SelectedNode): void {
   const changes = { node, in: group ?? null, of: revision?.toString() ?? null }
   navigate(withQuery(currentRoute(), changes), { replace: true })
 }
 
-export function NodeButton({ children, ...shown }: Shown & { readonly children: ComponentChildren }) {
+export function NodeButton({ children, ...shown }: SelectedNode & { readonly children: ComponentChildren }) {
   return (
     <button type="button" class="bare node-name" onClick={() => showNode(shown)}>
       {children}
@@ -164,8 +164,9 @@ function InGroup({ node, group, revision: chosen }: InGroupProps) {
           <RevisionChanges group={group} revision={revision} />
           <h3>Timeline of revision {revision}</h3>
           <Loaded of={timeline}>
-            {({ way, unknown, isPartial }) => {
-              if (way !== undefined) return <Steps way={way} displayed={displayed} />
+            {({ way: nodeTimeline, unknown, isPartial }) => {
+              if (nodeTimeline !== undefined)
+                return <Steps nodeTimeline={nodeTimeline} displayed={displayed} />
               if (isPartial) return <p class="quiet">Reading the journal…</p>
               return (
                 <p class="quiet">
@@ -184,10 +185,10 @@ function InGroup({ node, group, revision: chosen }: InGroupProps) {
 
 /** @param displayed messages that are already shown above */
 function Steps({
-  way: { steps },
+  nodeTimeline: { steps },
   displayed,
 }: {
-  readonly way: NodeTimeline
+  readonly nodeTimeline: NodeTimeline
   readonly displayed: readonly string[]
 }) {
   const last = steps.at(-1)?.is
@@ -202,7 +203,7 @@ function Steps({
             <span>
               <NodeStatusTag is={is} />{' '}
               {is === last && is !== 'applied' && is !== 'refused' && (
-                <span class="quiet">({STATUS_STYLES[is].means})</span>
+                <span class="quiet">({STATUS_STYLES[is].description})</span>
               )}
             </span>
             {reason !== undefined && !displayed.some(output => reason.endsWith(output)) && (

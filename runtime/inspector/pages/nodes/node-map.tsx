@@ -1,12 +1,12 @@
 import { useMemo, useState } from 'preact/hooks'
 import type { NodeMapPart, NodeMapView } from '../../../core/contract/timeline-views.ts'
-import { isTrouble, type NodeRolloutStatus } from '../../../core/contract/node-status.ts'
+import { isUnhealthyStatus, type NodeRolloutStatus } from '../../../core/contract/node-status.ts'
 import { useRoute } from '../../app/route.ts'
 import { useResource } from '../../data/resource.ts'
 import { Loaded } from '../../parts/panel.tsx'
 import { plural } from '../../parts/format-text.ts'
 import { NodeButton, showNode } from './node-details-panel.tsx'
-import { Counts, STATUS_STYLES, Mark, OUTLINES, NodeStatusTag, useWidth } from './node-statuses.tsx'
+import { Counts, STATUS_STYLES, StatusMark, OUTLINES, NodeStatusTag, useWidth } from './node-statuses.tsx'
 import { QuerySelect } from '../../parts/inputs.tsx'
 
 /** Number of failing nodes that a part names by default, and of nodes that it lists when a count is selected. */
@@ -28,7 +28,7 @@ export function NodeMap({ group, isRolling = false }: NodeMapProps) {
   const by = route.query.get('by')
   const query = new URLSearchParams({ ...(group && { group }), ...(by && { by }) }).toString()
   const map = useResource<NodeMapView>(query === '' ? '/node-map' : `/node-map?${query}`, {
-    isMoving: ({ counts }) => isRolling || (counts.offered ?? 0) + (counts.stored ?? 0) > 0,
+    changesContinuously: ({ counts }) => isRolling || (counts.offered ?? 0) + (counts.stored ?? 0) > 0,
     // A process exit or restart produces no event.
     isOpen: () => true,
   })
@@ -74,7 +74,7 @@ function Part({
     () => statuses.flatMap(({ is, nodes }) => nodes.map(node => ({ node, is }))),
     [statuses],
   )
-  const listed = cells.filter(({ is }) => (opened === undefined ? isTrouble(is) : is === opened))
+  const listed = cells.filter(({ is }) => (opened === undefined ? isUnhealthyStatus(is) : is === opened))
   const named = listed.slice(0, opened === undefined ? NAMED_MAX : LISTED_MAX)
   return (
     <div class="map-part" role="group" aria-label={title}>
@@ -99,9 +99,9 @@ function Part({
         <p class="named">
           {named.map(({ node, is }) => (
             <NodeButton key={node} node={node}>
-              <Mark is={is} />
+              <StatusMark is={is} />
               {node}
-              <span class="unseen">: {STATUS_STYLES[is].words}</span>
+              <span class="unseen">: {STATUS_STYLES[is].label}</span>
             </NodeButton>
           ))}
           {listed.length > named.length && (
@@ -131,8 +131,10 @@ function Cells({ cells, sizePx }: { readonly cells: readonly Cell[]; readonly si
   const paths = useMemo(() => {
     const outlines = new Map<NodeRolloutStatus, string>()
     for (const [at, { is }] of (width === 0 ? [] : cells).entries())
-      outlines.set(is, `${outlines.get(is) ?? ''}${cornerOf(at)}${OUTLINES[STATUS_STYLES[is].form]}`)
-    return [...outlines].map(([is, d]) => <path key={is} class={`paint-${STATUS_STYLES[is].paint}`} d={d} />)
+      outlines.set(is, `${outlines.get(is) ?? ''}${cornerOf(at)}${OUTLINES[STATUS_STYLES[is].shape]}`)
+    return [...outlines].map(([is, d]) => (
+      <path key={is} class={`paint-${STATUS_STYLES[is].colorClass}`} d={d} />
+    ))
   }, [cells, columns, width === 0])
   const cellAt = ({ clientX, clientY }: MouseEvent): Cell | undefined => {
     const { left = 0, top = 0 } = ref.current?.getBoundingClientRect() ?? {}
@@ -147,7 +149,7 @@ function Cells({ cells, sizePx }: { readonly cells: readonly Cell[]; readonly si
       ref={ref}
       class="map-cells"
       aria-hidden="true"
-      title={pointed && `${pointed.node}: ${STATUS_STYLES[pointed.is].words}`}
+      title={pointed && `${pointed.node}: ${STATUS_STYLES[pointed.is].label}`}
     >
       <svg
         width={columns * sizePx}

@@ -3,9 +3,9 @@ import { labelsText } from '../../../../actors/vocabulary/node-labels.ts'
 import type { NodeHealthView } from '../../../core/contract/analytics-views.ts'
 import type { NodeView } from '../../../core/contract/views.ts'
 import { send } from '../../data/api.ts'
-import { useBlockerAt } from '../../data/session.ts'
+import { usePermissionBlocker } from '../../data/session.ts'
 import { useResource } from '../../data/resource.ts'
-import { Action, OnlyNow } from '../../parts/action.tsx'
+import { Action, LiveOnly } from '../../parts/action.tsx'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Table } from '../../parts/table.tsx'
@@ -71,9 +71,9 @@ export function NodePage({ name }: { readonly name: string }) {
             </Panel>
             <Programs node={found} />
             <NodeValues node={found} />
-            <OnlyNow>
+            <LiveOnly>
               <Health path={path} />
-            </OnlyNow>
+            </LiveOnly>
           </>
         )}
       </Loaded>
@@ -139,8 +139,13 @@ function NodeActions({
   readonly path: string
 }) {
   const of = plural(groups.length, 'group')
-  const unless = useBlockerAt(`node/${name}`)
-  const common = (verb: string) => ({ verb, object: name, unless, command: `konor node ${verb} ${name}` })
+  const disabledReason = usePermissionBlocker(`node/${name}`)
+  const common = (verb: string) => ({
+    verb,
+    object: name,
+    disabledReason,
+    command: `konor node ${verb} ${name}`,
+  })
   return (
     <div class="actions">
       {lifecycle === 'draining' ? (
@@ -158,7 +163,7 @@ function NodeActions({
       )}
       <Action
         {...common('remove')}
-        isGrave
+        isDestructive
         effect={`The node leaves its ${of} permanently, and its agent deletes the stored configuration. To join again, it needs a new token.`}
         act={() => send('DELETE', path)}
       />

@@ -4,22 +4,27 @@ import { type NodeRolloutStatus, NODE_ROLLOUT_STATUSES } from '../../../core/con
 import { displayName } from '../../../core/contract/display-name.ts'
 import '../../styles/rollout.css'
 
-type Form = 'diamond' | 'triangle' | 'frame' | 'half' | 'square' | 'circle' | 'dot'
+type MarkShape = 'diamond' | 'triangle' | 'frame' | 'half' | 'square' | 'circle' | 'dot'
 
 interface StatusStyle {
-  readonly words: string
+  readonly label: string
   /** Each status has a shape in addition to its color. */
-  readonly form: Form
+  readonly shape: MarkShape
   /** The CSS class for the color. */
-  readonly paint: string
-  readonly means: string
+  readonly colorClass: string
+  readonly description: string
 }
 
-const statusStyle = (words: string, form: Form, paint: string, means: string): StatusStyle => ({
-  words,
-  form,
-  paint,
-  means,
+const statusStyle = (
+  label: string,
+  shape: MarkShape,
+  colorClass: string,
+  description: string,
+): StatusStyle => ({
+  label,
+  shape,
+  colorClass,
+  description,
 })
 
 export const STATUS_STYLES: Readonly<Record<NodeRolloutStatus, StatusStyle>> = {
@@ -65,7 +70,7 @@ export const STATUS_STYLES: Readonly<Record<NodeRolloutStatus, StatusStyle>> = {
 }
 
 /** The outline of each shape in a 10 by 10 cell, relative to the cell's corner. */
-export const OUTLINES: Readonly<Record<Form, string>> = {
+export const OUTLINES: Readonly<Record<MarkShape, string>> = {
   diamond: 'm5-.6 5.600 5.600-5.600 5.600-5.600-5.600z',
   triangle: 'm5 0 5 9.500h-10z',
   frame: 'm1 1h8v8h-8zm1.500 1.500v5h5v-5z',
@@ -75,11 +80,11 @@ export const OUTLINES: Readonly<Record<Form, string>> = {
   dot: 'm3 3h4v4h-4z',
 }
 
-export function Mark({ is }: { readonly is: NodeRolloutStatus }) {
-  const { form, paint } = STATUS_STYLES[is]
+export function StatusMark({ is }: { readonly is: NodeRolloutStatus }) {
+  const { shape, colorClass } = STATUS_STYLES[is]
   return (
-    <svg class={`standing-mark paint-${paint}`} viewBox="-1 -1 12 12" aria-hidden="true">
-      <path d={`M0 0${OUTLINES[form]}`} />
+    <svg class={`standing-mark paint-${colorClass}`} viewBox="-1 -1 12 12" aria-hidden="true">
+      <path d={`M0 0${OUTLINES[shape]}`} />
     </svg>
   )
 }
@@ -87,10 +92,10 @@ export function Mark({ is }: { readonly is: NodeRolloutStatus }) {
 /** A status as a shape and a label, with an optional node count. */
 export function NodeStatusTag({ is, count }: { readonly is: NodeRolloutStatus; readonly count?: number }) {
   return (
-    <span class="standing" title={STATUS_STYLES[is].means}>
-      <Mark is={is} />
+    <span class="standing" title={STATUS_STYLES[is].description}>
+      <StatusMark is={is} />
       {count === undefined ? '' : `${count.toLocaleString()} `}
-      {STATUS_STYLES[is].words}
+      {STATUS_STYLES[is].label}
     </span>
   )
 }

@@ -1,6 +1,6 @@
 import { useMemo } from 'preact/hooks'
 import type { NodeView } from '../../../core/contract/views.ts'
-import { troubleOf } from '../../../core/kinds/group/spread.ts'
+import { describeUnhealthyProcess } from '../../../core/kinds/group/spread.ts'
 import { useAll } from '../../app/list.ts'
 import { Heading, Loaded } from '../../parts/panel.tsx'
 import { LongTable } from '../../parts/table.tsx'
@@ -31,7 +31,7 @@ function Fleet({ nodes, isAll }: { readonly nodes: readonly NodeView[]; readonly
       caption="Nodes"
       empty="No nodes have joined yet."
       keyOf={({ name }) => name}
-      wordsOf={wordsOf}
+      searchTextOf={searchTextOf}
       statesOf={statesOf}
       isAll={isAll}
       rows={rows}
@@ -47,7 +47,10 @@ function Fleet({ nodes, isAll }: { readonly nodes: readonly NodeView[]; readonly
         },
         { title: 'Liveness', cell: ({ liveness }) => <Status is={liveness} /> },
         { title: 'Lifecycle', cell: ({ lifecycle }) => <Status is={lifecycle} /> },
-        { title: 'Problem', cell: ({ processes }) => <span class="bad">{troubleOf(processes)}</span> },
+        {
+          title: 'Problem',
+          cell: ({ processes }) => <span class="bad">{describeUnhealthyProcess(processes)}</span>,
+        },
         { title: 'Groups', cell: ({ groups }) => namesText(groups.map(({ group }) => group)) },
         { title: 'Version', cell: versionText },
         { title: 'Since', cell: ({ since }) => <Age at={since} /> },
@@ -61,7 +64,9 @@ function versionText({ version = '', versionSkew }: NodeView): string {
 }
 
 function isHealthy({ liveness, lifecycle, processes }: NodeView): boolean {
-  return liveness === 'alive' && lifecycle === 'operating' && troubleOf(processes) === undefined
+  return (
+    liveness === 'alive' && lifecycle === 'operating' && describeUnhealthyProcess(processes) === undefined
+  )
 }
 
 function statesOf({ liveness, lifecycle, groups, processes }: NodeView): readonly string[] {
@@ -73,7 +78,7 @@ function statesOf({ liveness, lifecycle, groups, processes }: NodeView): readonl
   ]
 }
 
-function wordsOf(node: NodeView): string {
+function searchTextOf(node: NodeView): string {
   const { name, liveness, lifecycle, groups, labels } = node
   const labelled = Object.entries(labels).map(([label, value]) => `${label}=${value}`)
   return [

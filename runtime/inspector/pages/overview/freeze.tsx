@@ -1,5 +1,5 @@
 import { send } from '../../data/api.ts'
-import { useBlockerAt } from '../../data/session.ts'
+import { usePermissionBlocker } from '../../data/session.ts'
 import { Action } from '../../parts/action.tsx'
 
 const object = 'the cluster'
@@ -10,8 +10,8 @@ export function Freeze() {
     <Action
       verb="freeze"
       object={object}
-      unless={useBlockerAt('cluster/main')}
-      isGrave
+      disabledReason={usePermissionBlocker('cluster/main')}
+      isDestructive
       command="konor freeze"
       effect="All rollouts pause until you thaw the cluster. Rollbacks still work."
       act={() => send('POST', '/freeze')}
@@ -24,7 +24,7 @@ export function Thaw() {
     <Action
       verb="thaw"
       object={object}
-      unless={useBlockerAt('cluster/main')}
+      disabledReason={usePermissionBlocker('cluster/main')}
       command="konor thaw"
       effect="Frozen rollouts continue, and queued rollouts start."
       act={() => send('POST', '/thaw')}

@@ -4,7 +4,7 @@ import { Reason, Shape } from '../../parts/status.tsx'
 import { Changed, ControlButton } from '../../parts/control-button.tsx'
 import { Time } from '../../parts/time.tsx'
 import { Thaw } from './freeze.tsx'
-import { Held } from '../groups/config-status.tsx'
+import { HeldPaths } from '../groups/config-status.tsx'
 import { UndoJob } from '../jobs/undo-job.tsx'
 import { NodeLink } from '../../parts/links.tsx'
 import { Authors, RequestLink } from '../jobs/authors.tsx'
@@ -114,9 +114,9 @@ export function NeedList({ needs: { items, unseen } }: { readonly needs: NeedsVi
             <li key={`${need.kind} ${need.cases[0]?.name}`} class="need" data-tone={NEED_TONES[need.kind]}>
               <Shape tone={NEED_TONES[need.kind]} />
               {need.count === 1 && need.cases[0] ? (
-                <One kind={need.kind} of={need.cases[0]} />
+                <SingleNeed kind={need.kind} of={need.cases[0]} />
               ) : (
-                <Many need={need} />
+                <GroupedNeeds need={need} />
               )}
             </li>
           ))}
@@ -127,19 +127,19 @@ export function NeedList({ needs: { items, unseen } }: { readonly needs: NeedsVi
   )
 }
 
-interface CaseProps {
+interface NeedProps {
   readonly kind: NeedKind
   readonly of: CaseView
 }
 
-function One({ kind, of }: CaseProps) {
+function SingleNeed({ kind, of }: NeedProps) {
   return (
     <div class="case">
       <div>
         <h3>
           <Subject {...{ kind, of }} /> {NEED_TEXTS[kind].one}
         </h3>
-        <CaseReason {...{ kind, of }} />
+        <NeedReason {...{ kind, of }} />
         <Change of={of} />
         <Origin of={of} />
       </div>
@@ -149,7 +149,7 @@ function One({ kind, of }: CaseProps) {
 }
 
 /** The first case represents all cases with the same cause. Each has its own buttons when expanded. */
-function Many({ need: { kind, count, cases, isRemainder } }: { readonly need: NeedView }) {
+function GroupedNeeds({ need: { kind, count, cases, isRemainder } }: { readonly need: NeedView }) {
   const { many, list } = NEED_TEXTS[kind]
   const [first] = cases
   const title = `${count.toLocaleString()} ${many}`
@@ -159,7 +159,7 @@ function Many({ need: { kind, count, cases, isRemainder } }: { readonly need: Ne
       <h3>{list === undefined ? title : <a href={list}>{title}</a>}</h3>
       {first !== undefined && !isRemainder && (
         <>
-          <CaseReason kind={kind} of={first} />
+          <NeedReason kind={kind} of={first} />
           <Origin of={first} />
         </>
       )}
@@ -174,7 +174,7 @@ function Many({ need: { kind, count, cases, isRemainder } }: { readonly need: Ne
               <strong>
                 <Subject kind={kind} of={one} />
               </strong>
-              <CaseReason kind={kind} of={one} />
+              <NeedReason kind={kind} of={one} />
             </div>
             <Buttons kind={kind} of={one} />
           </div>
@@ -195,12 +195,12 @@ function Many({ need: { kind, count, cases, isRemainder } }: { readonly need: Ne
   )
 }
 
-function Subject({ kind, of }: CaseProps) {
+function Subject({ kind, of }: NeedProps) {
   const { text, href } = subjectOf(kind, of)
   return href === undefined ? <>{text}</> : <a href={href}>{text}</a>
 }
 
-function CaseReason({ kind, of: { reason, waits, nodes = [], held = [] } }: CaseProps) {
+function NeedReason({ kind, of: { reason, waits, nodes = [], held = [] } }: NeedProps) {
   if (kind.startsWith('request-')) return null
   // Link each node that appears as `NODE: REASON`.
   const parts = reason.split(/([^\s:;]+)(?=: )/)
@@ -215,7 +215,7 @@ function CaseReason({ kind, of: { reason, waits, nodes = [], held = [] } }: Case
           <Reason text={waits} />
         </p>
       )}
-      <Held held={held.slice(0, KEYS_MAX)} />
+      <HeldPaths held={held.slice(0, KEYS_MAX)} />
       {held.length > KEYS_MAX && <p class="quiet">and {held.length - KEYS_MAX} more</p>}
     </>
   )
@@ -250,11 +250,11 @@ const UNDOABLE: ReadonlySet<NeedKind> = new Set([
   'went-back',
 ])
 
-function UndoCause({ kind, of: { job } }: CaseProps) {
+function UndoCause({ kind, of: { job } }: NeedProps) {
   return job !== undefined && UNDOABLE.has(kind) ? <UndoJob id={job} /> : null
 }
 
-function Buttons({ kind, of }: CaseProps) {
+function Buttons({ kind, of }: NeedProps) {
   const { name, verbs = [] } = of
   const { href } = subjectOf(kind, of)
   return (

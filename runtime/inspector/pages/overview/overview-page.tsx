@@ -3,7 +3,7 @@ import type { JobView } from '../../../core/contract/views.ts'
 import { useList } from '../../app/list.ts'
 import { useNeeds } from '../../data/needs.ts'
 import { useResource } from '../../data/resource.ts'
-import { OnlyNow } from '../../parts/action.tsx'
+import { LiveOnly } from '../../parts/action.tsx'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { Reason, Status, toneOf } from '../../parts/status.tsx'
 import { Age } from '../../parts/time.tsx'
@@ -20,14 +20,14 @@ import { Authors } from '../jobs/authors.tsx'
 export function OverviewPage() {
   const needs = useNeeds()
   const overview = useResource<OverviewView>('/overview', {
-    isMoving: ({ groups }) => groups.moving > 0,
+    changesContinuously: ({ groups }) => groups.moving > 0,
     isOpen: () => true,
   })
   const mayFreeze = needs.data?.items.every(({ kind }) => kind !== 'frozen') === true
-  const isEmpty = overview.data !== undefined && hasNothing(overview.data)
+  const isEmpty = overview.data !== undefined && isClusterEmpty(overview.data)
   return (
     <>
-      <Heading title="Overview" aside={<OnlyNow>{mayFreeze && <Freeze />}</OnlyNow>} />
+      <Heading title="Overview" aside={<LiveOnly>{mayFreeze && <Freeze />}</LiveOnly>} />
       <Loaded of={needs}>
         {found => (!isEmpty || found.items.length > 0) && <NeedList needs={found} />}
       </Loaded>
@@ -51,7 +51,7 @@ function sum(counts: Readonly<Record<string, number>>): number {
   return Object.values(counts).reduce((all, count) => all + count, 0)
 }
 
-function hasNothing({ groups, nodes, deployments }: OverviewView): boolean {
+function isClusterEmpty({ groups, nodes, deployments }: OverviewView): boolean {
   return groups.all + sum(nodes.counts) + sum(deployments.counts) === 0
 }
 

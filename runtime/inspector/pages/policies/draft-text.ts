@@ -41,7 +41,7 @@ export function yamlOf(yaml: typeof Yaml, manifest: object): string {
 }
 
 /** A parsed draft, and the parts that its statechart needs. */
-export interface Drafted {
+export interface ParsedDraft {
   readonly document: Declared
   readonly name: string
   readonly options: Fields
@@ -54,7 +54,7 @@ export interface Drafted {
 export function readDraft(
   yaml: typeof Yaml,
   text: string,
-): Drafted | { readonly mistakes: readonly string[] } {
+): ParsedDraft | { readonly errors: readonly string[] } {
   let document: unknown
   try {
     // The JSON round trip rejects a recursive alias.
@@ -63,12 +63,12 @@ export function readDraft(
     const isSeveral = thrown instanceof yaml.YAMLError && thrown.code === 'MULTIPLE_DOCS'
     const [first = ''] = (thrown as Error).message.split(':\n')
     return {
-      mistakes: [isSeveral ? 'A draft must contain exactly one policy. Remove the other documents.' : first],
+      errors: [isSeveral ? 'A draft must contain exactly one policy. Remove the other documents.' : first],
     }
   }
   const { kind, metadata, spec } = isFields(document) ? document : ({} as Fields)
   if (kind !== 'Policy' || !isFields(spec) || !isFields(metadata) || typeof metadata['name'] !== 'string')
-    return { mistakes: ['Expected kind: Policy, with metadata.name and spec.'] }
+    return { errors: ['Expected kind: Policy, with metadata.name and spec.'] }
   const { uses, machine } = spec
   const drafted = {
     document: document as Declared,
@@ -78,11 +78,11 @@ export function readDraft(
   if (machine === undefined)
     return typeof uses === 'string' && uses !== ''
       ? { ...drafted, uses }
-      : { mistakes: ['Expected spec.uses or spec.machine.'] }
-  const mistakes = checkMachine(machine, drafted.options).map(
+      : { errors: ['Expected spec.uses or spec.machine.'] }
+  const errors = checkMachine(machine, drafted.options).map(
     ({ at, message }) => `${['machine', ...at].join('.')}: ${message}`,
   )
-  return mistakes.length > 0
-    ? { mistakes }
+  return errors.length > 0
+    ? { errors }
     : { ...drafted, machine: plainMachine(machine as Fields, drafted.options) }
 }

@@ -6,12 +6,12 @@ import { Statechart } from '../../statechart/statechart.tsx'
 import { useResource } from '../../data/resource.ts'
 import { Copyable } from '../../parts/action.tsx'
 import { Panel } from '../../parts/panel.tsx'
-import { type Drafted, manifestOf, readDraft, yamlOf } from './draft-text.ts'
+import { type ParsedDraft, manifestOf, readDraft, yamlOf } from './draft-text.ts'
 import { highlightOf, Guarantees, type Playback } from './guarantees.tsx'
 import { useReview } from '../setup/declare.tsx'
 import { type Edit, useEdit } from '../setup/use-edit.tsx'
 import { editEffect, ManagedBy, policyHref } from './edit-policy.tsx'
-import { Trial } from './trial.tsx'
+import { PolicyRehearsal } from './trial.tsx'
 
 interface DraftProps {
   readonly policy: PolicyView
@@ -43,7 +43,7 @@ function Editor({ policy, groups, yaml }: DraftProps & { readonly yaml: typeof Y
     const timer = window.setTimeout(() => setRead(readDraft(yaml, text)), DEBOUNCE_MS)
     return () => window.clearTimeout(timer)
   }, [text])
-  const { drawn, mistakes } = useDrawable(read, policy)
+  const { drawn, errors } = useLastValidDraft(read, policy)
   const file = `${drawn.name}.yaml`
   const reset = text !== original && (
     <button type="button" onClick={() => setText(original)}>
@@ -62,12 +62,12 @@ function Editor({ policy, groups, yaml }: DraftProps & { readonly yaml: typeof Y
             onInput={event => setText(event.currentTarget.value)}
           />
           <div aria-live="polite">
-            {mistakes.length > 0 && (
+            {errors.length > 0 && (
               <div class="note">
                 The draft has errors. The diagram shows the last valid version.
                 <ul>
-                  {mistakes.map(mistake => (
-                    <li key={mistake}>{mistake}</li>
+                  {errors.map(error => (
+                    <li key={error}>{error}</li>
                   ))}
                 </ul>
               </div>
@@ -76,7 +76,7 @@ function Editor({ policy, groups, yaml }: DraftProps & { readonly yaml: typeof Y
         </div>
       </Panel>
       <Guarantees manifest={text} playback={playback} onPlay={setPlayback} />
-      <Trial key={text} manifest={text} name={drawn.name} groups={groups} />
+      <PolicyRehearsal key={text} manifest={text} name={drawn.name} groups={groups} />
       <ApplyDraft {...{ policy, yaml, text, edit }} />
       <Panel title="Export">
         <p>
@@ -105,7 +105,7 @@ interface ApplyDraftProps {
 function ApplyDraft({ policy, yaml, text, edit }: ApplyDraftProps) {
   // The diagram's copy of the draft is debounced, so it may have an older name than the text.
   const read = useMemo(() => readDraft(yaml, text), [text])
-  const { name, document } = 'mistakes' in read ? { name: policy.name, document: edit.base.document } : read
+  const { name, document } = 'errors' in read ? { name: policy.name, document: edit.base.document } : read
   const isNew = policy.builtIn || name !== policy.name
   const { form, review } = useReview(
     {
@@ -113,7 +113,7 @@ function ApplyDraft({ policy, yaml, text, edit }: ApplyDraftProps) {
       yaml: text,
       base: isNew ? undefined : edit.base,
       href: policyHref(name),
-      lacks: 'mistakes' in read ? 'the draft has errors' : undefined,
+      missingInput: 'errors' in read ? 'the draft has errors' : undefined,
       effect: isNew
         ? `This creates the policy ${name}. It has no effect until a group uses it.`
         : editEffect(name),
@@ -130,18 +130,18 @@ function ApplyDraft({ policy, yaml, text, edit }: ApplyDraftProps) {
 }
 
 /** Returns the last drawable draft and the errors of the current one. Built-in statecharts come from central. */
-function useDrawable(read: Drafted | { readonly mistakes: readonly string[] }, policy: PolicyView) {
+function useLastValidDraft(read: ParsedDraft | { readonly errors: readonly string[] }, policy: PolicyView) {
   const last = useRef({
     name: manifestOf(policy).metadata.name,
     chart: (policy.machine ?? {}) as StateConfig,
-    options: policy.with as Drafted['options'],
+    options: policy.with as ParsedDraft['options'],
   })
-  const uses = 'mistakes' in read ? undefined : read.uses
+  const uses = 'errors' in read ? undefined : read.uses
   const base = useResource<PolicyView>(uses === undefined ? undefined : policyHref(uses))
-  if ('mistakes' in read) return { drawn: last.current, mistakes: read.mistakes }
+  if ('errors' in read) return { drawn: last.current, errors: read.errors }
   const chart = read.machine ?? (base.data?.builtIn === true ? (base.data.machine as StateConfig) : undefined)
   if (chart !== undefined)
     last.current = { name: read.name, chart, options: { ...base.data?.with, ...read.options } }
   const isUnknown = base.problem?.status === 404 || base.data?.builtIn === false
-  return { drawn: last.current, mistakes: isUnknown ? [`uses: built-in policy ${uses} not found`] : [] }
+  return { drawn: last.current, errors: isUnknown ? [`uses: built-in policy ${uses} not found`] : [] }
 }

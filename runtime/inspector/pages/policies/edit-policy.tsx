@@ -2,7 +2,7 @@ import type { FromSource } from '../../../core/contract/document-views.ts'
 import type { PolicyView } from '../../../core/contract/views.ts'
 import { useResource } from '../../data/resource.ts'
 import { Heading, Loaded } from '../../parts/panel.tsx'
-import { Declare } from '../setup/declare.tsx'
+import { ResourceForm } from '../setup/declare.tsx'
 import { type Option, optionsOf, optionText } from '../setup/documents.ts'
 import { OptionFields, type TypedOptions, useOptionValues } from '../setup/option-fields.tsx'
 import { useEdit } from '../setup/use-edit.tsx'
@@ -90,16 +90,16 @@ function OptionsForm({
   const { given, wrong } = useOptionValues(options, edit.changed)
   if (options.length === 0) return <p>This policy has no options.</p>
   return (
-    <Declare
+    <ResourceForm
       document={{ ...document, spec: { ...document.spec, with: { ...Object.fromEntries(kept), ...given } } }}
       base={edit.base}
       href={policyHref(name)}
-      lacks={wrong}
+      missingInput={wrong}
       effect={editEffect(name)}
       done={edit.discard}
     >
       <OptionFields options={options} typed={typed} change={edit.change} />
       {edit.conflict}
-    </Declare>
+    </ResourceForm>
   )
 }

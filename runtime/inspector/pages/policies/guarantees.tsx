@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks'
-import type { PoliciesVerdict, Scene, SceneNodeStatus } from '../../../core/contract/verdict-views.ts'
+import type { PoliciesVerdict, StateSketch, SketchNodeStatus } from '../../../core/contract/verdict-views.ts'
 import { StepList, Stepper } from '../../statechart/stepper.tsx'
 import { type Problem, problemOf, send } from '../../data/api.ts'
 import { Panel, ProblemNotice } from '../../parts/panel.tsx'
@@ -11,7 +11,7 @@ interface Finding {
   readonly is: string
   readonly text: string
   readonly story?: readonly string[] | undefined
-  readonly scenes?: readonly Scene[] | undefined
+  readonly scenes?: readonly StateSketch[] | undefined
 }
 
 /** The trace that is playing on the statechart, and its current step. */
@@ -21,13 +21,17 @@ export interface Playback {
 }
 
 /** The last lines of a trace describe the violation and do not change the state. */
-function sceneAt({ scenes = [] }: Finding, at: number): Scene | undefined {
+function sceneAt({ scenes = [] }: Finding, at: number): StateSketch | undefined {
   return scenes[Math.min(at, scenes.length - 1)]
 }
 
 /** Returns the states to highlight for the current step. */
 export function highlightOf({ finding, at }: Playback) {
-  return { lit: sceneAt(finding, at)?.states, litBefore: sceneAt(finding, at - 1)?.states, follows: true }
+  return {
+    highlighted: sceneAt(finding, at)?.states,
+    highlightedBefore: sceneAt(finding, at - 1)?.states,
+    follows: true,
+  }
 }
 
 interface GuaranteesProps {
@@ -48,9 +52,9 @@ export function Guarantees({ manifest, playback, onPlay }: GuaranteesProps) {
   const [checked, setChecked] = useState<Checked>()
   const { found, problem } =
     checked?.manifest === manifest ? checked : { found: undefined, problem: undefined }
-  const isUnderWay = checked?.manifest === manifest && found === undefined && problem === undefined
+  const isInProgress = checked?.manifest === manifest && found === undefined && problem === undefined
   const check = async (): Promise<void> => {
-    if (isUnderWay) return
+    if (isInProgress) return
     setChecked({ manifest })
     const answer = await send<PoliciesVerdict>('POST', '/policies/check', { yaml: manifest }).then(
       verdict => ({ found: verdict }),
@@ -66,8 +70,8 @@ export function Guarantees({ manifest, playback, onPlay }: GuaranteesProps) {
     onPlay(finding && { finding, at: 0 })
   }, [found])
   const button = (
-    <button type="button" onClick={check} aria-disabled={isUnderWay}>
-      {isUnderWay ? 'Checking…' : 'Check'}
+    <button type="button" onClick={check} aria-disabled={isInProgress}>
+      {isInProgress ? 'Checking…' : 'Check'}
     </button>
   )
   return (
@@ -144,7 +148,7 @@ const TONES = {
   applied: 'good',
   rejected: 'bad',
   offline: 'bad',
-} as const satisfies Record<SceneNodeStatus, string>
+} as const satisfies Record<SketchNodeStatus, string>
 
 function TraceSteps({
   playback: { finding, at },

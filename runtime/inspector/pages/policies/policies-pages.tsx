@@ -29,7 +29,7 @@ export function PoliciesPage() {
         caption="Policies"
         empty="No policies."
         keyOf={({ name }) => name}
-        wordsOf={({ name, uses }) => `${name} ${uses}`}
+        searchTextOf={({ name, uses }) => `${name} ${uses}`}
         columns={[
           {
             title: 'Policy',
@@ -51,7 +51,7 @@ export function PolicyPage({ name }: { readonly name: string }) {
   const route = useRoute()
   const policy = useResource<PolicyView>(policyHref(name))
   const groups = useAll<GroupView>('/groups', {
-    isMoving: ({ items }) => items.some(one => isUnder(name, one)),
+    changesContinuously: ({ items }) => items.some(one => isRollingOutWith(name, one)),
   })
   const isDraft = route.query.has('draft')
   const isEditable = policy.data?.builtIn === false && policy.data.source === undefined
@@ -79,7 +79,7 @@ export function PolicyPage({ name }: { readonly name: string }) {
   )
 }
 
-function isUnder(policy: string, { rollout }: GroupView): boolean {
+function isRollingOutWith(policy: string, { rollout }: GroupView): boolean {
   return rollout?.policy === policy
 }
 
@@ -91,7 +91,7 @@ interface DeclaredProps {
 function Declared({ policy, groups }: DeclaredProps) {
   const [playback, setPlayback] = useState<Playback>()
   const phases = (groups ?? []).flatMap(group =>
-    isUnder(policy.name, group) ? [group.rollout?.phase ?? ''] : [],
+    isRollingOutWith(policy.name, group) ? [group.rollout?.phase ?? ''] : [],
   )
   const live = phases.flatMap(phase =>
     phase.split('.').map((_, at, names) => names.slice(0, at + 1).join('.')),
@@ -112,9 +112,9 @@ function Declared({ policy, groups }: DeclaredProps) {
       <Statechart
         chart={(policy.machine ?? {}) as unknown as StateConfig}
         options={all}
-        {...(playback === undefined ? { lit: [...new Set(live)] } : highlightOf(playback))}
+        {...(playback === undefined ? { highlighted: [...new Set(live)] } : highlightOf(playback))}
       >
-        {groups !== undefined && <Users name={policy.name} groups={groups} />}
+        {groups !== undefined && <GroupsUsingPolicy name={policy.name} groups={groups} />}
         <Guarantees manifest={JSON.stringify(manifestOf(policy))} playback={playback} onPlay={setPlayback} />
         {options.length > 0 && (
           <Panel title="Options">
@@ -135,10 +135,16 @@ function Declared({ policy, groups }: DeclaredProps) {
 }
 
 /** Lists the groups that use a policy. Groups with a rollout come first, and their state is highlighted. */
-function Users({ name, groups }: { readonly name: string; readonly groups: readonly GroupView[] }) {
+function GroupsUsingPolicy({
+  name,
+  groups,
+}: {
+  readonly name: string
+  readonly groups: readonly GroupView[]
+}) {
   const users = [
-    ...groups.filter(group => isUnder(name, group)),
-    ...groups.filter(group => group.policy === name && !isUnder(name, group)),
+    ...groups.filter(group => isRollingOutWith(name, group)),
+    ...groups.filter(group => group.policy === name && !isRollingOutWith(name, group)),
   ]
   return (
     <Panel title="Used by">
@@ -147,7 +153,7 @@ function Users({ name, groups }: { readonly name: string; readonly groups: reado
         {users.slice(0, GROUPS_SHOWN_MAX).map(group => (
           <li key={group.name}>
             <GroupLink name={group.name} />{' '}
-            {isUnder(name, group) && (
+            {isRollingOutWith(name, group) && (
               <>
                 is rolling out revision {group.rollout?.revision} (state{' '}
                 <strong>{group.rollout?.phase}</strong>)

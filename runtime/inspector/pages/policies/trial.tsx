@@ -5,10 +5,10 @@ import { send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
 import { Panel, useAttempt } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
-import { plural, span } from '../../parts/format-text.ts'
+import { plural, formatSpan } from '../../parts/format-text.ts'
 import { Select } from '../../parts/inputs.tsx'
 
-interface TrialProps {
+interface PolicyRehearsalProps {
   /** The draft, and the name of its policy. */
   readonly manifest: string
   readonly name: string
@@ -17,16 +17,16 @@ interface TrialProps {
 
 const SEEDS = 20
 /** A policy does nothing without a change, so the rehearsal adds this ConfigSet to the group. */
-const TRIAL_PATH = '/policy-trial'
+const REHEARSAL_PATH = '/policy-trial'
 
 /** Rehearses a rollout with the draft policy on a simulated copy of this cluster, under faults. */
-export function Trial({ manifest, name, groups }: TrialProps) {
+export function PolicyRehearsal({ manifest, name, groups }: PolicyRehearsalProps) {
   const [chosen, setChosen] = useState<string>()
   const [id, setId] = useState<string>()
   const [notice, attempt] = useAttempt()
   const { data } = useResource<RehearsalView>(id === undefined ? undefined : `/rehearsals/${id}`, {
-    isMoving: ({ state }) => state === 'running',
-    isOfAllTimes: true,
+    changesContinuously: ({ state }) => state === 'running',
+    spansAllHistory: true,
   })
   const group =
     groups.find(one => one.name === chosen) ?? groups.find(one => one.policy === name) ?? groups[0]
@@ -61,8 +61,8 @@ export function Trial({ manifest, name, groups }: TrialProps) {
 
 function changeOf({ name, labels, sets }: GroupView, policy: string) {
   return [
-    { kind: 'ConfigSet', metadata: { path: TRIAL_PATH }, spec: { entries: { 'policy-trial': true } } },
-    { kind: 'Group', metadata: { name, labels }, spec: { sets: [...sets, TRIAL_PATH], policy } },
+    { kind: 'ConfigSet', metadata: { path: REHEARSAL_PATH }, spec: { entries: { 'policy-trial': true } } },
+    { kind: 'Group', metadata: { name, labels }, spec: { sets: [...sets, REHEARSAL_PATH], policy } },
   ].map(document => ({
     file: document.kind,
     text: JSON.stringify({ apiVersion: 'konorkestra/v1', ...document }),
@@ -89,7 +89,7 @@ function Outcome({
             ),
         )}
       </ul>
-      {report?.commitMs && <p>Median time to commit: {span(report.commitMs.p50)}.</p>}
+      {report?.commitMs && <p>Median time to commit: {formatSpan(report.commitMs.p50)}.</p>}
       {report?.worst?.reason && (
         <p>
           Worst run: {report.worst.reason}

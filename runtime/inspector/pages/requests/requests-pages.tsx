@@ -5,8 +5,8 @@ import { redactText } from '../../../core/manifest/detect-secrets.ts'
 import { useAll } from '../../app/list.ts'
 import { send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
-import { useUnsent } from '../../data/unsent.ts'
-import { Action, OnlyNow } from '../../parts/action.tsx'
+import { useUnsavedInput } from '../../data/unsent.ts'
+import { Action, LiveOnly } from '../../parts/action.tsx'
 import { Redacted } from '../../parts/redacted.tsx'
 import { EntryChanges } from '../../parts/diff.tsx'
 import { Evidence } from '../../parts/evidence.tsx'
@@ -16,7 +16,7 @@ import { Status } from '../../parts/status.tsx'
 import { Age, Time } from '../../parts/time.tsx'
 import { Rehearsal } from '../config/rehearsal.tsx'
 import type { SetPage } from '../config/set-page.ts'
-import { layersOf, useReach } from '../groups/reach.ts'
+import { layersOf, useAffectedGroups } from '../groups/reach.ts'
 import { GroupEffects } from '../../parts/group-effects.tsx'
 
 export function RequestsPage() {
@@ -27,7 +27,7 @@ export function RequestsPage() {
       <Loaded of={requests}>
         {({ items, next }) => (
           <>
-            <ToReview />
+            <RequestsToReview />
             <Panel title="All requests">
               <RequestTable
                 caption="Requests, newest first"
@@ -45,9 +45,11 @@ export function RequestsPage() {
 }
 
 /** Lists the requests that this user can review. Renders nothing if there are none. */
-function ToReview() {
+function RequestsToReview() {
   const waiting = useAll<RequestView>('/requests?state=pending-review')
-  const mine = (waiting.data?.items ?? []).filter(({ unless }) => unless?.approve === undefined)
+  const mine = (waiting.data?.items ?? []).filter(
+    ({ unless: disabledReason }) => disabledReason?.approve === undefined,
+  )
   if (mine.length === 0) return null
   return (
     <Panel title="To review" aside={<a href="/requests">All requests</a>}>
@@ -78,7 +80,7 @@ function RequestTable({ requests, ...table }: RequestTableProps) {
     <LongTable
       {...table}
       keyOf={({ id }) => id}
-      wordsOf={one => [one.id, titleOf(one), ...Object.keys(one.base), one.state, one.author].join(' ')}
+      searchTextOf={one => [one.id, titleOf(one), ...Object.keys(one.base), one.state, one.author].join(' ')}
       rows={requests}
       columns={[
         { title: 'Request', cell: one => <a href={`/requests/${one.id}`}>{titleOf(one)}</a> },
@@ -114,7 +116,7 @@ export function RequestPage({ id }: { readonly id: string }) {
               {pointer} {message}
             </p>
           ))}
-          <OnlyNow>{isOpen(found) && found.plan.digest !== null && <Effect request={found} />}</OnlyNow>
+          <LiveOnly>{isOpen(found) && found.plan.digest !== null && <Effect request={found} />}</LiveOnly>
           {found.evidence !== undefined && (
             <Panel title="Where the values ran">
               <Evidence evidence={found.evidence} />
@@ -135,7 +137,7 @@ function isOpen({ state }: RequestView): boolean {
 /** Shows what publishing would change, the affected groups and a rehearsal. */
 function Effect({ request }: { readonly request: RequestView }) {
   const diff = useResource<DiffView>(`/requests/${encodeURIComponent(request.id)}/diff`)
-  const reach = useReachOf(request)
+  const reach = useAffectedByRequest(request)
   const [only] = request.changes.length === 1 ? request.changes : []
   const version = only?.from === undefined ? '' : `&version=${only.from}`
   const set = useResource<SetPage>(only && `/config${only.path}/?limit=1000${version}`)
@@ -181,8 +183,10 @@ function Manifests({ text }: { readonly text: string }) {
   )
 }
 
-function useReachOf({ base }: RequestView): string {
-  return useReach(group => `group/${group.name}` in base || layersOf(group).some(path => path in base)).text
+function useAffectedByRequest({ base }: RequestView): string {
+  return useAffectedGroups(
+    group => `group/${group.name}` in base || layersOf(group).some(path => path in base),
+  ).text
 }
 
 function Approvals({ request: { approvals, needed } }: { readonly request: RequestView }) {
@@ -204,12 +208,12 @@ function Approvals({ request: { approvals, needed } }: { readonly request: Reque
 
 /** Each action shows why it is unavailable, as far as the page knows. Central makes the final decision. */
 function Steps({ request }: { readonly request: RequestView }) {
-  const { id, state, plan, unless = {} } = request
+  const { id, state, plan, unless: disabledReason = {} } = request
   const [reason, setReason] = useState('')
-  useUnsent(reason !== '')
+  useUnsavedInput(reason !== '')
   const reasonBody = reason === '' ? {} : { reason }
   const isReviewed = state === 'pending-review' || state === 'approved'
-  const reach = useReachOf(request)
+  const reach = useAffectedByRequest(request)
   const quoted = reason === '' ? '' : ` --reason '${reason.replaceAll("'", `'\\''`)}'`
   const step = (verb: string, body: object, flags = '') => ({
     verb,
@@ -235,8 +239,8 @@ function Steps({ request }: { readonly request: RequestView }) {
         {!isReviewed && (
           <Action
             {...step('submit', reasonBody)}
-            unless={
-              unless.submit ??
+            disabledReason={
+              disabledReason.submit ??
               (plan.digest === null && state === 'draft' ? 'the request has errors' : undefined)
             }
             effect="The request goes to the Namespace’s publishers for review."
@@ -244,23 +248,23 @@ function Steps({ request }: { readonly request: RequestView }) {
         )}
         <Action
           {...step('approve', { ...reasonBody, digest: plan.digest }, quoted)}
-          unless={unless.approve ?? unreviewed}
+          disabledReason={disabledReason.approve ?? unreviewed}
           effect={`You approve this exact plan. ${reach}`}
         />
         <Action
           {...step('publish', {})}
-          unless={unless.publish ?? (state === 'approved' ? undefined : wrongState)}
+          disabledReason={disabledReason.publish ?? (state === 'approved' ? undefined : wrongState)}
           effect={reach}
         />
         <Action
           {...step('reject', reasonBody, quoted)}
-          unless={unless.reject ?? unreviewed}
+          disabledReason={disabledReason.reject ?? unreviewed}
           effect="The request returns to its author and loses its approvals."
         />
         <Action
           {...step('withdraw', reasonBody, quoted)}
-          isGrave
-          unless={unless.withdraw}
+          isDestructive
+          disabledReason={disabledReason.withdraw}
           effect="The request closes, and none of its changes are applied."
         />
       </div>

@@ -4,10 +4,17 @@ import { useAll } from '../../app/list.ts'
 import { navigate, useRoute, withQuery } from '../../app/route.ts'
 import { send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
-import { useBlockerAt } from '../../data/session.ts'
-import { useUnsent } from '../../data/unsent.ts'
+import { usePermissionBlocker } from '../../data/session.ts'
+import { useUnsavedInput } from '../../data/unsent.ts'
 import { Action } from '../../parts/action.tsx'
-import { DOTS, Field, Form, SecretText, useOneTimeSecret, wordsIn } from '../../parts/form.tsx'
+import {
+  SECRET_PLACEHOLDER,
+  Field,
+  Form,
+  SecretText,
+  useOneTimeSecret,
+  splitList,
+} from '../../parts/form.tsx'
 import { Loaded, FocusedHeading } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Time } from '../../parts/time.tsx'
@@ -66,9 +73,9 @@ function JoinForm({ groups }: { readonly groups: readonly string[] }) {
     set: (value: string) => setTyped({ ...typed, [name]: value }),
   })
   const [made, setMade] = useOneTimeSecret<CreatedToken>()
-  useUnsent(made !== undefined)
+  useUnsavedInput(made !== undefined)
   const uses = Number(typed.uses)
-  const machine = { name: typed.name.trim(), labels: wordsIn(typed.labels) }
+  const machine = { name: typed.name.trim(), labels: splitList(typed.labels) }
   const isByLabels = group === BY_LABELS
   const unnamed = isByLabels && machine.labels.length === 0 ? 'enter at least one label' : undefined
   const make = async (): Promise<void> => {
@@ -84,8 +91,8 @@ function JoinForm({ groups }: { readonly groups: readonly string[] }) {
       <Form
         label={made === undefined ? 'Create join command' : 'Create another join command'}
         isDone={made !== undefined}
-        denied={useBlockerAt(`group/${group}`)}
-        lacks={group === '' ? 'choose a group' : (unnamed ?? joinProblem(machine, uses))}
+        denied={usePermissionBlocker(`group/${group}`)}
+        missingInput={group === '' ? 'choose a group' : (unnamed ?? joinProblem(machine, uses))}
         act={make}
       >
         <GroupField group={group} groups={groups} />
@@ -151,7 +158,7 @@ function JoinCommand({ made: { id, token, address, group, machine } }: { readonl
           <SecretText
             name="the command"
             text={joinCommand(token, machine)}
-            redacted={joinCommand(DOTS, machine)}
+            redacted={joinCommand(SECRET_PLACEHOLDER, machine)}
           />
           <p class="quiet">
             Install <code>konor</code> on the node first. The agent runs in the foreground. You cannot view

@@ -12,9 +12,9 @@ import type { Base } from './use-edit.tsx'
 import { FocusedHeading, Warnings } from '../../parts/panel.tsx'
 
 /** Longer changes are collapsed, so that the button below them stays in view. */
-const FEW_CHARACTERS = 600
+const COLLAPSE_ABOVE_CHARACTERS = 600
 
-interface DeclareProps {
+interface ResourceFormProps {
   readonly document: Declared
   /** The document as typed. It is sent instead, so that errors cite its lines. */
   readonly yaml?: string
@@ -24,7 +24,7 @@ interface DeclareProps {
   readonly href: string
   readonly apiPath?: string
   readonly denied?: string | undefined
-  readonly lacks: string | undefined
+  readonly missingInput: string | undefined
   /** One sentence that describes the effect. */
   readonly effect: string
   /** Called when the draft is no longer needed. */
@@ -39,7 +39,10 @@ interface Reviewed {
 }
 
 /** A form for a resource, next to its YAML. */
-export function Declare({ children, ...props }: DeclareProps & { readonly children: ComponentChildren }) {
+export function ResourceForm({
+  children,
+  ...props
+}: ResourceFormProps & { readonly children: ComponentChildren }) {
   const { form, review } = useReview(props, children)
   return (
     <div class="making">
@@ -53,16 +56,16 @@ export function Declare({ children, ...props }: DeclareProps & { readonly childr
 }
 
 /** Returns a form with the button Review, and the review that follows. Only a reviewed document can be applied. */
-export function useReview(props: DeclareProps, fields: ComponentChildren) {
+export function useReview(props: ResourceFormProps, fields: ComponentChildren) {
   const { document, yaml, base, denied } = props
   const of = JSON.stringify([document, yaml, base?.specDigest])
   const [last, setReviewed] = useState<Reviewed>()
   const reviewed = last?.of === of ? last : undefined
   const isSame = base !== undefined && fieldChanges(base.document, document).length === 0
-  const lacks = props.lacks ?? (isSame ? 'nothing has changed' : undefined)
+  const missingInput = props.missingInput ?? (isSame ? 'nothing has changed' : undefined)
   const discard = base === undefined || isSame || yaml !== undefined ? undefined : props.done
   const review = async (): Promise<void> => {
-    await refuseTaken(props)
+    await assertNameIsFree(props)
     try {
       const { diff } = await sendApply<{ readonly diff: DiffView }>(props, { dryRun: 'true' })
       setReviewed({ of, diff, needsRequest: false })
@@ -75,16 +78,21 @@ export function useReview(props: DeclareProps, fields: ComponentChildren) {
   }
   return {
     form: (
-      <Form label="Review" {...{ denied, lacks, discard }} isDone={reviewed !== undefined} act={review}>
+      <Form
+        label="Review"
+        {...{ denied, missingInput, discard }}
+        isDone={reviewed !== undefined}
+        act={review}
+      >
         {fields}
       </Form>
     ),
-    review: reviewed !== undefined && <Review {...props} lacks={lacks} {...reviewed} />,
+    review: reviewed !== undefined && <Review {...props} missingInput={missingInput} {...reviewed} />,
   }
 }
 
 function sendApply<Answer>(
-  { document, yaml, base }: DeclareProps,
+  { document, yaml, base }: ResourceFormProps,
   query: Readonly<Record<string, string>>,
   message = '',
 ): Promise<Answer> {
@@ -95,12 +103,12 @@ function sendApply<Answer>(
   })
 }
 
-function Review(props: DeclareProps & Reviewed) {
-  const { document, yaml, base, href, effect, lacks, done, diff, needsRequest } = props
+function Review(props: ResourceFormProps & Reviewed) {
+  const { document, yaml, base, href, effect, missingInput, done, diff, needsRequest } = props
   const [message, setMessage] = useState('')
   const apply = async (): Promise<void> => {
     // An apply overwrites an existing resource, and another user may have taken the name since the review.
-    await refuseTaken(props)
+    await assertNameIsFree(props)
     const body = { title: message, documents: yaml ?? [document], ifSpec: base?.specDigest, submit: true }
     const { id } = needsRequest
       ? await send<JobView>('POST', '/requests', { body })
@@ -112,7 +120,7 @@ function Review(props: DeclareProps & Reviewed) {
   return (
     <section class="review" aria-label="Review changes">
       <FocusedHeading>Review changes</FocusedHeading>
-      <Form label={needsRequest ? 'Submit request' : 'Apply'} lacks={lacks} act={apply}>
+      <Form label={needsRequest ? 'Submit request' : 'Apply'} missingInput={missingInput} act={apply}>
         <div>
           <p>
             {needsRequest
@@ -126,7 +134,7 @@ function Review(props: DeclareProps & Reviewed) {
           {diff.groups.map(({ group, variant, changes }) => (
             <details
               key={`${group} ${variant}`}
-              open={changes.length > 0 && JSON.stringify(changes).length <= FEW_CHARACTERS}
+              open={changes.length > 0 && JSON.stringify(changes).length <= COLLAPSE_ABOVE_CHARACTERS}
             >
               <summary>
                 Nodes in {group}
@@ -149,12 +157,12 @@ function Review(props: DeclareProps & Reviewed) {
   )
 }
 
-async function refuseTaken({
+async function assertNameIsFree({
   document: { metadata },
   base,
   href,
   apiPath = href,
-}: DeclareProps): Promise<void> {
+}: ResourceFormProps): Promise<void> {
   if (base !== undefined) return
   try {
     await getJson(apiPath)
@@ -172,12 +180,12 @@ function AsYaml({ document }: { readonly document: Declared }) {
   // Until the YAML library loads, show JSON, which is also valid YAML.
   useEffect(() => void import('yaml').then(setYaml, () => undefined), [])
   // Quote strings such as `yes` and `0644`, as `konor apply` requires.
-  const textOf = (one: Declared): string =>
+  const toYaml = (one: Declared): string =>
     yaml?.stringify(one, { compat: 'yaml-1.1' }) ?? JSON.stringify(one, null, 2)
   return (
     <section aria-label="Manifest">
       <h2>Manifest</h2>
-      <SecretText name="the YAML" text={textOf(document)} redacted={textOf(redactedDocument(document))} />
+      <SecretText name="the YAML" text={toYaml(document)} redacted={toYaml(redactedDocument(document))} />
       <p class="quiet">
         You can also save this YAML to a file and run <code>konor apply -f FILE</code>.
       </p>

@@ -2,7 +2,7 @@ import type { GroupView } from '../../../core/contract/views.ts'
 import { useResource } from '../../data/resource.ts'
 import { groupHref } from '../../parts/format-text.ts'
 import { Heading, Loaded } from '../../parts/panel.tsx'
-import { Declare } from './declare.tsx'
+import { ResourceForm } from './declare.tsx'
 import { GroupForm } from './group-form.tsx'
 import {
   type GroupFields,
@@ -32,16 +32,16 @@ function EditGroup({ group }: { readonly group: GroupView }) {
   )
   const fields = { ...groupFieldsOf(edit.base.document), ...edit.changed }
   return (
-    <Declare
+    <ResourceForm
       document={withGroupFields(edit.base.document, fields)}
       base={edit.base}
       href={groupHref(name)}
-      lacks={groupProblem(fields)}
+      missingInput={groupProblem(fields)}
       effect={`This changes the group ${name}. Only a change of its ConfigSets or overrides starts a rollout.`}
       done={edit.discard}
     >
       <GroupForm name={name} fields={fields} change={edit.change} />
       {edit.conflict}
-    </Declare>
+    </ResourceForm>
   )
 }

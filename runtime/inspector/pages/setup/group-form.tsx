@@ -2,7 +2,7 @@ import type { ComponentChildren } from 'preact'
 import type { GroupView, PolicyView } from '../../../core/contract/views.ts'
 import { useAll } from '../../app/list.ts'
 import { Field } from '../../parts/form.tsx'
-import { capital } from '../../parts/format-text.ts'
+import { capitalize } from '../../parts/format-text.ts'
 import type { GroupFields } from './group-manifest.ts'
 
 interface GroupFormProps {
@@ -29,7 +29,7 @@ export function GroupForm(props: GroupFormProps) {
         set={group => group !== '' && change({ after: [...after, group] })}
         choices={[['', 'add a group'], ...groups.filter(one => one !== name && !after.includes(one))]}
       />
-      <Chosen
+      <SelectedItems
         label="Selected upstream groups"
         items={after}
         nameOf={String}
@@ -48,7 +48,7 @@ export function GroupForm(props: GroupFormProps) {
         label="Policy"
         hint={
           <>
-            {summary !== undefined && `${capital(summary).replace(/\.?$/, '.')} `}
+            {summary !== undefined && `${capitalize(summary).replace(/\.?$/, '.')} `}
             You can <a href="/begin/policy">create a policy</a> without losing this form.
           </>
         }
@@ -78,7 +78,7 @@ function Layers({ fields: { sets, overrides }, change }: GroupFormProps) {
         set={path => path !== '' && change({ sets: [...sets, path] })}
         choices={[['', 'add a ConfigSet'], ...free]}
       />
-      <Chosen
+      <SelectedItems
         label="Selected ConfigSets"
         isOrdered
         items={sets}
@@ -92,7 +92,7 @@ function Layers({ fields: { sets, overrides }, change }: GroupFormProps) {
         set={set => set !== '' && change({ overrides: [...overrides, { set, where: '' }] })}
         choices={[['', 'add a ConfigSet'], ...free]}
       />
-      <Chosen
+      <SelectedItems
         label="Selected overrides"
         isOrdered
         items={overrides}
@@ -111,12 +111,12 @@ function Layers({ fields: { sets, overrides }, change }: GroupFormProps) {
             }
           />
         )}
-      </Chosen>
+      </SelectedItems>
     </>
   )
 }
 
-interface ChosenProps<Item> {
+interface SelectedItemsProps<Item> {
   readonly label: string
   readonly items: readonly Item[]
   readonly nameOf: (item: Item) => string
@@ -126,7 +126,14 @@ interface ChosenProps<Item> {
   readonly children?: (item: Item, at: number) => ComponentChildren
 }
 
-function Chosen<Item>({ label, items, nameOf, set, isOrdered = false, children }: ChosenProps<Item>) {
+function SelectedItems<Item>({
+  label,
+  items,
+  nameOf,
+  set,
+  isOrdered = false,
+  children,
+}: SelectedItemsProps<Item>) {
   if (items.length === 0) return null
   return (
     <ol class="form-layers" aria-label={label}>

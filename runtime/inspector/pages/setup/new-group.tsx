@@ -1,9 +1,9 @@
 import { useList } from '../../app/list.ts'
 import { useStoredDraft } from '../../data/stored-drafts.ts'
-import { Field, wordsIn } from '../../parts/form.tsx'
+import { Field, splitList } from '../../parts/form.tsx'
 import { Loaded } from '../../parts/panel.tsx'
 import { groupHref } from '../../parts/format-text.ts'
-import { Declare } from './declare.tsx'
+import { ResourceForm } from './declare.tsx'
 import { documentOf } from './documents.ts'
 import { GroupForm } from './group-form.tsx'
 import { type GroupFields, groupProblem, withGroupFields } from './group-manifest.ts'
@@ -48,13 +48,13 @@ function NewGroupForm() {
   const change = (part: Partial<Draft>): void => keep({ ...draft, ...part }, { ...draft, ...part })
   const name = draft.name.trim()
   return (
-    <Declare
+    <ResourceForm
       document={withGroupFields(
-        documentOf('Group', { name }, { processes: wordsIn(draft.processes) }),
+        documentOf('Group', { name }, { processes: splitList(draft.processes) }),
         draft,
       )}
       href={groupHref(name)}
-      lacks={name === '' ? 'enter a name' : groupProblem(draft)}
+      missingInput={name === '' ? 'enter a name' : groupProblem(draft)}
       effect={`This creates the group ${name} with policy ${draft.policy}. The group starts without nodes.`}
       done={() => keep(undefined)}
     >
@@ -66,6 +66,6 @@ function NewGroupForm() {
         value={draft.processes}
         set={text => change({ processes: text })}
       />
-    </Declare>
+    </ResourceForm>
   )
 }

@@ -4,7 +4,7 @@ import { useAll } from '../../app/list.ts'
 import { useStoredDraft } from '../../data/stored-drafts.ts'
 import { Field } from '../../parts/form.tsx'
 import { Loaded } from '../../parts/panel.tsx'
-import { Declare } from './declare.tsx'
+import { ResourceForm } from './declare.tsx'
 import { documentOf, optionsOf } from './documents.ts'
 import { OptionFields, useOptionValues } from './option-fields.tsx'
 
@@ -39,14 +39,14 @@ function PolicyForm({ builtIn }: { readonly builtIn: readonly PolicyView[] }) {
   const options = optionsOf(base?.options ?? {}, base?.with ?? {})
   const { given, wrong } = useOptionValues(options, typed)
   return (
-    <Declare
+    <ResourceForm
       document={documentOf(
         'Policy',
         { name },
         { uses, ...(Object.keys(given).length > 0 && { with: given }) },
       )}
       href={`/policies/${encodeURIComponent(name)}`}
-      lacks={name === '' ? 'enter a name' : wrong}
+      missingInput={name === '' ? 'enter a name' : wrong}
       effect={`This creates the policy ${name}. It has no effect until a group uses it.`}
       done={() => keep(undefined)}
     >
@@ -72,6 +72,6 @@ function PolicyForm({ builtIn }: { readonly builtIn: readonly PolicyView[] }) {
         typed={typed}
         change={part => change({ typed: { ...typed, ...part } })}
       />
-    </Declare>
+    </ResourceForm>
   )
 }

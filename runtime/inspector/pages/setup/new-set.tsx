@@ -1,11 +1,11 @@
 import type { Page } from '../../../core/contract/views.ts'
 import { useStoredDraft } from '../../data/stored-drafts.ts'
 import { useResource } from '../../data/resource.ts'
-import { useBlockerAt } from '../../data/session.ts'
+import { usePermissionBlocker } from '../../data/session.ts'
 import { Field } from '../../parts/form.tsx'
 import { namesText, pathHref, plural } from '../../parts/format-text.ts'
-import { isTypedSecret, type TypedText, valueOf } from '../config/typed-value.ts'
-import { Declare } from './declare.tsx'
+import { isTypedSecret, type TypedText, parseTypedText } from '../config/typed-value.ts'
+import { ResourceForm } from './declare.tsx'
 import { documentOf } from './documents.ts'
 import { TypeSelect } from '../config/value-field.tsx'
 
@@ -38,18 +38,18 @@ export function NewSet() {
   const path = draft.path.trim()
   const rows = draft.rows.filter(({ key, text }) => key !== '' || text !== '')
   const entries = rows.flatMap(row => {
-    const read = valueOf(row)
-    return 'wrong' in read || row.key.trim() === '' ? [] : [[row.key.trim(), read.value] as const]
+    const read = parseTypedText(row)
+    return 'problem' in read || row.key.trim() === '' ? [] : [[row.key.trim(), read.value] as const]
   })
   const secrets = rows.filter(hasSecret).map(({ key }) => key)
-  const denied = useBlockerAt(`configset${path.startsWith('/') ? path : '/'}`)
+  const denied = usePermissionBlocker(`configset${path.startsWith('/') ? path : '/'}`)
   return (
-    <Declare
+    <ResourceForm
       document={documentOf('ConfigSet', { path }, { entries: Object.fromEntries(entries) })}
       href={pathHref(path)}
       apiPath={`/config${path.split('/').map(encodeURIComponent).join('/')}/?limit=1`}
       denied={denied}
-      lacks={/^(\/[^/]+)+$/.test(path) ? problemIn(rows) : 'enter a path such as /shop/web'}
+      missingInput={/^(\/[^/]+)+$/.test(path) ? problemIn(rows) : 'enter a path such as /shop/web'}
       effect={`This creates ${path} with ${plural(entries.length, 'key')}.`}
       done={() => keep(undefined)}
     >
@@ -77,7 +77,7 @@ export function NewSet() {
           them. To seal a value yourself, omit it here and add it later on the ConfigSet’s page.
         </p>
       )}
-    </Declare>
+    </ResourceForm>
   )
 }
 
@@ -93,10 +93,10 @@ function problemIn(rows: readonly Row[]): string | undefined {
   const dropped = rows.find(({ isDropped }) => isDropped)
   if (dropped !== undefined) return `the value of ${dropped.key} was not saved, so enter it again`
   for (const row of rows) {
-    const read = valueOf(row)
+    const read = parseTypedText(row)
     // JSON parser errors quote the text, which may be a secret.
-    if ('wrong' in read)
-      return `the value of ${row.key} is invalid (${row.type === 'JSON' ? 'expected JSON' : read.wrong})`
+    if ('problem' in read)
+      return `the value of ${row.key} is invalid (${row.type === 'JSON' ? 'expected JSON' : read.problem})`
   }
   return undefined
 }

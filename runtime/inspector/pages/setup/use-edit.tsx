@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { useStoredDraft } from '../../data/stored-drafts.ts'
-import { useUnsent } from '../../data/unsent.ts'
+import { useUnsavedInput } from '../../data/unsent.ts'
 import { EntryChanges } from '../../parts/diff.tsx'
 import { type Declared, fieldChanges } from './documents.ts'
 
@@ -32,7 +32,7 @@ export function useEdit<Fields>(
 ): Edit<Fields> {
   const [draft, keep] = useStoredDraft<Pick<Edit<Fields>, 'base' | 'changed'>>(`edit/${name}`)
   const { base, changed } = draft ?? { base: current, changed: {} }
-  useUnsent(draft !== undefined)
+  useUnsavedInput(draft !== undefined)
   const discard = (): void => keep(undefined)
   const theirs = fieldChanges(base.document, current.document)
   const textIn = ({ document }: Base, field: string): string =>

@@ -7,7 +7,7 @@ import { Heading, ProblemNotice } from '../../parts/panel.tsx'
 export function SignInPage() {
   const [problem, setProblem] = useState<Problem | undefined>(refusedSignIn.get())
   const signInOptions = useResource<{ readonly provider?: { readonly name: string } }>('/sign-in', {
-    isAtItsOwnTime: true,
+    hasOwnPointInTime: true,
   })
   const provider = signInOptions.data?.provider
   const leave = async (): Promise<void> => {

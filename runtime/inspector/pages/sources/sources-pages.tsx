@@ -3,7 +3,7 @@ import type { SourceState, SourceStatus, SourceView, SyncView } from '../../../c
 import { useAll } from '../../app/list.ts'
 import { send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
-import { Action, OnlyNow } from '../../parts/action.tsx'
+import { Action, LiveOnly } from '../../parts/action.tsx'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { type Column, LongTable, Table, ListTable } from '../../parts/table.tsx'
@@ -11,7 +11,7 @@ import { Age, Time } from '../../parts/time.tsx'
 import { addressHref, commitText, namesText, offerHref, plural } from '../../parts/format-text.ts'
 
 /** A poll that finds no change is not journaled and produces no event. */
-const ALWAYS = { isOpen: () => true } as const
+const ALWAYS_POLL = { isOpen: () => true } as const
 const TONES = {
   unknown: 'quiet',
   synced: 'good',
@@ -32,7 +32,7 @@ function Commit({ is }: { readonly is: string | undefined }) {
   return is === undefined ? <span class="quiet">none</span> : <code title={is}>{commitText(is)}</code>
 }
 
-function troubleOf({ failure, problems, kept }: SourceStatus): string {
+function summarizeProblems({ failure, problems, kept }: SourceStatus): string {
   const files = new Set(problems.map(({ file }) => file)).size
   const parts = [files > 0 && plural(files, 'invalid file'), kept.length > 0 && `${kept.length} not pruned`]
   return failure ?? parts.filter(Boolean).join(', ')
@@ -44,29 +44,29 @@ const columns: readonly Column<SourceView>[] = [
   { title: 'Commit', cell: ({ status }) => <Commit is={status.commit} /> },
   { title: 'Last poll', cell: ({ status }) => <Age at={status.lookedAt} /> },
   { title: 'Documents', cell: ({ status }) => status.documents.length, isNumber: true },
-  { title: 'Problem', cell: ({ status }) => <span class="reason">{troubleOf(status)}</span> },
+  { title: 'Problem', cell: ({ status }) => <span class="reason">{summarizeProblems(status)}</span> },
 ]
 
 export function SourcesPage() {
   return (
     <>
       <Heading title="Sources" />
-      <OnlyNow what="Sources">
+      <LiveOnly what="Sources">
         <SourcesList />
-      </OnlyNow>
+      </LiveOnly>
     </>
   )
 }
 
 function SourcesList() {
-  const sources = useAll<SourceView>('/sources', ALWAYS)
+  const sources = useAll<SourceView>('/sources', ALWAYS_POLL)
   return (
     <ListTable
       of={sources}
       caption="Sources"
       empty="No sources yet. A Source syncs offers, rules, schemas, teams and policies from a Git repository or folder. Create one with konor apply -f FILE."
       keyOf={({ name }) => name}
-      wordsOf={({ name, status }) => `${name} ${status.state}`}
+      searchTextOf={({ name, status }) => `${name} ${status.state}`}
       columns={columns}
     />
   )
@@ -76,15 +76,15 @@ export function SourcePage({ name }: { readonly name: string }) {
   return (
     <>
       <Heading title={name} kind="source" />
-      <OnlyNow what="Sources">
+      <LiveOnly what="Sources">
         <SourceDetails name={name} />
-      </OnlyNow>
+      </LiveOnly>
     </>
   )
 }
 
 function SourceDetails({ name }: { readonly name: string }) {
-  const source = useResource<SourceView>(sourceHref(name), ALWAYS)
+  const source = useResource<SourceView>(sourceHref(name), ALWAYS_POLL)
   const [synced, setSynced] = useState<SyncView & { readonly atMs: number }>()
   const sync = async (): Promise<void> =>
     setSynced({
@@ -177,7 +177,7 @@ function Findings({ of: { problems, kept, documents } }: { readonly of: SourceSt
           empty="No documents have been synced from this source."
           rows={documents}
           keyOf={({ address }) => address}
-          wordsOf={({ address, file }) => `${address} ${file}`}
+          searchTextOf={({ address, file }) => `${address} ${file}`}
           isAll
           columns={[
             { title: 'Document', cell: ({ address }) => <DocumentLink address={address} /> },

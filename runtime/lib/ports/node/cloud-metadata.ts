@@ -1,6 +1,6 @@
 import type { Clock } from '../clock.ts'
 import type { Logger } from '../logger.ts'
-import { textOf } from '../http-response.ts'
+import { readBodyText } from '../http-response.ts'
 
 /** Total timeout for all requests. It limits the delay on a machine that only appears to be in a cloud. */
 const METADATA_TIMEOUT_MS = 1_000
@@ -40,8 +40,8 @@ const CLOUDS: Readonly<Record<string, (request: MetadataRequest) => Promise<Fact
   },
   async gcp(request) {
     const headers = { 'metadata-flavor': 'Google' }
-    const zone = lastOf(await request('/computeMetadata/v1/instance/zone', headers))
-    const instanceType = lastOf(await request('/computeMetadata/v1/instance/machine-type', headers))
+    const zone = lastSegment(await request('/computeMetadata/v1/instance/zone', headers))
+    const instanceType = lastSegment(await request('/computeMetadata/v1/instance/machine-type', headers))
     return { region: zone.replace(/-[a-z]$/, ''), zone, instanceType }
   },
   async azure(request) {
@@ -82,12 +82,12 @@ export async function readCloudMetadata(
       signal: timeout.signal,
     })
     if (!response.ok) throw new Error(`the metadata service returned ${response.status} for ${path}`)
-    const text = await textOf(response, METADATA_BYTES_MAX)
+    const text = await readBodyText(response, METADATA_BYTES_MAX)
     if (text === undefined) throw new Error("the metadata service's response is too large")
     return text.trim()
   }
   try {
-    return textsIn(await cloud(request))
+    return printableFields(await cloud(request))
   } catch (err) {
     logger.warn(
       { err, provider },
@@ -109,12 +109,12 @@ function fieldsIn(text: string): Facts {
 }
 
 /** Returns the last segment of a path such as `projects/1/zones/europe-west1-b`. */
-function lastOf(path: string): string {
+function lastSegment(path: string): string {
   return path.slice(path.lastIndexOf('/') + 1)
 }
 
 /** Retains only short printable strings, because they become labels and table columns. */
-function textsIn(facts: Facts): Record<string, string> {
+function printableFields(facts: Facts): Record<string, string> {
   const texts: Record<string, string> = {}
   for (const [name, value] of Object.entries(facts))
     if (typeof value === 'string' && /^[\x21-\x7e]+$/.test(value))

@@ -7,13 +7,13 @@ const ALWAYS_DIRECT = ['localhost', '127.0.0.0/8', '::1', '0.0.0.0', '::', 'svc'
 
 /** The proxy for a request, from `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`. Undefined means a direct connection. */
 export function proxyFor(target: URL, variables: Variables): URL | undefined {
-  const proxy = proxyIn(valueOf(variables, `${target.protocol.slice(0, -1)}_proxy`))
+  const proxy = proxyIn(readVariable(variables, `${target.protocol.slice(0, -1)}_proxy`))
   if (proxy === undefined) return undefined
   const host = target.hostname.replaceAll(/^\[|\]$|\.$/g, '')
   const port = target.port || (target.protocol === 'https:' ? '443' : '80')
   const exceptions = [
     ...ALWAYS_DIRECT,
-    ...valueOf(variables, 'no_proxy')
+    ...readVariable(variables, 'no_proxy')
       .toLowerCase()
       .split(/[\s,]+/),
   ]
@@ -23,7 +23,9 @@ export function proxyFor(target: URL, variables: Variables): URL | undefined {
 /** Returns a warning for each variable that is not an HTTP proxy URL. Omits the value, which may contain a password. */
 export function proxyWarnings(variables: Variables): readonly string[] {
   return ['https_proxy', 'http_proxy']
-    .filter(name => valueOf(variables, name) !== '' && proxyIn(valueOf(variables, name)) === undefined)
+    .filter(
+      name => readVariable(variables, name) !== '' && proxyIn(readVariable(variables, name)) === undefined,
+    )
     .map(
       name =>
         `${name.toUpperCase()} is ignored for HTTP requests: expected http[s]://[USER:PASSWORD@]HOST:PORT`,
@@ -31,7 +33,7 @@ export function proxyWarnings(variables: Variables): readonly string[] {
 }
 
 /** The lower-case name wins, as in curl and Git. */
-function valueOf(variables: Variables, name: string): string {
+function readVariable(variables: Variables, name: string): string {
   return (variables[name] || variables[name.toUpperCase()] || '').trim()
 }
 

@@ -1,5 +1,5 @@
 import type { Clock } from '../../../lib/ports/clock.ts'
-import { textOf } from '../../../lib/ports/http-response.ts'
+import { readBodyText } from '../../../lib/ports/http-response.ts'
 import { outboundFetch } from '../../../lib/ports/node/outbound-fetch.ts'
 import type { WebAddress } from '../web-address.ts'
 import {
@@ -88,7 +88,11 @@ async function probeUrl(
     const response = await outboundFetch(endpoint, { redirect: 'manual', headers, signal: ended })
     const how = `returned ${response.status}`
     if (response.ok)
-      return { verdict: 'passed', how, value: numberIn((await textOf(response, PROBE_BYTES_MAX)) ?? '') }
+      return {
+        verdict: 'passed',
+        how,
+        value: numberIn((await readBodyText(response, PROBE_BYTES_MAX)) ?? ''),
+      }
     await response.body?.cancel()
     return { verdict: UNHEALTHY_STATUSES.has(response.status) ? 'failed' : 'unknown', how }
   } catch {

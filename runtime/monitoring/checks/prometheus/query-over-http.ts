@@ -1,6 +1,6 @@
 import { isMap } from '../../../../actors/vocabulary/is-map.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
-import { textOf } from '../../../lib/ports/http-response.ts'
+import { readBodyText } from '../../../lib/ports/http-response.ts'
 import { outboundFetch } from '../../../lib/ports/node/outbound-fetch.ts'
 import { tryParseJson } from '../../../lib/ports/try-parse-json.ts'
 import type { WebAddress } from '../web-address.ts'
@@ -30,14 +30,14 @@ export function queryOverHttp(address: WebAddress, clock: Clock): QueryPrometheu
 }
 
 /** `passing` marks a transient failure, such as a Prometheus restart. */
-type Attempted = PrometheusResult | { readonly failure: string; readonly passing: true }
+type AttemptResult = PrometheusResult | { readonly failure: string; readonly passing: true }
 
 async function queryOnce(
   { endpoint, authorization, host }: WebAddress,
   clock: Clock,
   query: string,
   closing: AbortSignal,
-): Promise<Attempted> {
+): Promise<AttemptResult> {
   const server = `Prometheus at ${host}`
   const attempt = new AbortController()
   const abort = (): void => attempt.abort()
@@ -67,13 +67,13 @@ async function queryOnce(
   }
 }
 
-async function resultOf(response: Response, server: string): Promise<Attempted> {
+async function resultOf(response: Response, server: string): Promise<AttemptResult> {
   const { status } = response
   if (status === 401 || status === 403) {
     await response.body?.cancel()
     return { failure: `${server} rejected the credentials in --prometheus (${status})` }
   }
-  const text = await textOf(response, RESPONSE_BYTES_MAX)
+  const text = await readBodyText(response, RESPONSE_BYTES_MAX)
   if (text === undefined) return { failure: `${server} returned more than ${RESPONSE_BYTES_MAX} bytes` }
   const answer = parseResponse(status, text, server)
   return status >= 502 && 'failure' in answer ? { ...answer, passing: true } : answer
@@ -100,12 +100,12 @@ function parseResponse(status: number, text: string, server: string): Prometheus
     return { failure: `the query returns a ${String(resultType)} instead of one number per series` }
   const samples: readonly unknown[] =
     resultType === 'scalar' ? [result] : result.map(series => fieldsOf(series)['value'])
-  const values = samples.map(valueOf).filter(value => !Number.isNaN(value))
+  const values = samples.map(sampleValue).filter(value => !Number.isNaN(value))
   return values.length === 0 ? { failure: `${server} returned no data for the query` } : { values }
 }
 
 /** A sample is `[time, "number as text"]`. */
-function valueOf(sample: unknown): number {
+function sampleValue(sample: unknown): number {
   const text: unknown = Array.isArray(sample) ? sample[1] : undefined
   if (text === '+Inf') return Infinity
   if (text === '-Inf') return -Infinity

@@ -3,11 +3,11 @@ export interface FlappingConfig {
   /** Number of liveness changes within the window that raises the alert. */
   readonly transitionsMin: number
   /** The alert clears at or below this number of changes. The gap to `transitionsMin` provides hysteresis. */
-  readonly transitionsCalm: number
+  readonly transitionsToClear: number
 }
 
 /** Raises after three outages and recoveries in ten minutes. Clears after a window with at most one change. */
-export const FLAPPING: FlappingConfig = { windowMs: 600_000, transitionsMin: 6, transitionsCalm: 1 }
+export const FLAPPING: FlappingConfig = { windowMs: 600_000, transitionsMin: 6, transitionsToClear: 1 }
 
 export interface FlappingState {
   readonly isRaised: boolean
@@ -37,7 +37,7 @@ export function detectFlapping(
   if (!isRaised && changedAtMs.length >= config.transitionsMin)
     return { isRaised: true, changedAtMs, sinceMs }
   const isObserved = nowMs - sinceMs >= config.windowMs
-  if (isRaised && isObserved && changedAtMs.length <= config.transitionsCalm)
+  if (isRaised && isObserved && changedAtMs.length <= config.transitionsToClear)
     return { isRaised: false, changedAtMs, sinceMs }
   return { isRaised, changedAtMs, sinceMs }
 }

@@ -14,7 +14,7 @@ export interface RisingConfig {
   readonly recent: number
   readonly highMin: number
   /** The alert clears when all recent samples are below this multiple of the baseline. */
-  readonly calmFactor: number
+  readonly clearFactor: number
   /** After this many samples with an active alert, the detector resets and learns a new baseline. */
   readonly acceptAfter: number
 }
@@ -31,7 +31,7 @@ export const RISING: RisingConfig = {
   floorMs: 5,
   recent: 6,
   highMin: 5,
-  calmFactor: 1.5,
+  clearFactor: 1.5,
   acceptAfter: 8_640,
 }
 
@@ -67,8 +67,8 @@ export function resumeRising(config: RisingConfig, baselineMs: number): RisingSt
 export function detectRising(config: RisingConfig, before: RisingState, sampleMs: number): RisingState {
   const recentMs = [...before.recentMs, sampleMs].slice(-config.recent)
   return before.isRaised
-    ? whileRaised(config, before, recentMs)
-    : whileCalm(config, before, recentMs, sampleMs)
+    ? stepWhileRaised(config, before, recentMs)
+    : stepWhileClear(config, before, recentMs, sampleMs)
 }
 
 /** Returns the threshold above which a sample is high. */
@@ -80,7 +80,7 @@ export function highAboveMs(config: RisingConfig, { baselineMs, deviationMs }: R
   )
 }
 
-function whileCalm(
+function stepWhileClear(
   config: RisingConfig,
   before: RisingState,
   recentMs: readonly number[],
@@ -94,16 +94,20 @@ function whileCalm(
   const weight = 1 / Math.min(before.samples + 1, config.memorySamples)
   const takenMs = isLearned ? Math.min(sampleMs, limitMs) : sampleMs
   const baselineMs = before.baselineMs + weight * (takenMs - before.baselineMs)
-  const strayedMs = before.samples === 0 ? 0 : Math.abs(takenMs - before.baselineMs)
-  const deviationMs = before.deviationMs + weight * (strayedMs - before.deviationMs)
+  const distanceMs = before.samples === 0 ? 0 : Math.abs(takenMs - before.baselineMs)
+  const deviationMs = before.deviationMs + weight * (distanceMs - before.deviationMs)
   const samples = Math.min(before.samples + 1, config.memorySamples)
   return { ...before, samples, baselineMs, deviationMs, recentMs }
 }
 
-function whileRaised(config: RisingConfig, before: RisingState, recentMs: readonly number[]): RisingState {
+function stepWhileRaised(
+  config: RisingConfig,
+  before: RisingState,
+  recentMs: readonly number[],
+): RisingState {
   if (before.raisedFor + 1 >= config.acceptAfter) return RISING_START
-  const calmBelowMs = Math.max(before.baselineMs * config.calmFactor, before.baselineMs + config.floorMs)
-  const isCalm = recentMs.length === config.recent && recentMs.every(ms => ms <= calmBelowMs)
-  if (!isCalm) return { ...before, recentMs, raisedFor: before.raisedFor + 1 }
+  const clearBelowMs = Math.max(before.baselineMs * config.clearFactor, before.baselineMs + config.floorMs)
+  const isRecovered = recentMs.length === config.recent && recentMs.every(ms => ms <= clearBelowMs)
+  if (!isRecovered) return { ...before, recentMs, raisedFor: before.raisedFor + 1 }
   return { ...before, recentMs, isRaised: false, raisedFor: 0 }
 }

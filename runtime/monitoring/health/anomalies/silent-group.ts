@@ -3,13 +3,18 @@ export interface SilentConfig {
   readonly silentAfterMs: number
   /** Shares of silent members at which the alert is raised and cleared. */
   readonly shareMin: number
-  readonly shareCalm: number
+  readonly shareToClear: number
   /** Number of consecutive evaluations that must agree. */
   readonly evaluations: number
 }
 
 /** Raises when at least half of a group has been silent for a minute, in two consecutive evaluations. */
-export const SILENT: SilentConfig = { silentAfterMs: 60_000, shareMin: 0.5, shareCalm: 0.25, evaluations: 2 }
+export const SILENT: SilentConfig = {
+  silentAfterMs: 60_000,
+  shareMin: 0.5,
+  shareToClear: 0.25,
+  evaluations: 2,
+}
 
 /** The number of a group's nodes that should send heartbeats (not left or removed), and the number of silent ones. */
 export interface GroupSilence {
@@ -37,7 +42,7 @@ export function detectSilent(
   { members, silent }: GroupSilence,
 ): SilentState {
   const share = members === 0 ? 0 : silent / members
-  const contradicts = before.isRaised ? share <= config.shareCalm : share >= config.shareMin
+  const contradicts = before.isRaised ? share <= config.shareToClear : share >= config.shareMin
   const against = contradicts ? before.against + 1 : 0
   if (against < config.evaluations) return { ...before, against }
   return startSilent(!before.isRaised)

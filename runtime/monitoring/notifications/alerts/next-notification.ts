@@ -10,7 +10,7 @@ const GROUP_WAIT_MS = 12_000
 /** Maximum delay of the first alert while more of its kind keep arriving. */
 const GROUP_WAIT_MS_MAX = 60_000
 /** How long an alert that was raised and cleared while a receiver was unreachable is still reported. */
-const PASSED_AGE_MS_MAX = 86_400_000
+const CLEARED_AGE_MS_MAX = 86_400_000
 /** Maximum number of alerts that a notification lists. The rest are only counted. */
 const ALERTS_NAMED_MAX = 8
 const CHANGES_NAMED_MAX = 3
@@ -56,7 +56,7 @@ function byKind(alerts: readonly AlertContext[]): ReadonlyMap<string, readonly A
 
 function isUnreported(alert: AlertContext, { toldSeq, sinceMs }: ReceiverContext, nowMs: number): boolean {
   if (latestRaise(alert).seq <= (toldSeq[alert.kind] ?? 0)) return false
-  return alert.clearedAtMs === null || alert.clearedAtMs > Math.max(sinceMs, nowMs - PASSED_AGE_MS_MAX)
+  return alert.clearedAtMs === null || alert.clearedAtMs > Math.max(sinceMs, nowMs - CLEARED_AGE_MS_MAX)
 }
 
 function hasWaited(unreported: readonly AlertContext[], nowMs: number): boolean {
@@ -106,11 +106,13 @@ function firstResolved(
   kinds: ReadonlyMap<string, readonly AlertContext[]>,
   nowMs: number,
 ): AlertNotification | undefined {
-  const isOf = ({ fromSeq, toSeq }: Incident, alert: AlertContext): boolean =>
+  const belongsToIncident = ({ fromSeq, toSeq }: Incident, alert: AlertContext): boolean =>
     latestRaise(alert).seq >= fromSeq && latestRaise(alert).seq <= toSeq
-  const over = open.find(one => !kinds.get(one.kind)?.some(alert => isRaised(alert) && isOf(one, alert)))
+  const over = open.find(
+    one => !kinds.get(one.kind)?.some(alert => isRaised(alert) && belongsToIncident(one, alert)),
+  )
   if (over === undefined) return undefined
-  const alerts = kinds.get(over.kind)?.filter(alert => isOf(over, alert)) ?? []
+  const alerts = kinds.get(over.kind)?.filter(alert => belongsToIncident(over, alert)) ?? []
   const endsMs = alerts.map(({ clearedAtMs }) => clearedAtMs ?? nowMs)
   return {
     ...over,

@@ -3,7 +3,12 @@ import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { AlertTestView } from '../../../core/contract/analytics-views.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
 import type { DeliveryResult } from '../../../lib/webhook/delivery.ts'
-import { createClosing, DELIVERY_OUTCOMES, type PostingOptions, type WebhookStep } from '../posting-step.ts'
+import {
+  createAbortController,
+  DELIVERY_OUTCOMES,
+  type PostingOptions,
+  type WebhookStep,
+} from '../posting-step.ts'
 import type { Receiver } from './receivers.ts'
 import { sendNotification } from './send-notification.ts'
 
@@ -27,7 +32,7 @@ export interface NotificationStep extends WebhookStep {
 /** Delivers notifications. Each receiver has at most one pending, so a dead or slow receiver delays only its own. */
 export function createNotificationStep(options: NotificationStepOptions): NotificationStep {
   const { receivers, cluster, label, publicUrl, clock, post, logger, onAttempt } = options
-  const closing = createClosing()
+  const closing = createAbortController()
   // A reload creates new receiver objects, which ends their pauses.
   const pauses = new WeakMap<Receiver, { readonly untilMs: number; readonly outcome: string }>()
   const send = async (receiver: Receiver, notification: AlertNotification): Promise<DeliveryResult> => {

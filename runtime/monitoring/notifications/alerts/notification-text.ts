@@ -1,6 +1,6 @@
 import type { AlertNotification } from '../../../../actors/receiver/statechart.ts'
 import { pageOfSubject } from '../../../core/contract/inspector-sections.ts'
-import { cutText, oneLine } from '../chat-body.ts'
+import { truncateText, oneLine } from '../chat-body.ts'
 import { firstLineOf } from '../../../core/contract/change-message.ts'
 
 /** With these limits, the longest notification fits in one Slack block without losing its advice. */
@@ -142,7 +142,7 @@ export function notificationText(
   const status = STATUS_LABELS[event === 'raised' ? severity : event]
   const title = `[${name}] ${status}: ${KINDS[kind]?.title ?? kind}${times}${about}`
   return {
-    title: cutText(oneLine(title), TITLE_LENGTH_MAX),
+    title: truncateText(oneLine(title), TITLE_LENGTH_MAX),
     lines: [...eventLines(notification), ...closingLines(notification, names)].map(oneLine),
     ...(publicUrl === undefined ? {} : { link: `${publicUrl}${pathOf(notification)}` }),
   }
@@ -150,14 +150,14 @@ export function notificationText(
 
 function eventLines({ count, summaries, changes }: AlertNotification): readonly string[] {
   const listed = summaries.map(one =>
-    count === 1 ? cutText(one, ONLY_SUMMARY_LENGTH_MAX) : `• ${cutText(one, SUMMARY_LENGTH_MAX)}`,
+    count === 1 ? truncateText(one, ONLY_SUMMARY_LENGTH_MAX) : `• ${truncateText(one, SUMMARY_LENGTH_MAX)}`,
   )
   const unlisted = count - listed.length
   return [
     ...listed,
     ...(listed.length > 0 && unlisted > 0 ? [`• and ${unlisted} more: run konor get alerts`] : []),
     ...changes.map(({ job, by, message }) =>
-      cutText(
+      truncateText(
         `Changed by ${by} in job ${job}${message === null ? '' : `: “${firstLineOf(message)}”`}`,
         CHANGE_LENGTH_MAX,
       ),

@@ -56,12 +56,12 @@ async function lead(t: ExecutionContext, world: ReturnType<typeof createWorld>) 
     logger: { ...silentLogger, warn: (_, line) => void world.warnings.push(line) },
     analytics: {
       post: world.post,
-      people: { receivers: () => world.receivers, label: 'prod', publicUrl: 'https://konor.invalid' },
+      notifications: { receivers: () => world.receivers, label: 'prod', publicUrl: 'https://konor.invalid' },
       webhooks: { targets: [webhookOf('https://chat.invalid/signed')], secrets: () => ['s'.repeat(16)] },
       anomalies: { ...ANOMALIES, silent: { ...ANOMALIES.silent, silentAfterMs: 1e9 } },
     },
   })
-  const condition = { kind: 'low-disk', whyOver: 'it is calm', evaluate: () => world.findings }
+  const condition = { kind: 'low-disk', clearReason: 'it is calm', evaluate: () => world.findings }
   const { bulletin, webhook } = opened.postingFor(leader, 'c1')
   const idle = { ...bulletin, perform: () => new Promise<never>(() => {}) }
   // The test kit's leader runs the other steps.

@@ -41,7 +41,7 @@ export function parseReceivers(text: string, file: string, readFile: (file: stri
   const refuse: Refuse = why => {
     throw new KonorError('KONOR_CLI_USAGE', `--alert-receivers ${file}: ${why}`)
   }
-  const all = valueOf(text, refuse) ?? ''
+  const all = parseReceiversYaml(text, refuse) ?? ''
   // A file that was truncated during a write must not silence every receiver.
   if (all === '') refuse('the file is empty. To configure no receivers, write {}')
   if (!isMap(all)) return refuse('expected a map of names to receivers, such as ops: { type: slack, url: … }')
@@ -54,7 +54,7 @@ export function parseReceivers(text: string, file: string, readFile: (file: stri
   })
 }
 
-function valueOf(text: string, refuse: Refuse): unknown {
+function parseReceiversYaml(text: string, refuse: Refuse): unknown {
   // Parse every value as a string, so that a numeric password keeps its leading zeros.
   const document = parseDocument(text, { schema: 'failsafe', logLevel: 'error' })
   const [fault] = [...document.errors, ...document.warnings]

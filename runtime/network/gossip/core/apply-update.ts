@@ -1,5 +1,5 @@
 import { applyUpdateAboutSelf } from './own-record.ts'
-import { compareLives, endsEpoch, isBeyond, type MemberRecord } from './member-record.ts'
+import { compareMemberVersions, endsEpoch, isImplausiblyAhead, type MemberRecord } from './member-record.ts'
 import type { MemberState } from './member-state.ts'
 import type { MemberId, Update } from './messages.ts'
 import {
@@ -20,7 +20,7 @@ import {
 export type Via = 'subject' | 'gossip' | 'sync'
 
 /** Accusers needed for a member to accept `dead` without running its own suspicion timer. */
-const DECLARERS_WANTED = 2
+const DEAD_ACCUSERS_MIN = 2
 
 /**
  * Merges an update about a member. Merging is commutative and idempotent: the precedence is epoch, then graceful
@@ -39,16 +39,16 @@ export function applyUpdate(state: MemberState, update: Update, via: Via): void 
 }
 
 function applyAlive(state: MemberState, stored: MemberRecord | undefined, update: Update, via: Via): void {
-  const later = stored === undefined ? 1 : compareLives(update, stored)
+  const later = stored === undefined ? 1 : compareMemberVersions(update, stored)
   if (later < 0) return
   if (stored !== undefined && later === 0 && stored.status !== 'candidate')
-    return enrich(state, stored, update)
+    return addSignature(state, stored, update)
   const proof = proofOf(state, update, via)
   if (proof === 'forged') return
-  const believed =
+  const isTrusted =
     proof !== 'hearsay' ||
     (state.seal === undefined && (stored?.status === 'alive' || stored?.status === 'suspect'))
-  if (!believed) {
+  if (!isTrusted) {
     if (stored !== undefined && needsSignedUpdate(state, stored, update)) return
     if (stored?.status === 'alive' || stored?.status === 'suspect' || update.address === undefined) return
     if (later > 0 || stored?.address === '') {
@@ -57,8 +57,8 @@ function applyAlive(state: MemberState, stored: MemberRecord | undefined, update
     }
     return
   }
-  becomeAlive(state, toLiving(update, stored, proof === 'signed'))
-  applyEarly(state, update.id)
+  becomeAlive(state, toAliveMember(update, stored, proof === 'signed'))
+  applyEarlyAccusation(state, update.id)
   if (stored?.status === 'candidate' && later === 0 && stored.accusers.length > 0) {
     const joined = state.table.get(update.id)
     if (joined !== undefined) becomeSuspect(state, joined, update, stored.accusers)
@@ -66,7 +66,7 @@ function applyAlive(state: MemberState, stored: MemberRecord | undefined, update
 }
 
 /** Adds the signature to an `alive` record that was learned first-hand, so that it can be gossiped. */
-function enrich(state: MemberState, stored: MemberRecord, update: Update): void {
+function addSignature(state: MemberState, stored: MemberRecord, update: Update): void {
   if (stored.status !== 'alive' || stored.signature !== undefined || update.signature === undefined) return
   if (proofOf(state, update, 'gossip') !== 'signed') return
   const record: MemberRecord = {
@@ -98,10 +98,10 @@ function applyAccusation(
   via: Via,
 ): void {
   const { accusers = [] } = update
-  const later = stored === undefined ? 1 : compareLives(update, stored)
+  const later = stored === undefined ? 1 : compareMemberVersions(update, stored)
   if (later < 0 || (stored?.status === 'dead' && later === 0)) return
   if (stored !== undefined && needsSignedUpdate(state, stored, update)) return state.early.hold(update)
-  if (update.state === 'dead' && via !== 'sync' && accusers.length >= DECLARERS_WANTED)
+  if (update.state === 'dead' && via !== 'sync' && accusers.length >= DEAD_ACCUSERS_MIN)
     return becomeDead(state, stored ?? unknown(update), update, accusers)
   if (stored?.status !== 'alive' && stored?.status !== 'suspect') {
     accuseUnproven(state, stored, update, later)
@@ -112,7 +112,7 @@ function applyAccusation(
 }
 
 /** Applies an accusation that arrived before the member's new epoch was known. */
-function applyEarly(state: MemberState, id: MemberId): void {
+function applyEarlyAccusation(state: MemberState, id: MemberId): void {
   const stored = state.table.get(id)
   const early = stored === undefined ? undefined : state.early.take(id, stored)
   // Treat it as a sync. The member is responsive, so it gets a chance to refute before it counts as dead.
@@ -121,7 +121,7 @@ function applyEarly(state: MemberState, id: MemberId): void {
 
 /** With signed records, only a known member itself can advance its epoch. */
 function needsSignedUpdate(state: MemberState, stored: MemberRecord, update: Update): boolean {
-  return state.seal !== undefined && stored.joined && isBeyond(update, stored)
+  return state.seal !== undefined && stored.joined && isImplausiblyAhead(update, stored)
 }
 
 function accuseUnproven(
@@ -164,7 +164,7 @@ function proofOf(
   return via === 'subject' && state.seal === undefined ? 'first-hand' : 'hearsay'
 }
 
-function toLiving(update: Update, stored: MemberRecord | undefined, signed: boolean): AliveMember {
+function toAliveMember(update: Update, stored: MemberRecord | undefined, signed: boolean): AliveMember {
   const { id, epoch, incarnation, metaHash, signature } = update
   return {
     id,

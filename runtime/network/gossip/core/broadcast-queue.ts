@@ -10,7 +10,7 @@ interface Entry {
 type Tier = Map<MemberId, Entry>
 
 /** Packing stops searching for smaller updates after this many did not fit. */
-const MISFITS_MAX = 8
+const OVERSIZED_SKIPS_MAX = 8
 /** Priority classes for equal transmission counts: dead and left, then suspect, then alive. */
 const CLASSES = 3
 
@@ -70,7 +70,7 @@ export class BroadcastQueue {
   take(roomBytes: number, limit: number, { unsentOnly = false, except = '' } = {}): Update[] {
     const taken: Entry[] = []
     let leftBytes = roomBytes
-    let misfits = 0
+    let oversizedSkips = 0
     const tiers = unsentOnly ? Math.min(CLASSES, this.#tiers.length) : this.#tiers.length
     for (let at = 0; at < tiers; at++) {
       const tier = this.#tiers[at]
@@ -80,14 +80,14 @@ export class BroadcastQueue {
         if (entry.sizeBytes <= leftBytes) {
           taken.push(entry)
           leftBytes -= entry.sizeBytes
-        } else if (++misfits >= MISFITS_MAX) return this.#sent(taken, limit)
+        } else if (++oversizedSkips >= OVERSIZED_SKIPS_MAX) return this.#sent(taken, limit)
       }
     }
     return this.#sent(taken, limit)
   }
 
   /** Counts one more transmission for those of `updates` that are still queued, and returns them. */
-  retake(updates: readonly Update[], limit: number): Update[] {
+  takeAgain(updates: readonly Update[], limit: number): Update[] {
     const again = updates.flatMap(update => {
       const entry = this.#entries.get(update.id)
       return entry?.update === update ? [entry] : []

@@ -8,14 +8,14 @@ const RETRY_MS = 1_000
 /** Maximum candidates awaiting verification. Further ones are dropped, and digest syncs rediscover them. */
 const CANDIDATES_MAX = 4_096
 
-interface Waiting {
+interface PendingCandidate {
   dueMs: number
   tries: number
 }
 
 /** Members known only through gossip, awaiting a direct response. */
 export class Candidates {
-  readonly #waiting = new Map<MemberId, Waiting>()
+  readonly #waiting = new Map<MemberId, PendingCandidate>()
   #nextMs = Infinity
 
   /** @param fraction a random number in [0, 1). */

@@ -116,7 +116,7 @@ export function suspicionMinMs(config: GossipConfig, members: number): number {
 }
 
 /** Returns the number of confirmations that a suspicion waits for, or 0 if too few members exist to provide them. */
-export function confirmationsAmong({ confirmations }: GossipConfig, members: number): number {
+export function requiredConfirmations({ confirmations }: GossipConfig, members: number): number {
   return members - 2 < confirmations ? 0 : confirmations
 }
 

@@ -6,7 +6,7 @@ const EVENTS_REMEMBERED_MAX = 512
 /** Maximum application events awaiting forwarding. The oldest is evicted. Membership updates have a separate queue. */
 const EVENTS_QUEUED_MAX = 64
 
-interface Waiting {
+interface QueuedEvent {
   readonly message: EventMessage
   transmissions: number
 }
@@ -14,7 +14,7 @@ interface Waiting {
 /** Tracks application events with a Lamport clock, a deduplication set and a forwarding queue. */
 export class EventLog {
   readonly #seen = new Map<string, true>()
-  #waiting: Waiting[] = []
+  #waiting: QueuedEvent[] = []
   #lamport = 0
 
   /** Returns the Lamport time for a new local event. */
@@ -39,7 +39,7 @@ export class EventLog {
 
   /** Returns the least transmitted event and counts one more transmission. */
   take(limit: number): EventMessage | undefined {
-    let least: Waiting | undefined
+    let least: QueuedEvent | undefined
     for (const waiting of this.#waiting) {
       if (least === undefined || waiting.transmissions < least.transmissions) least = waiting
     }

@@ -27,7 +27,7 @@ export class FlapDamper {
   }
 
   /** Records a death. Returns whether to announce it, which is false if the recovery was never announced. */
-  died(id: MemberId, nowMs: number): boolean {
+  recordDeath(id: MemberId, nowMs: number): boolean {
     const before = this.#deaths.get(id)
     const announced = !this.#waiting.delete(id)
     const quietMs = before === undefined ? 0 : this.#waitMs(before.count) + this.#dampingMs
@@ -39,7 +39,7 @@ export class FlapDamper {
   }
 
   /** Records a recovery. Returns whether to announce it now. Otherwise `due` returns the member later. */
-  returned(id: MemberId, nowMs: number): boolean {
+  recordReturn(id: MemberId, nowMs: number): boolean {
     const deaths = this.#deaths.get(id)
     if (deaths === undefined || deaths.count < 2) return true
     deaths.announceAtMs = nowMs + this.#waitMs(deaths.count)
@@ -48,7 +48,7 @@ export class FlapDamper {
   }
 
   /** Restarts the wait of a member that is suspected again. Returns whether it was waiting. */
-  doubted(id: MemberId, nowMs: number): boolean {
+  recordSuspicion(id: MemberId, nowMs: number): boolean {
     const deaths = this.#deaths.get(id)
     if (deaths === undefined || !this.#waiting.has(id)) return false
     deaths.announceAtMs = nowMs + this.#waitMs(deaths.count)
@@ -72,9 +72,9 @@ export class FlapDamper {
 
   /** Returns the members that have been healthy for long enough. */
   due(nowMs: number): MemberId[] {
-    const ripe = [...this.#waiting].filter(id => (this.#deaths.get(id)?.announceAtMs ?? 0) <= nowMs)
-    for (const id of ripe) this.#waiting.delete(id)
-    return ripe
+    const dueIds = [...this.#waiting].filter(id => (this.#deaths.get(id)?.announceAtMs ?? 0) <= nowMs)
+    for (const id of dueIds) this.#waiting.delete(id)
+    return dueIds
   }
 
   #waitMs(count: number): number {

@@ -3,7 +3,7 @@ import { announceSelf, ownUpdate } from './own-record.ts'
 import { isLive } from './member-record.ts'
 import type { MemberState } from './member-state.ts'
 import type { JoinMessage, MemberAddress, Sender, WelcomeMessage } from './messages.ts'
-import { remind, sendDatagram } from './send.ts'
+import { sendRecordToSubject, sendDatagram } from './send.ts'
 import { recordsIn, importRecords } from './synchronise.ts'
 
 /** Maximum seeds contacted. More than a few add nothing. */
@@ -31,7 +31,7 @@ export function answerJoin(state: MemberState, from: Sender, { record }: JoinMes
   applyUpdate(state, record, 'subject')
   const joined = state.table.get(from.id)
   // It was declared dead before it joined, so it must first refute that with a higher incarnation.
-  if (joined?.status === 'dead') return remind(state, from.id, from.address)
+  if (joined?.status === 'dead') return sendRecordToSubject(state, from.id, from.address)
   if (joined === undefined || !isLive(joined)) return
   const quietMs = WELCOME_QUIET_PERIODS * state.config.probeIntervalMs
   if (!state.notices.mayRepeat(`welcome/${from.id}`, state.nowMs, quietMs)) return

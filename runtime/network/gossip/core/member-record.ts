@@ -56,30 +56,30 @@ export function toView(record: MemberRecord): MemberView {
 }
 
 /** A member's logical version, which only that member advances. */
-export interface Life {
+export interface MemberVersion {
   readonly epoch: number
   readonly incarnation: number
 }
 
 /** Negative if `a` precedes `b`, and 0 if they are equal. Wall clocks are not involved. */
-export function compareLives(a: Life, b: Life): number {
+export function compareMemberVersions(a: MemberVersion, b: MemberVersion): number {
   return a.epoch - b.epoch || a.incarnation - b.incarnation
 }
 
 /**
  * How far an accusation may be ahead of its subject's known incarnation. Larger leaps could exhaust the incarnations.
  */
-const INCARNATION_LEAP_MAX = 2 ** 20
+const INCARNATION_JUMP_MAX = 2 ** 20
 
 /** Whether a claimed version is so far ahead of the known one that only the subject itself may claim it. */
-export function isBeyond(claimed: Life, known: Life): boolean {
+export function isImplausiblyAhead(claimed: MemberVersion, known: MemberVersion): boolean {
   if (claimed.epoch !== known.epoch) return claimed.epoch > known.epoch
-  return claimed.incarnation - known.incarnation > INCARNATION_LEAP_MAX
+  return claimed.incarnation - known.incarnation > INCARNATION_JUMP_MAX
 }
 
 /** Whether the member has left and `life` is not in a later epoch. Only a restart can follow a graceful leave. */
-export function endsEpoch(record: MemberRecord, life: Life): boolean {
-  return record.status === 'left' && life.epoch <= record.epoch
+export function endsEpoch(record: MemberRecord, version: MemberVersion): boolean {
+  return record.status === 'left' && version.epoch <= record.epoch
 }
 
 /** 32-bit FNV-1a (Fowler, Noll, Vo; RFC 9923). It only needs to find differences, because senders are authenticated. */
@@ -99,10 +99,10 @@ export function bucketOf(id: MemberId): number {
 export function recordHash(record: MemberRecord): number {
   if (record.status !== 'alive' && record.status !== 'suspect') return 0
   const withId = hashText(OFFSET_BASIS, record.id)
-  const isHearsay = record.status === 'alive' && record.signature === undefined
-  const status = isHearsay ? 'heard' : record.status
-  const withLife = hashText(withId, `/${record.epoch}/${record.incarnation}/${status}`)
-  return avalanche(withLife)
+  const isUnsigned = record.status === 'alive' && record.signature === undefined
+  const status = isUnsigned ? 'heard' : record.status
+  const withVersion = hashText(withId, `/${record.epoch}/${record.incarnation}/${status}`)
+  return avalanche(withVersion)
 }
 
 function hashText(start: number, text: string): number {

@@ -7,7 +7,7 @@ import type { EventLog } from './event-log.ts'
 import type { FlapDamper } from './flap-damper.ts'
 import type { MemberTable } from './member-table.ts'
 import type { MemberEvent, Output } from './step.ts'
-import type { MemberAddress, MemberId, RecordSeal } from './messages.ts'
+import type { MemberAddress, MemberId, RecordSigner } from './messages.ts'
 import type { ProbeOrder } from './probe-order.ts'
 import { setNewest } from '../../../lib/ports/bounded-map.ts'
 
@@ -30,7 +30,7 @@ export interface Schedule {
 export interface MemberState {
   readonly config: GossipConfig
   readonly random: GossipRandom
-  readonly seal: RecordSeal | undefined
+  readonly seal: RecordSigner | undefined
   readonly self: Self
   readonly table: MemberTable
   readonly order: ProbeOrder
@@ -43,7 +43,7 @@ export interface MemberState {
   readonly helping: HelperPings
   readonly early: EarlyAccusations
   readonly damper: FlapDamper
-  readonly notices: Notices
+  readonly notices: NoticeLimiter
   readonly schedule: Schedule
   seeds: readonly MemberAddress[]
   probe: Probe | undefined
@@ -101,7 +101,7 @@ export interface Self {
 const NOTICES_MAX = 1_024
 
 /** Rate-limits notices, so that a conflict or accusation is not repeated for every packet. */
-export class Notices {
+export class NoticeLimiter {
   readonly #sentAtMs = new Map<string, number>()
 
   /** Returns true and records the time, unless `what` was already sent within `quietMs`. */

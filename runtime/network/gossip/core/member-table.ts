@@ -63,7 +63,7 @@ export class MemberTable {
     const { id } = record
     const before = this.get(id)
     this.#changed.set(id, record)
-    this.#account(id, before, record)
+    this.#updateHashesAndCounts(id, before, record)
     if (before !== undefined || this.#base.slotById.has(id)) return undefined
     const slot = this.#free.pop() ?? this.#extra.length
     this.#extra[slot] = id
@@ -72,7 +72,7 @@ export class MemberTable {
   }
 
   delete(id: MemberId): void {
-    this.#account(id, this.get(id), undefined)
+    this.#updateHashesAndCounts(id, this.get(id), undefined)
     if (this.#base.slotById.has(id)) {
       this.#changed.set(id, undefined)
       return
@@ -122,7 +122,11 @@ export class MemberTable {
     for (const record of this.#changed.values()) if (record !== undefined) yield record
   }
 
-  #account(id: MemberId, before: MemberRecord | undefined, after: MemberRecord | undefined): void {
+  #updateHashesAndCounts(
+    id: MemberId,
+    before: MemberRecord | undefined,
+    after: MemberRecord | undefined,
+  ): void {
     const bucket = bucketOf(id)
     const added = after === undefined ? 0 : recordHash(after)
     const difference = added - (before === undefined ? 0 : recordHash(before))

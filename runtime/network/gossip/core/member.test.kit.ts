@@ -1,7 +1,7 @@
 import { SeededRandom } from '../../../lib/ports/seeded-random.ts'
 import { createMember, type Member } from './member.ts'
 import { TableBase } from './member-table.ts'
-import type { Message, RecordSeal, Sender, Update } from './messages.ts'
+import type { Message, RecordSigner, Sender, Update } from './messages.ts'
 import type { StepResult } from './step.ts'
 import { PRESETS } from './config.ts'
 
@@ -13,7 +13,7 @@ export const ID = {
   e: 'ee'.repeat(16),
 }
 export const PROOF = new Uint8Array([1])
-export const seal: RecordSeal = { sign: () => PROOF, verify: ({ signature }) => signature === PROOF }
+export const seal: RecordSigner = { sign: () => PROOF, verify: ({ signature }) => signature === PROOF }
 
 export function addressOf(id: string): string {
   return `${id.slice(0, 2)}:7602`

@@ -260,11 +260,11 @@ const updateLists: fc.Arbitrary<readonly Update[]> = fc
     incarnation: fc.nat(2),
     accuser: fc.constantFrom(ID.d, ID.e, 'ff'.repeat(16)),
   })
-  .map(({ accuser, state, ...life }) => {
-    const alive: Update = { state: 'alive', ...life, signature: PROOF, address: addressOf(life.id) }
+  .map(({ accuser, state, ...version }) => {
+    const alive: Update = { state: 'alive', ...version, signature: PROOF, address: addressOf(version.id) }
     if (state === 'alive') return [alive]
-    if (state === 'left') return [{ state, ...life, signature: PROOF }]
-    return [alive, { state, ...life, accusers: [accuser] }]
+    if (state === 'left') return [{ state, ...version, signature: PROOF }]
+    return [alive, { state, ...version, accusers: [accuser] }]
   })
 
 function viewAfter(list: readonly Update[]): unknown {
@@ -297,21 +297,21 @@ test('merging is commutative, associative and idempotent', t => {
 
 test("no member can advance another's epoch or exhaust its incarnations", t => {
   const far = [{ epoch: 2 ** 50 }, { incarnation: 2 ** 52 }]
-  for (const life of far) {
+  for (const version of far) {
     const member = memberAmong([ID.b, ID.c, ID.d], true)
     const accusers = [ID.b, ID.c]
-    deliver(member, from(ID.b), gossip(updateOf('dead', ID.d, { ...life, accusers })))
-    deliver(member, from(ID.b), gossip(updateOf('suspect', ID.d, { ...life, accusers })))
-    deliver(member, from(ID.b), gossip(updateOf('alive', ID.d, { ...life, address: 'evil:1' })))
-    deliver(member, { ...from(ID.d), ...life }, gossip())
+    deliver(member, from(ID.b), gossip(updateOf('dead', ID.d, { ...version, accusers })))
+    deliver(member, from(ID.b), gossip(updateOf('suspect', ID.d, { ...version, accusers })))
+    deliver(member, from(ID.b), gossip(updateOf('alive', ID.d, { ...version, address: 'evil:1' })))
+    deliver(member, { ...from(ID.d), ...version }, gossip())
     t.like(member.get(ID.d), { status: 'alive', epoch: 1, incarnation: 0, address: addressOf(ID.d) })
     // Updates about this member do not advance it either.
     for (const state of ['dead', 'suspect', 'alive', 'left'] as const)
-      deliver(member, from(ID.b), gossip(updateOf(state, ID.self, { ...life, accusers })))
+      deliver(member, from(ID.b), gossip(updateOf(state, ID.self, { ...version, accusers })))
     t.is(member.self.incarnation, 0)
     // It dies at its known version, and returns only with its own signed record.
     deliver(member, from(ID.b), gossip(updateOf('dead', ID.d, { accusers })))
-    deliver(member, from(ID.b), gossip(updateOf('dead', ID.d, { ...life, accusers })))
+    deliver(member, from(ID.b), gossip(updateOf('dead', ID.d, { ...version, accusers })))
     t.like(member.get(ID.d), { status: 'dead', epoch: 1, incarnation: 0 })
     const back = updateOf('alive', ID.d, { epoch: 2, address: addressOf(ID.d), signature: PROOF })
     deliver(member, from(ID.b), gossip(back))

@@ -9,12 +9,12 @@ import { FlapDamper } from './flap-damper.ts'
 import type { Input, StepResult } from './step.ts'
 import { startJoining } from './join.ts'
 import type { MemberRecord } from './member-record.ts'
-import { type MemberState, Notices, type SelfDescription } from './member-state.ts'
+import { type MemberState, NoticeLimiter, type SelfDescription } from './member-state.ts'
 import { MemberTable, type TableBase } from './member-table.ts'
 import { nextWakeMs, settle, tick, wakeFromSuspend } from './tick.ts'
 import { ProbeOrder } from './probe-order.ts'
 import { receive } from './receive.ts'
-import type { RecordSeal } from './messages.ts'
+import type { RecordSigner } from './messages.ts'
 import { escalateProbe, succeedProbe } from './run-probe.ts'
 
 export interface MemberOptions {
@@ -24,7 +24,7 @@ export interface MemberOptions {
   /** The member's monotonic start time. */
   readonly nowMs: number
   /** Signs and verifies `alive` and `left`. Without it, any known sender is trusted. */
-  readonly seal?: RecordSeal
+  readonly seal?: RecordSigner
   /** A view shared by many simulated members. It includes this member. */
   readonly base?: TableBase
 }
@@ -118,7 +118,7 @@ export function createMember(options: MemberOptions): Member {
     helping: new HelperPings(),
     early: new EarlyAccusations(),
     damper: new FlapDamper(config.flapDampingMs),
-    notices: new Notices(),
+    notices: new NoticeLimiter(),
     schedule: {
       probeAtMs: firstMs(config.probeIntervalMs),
       gossipAtMs: firstMs(config.gossipIntervalMs),

@@ -35,8 +35,8 @@ function asArray(update: Update): unknown[] {
   const bytes = (hex: string) => Buffer.from(hex, 'hex')
   const whole = (value: number) => (value > 0xffff_ffff ? BigInt(value) : value)
   const signature = update.signature === undefined ? null : Buffer.from(update.signature)
-  const life = [whole(update.epoch), whole(update.incarnation)]
-  const head = [0, signature === null ? bytes(update.id) : null, ...life]
+  const version = [whole(update.epoch), whole(update.incarnation)]
+  const head = [0, signature === null ? bytes(update.id) : null, ...version]
   if (update.state === 'left') return [...head, signature]
   if (update.state !== 'alive') return [...head, update.accusers?.map(bytes) ?? []]
   const metaHash = update.metaHash === undefined ? null : bytes(update.metaHash)

@@ -20,8 +20,8 @@ const INTEGER_BYTES_MAX = 9
  * underestimates, and overestimates only for non-ASCII text. The runtime's encoder is tested against it.
  * @param life the sender's version, which each message carries. Default: the largest possible.
  */
-export function messageSizeBytes(message: Message, life?: { epoch: number; incarnation: number }): number {
-  const lifeBytes = life === undefined ? 2 * INTEGER_BYTES_MAX : lifeSizeBytes(life)
+export function messageSizeBytes(message: Message, version?: { epoch: number; incarnation: number }): number {
+  const lifeBytes = version === undefined ? 2 * INTEGER_BYTES_MAX : versionSizeBytes(version)
   return DATAGRAM_OVERHEAD_BYTES + ENVELOPE_BYTES + ID_BYTES + lifeBytes + fieldsSizeBytes(message)
 }
 
@@ -34,7 +34,7 @@ export function messageSizeBytes(message: Message, life?: { epoch: number; incar
 export function updateSizeBytes(update: Update): number {
   const { accusers, address, metaHash, signature, state } = update
   const idBytes = signature === undefined ? ID_BYTES : NULL_BYTES
-  const commonBytes = ENVELOPE_BYTES + idBytes + lifeSizeBytes(update)
+  const commonBytes = ENVELOPE_BYTES + idBytes + versionSizeBytes(update)
   if (state === 'suspect' || state === 'dead') return commonBytes + idsBytes(accusers ?? [])
   const signatureBytes = optionalBytes(signature?.length)
   if (state === 'left') return commonBytes + signatureBytes
@@ -53,7 +53,7 @@ function fieldsSizeBytes(message: Message): number {
     }
     case 'ack': {
       const { heartbeat, loopLagMs, seq, subject, updates, viewHash } = message
-      const subjectBytes = subject === undefined ? NULL_BYTES : 1 + ID_BYTES + lifeSizeBytes(subject)
+      const subjectBytes = subject === undefined ? NULL_BYTES : 1 + ID_BYTES + versionSizeBytes(subject)
       const stateBytes = uintBytes(viewHash) + uintBytes(loopLagMs)
       return (
         uintBytes(seq) + subjectBytes + stateBytes + updatesBytes(updates) + optionalBytes(heartbeat?.length)
@@ -82,7 +82,7 @@ function fieldsSizeBytes(message: Message): number {
   }
 }
 
-function lifeSizeBytes({ epoch, incarnation }: { epoch: number; incarnation: number }): number {
+function versionSizeBytes({ epoch, incarnation }: { epoch: number; incarnation: number }): number {
   return uintBytes(epoch) + uintBytes(incarnation)
 }
 

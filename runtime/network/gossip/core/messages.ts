@@ -26,7 +26,7 @@ export interface Update {
   readonly address?: MemberAddress
   /** For `alive`: the digest of the subject's metadata, at most 16 bytes as hex. */
   readonly metaHash?: string
-  /** The `RecordSeal` signature over the fields above, except `accusers`. Opaque to the core. */
+  /** The `RecordSigner` signature over the fields above, except `accusers`. Opaque to the core. */
   readonly signature?: Uint8Array
 }
 
@@ -194,7 +194,7 @@ export const SYNC_RECORDS_MAX = 65_536
  * Proves that `alive` and `left` updates come from their subject. The methods are pure functions of their arguments
  * and the runtime's key. A member without a seal trusts every sender that the runtime accepts.
  */
-export interface RecordSeal {
+export interface RecordSigner {
   /** Signs state, id, epoch, incarnation, address and metaHash. */
   sign(update: Update): Uint8Array
   /** Whether `update.signature` is the subject's. Called only if the update would change something. */

@@ -2,7 +2,7 @@
 
 import { isRunning, type MemberState } from './member-state.ts'
 import type { RecordState, Update } from './messages.ts'
-import { isBeyond, type MemberRecord } from './member-record.ts'
+import { isImplausiblyAhead, type MemberRecord } from './member-record.ts'
 import { reportConflict, store } from './transitions.ts'
 
 /** Returns this member's own update, signed if there is a seal. */
@@ -65,17 +65,17 @@ export function applyUpdateAboutSelf(state: MemberState, update: Update): void {
     if (!isAlive && !state.queue.has(self.id)) announceSelf(state)
     return
   }
-  const isLaterLife = update.incarnation > self.incarnation
-  const isOfOtherProcess = update.state === 'left' || (isAlive && isLaterLife)
+  const isNewerIncarnation = update.incarnation > self.incarnation
+  const isOfOtherProcess = update.state === 'left' || (isAlive && isNewerIncarnation)
   if (isOfOtherProcess) reportConflict(state, self.id, 'own-id-in-use', update.address)
-  const overridesUs = isLaterLife || (!isAlive && update.incarnation === self.incarnation)
+  const overridesUs = isNewerIncarnation || (!isAlive && update.incarnation === self.incarnation)
   if (overridesUs) refute(state, update)
 }
 
 function refute(state: MemberState, update: Update): void {
   const { self } = state
   // Members that verify signatures ignore such a large leap, and following it could exhaust the incarnations.
-  if (state.seal !== undefined && isBeyond(update, self)) return
+  if (state.seal !== undefined && isImplausiblyAhead(update, self)) return
   self.incarnation = update.incarnation + 1
   state.awareness.adjust(1)
   announceSelf(state)
@@ -104,7 +104,7 @@ export function startLeaving(state: MemberState): void {
 }
 
 /** Completes the leave once its update has reached the retransmit limit or its time has expired. */
-export function departIfDone(state: MemberState): void {
+export function finishLeaveIfDone(state: MemberState): void {
   const { nowMs, queue, schedule, self, table } = state
   // A member that was paused past the deadline still announces its leave in the next round, if others exist.
   const hasTime = nowMs < schedule.departAtMs || (queue.hasUnsent && table.live > 0)

@@ -1,7 +1,7 @@
 import type { GossipRandom } from './config.ts'
 
 /** Newcomers up to this share of a pass are inserted into it. More start a new pass. */
-const NEWCOMERS_MAX = 0.25
+const NEW_MEMBER_SHARE_MAX = 0.25
 /** Number of parts of a pass. The order is reshuffled only within each part. */
 const PARTS = 4
 
@@ -22,7 +22,7 @@ export class ProbeOrder {
   #partSize = 1
   #position = 0
   #pass = 0
-  #late: { readonly slot: number; readonly position: number }[] = []
+  #inserted: { readonly slot: number; readonly position: number }[] = []
 
   constructor(random: GossipRandom) {
     this.#random = random
@@ -32,17 +32,17 @@ export class ProbeOrder {
   insert(slot: number): void {
     if (slot < this.#size) return
     const left = Math.max(1, this.#size - this.#position)
-    this.#late.push({ slot, position: this.#position + Math.floor(this.#random.fraction() * left) })
+    this.#inserted.push({ slot, position: this.#position + Math.floor(this.#random.fraction() * left) })
   }
 
   /** Returns the next slot. `slots` is the size of a new pass, if one starts. */
   next(slots: number): number {
-    if (this.#late.length > Math.max(1, this.#size * NEWCOMERS_MAX)) this.#begin(slots)
-    if (this.#late.length > 0) {
-      const at = this.#late.findIndex(({ position }) => position <= this.#position)
-      const late = this.#late[at]
+    if (this.#inserted.length > Math.max(1, this.#size * NEW_MEMBER_SHARE_MAX)) this.#begin(slots)
+    if (this.#inserted.length > 0) {
+      const at = this.#inserted.findIndex(({ position }) => position <= this.#position)
+      const late = this.#inserted[at]
       if (late !== undefined) {
-        this.#late.splice(at, 1)
+        this.#inserted.splice(at, 1)
         return late.slot
       }
     }
@@ -53,7 +53,7 @@ export class ProbeOrder {
   #begin(slots: number): void {
     this.#position = 0
     this.#pass++
-    this.#late = []
+    this.#inserted = []
     if (slots === this.#size) return
     this.#size = slots
     this.#partSize = Math.max(1, Math.ceil(slots / PARTS))

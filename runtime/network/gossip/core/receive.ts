@@ -1,10 +1,10 @@
 import { applyUpdate } from './apply-update.ts'
-import { compareLives, endsEpoch, isBeyond, isLive } from './member-record.ts'
+import { compareMemberVersions, endsEpoch, isImplausiblyAhead, isLive } from './member-record.ts'
 import { isRunning, type MemberState } from './member-state.ts'
 import { answerJoin, applyWelcome } from './join.ts'
 import type { AckMessage, Message, PingMessage, PingRequestMessage, Sender, Update } from './messages.ts'
 import { escalateProbe, succeedProbe } from './run-probe.ts'
-import { remind, sendDatagram, sendWithUpdates } from './send.ts'
+import { sendRecordToSubject, sendDatagram, sendWithUpdates } from './send.ts'
 import { answerDigest, applySync, trackViewMismatch, sendDigest } from './synchronise.ts'
 import { becomeAlive, becomeSuspect, reportConflict } from './transitions.ts'
 
@@ -45,7 +45,7 @@ export function receive(state: MemberState, from: Sender, message: Message): voi
 
 function receivePing(state: MemberState, from: Sender, message: PingMessage): void {
   applyPiggybacked(state, from, message.updates)
-  noteHeartbeat(state, from, message)
+  recordHeartbeat(state, from, message)
   const { heartbeat } = state.self
   sendWithUpdates(state, from.address, from.id, {
     kind: 'ack',
@@ -65,7 +65,7 @@ function receiveAck(state: MemberState, from: Sender, message: AckMessage): void
     receiveProbeAck(state, from, message)
     return
   }
-  noteHeartbeat(state, from, message)
+  recordHeartbeat(state, from, message)
   const helped = state.helping.take(message.seq)
   if (helped === undefined || helped.targetId !== from.id) return
   sendDatagram(state, helped.requester, {
@@ -89,7 +89,7 @@ function receiveProbeAck(state: MemberState, from: Sender, message: AckMessage):
     escalateProbe(state, probe)
     return
   }
-  if (message.subject === undefined) noteHeartbeat(state, from, message, state.nowMs - probe.startedAtMs)
+  if (message.subject === undefined) recordHeartbeat(state, from, message, state.nowMs - probe.startedAtMs)
   const direct = message.subject === undefined
   succeedProbe(state, probe, direct ? 'directly' : 'through-helper')
 }
@@ -125,7 +125,7 @@ function applyPiggybacked(state: MemberState, from: Sender, updates: readonly Up
   }
 }
 
-function noteHeartbeat(
+function recordHeartbeat(
   state: MemberState,
   { id }: Sender,
   message: PingMessage | AckMessage,
@@ -155,10 +155,10 @@ function observeSender(state: MemberState, from: Sender, answered: boolean): voi
   }
   const stored = state.table.get(from.id)
   if (stored !== undefined && endsEpoch(stored, from)) return
-  const later = stored === undefined ? 1 : compareLives(from, stored)
+  const later = stored === undefined ? 1 : compareMemberVersions(from, stored)
   if (stored !== undefined && (later < 0 || (later === 0 && stored.status === 'dead'))) {
     // The sender does not know that it was superseded or declared dead.
-    if (!answered) remind(state, from.id, from.address)
+    if (!answered) sendRecordToSubject(state, from.id, from.address)
     return
   }
   if (stored !== undefined && later === 0 && stored.status !== 'candidate') {
@@ -166,10 +166,10 @@ function observeSender(state: MemberState, from: Sender, answered: boolean): voi
     if (stored.status !== 'suspect') return
     const suspicion = state.suspicions.get(from.id)
     if (suspicion !== undefined) suspicion.lastSeenAtMs = state.nowMs
-    if (!answered) remind(state, from.id, from.address)
+    if (!answered) sendRecordToSubject(state, from.id, from.address)
     return
   }
-  if (stored?.joined === true && state.seal !== undefined && isBeyond(from, stored))
+  if (stored?.joined === true && state.seal !== undefined && isImplausiblyAhead(from, stored))
     return requestSignedRecord(state, from)
   const { id, epoch, incarnation } = from
   const keepsAddress = stored !== undefined && stored.epoch === epoch && stored.address !== ''
@@ -179,7 +179,7 @@ function observeSender(state: MemberState, from: Sender, answered: boolean): voi
   const joined = state.table.get(id)
   if (stored?.status === 'candidate' && later === 0 && stored.accusers.length > 0 && joined !== undefined) {
     becomeSuspect(state, joined, from, stored.accusers)
-    if (!answered) remind(state, id, from.address)
+    if (!answered) sendRecordToSubject(state, id, from.address)
   }
 }
 

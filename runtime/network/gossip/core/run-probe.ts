@@ -1,4 +1,4 @@
-import { compareLives, isLive, type MemberRecord } from './member-record.ts'
+import { compareMemberVersions, isLive, type MemberRecord } from './member-record.ts'
 import type { MemberState } from './member-state.ts'
 import type { MemberId } from './messages.ts'
 import { pickMembers, sendDatagram, sendWithUpdates } from './send.ts'
@@ -100,7 +100,7 @@ function failProbe(state: MemberState, probe: Probe): void {
   if (record === undefined || !isLive(record)) return
   const probed = { epoch: probe.targetEpoch, incarnation: probe.targetIncarnation }
   // The target has advanced its version since the probe started.
-  if (compareLives(record, probed) !== 0) return
+  if (compareMemberVersions(record, probed) !== 0) return
   if (record.status === 'alive') becomeSuspect(state, record, probed, [state.self.id])
   else confirmSuspect(state, record, [state.self.id])
 }
@@ -133,7 +133,7 @@ function pingAddress(state: MemberState, to: string): void {
 }
 
 function nextTarget(state: MemberState): MemberRecord | undefined {
-  const wanted = takeWanted(state)
+  const wanted = takeSuspectToConfirm(state)
   if (wanted !== undefined) return wanted
   const { table, order, self } = state
   // Allow two passes, because the rest of this one may contain only this member and dead ones.
@@ -145,7 +145,7 @@ function nextTarget(state: MemberState): MemberRecord | undefined {
 }
 
 /** Returns the suspect that this member was chosen to confirm, if it is still a suspect. */
-function takeWanted(state: MemberState): MemberRecord | undefined {
+function takeSuspectToConfirm(state: MemberState): MemberRecord | undefined {
   const id: MemberId | undefined = state.probeNext
   state.probeNext = undefined
   const record = id === undefined ? undefined : state.table.get(id)
@@ -159,7 +159,7 @@ const HEALERS = 3
  * Heals partitions by occasionally pinging a dead member, or a seed address that no live member has. A member that
  * responds learns of the accusation and refutes it, and the views are then compared.
  */
-export function heal(state: MemberState): void {
+export function healPartitions(state: MemberState): void {
   const { config, nowMs, random, schedule, seeds, self, table } = state
   schedule.healAtMs = nowMs + config.healIntervalMs
   if (random.fraction() >= HEALERS / table.live) return

@@ -16,7 +16,7 @@ import type { MemberState } from './member-state.ts'
 import { retransmitLimit } from './config.ts'
 
 /** Messages that can piggyback updates. */
-type Carrier = PingMessage | AckMessage | PingRequestMessage | GossipMessage
+type PiggybackMessage = PingMessage | AckMessage | PingRequestMessage | GossipMessage
 
 /** The maximum growth of the list header as updates are added. */
 const LIST_HEAD_GROWTH_BYTES = 2
@@ -33,7 +33,7 @@ export function sendWithUpdates(
   state: MemberState,
   to: MemberAddress,
   receiverId: MemberId | undefined,
-  carrier: Carrier,
+  carrier: PiggybackMessage,
 ): void {
   const accusation = receiverId === undefined ? undefined : accusationOf(state, receiverId)
   const pinned = accusation === undefined ? carrier.updates : [...carrier.updates, accusation]
@@ -42,7 +42,11 @@ export function sendWithUpdates(
 }
 
 /** Returns the queued updates that fit in the message. */
-function takeUpdates(state: MemberState, carrier: Carrier, except: MemberId | undefined): readonly Update[] {
+function takeUpdates(
+  state: MemberState,
+  carrier: PiggybackMessage,
+  except: MemberId | undefined,
+): readonly Update[] {
   if (state.queue.size === 0) return []
   const reservedBytes = DATAGRAM_SPARE_BYTES + LIST_HEAD_GROWTH_BYTES
   const roomBytes = DATAGRAM_BYTES_MAX - reservedBytes - messageSizeBytes(carrier)
@@ -58,7 +62,7 @@ function accusationOf(state: MemberState, id: MemberId): Update | undefined {
 }
 
 /** Sends a member its own record so that it can refute it, at most once per period. */
-export function remind(state: MemberState, id: MemberId, to: MemberAddress): void {
+export function sendRecordToSubject(state: MemberState, id: MemberId, to: MemberAddress): void {
   const record = state.table.get(id)
   const update = record === undefined ? undefined : toUpdate(record)
   if (update === undefined) return
@@ -99,7 +103,7 @@ function forward(state: MemberState, receivers: readonly MemberRecord[], limit: 
   if (updates.length === 0) return
   sendDatagram(state, first.address, { kind: 'gossip', updates })
   for (const { address } of others) {
-    const again = state.queue.retake(updates, limit)
+    const again = state.queue.takeAgain(updates, limit)
     if (again.length > 0) sendDatagram(state, address, { kind: 'gossip', updates: again })
   }
 }

@@ -1,5 +1,5 @@
 import { ACCUSERS_MAX, type MemberId, type Update } from './messages.ts'
-import { compareLives, type Life } from './member-record.ts'
+import { compareMemberVersions, type MemberVersion } from './member-record.ts'
 import { setNewest } from '../../../lib/ports/bounded-map.ts'
 
 export interface SuspicionOptions {
@@ -22,7 +22,7 @@ export class Suspicion {
   /** When the last message from the suspect arrived during this suspicion. */
   lastSeenAtMs: number | undefined
   /** Whether the suspicion has used its single restart for a message from the suspect. */
-  graced = false
+  hasUsedGrace = false
 
   constructor(options: SuspicionOptions) {
     this.#options = options
@@ -124,7 +124,7 @@ export class EarlyAccusations {
 
   hold(update: Update): void {
     const held = this.#bySubject.get(update.id)
-    const later = held === undefined ? 1 : compareLives(update, held)
+    const later = held === undefined ? 1 : compareMemberVersions(update, held)
     if (held !== undefined && later < 0) return
     const others = held !== undefined && later === 0 ? (held.accusers ?? []) : []
     const accusers = mergeAccusers(others, update.accusers ?? [])
@@ -134,11 +134,11 @@ export class EarlyAccusations {
   /**
    * Returns the held accusation for the version that the subject has now reached. Discards one for an earlier version.
    */
-  take(id: MemberId, life: Life): Update | undefined {
+  take(id: MemberId, version: MemberVersion): Update | undefined {
     const held = this.#bySubject.get(id)
-    if (held === undefined || held.epoch > life.epoch) return undefined
+    if (held === undefined || held.epoch > version.epoch) return undefined
     this.#bySubject.delete(id)
-    return compareLives(held, life) < 0 ? undefined : held
+    return compareMemberVersions(held, version) < 0 ? undefined : held
   }
 }
 

@@ -16,7 +16,7 @@ import { digestIntervalMs } from './config.ts'
 import { shareableUpdateOf } from './transitions.ts'
 
 /** Consecutive acks with a different view hash that trigger an early comparison. */
-const MISMATCHES_WANTED = 2
+const MISMATCH_THRESHOLD = 2
 /**
  * Above this many newcomers, views are compared in the next period, and the newcomers spread only by comparison. A
  * comparison sends each record once, whereas gossip sends each several times and few per datagram.
@@ -52,7 +52,7 @@ export function trackViewMismatch(state: MemberState, from: Sender, { viewHash, 
   }
   state.viewMismatches++
   const quietMs = (isBehind ? 1 : QUIET_PERIODS) * state.config.probeIntervalMs
-  if (state.viewMismatches < MISMATCHES_WANTED || state.nowMs - state.digestedAtMs < quietMs) return
+  if (state.viewMismatches < MISMATCH_THRESHOLD || state.nowMs - state.digestedAtMs < quietMs) return
   sendDigest(state, from.address)
 }
 

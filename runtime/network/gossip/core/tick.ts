@@ -1,7 +1,7 @@
-import { gossipRound, remind, sendDatagram } from './send.ts'
-import { heal, pingOnce, startProbe, superviseProbe } from './run-probe.ts'
+import { gossipRound, sendRecordToSubject, sendDatagram } from './send.ts'
+import { healPartitions, pingOnce, startProbe, superviseProbe } from './run-probe.ts'
 import { contactSeeds } from './join.ts'
-import { announceSelf, departIfDone } from './own-record.ts'
+import { announceSelf, finishLeaveIfDone } from './own-record.ts'
 import { toView } from './member-record.ts'
 import { isRunning, type MemberState } from './member-state.ts'
 import { scheduleSyncAfterBulkJoin, sendScheduledDigest } from './synchronise.ts'
@@ -24,7 +24,7 @@ export function tick(state: MemberState, loopLagMs: number): void {
     verifyCandidates(state)
     if (schedule.probeAtMs <= nowMs) startProbe(state)
     if (schedule.digestAtMs <= nowMs) sendScheduledDigest(state)
-    if (schedule.healAtMs <= nowMs) heal(state)
+    if (schedule.healAtMs <= nowMs) healPartitions(state)
     announceReturns(state)
   }
   if (schedule.forwardAtMs <= nowMs) {
@@ -47,12 +47,12 @@ function expireSuspicions(state: MemberState): void {
     const record = table.get(id)
     if (record?.status !== 'suspect') {
       suspicions.stop(id)
-    } else if (suspicion.lastSeenAtMs !== undefined && !suspicion.graced) {
+    } else if (suspicion.lastSeenAtMs !== undefined && !suspicion.hasUsedGrace) {
       // The suspect has sent a message since, so it is alive and has missed the accusation.
-      suspicion.graced = true
+      suspicion.hasUsedGrace = true
       suspicion.restart(nowMs)
       suspicions.touch()
-      remind(state, id, record.address)
+      sendRecordToSubject(state, id, record.address)
     } else becomeDead(state, record, record, record.accusers)
   }
 }
@@ -93,7 +93,7 @@ export function settle(state: MemberState): void {
   if (config.earlyForwardMs > 0 && schedule.forwardAtMs === Infinity && queue.hasUnsent)
     schedule.forwardAtMs = Math.max(nowMs, schedule.nextForwardMs) + random.fraction() * config.earlyForwardMs
   scheduleSyncAfterBulkJoin(state)
-  departIfDone(state)
+  finishLeaveIfDone(state)
 }
 
 /** Returns the time of the next tick. It is never in the past, so that lateness measures only the runtime's lag. */
@@ -142,7 +142,7 @@ const TOLERATED_LAG = 0.5
 /** Lag from which a pause is a stall instead of a hiccup, as a fraction of the period. */
 const STALL_LAG = 0.5
 /** After a hiccup, accusations are suppressed for this multiple of its length. */
-const HICCUP_MUTE = 2
+const STALL_MUTE_FACTOR = 2
 
 /**
  * Handles a local pause, during which responses may have been missed. Timeouts exclude the pause, and accusations are
@@ -157,19 +157,19 @@ function guardAgainstStall(state: MemberState, lagMs: number): void {
   if (lagMs <= TOLERATED_LAG * roundTrip.directTimeoutMs) return
   state.suspicions.shiftAll(lagMs, nowMs)
   if (lagMs < STALL_LAG * config.probeIntervalMs) {
-    mute(state, HICCUP_MUTE * lagMs)
+    muteAccusations(state, STALL_MUTE_FACTOR * lagMs)
     if (state.probe !== undefined) delayProbe(state.probe, lagMs, state.mutedUntilMs)
     return
   }
   state.probe = undefined
   state.helping.clear()
   state.awareness.adjust(Math.ceil(lagMs / config.probeIntervalMs))
-  mute(state, config.probeIntervalMs)
+  muteAccusations(state, config.probeIntervalMs)
   state.schedule.probeAtMs = Math.max(state.schedule.probeAtMs, nowMs)
   state.events.push({ type: 'SELF_STALLED', lagMs })
 }
 
-function mute(state: MemberState, forMs: number): void {
+function muteAccusations(state: MemberState, forMs: number): void {
   state.mutedUntilMs = Math.max(state.mutedUntilMs, state.nowMs + forMs)
 }
 
@@ -202,8 +202,8 @@ function reap(state: MemberState): void {
   for (const record of table.changes()) {
     if (record.status === 'alive' || record.status === 'suspect') continue
     // A former member that is now a candidate keeps the full tombstone time, even after a long pause.
-    const isStranger = record.status === 'candidate' && !record.joined
-    const keptMs = isStranger ? CANDIDATE_MS : config.tombstoneMs
+    const isUnverified = record.status === 'candidate' && !record.joined
+    const keptMs = isUnverified ? CANDIDATE_MS : config.tombstoneMs
     if (nowMs - record.sinceMs < keptMs) continue
     table.delete(record.id)
     state.queue.drop(record.id)

@@ -1,12 +1,19 @@
 import type { ConflictReason } from './step.ts'
-import { compareLives, isLive, type Life, type MemberRecord, toUpdate, toView } from './member-record.ts'
+import {
+  compareMemberVersions,
+  isLive,
+  type MemberVersion,
+  type MemberRecord,
+  toUpdate,
+  toView,
+} from './member-record.ts'
 import type { MemberState } from './member-state.ts'
 import { mergeAccusers, Suspicion } from './suspicion.ts'
 import type { MemberAddress, MemberId, Update } from './messages.ts'
-import { confirmationsAmong, suspicionMinMs } from './config.ts'
+import { requiredConfirmations, suspicionMinMs } from './config.ts'
 
 /** A member that is proven to be alive. */
-export interface AliveMember extends Life {
+export interface AliveMember extends MemberVersion {
   readonly id: MemberId
   readonly address: MemberAddress
   readonly metaHash?: string
@@ -16,18 +23,18 @@ export interface AliveMember extends Life {
 /** Expected extra probers of a new suspect, per required confirmation. */
 const CONFIRMERS_PER_CONFIRMATION = 2
 
-export function becomeAlive(state: MemberState, living: AliveMember): void {
-  const before = state.table.get(living.id)
+export function becomeAlive(state: MemberState, aliveMember: AliveMember): void {
+  const before = state.table.get(aliveMember.id)
   const record: MemberRecord = {
-    ...living,
+    ...aliveMember,
     status: 'alive',
     accusers: [],
     joined: true,
     sinceMs: before?.status === 'alive' ? before.sinceMs : state.nowMs,
   }
   store(state, record)
-  state.suspicions.stop(living.id)
-  state.candidates.remove(living.id)
+  state.suspicions.stop(aliveMember.id)
+  state.candidates.remove(aliveMember.id)
   enqueueUpdate(state, record)
   announceAlive(state, before, record)
 }
@@ -36,7 +43,7 @@ export function becomeAlive(state: MemberState, living: AliveMember): void {
 export function becomeSuspect(
   state: MemberState,
   before: MemberRecord,
-  life: Life,
+  version: MemberVersion,
   accusers: readonly MemberId[],
 ): void {
   const { config, table, nowMs } = state
@@ -45,13 +52,13 @@ export function becomeSuspect(
     startedAtMs: nowMs,
     minMs,
     maxMs: minMs * config.suspicionMaxFactor,
-    confirmationsWanted: confirmationsAmong(config, table.live),
+    confirmationsWanted: requiredConfirmations(config, table.live),
   })
   for (const accuser of accusers) suspicion.accuse(accuser)
   const record: MemberRecord = {
     ...withoutSignature(before),
-    epoch: life.epoch,
-    incarnation: life.incarnation,
+    epoch: version.epoch,
+    incarnation: version.incarnation,
     status: 'suspect',
     accusers: mergeAccusers([], accusers),
     sinceMs: nowMs,
@@ -60,7 +67,7 @@ export function becomeSuspect(
   state.suspicions.start(record.id, suspicion)
   enqueueUpdate(state, record)
   considerConfirming(state, record)
-  const wasWaiting = state.damper.doubted(record.id, nowMs)
+  const wasWaiting = state.damper.recordSuspicion(record.id, nowMs)
   if (!wasWaiting)
     state.events.push({ type: 'MEMBER_SUSPECT', member: toView(record), accusers: record.accusers })
 }
@@ -85,22 +92,22 @@ export function confirmSuspect(
 export function becomeDead(
   state: MemberState,
   before: MemberRecord,
-  life: Life,
+  version: MemberVersion,
   accusers: readonly MemberId[],
 ): void {
   // Accusers of an earlier version do not count for this one.
-  const isSameSuspicion = before.status === 'suspect' && compareLives(before, life) === 0
+  const isSameSuspicion = before.status === 'suspect' && compareMemberVersions(before, version) === 0
   const record: MemberRecord = {
     ...withoutSignature(before),
-    epoch: life.epoch,
-    incarnation: life.incarnation,
+    epoch: version.epoch,
+    incarnation: version.incarnation,
     status: 'dead',
     accusers: mergeAccusers(isSameSuspicion ? before.accusers : [], accusers),
     sinceMs: state.nowMs,
   }
   storeTombstone(state, record)
   if (!record.joined || before.status === 'left' || before.status === 'dead') return
-  if (state.damper.died(record.id, state.nowMs))
+  if (state.damper.recordDeath(record.id, state.nowMs))
     state.events.push({ type: 'MEMBER_DEAD', member: toView(record), accusers: record.accusers })
 }
 
@@ -128,14 +135,14 @@ export function becomeLeft(state: MemberState, before: MemberRecord | undefined,
 export function becomeCandidate(
   state: MemberState,
   before: MemberRecord | undefined,
-  life: Life,
+  version: MemberVersion,
   { id, accusers = [], address }: Pick<Update, 'id' | 'accusers' | 'address'>,
 ): void {
   const { candidates, table, nowMs, random } = state
   const record: MemberRecord = {
     id,
-    epoch: life.epoch,
-    incarnation: life.incarnation,
+    epoch: version.epoch,
+    incarnation: version.incarnation,
     status: 'candidate',
     accusers: mergeAccusers([], accusers),
     address: address ?? before?.address ?? '',
@@ -193,7 +200,7 @@ function announceAlive(state: MemberState, before: MemberRecord | undefined, rec
     state.newcomers++
     state.events.push({ type: 'MEMBER_JOINED', member })
   } else if (!isLive(before)) {
-    if (state.damper.returned(record.id, state.nowMs)) state.events.push({ type: 'MEMBER_ALIVE', member })
+    if (state.damper.recordReturn(record.id, state.nowMs)) state.events.push({ type: 'MEMBER_ALIVE', member })
   } else if (state.damper.isWaiting(record.id)) return
   else if (before.status === 'suspect') state.events.push({ type: 'MEMBER_ALIVE', member })
   else announceChange(state, before, record)

@@ -17,7 +17,7 @@ export interface BoundSockets<Streams = GossipStreams, Datagrams = DatagramSocke
  * Binds UDP and TCP to one port, so that a member has a single address. With port 0, the system picks the TCP port,
  * and picks again while that UDP port is taken. Throws `KONOR_GOSSIP_BIND`.
  */
-export async function bindBoth<Streams extends StreamListener, Datagrams>(
+export async function bindUdpAndTcp<Streams extends StreamListener, Datagrams>(
   address: GossipAddress,
   bindStreams: (address: GossipAddress) => Promise<Streams>,
   bindDatagrams: (address: GossipAddress) => Promise<Datagrams>,

@@ -31,7 +31,7 @@ async function probeAcrossBlock(): Promise<{ readonly plain: boolean; readonly h
   })
   socket.on('message', () => {
     answered = true
-    deadline.noteRead()
+    deadline.recordRead()
   })
   const plain = new Promise<boolean>(resume => {
     setImmediate(() => {
@@ -79,7 +79,7 @@ test('does not fire if a drained read moves the deadline', async t => {
   deadline.set(100)
   clock.advanceBy(100)
   // The response is read in the turns after the timer, and moves the deadline.
-  deadline.noteRead()
+  deadline.recordRead()
   deadline.set(500)
   for (let turn = 0; turn < 10; turn++) await new Promise(resume => setImmediate(resume))
   t.is(dues, 0)
@@ -98,7 +98,7 @@ test('a flood of datagrams delays the deadline but does not prevent it', async t
   })
   let flooding = true
   const flood = (): void => {
-    deadline.noteRead()
+    deadline.recordRead()
     if (flooding) setImmediate(flood)
   }
   flood()

@@ -52,7 +52,7 @@ export class DrainingDeadline {
   }
 
   /** Call for every datagram that was read. */
-  noteRead(): void {
+  recordRead(): void {
     this.#reads++
   }
 
@@ -74,18 +74,18 @@ export class DrainingDeadline {
     if (this.#stopped || this.#dueMs === Infinity) return
     const nowMs = this.#options.clock.monotonicMs()
     const wakeMs = Math.max(nowMs, Math.min(this.#dueMs, nowMs + LAG_SAMPLE_MS))
-    this.#cancel = this.#options.clock.startTimer(wakeMs - nowMs, () => this.#woken(wakeMs))
+    this.#cancel = this.#options.clock.startTimer(wakeMs - nowMs, () => this.#onWake(wakeMs))
   }
 
-  #woken(wakeMs: number): void {
+  #onWake(wakeMs: number): void {
     const nowMs = this.#options.clock.monotonicMs()
     this.#worstLagMs = Math.max(this.#worstLagMs, nowMs - wakeMs)
     if (nowMs < this.#dueMs) return this.#sleep()
     this.#drainingSinceMs = nowMs
-    this.#turn(1, this.#reads)
+    this.#drainTurn(1, this.#reads)
   }
 
-  #turn(turn: number, readsBefore: number): void {
+  #drainTurn(turn: number, readsBefore: number): void {
     const { nextTurn = nodeSockets.nextTurn } = this.#options
     this.#drain = nextTurn(() => {
       this.#drain = undefined
@@ -93,7 +93,7 @@ export class DrainingDeadline {
       const cutShort = !quiet && turn >= DRAIN_TURNS_MAX
       if (cutShort) this.#drainsCutShort++
       if (cutShort || (quiet && turn >= DRAIN_TURNS_MIN)) this.#decide()
-      else this.#turn(turn + 1, this.#reads)
+      else this.#drainTurn(turn + 1, this.#reads)
     })
   }
 

@@ -8,7 +8,7 @@ const LENGTH_BYTES = 4
 export interface UnfinishedBytes {
   /** Returns false if the budget is exhausted. */
   take(sizeBytes: number): boolean
-  give(sizeBytes: number): void
+  release(sizeBytes: number): void
 }
 
 interface PendingRead {
@@ -27,8 +27,8 @@ export class FrameStream {
   readonly #unfinished: UnfinishedBytes
   #chunks: Buffer[] = []
   #heldBytes = 0
-  #wanted: PendingRead | undefined
-  #room: { readonly resolve: () => void; readonly reject: (error: Error) => void } | undefined
+  #pendingRead: PendingRead | undefined
+  #pendingDrain: { readonly resolve: () => void; readonly reject: (error: Error) => void } | undefined
   #ended: Error | undefined
   #cancelTimeout: CancelTimer = () => {}
 
@@ -37,13 +37,13 @@ export class FrameStream {
     this.#clock = clock
     this.#unfinished = unfinished
     socket.pause()
-    socket.on('data', chunk => this.#arrived(chunk))
+    socket.on('data', chunk => this.#onData(chunk))
     socket.on('end', () => this.#fail('closed early by the peer'))
     socket.on('error', cause => this.#fail('connection error', cause))
     socket.on('close', () => this.#fail('connection closed'))
     socket.on('drain', () => {
-      this.#room?.resolve()
-      this.#room = undefined
+      this.#pendingDrain?.resolve()
+      this.#pendingDrain = undefined
     })
   }
 
@@ -57,7 +57,7 @@ export class FrameStream {
   read(sizeBytes: number): Promise<Buffer> {
     return new Promise((resolve, reject) => {
       if (this.#ended !== undefined) return reject(this.#ended)
-      this.#wanted = { sizeBytes, resolve, reject }
+      this.#pendingRead = { sizeBytes, resolve, reject }
       this.#serve()
     })
   }
@@ -83,7 +83,7 @@ export class FrameStream {
     if (this.#ended !== undefined) throw this.#ended
     if (this.#socket.write(framed(bytes))) return
     await new Promise<void>((resolve, reject) => {
-      this.#room = { resolve, reject }
+      this.#pendingDrain = { resolve, reject }
     })
   }
 
@@ -102,14 +102,14 @@ export class FrameStream {
     const error = given ?? streamFailed('closed locally')
     this.#ended = error
     this.#cancelTimeout()
-    this.#unfinished.give(this.#heldBytes)
+    this.#unfinished.release(this.#heldBytes)
     this.#heldBytes = 0
     this.#chunks = []
     this.#socket.destroy()
-    this.#wanted?.reject(error)
-    this.#wanted = undefined
-    this.#room?.reject(error)
-    this.#room = undefined
+    this.#pendingRead?.reject(error)
+    this.#pendingRead = undefined
+    this.#pendingDrain?.reject(error)
+    this.#pendingDrain = undefined
   }
 
   /** Every stream closes eventually, so create an error only if it had not already ended. */
@@ -117,8 +117,8 @@ export class FrameStream {
     if (this.#ended === undefined) this.end(streamFailed(what, cause))
   }
 
-  #arrived(chunk: Buffer): void {
-    if (this.#ended !== undefined || this.#wanted === undefined) return
+  #onData(chunk: Buffer): void {
+    if (this.#ended !== undefined || this.#pendingRead === undefined) return
     if (!this.#unfinished.take(chunk.length)) return this.end(streamFailed('receive buffers are full'))
     this.#chunks.push(chunk)
     this.#heldBytes += chunk.length
@@ -126,19 +126,19 @@ export class FrameStream {
   }
 
   #serve(): void {
-    const wanted = this.#wanted
+    const wanted = this.#pendingRead
     if (wanted === undefined) return
     if (this.#heldBytes < wanted.sizeBytes) {
       this.#socket.resume()
       return
     }
     this.#socket.pause()
-    this.#wanted = undefined
+    this.#pendingRead = undefined
     const held =
       this.#chunks.length === 1 ? (this.#chunks[0] ?? Buffer.alloc(0)) : Buffer.concat(this.#chunks)
     const rest = held.subarray(wanted.sizeBytes)
     this.#chunks = rest.length === 0 ? [] : [rest]
-    this.#unfinished.give(this.#heldBytes - rest.length)
+    this.#unfinished.release(this.#heldBytes - rest.length)
     this.#heldBytes = rest.length
     wanted.resolve(held.subarray(0, wanted.sizeBytes))
   }

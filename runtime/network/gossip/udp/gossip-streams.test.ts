@@ -9,7 +9,7 @@ import { SeededRandom } from '../../../lib/ports/seeded-random.ts'
 import type { Message, Update } from '../core/messages.ts'
 import { createKeyring } from '../wire/keyring.ts'
 import { createMemberIdentity, memberIdOf } from '../wire/member-identity.ts'
-import type { Speaker } from '../wire/packet-body.ts'
+import type { PacketSender } from '../wire/packet-body.ts'
 import { PacketSealer } from '../wire/packet-sealer.ts'
 import { GossipStreams } from './gossip-streams.ts'
 import { nodeSockets } from './node-sockets.ts'
@@ -23,7 +23,7 @@ interface End {
   readonly id: string
   readonly streams: GossipStreams
   readonly address: string
-  readonly received: { readonly message: Message; readonly speaker: Speaker }[]
+  readonly received: { readonly message: Message; readonly speaker: PacketSender }[]
 }
 
 async function open(t: TeardownContext, name: string, groupKey = GROUP_KEY): Promise<End> {

@@ -2,7 +2,7 @@ import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import type { Random } from '../../../lib/ports/random.ts'
 import type { Message } from '../core/messages.ts'
-import type { Speaker } from '../wire/packet-body.ts'
+import type { PacketSender } from '../wire/packet-body.ts'
 import { type StreamRequest, requestRefused } from '../wire/stream-request.ts'
 import { STREAM_NONCE_BYTES, type StreamCredentials, StreamSeal, streamFailed } from '../wire/stream-seal.ts'
 import { REPLY_BYTES_MAX, REPLY_PIECES_MAX } from '../wire/wire-limits.ts'
@@ -39,7 +39,7 @@ interface GossipStreamsOptions {
   readonly clock: Clock
   readonly random: Random
   /** Receives a message from an authenticated member. `fromHost` is its source address. */
-  readonly onMessage: (message: Message, speaker: Speaker, fromHost: string) => void
+  readonly onMessage: (message: Message, speaker: PacketSender, fromHost: string) => void
   readonly dispatcher: RequestDispatcher
   /** Timeout between two pieces of a response, in either direction. Default: `REQUEST_PROGRESS_TIMEOUT_MS`. */
   readonly progressTimeoutMs?: number
@@ -90,7 +90,7 @@ export class GossipStreams {
   }
 
   /** Identifies and authenticates the member at an address. Throws `KONOR_GOSSIP_STREAM`. */
-  probe(to: string, timeoutMs: number): Promise<Speaker> {
+  probe(to: string, timeoutMs: number): Promise<PacketSender> {
     return this.#dial(to, timeoutMs, undefined)
   }
 
@@ -98,7 +98,7 @@ export class GossipStreams {
    * Sends a message and resolves once the peer has accepted it. Throws `KONOR_GOSSIP_STREAM` or
    * `KONOR_GOSSIP_OVERSIZED`.
    */
-  send(to: string, message: Message): Promise<Speaker> {
+  send(to: string, message: Message): Promise<PacketSender> {
     return this.#dial(to, STREAM_MESSAGE_TIMEOUT_MS, message)
   }
 
@@ -134,7 +134,7 @@ export class GossipStreams {
     await closed
   }
 
-  async #dial(to: string, timeoutMs: number, message: Message | undefined): Promise<Speaker> {
+  async #dial(to: string, timeoutMs: number, message: Message | undefined): Promise<PacketSender> {
     if (this.#outgoing >= STREAMS_OUT_MAX || this.#closed) {
       this.#counts.refused++
       throw streamFailed('too many concurrent streams, or this host is closing')
@@ -155,16 +155,18 @@ export class GossipStreams {
     }
   }
 
-  async #introduce(stream: FrameStream, message: Message | undefined): Promise<Speaker> {
+  async #introduce(stream: FrameStream, message: Message | undefined): Promise<PacketSender> {
     const { seal, speaker } = await this.#handshake(stream)
     stream.writeFrame(message === undefined ? NOTHING : this.#sealed(seal, message))
-    if (!seal.openTaken(await stream.readFrame(STREAM_HELLO_BYTES_MAX), speaker))
+    if (!seal.openAcknowledgement(await stream.readFrame(STREAM_HELLO_BYTES_MAX), speaker))
       throw streamFailed("the responder's identity does not match")
     return speaker
   }
 
   /** Runs the dialer's side of the handshake. */
-  async #handshake(stream: FrameStream): Promise<{ readonly seal: StreamSeal; readonly speaker: Speaker }> {
+  async #handshake(
+    stream: FrameStream,
+  ): Promise<{ readonly seal: StreamSeal; readonly speaker: PacketSender }> {
     const { credentials, random } = this.#options
     const nonce = random.bytes(STREAM_NONCE_BYTES)
     stream.write(nonce)
@@ -198,7 +200,7 @@ export class GossipStreams {
   }
 
   async #accept(socket: ByteStream): Promise<void> {
-    if (this.#closed || !this.#hasRoom()) {
+    if (this.#closed || !this.#makeRoom()) {
       this.#counts.refused++
       socket.destroy()
       return
@@ -222,7 +224,7 @@ export class GossipStreams {
   }
 
   /** Members authenticate immediately, so the oldest unauthenticated stream is evicted at the limit. */
-  #hasRoom(): boolean {
+  #makeRoom(): boolean {
     if (this.#incoming < STREAMS_IN_MAX) return true
     const [eldest] = this.#unauthenticated
     if (eldest === undefined) return false
@@ -251,7 +253,7 @@ export class GossipStreams {
       if (opened === undefined) throw streamFailed('invalid message')
       onMessage(opened.message, opened.speaker, fromHost)
     }
-    stream.writeFrame(seal.taken())
+    stream.writeFrame(seal.acknowledgement())
     await stream.finish()
   }
 
@@ -263,7 +265,7 @@ export class GossipStreams {
     stream: FrameStream,
     seal: StreamSeal,
     request: StreamRequest,
-    from: Speaker,
+    from: PacketSender,
   ): Promise<void> {
     const opened = this.#options.dispatcher.open(request.name, request.payload, from)
     if (typeof opened === 'string') {
@@ -318,7 +320,7 @@ function sharedBytes(max: number): UnfinishedBytes {
       taken += sizeBytes
       return true
     },
-    give(sizeBytes) {
+    release(sizeBytes) {
       taken -= sizeBytes
     },
   }

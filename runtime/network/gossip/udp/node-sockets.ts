@@ -18,16 +18,16 @@ export const nodeSockets: GossipSockets = {
 }
 
 /** `host` must be an IP address. Avoids Node's `isIPv6`, whose first calls take milliseconds and slow the start. */
-function isSix(host: string): boolean {
+function isIPv6Host(host: string): boolean {
   return host.includes(':')
 }
 
 async function bindDatagrams(address: GossipAddress): Promise<DatagramPort> {
   const socket = createSocket({
-    type: isSix(address.host) ? 'udp6' : 'udp4',
+    type: isIPv6Host(address.host) ? 'udp6' : 'udp4',
     recvBufferSize: RECEIVE_BUFFER_BYTES,
     // All addresses are numeric, so bypass the system resolver and its thread pool.
-    lookup: (host, _options, done) => done(null, host, isSix(host) ? 6 : 4),
+    lookup: (host, _options, done) => done(null, host, isIPv6Host(host) ? 6 : 4),
   })
   try {
     // Subscribe before binding, because with this `lookup` the socket listens immediately.
@@ -38,43 +38,43 @@ async function bindDatagrams(address: GossipAddress): Promise<DatagramPort> {
     socket.close()
     throw new KonorError('KONOR_GOSSIP_BIND', `cannot bind UDP ${formatGossipAddress(address)}`, { cause })
   }
-  return datagramPort(socket, isSix(address.host) ? mapped : plain)
+  return datagramPort(socket, isIPv6Host(address.host) ? dualStackMapping : identityMapping)
 }
 
 const MAPPED_PREFIX = '::ffff:'
 
 /** Translates between the socket's and the members' notation of a host. */
-interface HostNames {
-  toSystem(host: string): string
-  toMembers(host: string): string
+interface HostMapping {
+  toSocketHost(host: string): string
+  toMemberHost(host: string): string
 }
 
-const plain: HostNames = { toSystem: host => host, toMembers: host => host }
+const identityMapping: HostMapping = { toSocketHost: host => host, toMemberHost: host => host }
 
 /**
  * A socket on `::` also reaches IPv4 members, through IPv4-mapped addresses (RFC 4291, 2.5.5.2) that other members do
  * not use.
  */
-const mapped: HostNames = {
-  toSystem: host => (isIPv4(host) ? `${MAPPED_PREFIX}${host}` : host),
-  toMembers(host) {
+const dualStackMapping: HostMapping = {
+  toSocketHost: host => (isIPv4(host) ? `${MAPPED_PREFIX}${host}` : host),
+  toMemberHost(host) {
     const rest = host.slice(MAPPED_PREFIX.length)
     return host.startsWith(MAPPED_PREFIX) && isIPv4(rest) ? rest : host
   },
 }
 
-function datagramPort(socket: Socket, { toSystem, toMembers }: HostNames): DatagramPort {
+function datagramPort(socket: Socket, { toSocketHost, toMemberHost }: HostMapping): DatagramPort {
   return {
     get receiveBufferBytes() {
       return socket.getRecvBufferSize()
     },
     onDatagram(handle) {
       socket.on('message', (datagram, { address, port }) =>
-        handle(datagram, { host: toMembers(address), port }),
+        handle(datagram, { host: toMemberHost(address), port }),
       )
     },
     onError: handle => void socket.on('error', handle),
-    send: (datagram, { host, port }, done) => socket.send(datagram, port, toSystem(host), done),
+    send: (datagram, { host, port }, done) => socket.send(datagram, port, toSocketHost(host), done),
     async close() {
       const closed = once(socket, 'close')
       socket.close()

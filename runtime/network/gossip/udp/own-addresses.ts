@@ -25,10 +25,10 @@ export function ownNetwork(): OwnNetwork {
  * interface has the default route, returns only its address, which excludes container bridges.
  */
 export function ownAddresses({ interfaces, routes }: OwnNetwork): readonly string[] {
-  const outward = interfaces[defaultInterface(routes) ?? '']
-  const [address] = reachable(outward ?? [])
+  const defaultRouteAddresses = interfaces[defaultInterface(routes) ?? '']
+  const [address] = routableAddresses(defaultRouteAddresses ?? [])
   if (address !== undefined) return [address]
-  return Object.values(interfaces).flatMap(found => reachable(found ?? []).slice(0, 1))
+  return Object.values(interfaces).flatMap(found => routableAddresses(found ?? []).slice(0, 1))
 }
 
 /**
@@ -41,9 +41,9 @@ export function currentHost(host: string, { interfaces, routes }: OwnNetwork): s
   const isOwn = ({ address, internal, cidr }: NetworkInterfaceInfo): boolean =>
     address === host.split('%')[0] || (internal && isInSubnet(host, cidr))
   if (all.some(isOwn)) return host
-  const [neighbor] = reachable(all.filter(({ cidr }) => isInSubnet(host, cidr)))
-  const outward = reachable(interfaces[defaultInterface(routes) ?? ''] ?? [])
-  return neighbor ?? outward.find(address => familyOf(address) === familyOf(host)) ?? host
+  const [neighbor] = routableAddresses(all.filter(({ cidr }) => isInSubnet(host, cidr)))
+  const defaultRouteAddresses = routableAddresses(interfaces[defaultInterface(routes) ?? ''] ?? [])
+  return neighbor ?? defaultRouteAddresses.find(address => familyOf(address) === familyOf(host)) ?? host
 }
 
 function isInSubnet(host: string, cidr: string | null): boolean {
@@ -58,7 +58,7 @@ function familyOf(host: string): 'ipv4' | 'ipv6' {
   return host.includes(':') ? 'ipv6' : 'ipv4'
 }
 
-function reachable(found: readonly NetworkInterfaceInfo[]): string[] {
+function routableAddresses(found: readonly NetworkInterfaceInfo[]): string[] {
   const others = found.filter(({ internal, address }) => !internal && !/^(fe80:|169\.254\.)/i.test(address))
   const of = (family: string) => others.filter(one => one.family === family).map(({ address }) => address)
   return [...of('IPv4'), ...of('IPv6')]

@@ -39,7 +39,7 @@ export class PlainHost {
     })
     socket.on('message', (bytes, { address, port }) => {
       const { from, message } = JSON.parse(bytes.toString()) as Envelope
-      this.give({ kind: 'message', from: { ...from, address: `${address}:${port}` }, message })
+      this.step({ kind: 'message', from: { ...from, address: `${address}:${port}` }, message })
     })
     this.#sleep()
   }
@@ -55,7 +55,7 @@ export class PlainHost {
   }
 
   /** Passes one input to the member, performs its outputs and schedules the next tick. */
-  give(input: Untimed<Input>): void {
+  step(input: Untimed<Input>): void {
     if (this.#closed) return
     const { outputs, events } = this.member.step({ ...input, nowMs: performance.now() })
     for (const output of outputs) {
@@ -80,7 +80,7 @@ export class PlainHost {
     clearTimeout(this.#timer)
     const dueMs = this.member.nextWakeMs
     if (dueMs === Infinity) return
-    const tick = (): void => this.give({ kind: 'tick', loopLagMs: Math.max(0, performance.now() - dueMs) })
+    const tick = (): void => this.step({ kind: 'tick', loopLagMs: Math.max(0, performance.now() - dueMs) })
     // Read pending datagrams first. Otherwise a busy process would declare live members dead.
     const readFirst = (): void => void setImmediate(() => setImmediate(tick))
     this.#timer = setTimeout(readFirst, Math.max(0, dueMs - performance.now()))

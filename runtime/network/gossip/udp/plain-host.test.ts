@@ -14,11 +14,11 @@ test('the core runs on a plain socket without the rest of the project', async t 
     t.teardown(() => host.close())
     hosts.push(host)
     const [first] = hosts
-    if (first !== undefined && first !== host) host.give({ kind: 'join', seeds: [first.address] })
+    if (first !== undefined && first !== host) host.step({ kind: 'join', seeds: [first.address] })
   }
   await pollUntil('all members know each other', () => hosts.every(({ member }) => member.liveCount === 3))
   const [, , last] = hosts
-  last?.give({ kind: 'leave' })
+  last?.step({ kind: 'leave' })
   await pollUntil('the others receive its graceful leave', () =>
     hosts.slice(0, 2).every(({ member }) => member.liveCount === 2),
   )

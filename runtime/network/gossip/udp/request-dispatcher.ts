@@ -1,5 +1,5 @@
 import type { MemberId } from '../core/messages.ts'
-import type { Speaker } from '../wire/packet-body.ts'
+import type { PacketSender } from '../wire/packet-body.ts'
 import {
   REQUESTERS_MAX,
   REQUESTS_IN_MAX,
@@ -14,7 +14,7 @@ import { setNewest } from '../../../lib/ports/bounded-map.ts'
  * Responds to an authenticated member's request with zero or more pieces of at most `REPLY_BYTES_MAX`. The iteration
  * is ended with `return` if the peer disconnects. A throw closes the stream.
  */
-export type RequestHandler = (payload: Uint8Array, from: Speaker) => AsyncIterable<Uint8Array>
+export type RequestHandler = (payload: Uint8Array, from: PacketSender) => AsyncIterable<Uint8Array>
 
 export type RequestRefusal = 'unknown' | 'busy' | 'rate'
 
@@ -48,7 +48,7 @@ export class RequestDispatcher {
     this.#handlers.set(name, handler)
   }
 
-  open(name: string, payload: Uint8Array, from: Speaker): OpenRequest | RequestRefusal {
+  open(name: string, payload: Uint8Array, from: PacketSender): OpenRequest | RequestRefusal {
     const nowMs = this.#nowMs()
     const requester = this.#requesterOf(from.id, nowMs)
     if (!requester.budget.take(nowMs) || !this.#budget.take(nowMs)) return 'rate'

@@ -211,7 +211,7 @@ async function startFaultyPeer(
   const sockets = new Set<Socket>()
   const serve = async (socket: Socket): Promise<void> => {
     sockets.add(socket)
-    const stream = new FrameStream(socket, { take: () => true, give: () => {} }, nodeClock)
+    const stream = new FrameStream(socket, { take: () => true, release: () => {} }, nodeClock)
     const peerNonce = await stream.read(STREAM_NONCE_BYTES)
     const nonce = nodeRandom.bytes(STREAM_NONCE_BYTES)
     stream.write(nonce)

@@ -3,13 +3,13 @@ import type { Clock } from '../../../lib/ports/clock.ts'
 import { type Logger, silentLogger } from '../../../lib/ports/logger.ts'
 import type { Random } from '../../../lib/ports/random.ts'
 import type { Input, MemberEvent, Output, StepResult } from '../core/step.ts'
-import type { MemberAddress, MemberId, Message, RecordSeal } from '../core/messages.ts'
+import type { MemberAddress, MemberId, Message, RecordSigner } from '../core/messages.ts'
 import type { ChannelStats } from '../wire/channel-stats.ts'
 import { type Keyring, type PeerKeys, peerKeysOf, type Rotation, rotationOf } from '../wire/keyring.ts'
-import { createRecordSeal, type MemberIdentity } from '../wire/member-identity.ts'
-import type { Speaker } from '../wire/packet-body.ts'
+import { createRecordSigner, type MemberIdentity } from '../wire/member-identity.ts'
+import type { PacketSender } from '../wire/packet-body.ts'
 import { PacketChannel } from '../wire/packet-channel.ts'
-import { bindBoth, type BoundSockets } from './bind-both.ts'
+import { bindUdpAndTcp, type BoundSockets } from './bind-both.ts'
 import { DatagramSocket, type DatagramStats } from './datagram-socket.ts'
 import { formatGossipAddress, parseGossipAddress } from './gossip-address.ts'
 import { GossipStreams, type StreamStats } from './gossip-streams.ts'
@@ -85,7 +85,7 @@ export class UdpHost<M extends MemberPort = MemberPort> {
     this.#envelopes = new EnvelopeExchange({
       clusterId,
       keyring: options.keyring,
-      admits: from => parts.channel.admitsStranger(from, clock.monotonicMs()),
+      admits: from => parts.channel.admitsUnauthenticated(from, clock.monotonicMs()),
       send: (datagram, to) => parts.sockets.datagrams.send(datagram, to, () => {}),
     })
     this.#logger = options.logger ?? silentLogger
@@ -108,7 +108,7 @@ export class UdpHost<M extends MemberPort = MemberPort> {
       id: identity.id,
       address: this.address,
       nowMs: clock.monotonicMs(),
-      seal: createRecordSeal(identity, clusterId),
+      seal: createRecordSigner(identity, clusterId),
     })
     parts.begin({
       self: () => this.member.self,
@@ -134,9 +134,9 @@ export class UdpHost<M extends MemberPort = MemberPort> {
     const self = () => alive().self()
     const channel = new PacketChannel({ clusterId, identity, keyring, random, self })
     const credentials = { clusterId, identity, keyring, sealer: channel.sealer, self }
-    const onMessage = (message: Message, speaker: Speaker) => alive().onStream(message, speaker)
+    const onMessage = (message: Message, speaker: PacketSender) => alive().onStream(message, speaker)
     const dispatcher = new RequestDispatcher(() => clock.monotonicMs())
-    const sockets = await bindBoth(
+    const sockets = await bindUdpAndTcp(
       bind,
       address =>
         GossipStreams.listen(address, {
@@ -177,12 +177,12 @@ export class UdpHost<M extends MemberPort = MemberPort> {
 
   /** Returns the key rotation progress of the peers seen within `withinMs`. */
   rotation(withinMs: number): Rotation {
-    return rotationOf(this.keyring.state, this.#seenWithin(withinMs))
+    return rotationOf(this.keyring.state, this.#peersSeenWithin(withinMs))
   }
 
   /** Like `rotation`, but per peer. */
   peerKeys(withinMs: number): PeerKeys[] {
-    return peerKeysOf(this.keyring.state, this.#seenWithin(withinMs))
+    return peerKeysOf(this.keyring.state, this.#peersSeenWithin(withinMs))
   }
 
   join(seeds: readonly MemberAddress[]): void {
@@ -232,13 +232,13 @@ export class UdpHost<M extends MemberPort = MemberPort> {
     await Promise.all([this.#sockets.datagrams.close(), this.#sockets.streams.close()])
   }
 
-  #seenWithin(withinMs: number) {
+  #peersSeenWithin(withinMs: number) {
     const sinceMs = this.#options.clock.monotonicMs() - withinMs
     return [...this.#channel.peers()].filter(({ lastSeenAtMs }) => lastSeenAtMs >= sinceMs)
   }
 
   #takeDatagram(datagram: Uint8Array, from: MemberAddress): void {
-    this.#deadline.noteRead()
+    this.#deadline.recordRead()
     if (this.#envelopes.take(datagram, from)) return
     const receipt = this.#channel.receive(datagram, from, this.#options.clock.monotonicMs())
     for (const reply of receipt.replies) this.#sockets.datagrams.send(reply, from, () => {})
@@ -246,8 +246,8 @@ export class UdpHost<M extends MemberPort = MemberPort> {
       this.#step({ kind: 'message', from: receipt.sender, message: receipt.message })
   }
 
-  #takeStream(message: Message, speaker: Speaker): void {
-    this.#deadline.noteRead()
+  #takeStream(message: Message, speaker: PacketSender): void {
+    this.#deadline.recordRead()
     const address = this.#channel.addressOf(speaker.id)
     // The sender has not passed a UDP challenge, so it has no verified address. It retries after that.
     if (address === undefined) return void this.#counts.dropped++
@@ -279,7 +279,7 @@ export class UdpHost<M extends MemberPort = MemberPort> {
     try {
       const { outputs, events, nextWakeMs } = this.member.step({ ...input, nowMs } as Input)
       this.#deadline.set(nextWakeMs)
-      for (const output of outputs) this.#do(output, nowMs)
+      for (const output of outputs) this.#perform(output, nowMs)
       for (const event of events) this.#options.onEvent(event)
     } catch (error) {
       // A bug in the core or a handler. One message must not crash the process.
@@ -289,7 +289,7 @@ export class UdpHost<M extends MemberPort = MemberPort> {
     }
   }
 
-  #do(output: Output, nowMs: number): void {
+  #perform(output: Output, nowMs: number): void {
     if (output.kind === 'stream-probe') return void this.#probe(output)
     if (output.kind === 'stream') return void this.#stream(output.to, output.message)
     try {
@@ -307,7 +307,7 @@ export class UdpHost<M extends MemberPort = MemberPort> {
   async #probe({ to, seq, timeoutMs }: Extract<Output, { kind: 'stream-probe' }>): Promise<void> {
     try {
       const answeredBy = await this.#sockets.streams.probe(to, timeoutMs)
-      this.#deadline.noteRead()
+      this.#deadline.recordRead()
       this.#step({ kind: 'stream-probed', seq, answeredBy })
     } catch (error) {
       this.#logger.debug({ error, to }, 'a stream probe failed')
@@ -327,7 +327,7 @@ export class UdpHost<M extends MemberPort = MemberPort> {
 /** The callbacks that the sockets and the channel need once the member exists. */
 interface HostCallbacks {
   readonly self: () => { readonly epoch: number; readonly incarnation: number }
-  readonly onStream: (message: Message, speaker: Speaker) => void
+  readonly onStream: (message: Message, speaker: PacketSender) => void
 }
 
 interface HostParts {
@@ -353,5 +353,5 @@ export interface MemberBoot {
   /** The advertised address. */
   readonly address: string
   readonly nowMs: number
-  readonly seal: RecordSeal
+  readonly seal: RecordSigner
 }

@@ -55,8 +55,8 @@ export class TokenBucket {
 
   /** Takes a token. Returns false if none is available. */
   take(nowMs: number): boolean {
-    const gained = ((nowMs - this.#filledAtMs) / 1_000) * this.#perSecond
-    this.#tokens = Math.min(this.#perSecond, this.#tokens + gained)
+    const refill = ((nowMs - this.#filledAtMs) / 1_000) * this.#perSecond
+    this.#tokens = Math.min(this.#perSecond, this.#tokens + refill)
     this.#filledAtMs = nowMs
     if (this.#tokens < 1) return false
     this.#tokens--

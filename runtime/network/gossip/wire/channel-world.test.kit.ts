@@ -3,7 +3,7 @@ import type { Message, NackMessage, PingMessage } from '../core/messages.ts'
 import { createKeyring, type Keyring } from './keyring.ts'
 import { createMemberIdentity, type MemberIdentity } from './member-identity.ts'
 import { decodeBody, encodeBody, type Handshake, type PacketBody } from './packet-body.ts'
-import { PacketChannel, type Receipt } from './packet-channel.ts'
+import { PacketChannel, type ReceiveResult } from './packet-channel.ts'
 import { openPacket, packetKeyOf, readHeader, sealPacket } from './packet-cipher.ts'
 import { WIRE_VERSION } from './wire-limits.ts'
 
@@ -14,23 +14,23 @@ const COUNTER_BEFORE = 10_000
 export const OTHER_KEY = new SeededRandom('other key').bytes(32)
 
 /** One member's channel, and the messages that its core would have received. */
-export interface Station {
+export interface TestMember {
   readonly address: string
   readonly channel: PacketChannel
   readonly keyring: Keyring
   readonly identity: MemberIdentity
   readonly received: Message[]
-  readonly receipts: Receipt[]
+  readonly receipts: ReceiveResult[]
 }
 
-interface StationOptions {
+interface TestMemberOptions {
   readonly groupKey?: Uint8Array
   readonly clusterId?: string
   readonly sessionsMax?: number
   readonly seed?: string
 }
 
-export function station(name: string, options: StationOptions = {}): Station {
+export function testMember(name: string, options: TestMemberOptions = {}): TestMember {
   const random = new SeededRandom(`${name} ${options.seed ?? ''}`)
   const identity = createMemberIdentity(new SeededRandom(`identity of ${name}`).bytes(32))
   const keyring = createKeyring([options.groupKey ?? GROUP_KEY])
@@ -47,7 +47,7 @@ export function station(name: string, options: StationOptions = {}): Station {
 
 /** Forges a packet in the victim's session, as a member with the group key could. */
 export function sealedByInsider(
-  victim: Station,
+  victim: TestMember,
   message: Message | Handshake,
   counter = COUNTER_BEFORE + 1,
 ): Uint8Array {
@@ -68,14 +68,14 @@ export function openedWithGroupKey(datagram: Uint8Array): PacketBody | undefined
 }
 
 /** A datagram in flight. */
-export interface Flight {
+export interface InFlightDatagram {
   readonly from: string
-  readonly to: Station
+  readonly to: TestMember
   readonly datagram: Uint8Array
 }
 
 /** Delivers one datagram and returns the replies. */
-export function deliver({ from, to, datagram }: Flight, nowMs: number): readonly Uint8Array[] {
+export function deliver({ from, to, datagram }: InFlightDatagram, nowMs: number): readonly Uint8Array[] {
   const receipt = to.channel.receive(datagram, from, nowMs)
   to.receipts.push(receipt)
   if (receipt.verdict === 'message') to.received.push(receipt.message)
@@ -83,16 +83,18 @@ export function deliver({ from, to, datagram }: Flight, nowMs: number): readonly
 }
 
 /** Sends a message and delivers all replies until both sides are quiet. Returns every datagram. */
-export function talk(a: Station, b: Station, message: Message, nowMs = 0): Flight[] {
-  const flown: Flight[] = []
-  const queue: Flight[] = [{ from: a.address, to: b, datagram: a.channel.seal(message, b.address, nowMs) }]
+export function exchange(a: TestMember, b: TestMember, message: Message, nowMs = 0): InFlightDatagram[] {
+  const delivered: InFlightDatagram[] = []
+  const queue: InFlightDatagram[] = [
+    { from: a.address, to: b, datagram: a.channel.seal(message, b.address, nowMs) },
+  ]
   for (let flight = queue.shift(); flight !== undefined; flight = queue.shift()) {
-    flown.push(flight)
-    if (flown.length > 100) throw new Error('The peers exchange packets forever.')
+    delivered.push(flight)
+    if (delivered.length > 100) throw new Error('The peers exchange packets forever.')
     const [from, to] = flight.to === b ? [b, a] : [a, b]
     for (const datagram of deliver(flight, nowMs)) queue.push({ from: from.address, to, datagram })
   }
-  return flown
+  return delivered
 }
 
 export const PING: PingMessage = { kind: 'ping', seq: 7, localHealth: 0, updates: [] }

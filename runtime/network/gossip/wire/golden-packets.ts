@@ -6,7 +6,7 @@ import { createKeyring } from './keyring.ts'
 import { createMemberIdentity, signRecord } from './member-identity.ts'
 import { encodeBody, type Handshake } from './packet-body.ts'
 import { PacketSealer } from './packet-sealer.ts'
-import { askedBy, createSessionKey, proveSession } from './session-keys.ts'
+import { echoChallenge, createSessionKey, proveSession } from './session-keys.ts'
 
 /** A test vector, fully determined by the protocol and the constants below. */
 export interface GoldenPacket {
@@ -59,7 +59,7 @@ export function goldenPackets(): GoldenPacket[] {
   }
   const echo = () => {
     const { session, nextCounter: counter, publicKey: key } = sealer
-    const asked = askedBy(PEER_COOKIE, peerSession)
+    const asked = echoChallenge(PEER_COOKIE, peerSession)
     const claim = { clusterId: GOLDEN_CLUSTER, session, counter, key, asked }
     return { kind: 'handshake' as const, key, echo: PEER_COOKIE, proof: proveSession(identity, claim) }
   }
@@ -121,15 +121,15 @@ export function renderGoldenPackets(packets: readonly GoldenPacket[]): string {
       [
         `${index + 1}. ${name}: \`${JSON.stringify(body, asShown).replaceAll(/"(h'[0-9a-f]*')"/g, '$1')}\`\n`,
         '```hex',
-        `body   ${cut(bodyHex)}`,
-        `packet ${cut(packetHex)}`,
+        `body   ${wrapHex(bodyHex)}`,
+        `packet ${wrapHex(packetHex)}`,
         '```\n',
       ].join('\n'),
     )
     .join('\n')
 }
 
-function cut(hex: string): string {
+function wrapHex(hex: string): string {
   return (hex.match(/.{1,100}/g) ?? []).join('\n       ')
 }
 

@@ -1,7 +1,14 @@
 import test from 'ava'
 import fc from 'fast-check'
 import { SeededRandom } from '../../../lib/ports/seeded-random.ts'
-import { GROUP_KEY, OTHER_KEY, PING, type Station, station, talk } from './channel-world.test.kit.ts'
+import {
+  GROUP_KEY,
+  OTHER_KEY,
+  PING,
+  type TestMember,
+  testMember,
+  exchange,
+} from './channel-world.test.kit.ts'
 import { createKeyring, keyringDigest, rotationOf } from './keyring.ts'
 import { keyIdOf } from './packet-cipher.ts'
 import { KEYS_MAX } from './wire-limits.ts'
@@ -42,7 +49,7 @@ test('the digest identifies the set of keys regardless of their order', t => {
 test('a rotation drops no packet in any interleaving of its steps', t => {
   const first = keyIdOf(GROUP_KEY)
   const second = keyIdOf(OTHER_KEY)
-  const steps: readonly ((member: Station) => void)[] = [
+  const steps: readonly ((member: TestMember) => void)[] = [
     member => member.keyring.install(OTHER_KEY),
     member => member.keyring.use(second),
     member => member.keyring.remove(first),
@@ -50,14 +57,14 @@ test('a rotation drops no packet in any interleaving of its steps', t => {
   t.notThrows(() =>
     fc.assert(
       fc.property(fc.array(fc.constantFrom(0, 1, 2), { maxLength: 40 }), fc.nat(), (order, seed) => {
-        const members = ['a', 'b', 'c'].map(name => station(name, { seed: String(seed) }))
+        const members = ['a', 'b', 'c'].map(name => testMember(name, { seed: String(seed) }))
         const done = members.map(() => 0)
         let seq = 0
         const everyoneTalks = () =>
           members.every(from =>
             members.every(to => {
               if (from === to) return true
-              talk(from, to, { ...PING, seq: ++seq }, 0)
+              exchange(from, to, { ...PING, seq: ++seq }, 0)
               const last = to.received.at(-1)
               return last?.kind === 'ping' && last.seq === seq
             }),
@@ -80,19 +87,19 @@ test('a rotation drops no packet in any interleaving of its steps', t => {
 })
 
 test("a member sees its peers' progress in a rotation", t => {
-  const [a, b] = [station('a'), station('b')]
+  const [a, b] = [testMember('a'), testMember('b')]
   const progress = () => rotationOf(a.keyring.state, a.channel.peers())
-  talk(a, b, PING)
+  exchange(a, b, PING)
   t.deepEqual(progress(), { peers: 1, sameKeys: 1, samePrimary: 1 })
   a.keyring.install(OTHER_KEY)
-  talk(b, a, PING)
+  exchange(b, a, PING)
   t.deepEqual(progress(), { peers: 1, sameKeys: 0, samePrimary: 1 })
   b.keyring.install(OTHER_KEY)
-  talk(b, a, PING)
+  exchange(b, a, PING)
   t.deepEqual(progress(), { peers: 1, sameKeys: 1, samePrimary: 1 })
   a.keyring.use(keyIdOf(OTHER_KEY))
   t.deepEqual(progress(), { peers: 1, sameKeys: 1, samePrimary: 0 })
   b.keyring.use(keyIdOf(OTHER_KEY))
-  talk(b, a, PING)
+  exchange(b, a, PING)
   t.deepEqual(progress(), { peers: 1, sameKeys: 1, samePrimary: 1 })
 })

@@ -38,7 +38,7 @@ export function createKeyring(groupKeys: readonly [Uint8Array, ...Uint8Array[]])
   const keys = new Map<string, Uint8Array>()
   let state: KeyringState = { primary: '', keyIds: [], digest: '' }
 
-  function become(primary: string): void {
+  function setPrimary(primary: string): void {
     const keyIds = [...keys.keys()].toSorted()
     state = { primary, keyIds, digest: keyringDigest(keyIds) }
   }
@@ -59,12 +59,12 @@ export function createKeyring(groupKeys: readonly [Uint8Array, ...Uint8Array[]])
       )
     // Copy, because the caller may wipe its key.
     keys.set(keyId, Uint8Array.from(groupKey))
-    become(state.primary)
+    setPrimary(state.primary)
     return keyId
   }
 
   const ids = groupKeys.map(install)
-  become(ids[0] ?? '')
+  setPrimary(ids[0] ?? '')
   return {
     get state() {
       return state
@@ -72,13 +72,13 @@ export function createKeyring(groupKeys: readonly [Uint8Array, ...Uint8Array[]])
     install,
     use(keyId) {
       if (!keys.has(keyId)) throw invalid(`key ${keyId} is not installed: install it first`)
-      become(keyId)
+      setPrimary(keyId)
     },
     remove(keyId) {
       if (keyId === state.primary)
         throw invalid(`key ${keyId} is the primary key: switch to another key before removing it`)
       keys.delete(keyId)
-      become(state.primary)
+      setPrimary(state.primary)
     },
     find: keyId => keys.get(keyId),
   }

@@ -1,6 +1,6 @@
 import { createHash, sign, verify } from 'node:crypto'
 import { privateKeyOf, publicBytesOf, publicKeyOf } from '../../../../actors/vocabulary/raw-keys.ts'
-import { type MemberId, RECORD_STATE_RANKS, type RecordSeal, type Update } from '../core/messages.ts'
+import { type MemberId, RECORD_STATE_RANKS, type RecordSigner, type Update } from '../core/messages.ts'
 import { encodeCanonical } from '../../../../actors/vocabulary/canonical/encode-canonical.ts'
 
 export const PUBLIC_KEY_BYTES = 32
@@ -80,8 +80,8 @@ export function verifyRecord(clusterId: string, update: Update, verify: VerifyPr
   return verify(update.signature, update.id, recordStatement(clusterId, update))
 }
 
-/** Creates the core's `RecordSeal`, which signs as this identity and accepts only records signed by their subject. */
-export function createRecordSeal(identity: MemberIdentity, clusterId: string): RecordSeal {
+/** Creates the core's `RecordSigner`, which signs as this identity and accepts only records signed by their subject. */
+export function createRecordSigner(identity: MemberIdentity, clusterId: string): RecordSigner {
   return {
     sign: update => signRecord(identity, clusterId, update),
     verify: update => verifyRecord(clusterId, update, identity.verify),

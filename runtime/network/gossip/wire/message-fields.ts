@@ -180,11 +180,11 @@ function updateFromCbor(value: CborValue): Update {
   const reader = new BodyReader(value, 'update')
   const state = STATES[reader.uint('state', STATES.length - 1)] ?? 'alive'
   const id = reader.optional(() => reader.id('id'))
-  const life = { epoch: reader.uint('epoch'), incarnation: reader.uint('incarnation') }
+  const version = { epoch: reader.uint('epoch'), incarnation: reader.uint('incarnation') }
   if (state === 'suspect' || state === 'dead') {
     const accusers = reader.list('accusers', ACCUSERS_MAX, accuserOf)
     reader.end()
-    return { state, id: subjectOf(id, undefined), ...life, accusers }
+    return { state, id: subjectOf(id, undefined), ...version, accusers }
   }
   const address = state === 'left' ? undefined : reader.optional(() => reader.address('address'))
   const metaHash =
@@ -194,7 +194,7 @@ function updateFromCbor(value: CborValue): Update {
   return {
     state,
     id: subjectOf(id, signature),
-    ...life,
+    ...version,
     ...(address === undefined ? {} : { address }),
     ...(metaHash === undefined ? {} : { metaHash }),
     ...(signature === undefined ? {} : { signature }),

@@ -17,7 +17,7 @@ const KINDS = new Map<number, MessageKind>(
 )
 
 /** The sender, whose fields follow the kind in every body. */
-export interface Speaker {
+export interface PacketSender {
   readonly id: MemberId
   readonly epoch: number
   readonly incarnation: number
@@ -43,12 +43,12 @@ export interface UnknownKind {
 }
 
 export interface PacketBody {
-  readonly speaker: Speaker
+  readonly speaker: PacketSender
   readonly message: Message | Handshake | UnknownKind
 }
 
 /** Encodes the canonical CBOR of `[kind, id, epoch, incarnation, …fields]`, with null for absent fields. */
-export function encodeBody(speaker: Speaker, message: Message | Handshake): Uint8Array {
+export function encodeBody(speaker: PacketSender, message: Message | Handshake): Uint8Array {
   const { id, epoch, incarnation } = speaker
   const [kind, fields] =
     message.kind === 'handshake'

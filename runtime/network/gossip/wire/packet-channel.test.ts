@@ -9,8 +9,8 @@ import {
   OTHER_KEY,
   PING,
   sealedByInsider,
-  station,
-  talk,
+  testMember,
+  exchange,
 } from './channel-world.test.kit.ts'
 import { DATAGRAM_BYTES_MAX } from '../core/messages.ts'
 import { createKeyring } from './keyring.ts'
@@ -23,14 +23,14 @@ import { AMPLIFICATION_MAX, SOURCE_BURST_PACKETS } from './wire-limits.ts'
 const SCALE = process.env['KONOR_TEST'] === 'full' ? 10 : 1
 
 test('two unknown members complete a handshake, and the request that started it arrives', t => {
-  const [a, b] = [station('a'), station('b')]
-  const flown = talk(a, b, PING)
+  const [a, b] = [testMember('a'), testMember('b')]
+  const flown = exchange(a, b, PING)
   t.deepEqual(b.received, [PING])
   // A challenge, echo and challenge, echo, and the ping.
   t.is(flown.length, 4)
   t.is(a.channel.stats.sessionsKnown, 1)
   t.is(b.channel.stats.sessionsKnown, 1)
-  t.is(talk(b, a, PING).length, 1)
+  t.is(exchange(b, a, PING).length, 1)
   t.deepEqual(a.received, [PING])
   const receipt = a.receipts.at(-1)
   t.is(receipt?.verdict === 'message' ? receipt.sender.id : '', b.identity.id)
@@ -38,15 +38,15 @@ test('two unknown members complete a handshake, and the request that started it 
 })
 
 test('sends only a handshake to an unknown address, whatever the message', t => {
-  const a = station('a')
+  const a = testMember('a')
   const datagram = a.channel.seal(NACK, 'b:7602', 0)
   t.is(openedWithGroupKey(datagram)?.message.kind, 'handshake')
 })
 
 test('no message from an unverified session reaches the core', t => {
-  const b = station('b')
+  const b = testMember('b')
   for (const message of [PING, NACK]) {
-    const receipt = b.channel.receive(sealedByInsider(station('a'), message), 'a:7602', 0)
+    const receipt = b.channel.receive(sealedByInsider(testMember('a'), message), 'a:7602', 0)
     t.is(receipt.verdict === 'refused' ? receipt.reason : '', 'unproven')
     t.is(receipt.replies.length, 1)
   }
@@ -54,8 +54,8 @@ test('no message from an unverified session reaches the core', t => {
 })
 
 test('rejects every replayed datagram, from any address', t => {
-  const [a, b] = [station('a'), station('b')]
-  const flown = [...talk(a, b, PING), ...talk(a, b, NACK), ...talk(b, a, PING)]
+  const [a, b] = [testMember('a'), testMember('b')]
+  const flown = [...exchange(a, b, PING), ...exchange(a, b, NACK), ...exchange(b, a, PING)]
   const received = [a.received.length, b.received.length]
   for (const flight of flown)
     for (const from of [flight.from, 'elsewhere:1']) {
@@ -66,31 +66,31 @@ test('rejects every replayed datagram, from any address', t => {
 })
 
 test('a recorded session has no effect on a restarted process', t => {
-  const [a, b] = [station('a'), station('b')]
-  const recording = [...talk(a, b, PING), ...talk(a, b, NACK)].filter(({ to }) => to === b)
-  const again = station('b', { seed: 'second start' })
+  const [a, b] = [testMember('a'), testMember('b')]
+  const recording = [...exchange(a, b, PING), ...exchange(a, b, NACK)].filter(({ to }) => to === b)
+  const again = testMember('b', { seed: 'second start' })
   for (const flight of recording) deliver({ ...flight, to: again }, 5)
   t.deepEqual(again.received, [])
   t.is(again.channel.stats.sessionsKnown, 0)
 })
 
 test('a replayed echo does not revive an evicted session', t => {
-  const [a, b] = [station('a'), station('b', { sessionsMax: 1 })]
-  const recording = talk(a, b, PING).filter(({ to }) => to === b)
-  talk(station('c'), b, PING)
+  const [a, b] = [testMember('a'), testMember('b', { sessionsMax: 1 })]
+  const recording = exchange(a, b, PING).filter(({ to }) => to === b)
+  exchange(testMember('c'), b, PING)
   t.is(b.channel.stats.sessionsKnown, 1)
   const received = b.received.length
   for (const flight of recording) deliver(flight, 1)
   t.is(b.received.length, received)
   t.is(b.channel.stats.sessionsAdmitted, 2)
   // The live session itself is admitted again.
-  talk(a, b, { ...PING, seq: 8 }, 2)
+  exchange(a, b, { ...PING, seq: 8 }, 2)
   t.is(b.received.length, received + 1)
 })
 
 test('rejects any flipped bit and any truncated packet', t => {
-  const [a, b] = [station('a'), station('b')]
-  talk(a, b, PING)
+  const [a, b] = [testMember('a'), testMember('b')]
+  exchange(a, b, PING)
   const datagram = a.channel.seal(NACK, b.address, 0)
   fc.assert(
     fc.property(fc.nat(datagram.length * 8 - 1), bit => {
@@ -106,32 +106,32 @@ test('rejects any flipped bit and any truncated packet', t => {
 })
 
 test('rejects another cluster with the same key, and another key', t => {
-  const b = station('b')
-  const foreign = station('x', { clusterId: 'c-other' })
-  const keyless = station('y', { groupKey: OTHER_KEY })
+  const b = testMember('b')
+  const foreign = testMember('x', { clusterId: 'c-other' })
+  const keyless = testMember('y', { groupKey: OTHER_KEY })
   t.like(b.channel.receive(foreign.channel.seal(PING, b.address, 0), 'x:1', 0), { reason: 'unsealed' })
   t.like(b.channel.receive(keyless.channel.seal(PING, b.address, 0), 'y:1', 0), { reason: 'unknown-key' })
   t.is(b.channel.stats.packetsSealed, 0)
 })
 
 test('a session at a new address must first prove that it is reachable there', t => {
-  const [a, b] = [station('a'), station('b')]
-  talk(a, b, PING)
+  const [a, b] = [testMember('a'), testMember('b')]
+  exchange(a, b, PING)
   const moved = { ...a, address: 'a:9000' }
   const before = b.received.length
   const receipt = b.channel.receive(a.channel.seal(NACK, b.address, 0), 'thief:1', 0)
   t.like(receipt, { reason: 'unproven' })
-  talk(moved, b, { ...PING, seq: 9 })
+  exchange(moved, b, { ...PING, seq: 9 })
   t.is(b.received.length, before + 1)
   t.is([...b.channel.peers()][0]?.address, 'a:9000')
   t.is(b.channel.stats.sessionsKnown, 1)
 })
 
 test('a holder of the group key cannot impersonate another member', t => {
-  const [a, b] = [station('a'), station('b')]
-  talk(a, b, PING)
-  const mallory = station('m')
-  talk(mallory, b, PING)
+  const [a, b] = [testMember('a'), testMember('b')]
+  exchange(a, b, PING)
+  const mallory = testMember('m')
+  exchange(mallory, b, PING)
   const received = b.received.length
   // Mallory's session claims the ID of `a`. The challenge requires a proof that only the key of `a` can create.
   const context = Buffer.from(CLUSTER)
@@ -151,7 +151,7 @@ test('a holder of the group key cannot impersonate another member', t => {
 })
 
 test('replies to an unverified sender are at most three times the size of its packet', t => {
-  const b = station('b')
+  const b = testMember('b')
   const context = Buffer.from(CLUSTER)
   const big = 2 ** 53 - 1
   const keyring = createKeyring([GROUP_KEY])
@@ -181,8 +181,8 @@ test('replies to an unverified sender are at most three times the size of its pa
 })
 
 test('rate-limits unknown sessions per host without delaying known ones', t => {
-  const [a, b] = [station('a'), station('b')]
-  talk(a, b, PING)
+  const [a, b] = [testMember('a'), testMember('b')]
+  exchange(a, b, PING)
   const keyring = createKeyring([GROUP_KEY])
   let answered = 0
   for (let n = 0; n < 1_000; n++) {
@@ -193,12 +193,12 @@ test('rate-limits unknown sessions per host without delaying known ones', t => {
   t.true(answered > 0 && answered <= SOURCE_BURST_PACKETS)
   t.is(b.channel.stats.refused.limited, 1_000 - answered)
   t.is(b.channel.stats.sessionsKnown, 1)
-  t.is(talk(a, b, NACK).length, 1)
+  t.is(exchange(a, b, NACK).length, 1)
   t.deepEqual(b.received, [PING, NACK])
 })
 
 test('responds to another version with a version error that is no larger than the packet', t => {
-  const [a, b] = [station('a'), station('b')]
+  const [a, b] = [testMember('a'), testMember('b')]
   const datagram = Uint8Array.from(a.channel.seal({ ...PING, heartbeat: new Uint8Array(90) }, b.address, 0))
   datagram[2] = 9
   const receipt = b.channel.receive(datagram, a.address, 0)
@@ -211,7 +211,7 @@ test('responds to another version with a version error that is no larger than th
 })
 
 test('seal throws for a message that does not fit in a datagram', t => {
-  const a = station('a')
+  const a = testMember('a')
   const update = { state: 'alive', id: 'ab'.repeat(16), epoch: 1, incarnation: 0 } as const
   const gossip = (count: number) => ({
     kind: 'gossip' as const,
@@ -222,8 +222,8 @@ test('seal throws for a message that does not fit in a datagram', t => {
 })
 
 test('random and mutated datagrams never throw and are never accepted', t => {
-  const [a, b] = [station('a'), station('b')]
-  talk(a, b, PING)
+  const [a, b] = [testMember('a'), testMember('b')]
+  exchange(a, b, PING)
   const datagram = a.channel.seal(PING, b.address, 0)
   fc.assert(
     fc.property(
@@ -248,12 +248,12 @@ test('random and mutated datagrams never throw and are never accepted', t => {
 })
 
 test('repeated restarts and handshakes leave one session per peer', t => {
-  const [a, b] = [station('a'), station('b')]
+  const [a, b] = [testMember('a'), testMember('b')]
   for (let n = 0; n < 20; n++) {
-    const restarted = station('b', { seed: `start ${n}` })
-    talk(a, restarted, { ...PING, seq: n }, n)
+    const restarted = testMember('b', { seed: `start ${n}` })
+    exchange(a, restarted, { ...PING, seq: n }, n)
     t.deepEqual(restarted.received, [{ ...PING, seq: n }])
-    talk(restarted, a, { ...PING, seq: 100 + n }, n)
+    exchange(restarted, a, { ...PING, seq: 100 + n }, n)
     t.like(a.received.at(-1), { seq: 100 + n })
   }
   t.is(a.channel.stats.sessionsKnown, 1)

@@ -18,10 +18,16 @@ import {
 } from './unverified-peers.ts'
 import { type Keyring, keyringDigest } from './keyring.ts'
 import type { MemberIdentity } from './member-identity.ts'
-import { decodeBody, encodeBody, type Handshake, type PacketBody, type Speaker } from './packet-body.ts'
+import { decodeBody, encodeBody, type Handshake, type PacketBody, type PacketSender } from './packet-body.ts'
 import { openPacket, type PacketHeader, packetKeyOf, readHeader } from './packet-cipher.ts'
 import { FLAG_KEYRING_DIGEST, FLAG_PAIR_KEY, PacketSealer } from './packet-sealer.ts'
-import { askedBy, type PairKeys, proveSession, type SessionClaim, verifySession } from './session-keys.ts'
+import {
+  echoChallenge,
+  type PairKeys,
+  proveSession,
+  type SessionClaim,
+  verifySession,
+} from './session-keys.ts'
 import { type PeerSession, SessionTable } from './session-table.ts'
 import { AMPLIFICATION_MAX, BODY_BYTES_MAX, COUNTER_MAX, KEY_ID_BYTES, WIRE_VERSION } from './wire-limits.ts'
 
@@ -37,7 +43,7 @@ export interface PacketChannelOptions {
 }
 
 /** The result of receiving a datagram. Send `replies` unchanged to its source. */
-export type Receipt =
+export type ReceiveResult =
   | {
       readonly verdict: 'message'
       readonly sender: Sender
@@ -50,7 +56,7 @@ export type Receipt =
 type Replies = readonly Uint8Array[]
 
 /** A packet, and its session if that is known. */
-interface Arrival {
+interface IncomingPacket {
   readonly header: PacketHeader
   readonly peer: PeerSession | undefined
   /** Encrypted with the pair key of the two sessions. Otherwise any member could have encrypted it. */
@@ -61,7 +67,7 @@ interface Arrival {
 }
 
 /** An `Arrival` that was decrypted and authenticated. */
-interface Opened extends Arrival {
+interface Opened extends IncomingPacket {
   readonly body: Uint8Array
 }
 
@@ -139,7 +145,7 @@ export class PacketChannel {
    */
   seal(message: Message, to: MemberAddress, nowMs: number): Uint8Array {
     const body = this.#encode(message)
-    this.#held.note(message, to, nowMs)
+    this.#held.record(message, to, nowMs)
     const peer = this.#sessions.at(to)
     if (peer === undefined)
       return this.#handshake({ challenge: this.#initialChallenges.issue(to, nowMs) }, undefined)
@@ -148,7 +154,7 @@ export class PacketChannel {
   }
 
   /** Processes an untrusted datagram and never throws. Unknown senders are rate-limited by the host part of `from`. */
-  receive(datagram: Uint8Array, from: MemberAddress, nowMs: number): Receipt {
+  receive(datagram: Uint8Array, from: MemberAddress, nowMs: number): ReceiveResult {
     const opened = this.#open(datagram, from, nowMs)
     if ('verdict' in opened) return opened
     const { peer, paired } = opened
@@ -168,12 +174,12 @@ export class PacketChannel {
   }
 
   /** Applies the per-host rate limit to one unauthenticated packet. Returns whether to process it. */
-  admitsStranger(from: MemberAddress, nowMs: number): boolean {
+  admitsUnauthenticated(from: MemberAddress, nowMs: number): boolean {
     return this.#limiter.admits(hostOf(from), nowMs)
   }
 
   /** Runs the cheap checks first, and verifies the tag before anything is parsed, stored or answered. */
-  #open(datagram: Uint8Array, from: MemberAddress, nowMs: number): Opened | Receipt {
+  #open(datagram: Uint8Array, from: MemberAddress, nowMs: number): Opened | ReceiveResult {
     const header = datagram.length > DATAGRAM_BYTES_MAX ? undefined : readHeader(datagram)
     if (header === undefined) return this.#refuse('foreign')
     const groupKey = this.#options.keyring.find(header.keyId)
@@ -189,7 +195,7 @@ export class PacketChannel {
       const body = openPacket(peer.pair.incoming(header.keyId, groupKey), datagram, this.#context)
       if (body !== undefined) return { ...arrival, body }
     }
-    if (!this.admitsStranger(from, nowMs)) return this.#refuse('limited')
+    if (!this.admitsUnauthenticated(from, nowMs)) return this.#refuse('limited')
     // The session is unknown, or the packet is for this process's session from before a restart. The sender must
     // handshake first.
     if (paired)
@@ -222,8 +228,8 @@ export class PacketChannel {
   }
 
   /** Only the length of another version's packet is known, so the reply is limited by that length. */
-  #otherVersion(datagram: Uint8Array, from: MemberAddress, nowMs: number): Receipt {
-    if (!this.admitsStranger(from, nowMs)) return this.#refuse('limited')
+  #otherVersion(datagram: Uint8Array, from: MemberAddress, nowMs: number): ReceiveResult {
+    if (!this.admitsUnauthenticated(from, nowMs)) return this.#refuse('limited')
     return this.#refuse(
       'version',
       this.#limitAmplification(datagram.length, [this.#seal(VERSION_ERROR, undefined)]),
@@ -231,18 +237,18 @@ export class PacketChannel {
   }
 
   /** Challenges an unverified session that sent an authentic packet. It then resends its message. */
-  #challenge(kind: PacketBody['message']['kind'], opened: Opened): Receipt {
+  #challenge(kind: PacketBody['message']['kind'], opened: Opened): ReceiveResult {
     // Never respond to an error, or two failing sides would loop forever.
     if (kind === 'error') return this.#refuse('unproven')
     return this.#refuse('unproven', this.#challengeReplies(opened, pairOf(opened)))
   }
 
-  #challengeReplies({ header, from, sizeBytes, nowMs }: Arrival, pair: PairKeys | undefined): Replies {
+  #challengeReplies({ header, from, sizeBytes, nowMs }: IncomingPacket, pair: PairKeys | undefined): Replies {
     const challenge = this.#cookies.issue(header.session, from, nowMs)
     return this.#limitAmplification(sizeBytes, [this.#handshake({ challenge }, pair)])
   }
 
-  #settle(handshake: Handshake, speaker: Speaker, opened: Opened): Receipt {
+  #settle(handshake: Handshake, speaker: PacketSender, opened: Opened): ReceiveResult {
     const { from, sizeBytes, nowMs } = opened
     const wasProven = opened.peer !== undefined && opened.peer.address === from
     // An echo from the known address may still show that a packet sent to another address reached the session.
@@ -265,24 +271,24 @@ export class PacketChannel {
   }
 
   /** Returns whether the session has just passed a challenge, and admits it if so. */
-  #prove({ key, echo, proof }: Handshake, speaker: Speaker, opened: Opened): boolean {
+  #prove({ key, echo, proof }: Handshake, speaker: PacketSender, opened: Opened): boolean {
     const { header, from, nowMs, peer } = opened
     if (echo === undefined || proof === undefined) return false
     const { session, counter } = header
     const { clusterId, identity } = this.#options
-    const knockedAt = this.#initialChallenges.addressOf(echo, nowMs)
-    if (knockedAt === undefined && !this.#cookies.verify(echo, session, from, nowMs)) return false
-    const claim: SessionClaim = { clusterId, session, counter, key, asked: askedBy(echo, this.session) }
+    const challengedAddress = this.#initialChallenges.addressOf(echo, nowMs)
+    if (challengedAddress === undefined && !this.#cookies.verify(echo, session, from, nowMs)) return false
+    const claim: SessionClaim = { clusterId, session, counter, key, asked: echoChallenge(echo, this.session) }
     if (!verifySession(identity, proof, speaker.id, claim)) return false
-    if (knockedAt !== undefined && knockedAt !== from) {
-      this.#sessions.reachedAt(knockedAt, session)
+    if (challengedAddress !== undefined && challengedAddress !== from) {
+      this.#sessions.recordAlternateAddress(challengedAddress, session)
       return false
     }
     if (peer !== undefined) {
       // Another member could relay such an echo, so it does not move the session. It shows only that the address
       // reaches it.
       if (opened.paired) this.#sessions.move(peer, from, nowMs)
-      else this.#sessions.reachedAt(from, session)
+      else this.#sessions.recordAlternateAddress(from, session)
       return true
     }
     const pair = this.#sealer.pairWith(session, key)
@@ -299,7 +305,7 @@ export class PacketChannel {
     const { header, from, nowMs } = opened
     const { identity, clusterId } = this.#options
     const { nextCounter: counter, publicKey: key } = this.#sealer
-    const asked = askedBy(cookie, header.session)
+    const asked = echoChallenge(cookie, header.session)
     const proof = proveSession(identity, { clusterId, session: this.session, counter, key, asked })
     const answer = { echo: cookie, proof }
     if (proven) return this.#handshake(answer, pairOf(opened))
@@ -336,7 +342,7 @@ export class PacketChannel {
     return totalBytes <= causeBytes * AMPLIFICATION_MAX ? replies : NO_REPLIES
   }
 
-  #refuse(reason: PacketRefusal, replies: Replies = NO_REPLIES): Receipt {
+  #refuse(reason: PacketRefusal, replies: Replies = NO_REPLIES): ReceiveResult {
     this.#refused[reason]++
     return { verdict: 'refused', reason, replies }
   }

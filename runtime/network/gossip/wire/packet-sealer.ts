@@ -2,7 +2,7 @@ import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { Random } from '../../../lib/ports/random.ts'
 import type { Keyring } from './keyring.ts'
 import { packetKeyOf, sealPacket } from './packet-cipher.ts'
-import { createSessionKey, PairKeys, SESSION_KEY_BYTES, type SessionKey, remembered } from './session-keys.ts'
+import { createSessionKey, PairKeys, SESSION_KEY_BYTES, type SessionKey, cachedKey } from './session-keys.ts'
 import { COUNTER_MAX, KEY_ID_BYTES, SESSION_BYTES, WIRE_VERSION } from './wire-limits.ts'
 import { setNewest } from '../../../lib/ports/bounded-map.ts'
 
@@ -88,6 +88,6 @@ export class PacketSealer {
     const groupKey = this.#keyring.find(keyId)
     if (groupKey === undefined) throw new Error('A keyring must contain its primary key.')
     if (pair !== undefined) return pair.outgoing(keyId, groupKey)
-    return remembered(this.#packetKeys, keyId, () => packetKeyOf(groupKey, this.session))
+    return cachedKey(this.#packetKeys, keyId, () => packetKeyOf(groupKey, this.session))
   }
 }

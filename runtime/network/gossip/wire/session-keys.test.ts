@@ -4,15 +4,15 @@ import { SeededRandom } from '../../../lib/ports/seeded-random.ts'
 import type { Message } from '../core/messages.ts'
 import {
   deliver,
-  type Flight,
+  type InFlightDatagram,
   NACK,
   openedWithGroupKey,
   OTHER_KEY,
   PING,
   sealedByInsider,
-  type Station,
-  station,
-  talk,
+  type TestMember,
+  testMember,
+  exchange,
 } from './channel-world.test.kit.ts'
 import { keyIdOf } from './packet-cipher.ts'
 import { createSessionKey } from './session-keys.ts'
@@ -32,8 +32,8 @@ const GOSSIP: Message = {
 }
 
 test("an insider at another member's address cannot send messages in its name", t => {
-  const [a, b] = [station('a'), station('b')]
-  talk(a, b, PING)
+  const [a, b] = [testMember('a'), testMember('b')]
+  exchange(a, b, PING)
   const before = [...b.channel.peers()].map(peer => ({ ...peer }))
   for (const message of [
     ACK,
@@ -55,18 +55,18 @@ test("an insider at another member's address cannot send messages in its name", 
   t.deepEqual(b.received, [PING])
   t.deepEqual([...b.channel.peers()], before)
   // The forged counters did not lock out the victim's session.
-  t.is(talk(a, b, NACK, 6).length, 1)
+  t.is(exchange(a, b, NACK, 6).length, 1)
   t.deepEqual(b.received, [PING, NACK])
 })
 
 test('an insider that relays handshakes cannot choose keys or counters', t => {
-  const [a, b] = [station('a'), station('b')]
+  const [a, b] = [testMember('a'), testMember('b')]
   const knock = a.channel.seal(PING, b.address, 0)
   const [answer = new Uint8Array()] = b.channel.receive(knock, a.address, 0).replies
   const [echo = new Uint8Array()] = a.channel.receive(answer, b.address, 0).replies
   const handshake = openedWithGroupKey(echo)?.message
   if (handshake?.kind !== 'handshake') return t.fail('an echo')
-  const mallory = station('m')
+  const mallory = testMember('m')
   const thiefs = createSessionKey(new SeededRandom('thief').bytes(32)).publicKey
   for (const forged of [
     sealedByInsider(a, handshake, COUNTER_MAX),
@@ -81,8 +81,8 @@ test('an insider that relays handshakes cannot choose keys or counters', t => {
 })
 
 test('an insider that obtains a signed echo for its own address cannot move the session there', t => {
-  const [a, b] = [station('a'), station('b')]
-  talk(a, b, PING)
+  const [a, b] = [testMember('a'), testMember('b')]
+  exchange(a, b, PING)
   // It gets a cookie for its address from `b` by posing as `a`, and then the signature of `a` by posing as `b`.
   const asked = b.channel.receive(sealedByInsider(a, PING), 'm:1', 0).replies[0] ?? new Uint8Array()
   const cookie = openedWithGroupKey(asked)?.message
@@ -92,40 +92,40 @@ test('an insider that obtains a signed echo for its own address cannot move the 
   t.true(handshake?.kind === 'handshake' && handshake.proof !== undefined)
   t.is(b.channel.receive(signed, 'm:1', 0).verdict, 'handshake')
   t.is(b.channel.addressOf(a.identity.id), a.address)
-  t.is(talk(a, b, NACK, 1).length, 1)
-  t.is(talk(b, a, NACK, 1).length, 1)
+  t.is(exchange(a, b, NACK, 1).length, 1)
+  t.is(exchange(b, a, NACK, 1).length, 1)
   t.deepEqual(b.received, [PING, NACK])
 })
 
 test('the handshakes of two members that both changed address terminate', t => {
-  const [a, b] = [station('a'), station('b')]
-  talk(a, b, PING)
+  const [a, b] = [testMember('a'), testMember('b')]
+  exchange(a, b, PING)
   const [aThere, bThere] = [
     { ...a, address: 'a:2' },
     { ...b, address: 'b:2' },
   ]
-  t.true(talk(aThere, bThere, { ...PING, seq: 8 }, 1_000).length <= 12)
+  t.true(exchange(aThere, bThere, { ...PING, seq: 8 }, 1_000).length <= 12)
   t.deepEqual(b.received.at(-1), { ...PING, seq: 8 })
-  t.is(talk(bThere, aThere, NACK, 2_000).length, 1)
+  t.is(exchange(bThere, aThere, NACK, 2_000).length, 1)
   t.deepEqual(a.received, [NACK])
 })
 
 test('only handshakes use the group key, and no third member can decrypt later packets', t => {
-  const [a, b] = [station('a'), station('b')]
-  const flown = [...talk(a, b, PING), ...talk(b, a, ACK), ...talk(a, b, GOSSIP)]
+  const [a, b] = [testMember('a'), testMember('b')]
+  const flown = [...exchange(a, b, PING), ...exchange(b, a, ACK), ...exchange(a, b, GOSSIP)]
   const kinds = flown.map(({ datagram }) => openedWithGroupKey(datagram)?.message.kind)
   t.deepEqual(kinds, ['handshake', 'handshake', 'handshake', ...Array<undefined>(3).fill(undefined)])
   // Not even with the group key and its own session with each.
-  const mallory = station('m')
-  talk(mallory, b, PING)
-  talk(mallory, a, PING)
+  const mallory = testMember('m')
+  exchange(mallory, b, PING)
+  exchange(mallory, a, PING)
   for (const { datagram, from } of flown.slice(3))
     t.is(mallory.channel.receive(datagram, from, 0).verdict, 'refused')
 })
 
 /** Both sides send at the same instant, and some datagrams are lost. */
-function converse(a: Station, b: Station, lost: () => boolean, nowMs: number): number {
-  const queue: Flight[] = [
+function converse(a: TestMember, b: TestMember, lost: () => boolean, nowMs: number): number {
+  const queue: InFlightDatagram[] = [
     { from: a.address, to: b, datagram: a.channel.seal(PING, b.address, nowMs) },
     { from: b.address, to: a, datagram: b.channel.seal(PING, a.address, nowMs) },
   ]
@@ -141,7 +141,7 @@ function converse(a: Station, b: Station, lost: () => boolean, nowMs: number): n
 }
 
 test('simultaneous handshakes deliver both messages and establish the session', t => {
-  const [a, b] = [station('a'), station('b')]
+  const [a, b] = [testMember('a'), testMember('b')]
   t.true(converse(a, b, () => false, 0) <= 12)
   t.true(a.received.length > 0 && b.received.length > 0)
   t.is(
@@ -156,9 +156,9 @@ test('handshakes succeed with 30 % packet loss, across restarts', t => {
       fc.property(fc.nat(1_000_000), seed => {
         const random = new SeededRandom(seed)
         const lost = () => random.fraction() < 0.3
-        const a = station('a', { seed: String(seed) })
+        const a = testMember('a', { seed: String(seed) })
         for (const start of [1, 2, 3]) {
-          const b = station('b', { seed: `${seed} ${start}` })
+          const b = testMember('b', { seed: `${seed} ${start}` })
           const received = a.received.length
           for (
             let second = 0;
@@ -179,17 +179,17 @@ test('handshakes succeed with 30 % packet loss, across restarts', t => {
 })
 
 test('a member repeats the handshake with a restarted peer and loses no request', t => {
-  const [a, b] = [station('a'), station('b')]
-  talk(a, b, PING)
-  const again = station('b', { seed: 'second start' })
-  t.is(talk(a, again, { ...PING, seq: 8 }, 10).length, 5)
+  const [a, b] = [testMember('a'), testMember('b')]
+  exchange(a, b, PING)
+  const again = testMember('b', { seed: 'second start' })
+  t.is(exchange(a, again, { ...PING, seq: 8 }, 10).length, 5)
   t.deepEqual(again.received, [{ ...PING, seq: 8 }])
-  t.is(talk(again, a, PING, 11).length, 1)
+  t.is(exchange(again, a, PING, 11).length, 1)
   t.is(a.channel.stats.sessionsKnown, 1)
 })
 
 test('recognizes a member that responds from an address other than the one contacted', t => {
-  const [a, b] = [station('a'), station('b')]
+  const [a, b] = [testMember('a'), testMember('b')]
   const asked = { ...b, address: 'b-other-door:7602' }
   const send = (message: Message, nowMs: number) => {
     const queue = [{ from: a.address, to: b, datagram: a.channel.seal(message, asked.address, nowMs) }]
@@ -202,8 +202,8 @@ test('recognizes a member that responds from an address other than the one conta
   send({ ...PING, seq: 8 }, 1_000)
   t.deepEqual(b.received, [{ ...PING, seq: 8 }])
   // First contact at its source address, then a request to its other address.
-  const c = station('c')
-  talk(c, b, PING, 2_000)
+  const c = testMember('c')
+  exchange(c, b, PING, 2_000)
   const knock = c.channel.seal(PING, asked.address, 3_000)
   for (const datagram of deliver({ from: c.address, to: b, datagram: knock }, 3_000))
     deliver({ from: b.address, to: c, datagram }, 3_000)
@@ -212,14 +212,14 @@ test('recognizes a member that responds from an address other than the one conta
 })
 
 test('a member that was rotated out also loses its pair keys', t => {
-  const [a, b] = [station('a'), station('b')]
-  talk(a, b, PING)
+  const [a, b] = [testMember('a'), testMember('b')]
+  exchange(a, b, PING)
   a.keyring.install(OTHER_KEY)
   a.keyring.use(keyIdOf(OTHER_KEY))
   const receipt = b.channel.receive(a.channel.seal(PING, b.address, 1), a.address, 1)
   t.like(receipt, { reason: 'unknown-key', replies: [] })
   b.keyring.install(OTHER_KEY)
-  t.is(talk(a, b, NACK, 2).length, 1)
+  t.is(exchange(a, b, NACK, 2).length, 1)
   t.deepEqual(b.received, [PING, NACK])
 })
 

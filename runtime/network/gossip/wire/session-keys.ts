@@ -24,11 +24,11 @@ export function createSessionKey(secret: Uint8Array): SessionKey {
   const privateKey = privateKeyOf('X25519', secret)
   return {
     publicKey: publicBytesOf(privateKey),
-    agree: peerPublicKey => agreed(privateKey, peerPublicKey),
+    agree: peerPublicKey => sharedSecret(privateKey, peerPublicKey),
   }
 }
 
-function agreed(privateKey: KeyObject, peerPublicKey: Uint8Array): Uint8Array | undefined {
+function sharedSecret(privateKey: KeyObject, peerPublicKey: Uint8Array): Uint8Array | undefined {
   if (peerPublicKey.length !== SESSION_KEY_BYTES) return undefined
   try {
     return diffieHellman({ privateKey, publicKey: publicKeyOf('X25519', peerPublicKey) })
@@ -55,7 +55,7 @@ export interface SessionClaim {
  * Returns the challenge that a datagram's echo signs: the cookie and the challenger's session. Without the session, a
  * member could make another one sign a third member's cookie, and impersonate the signer.
  */
-export function askedBy(cookie: Uint8Array, askerSession: string): Uint8Array {
+export function echoChallenge(cookie: Uint8Array, askerSession: string): Uint8Array {
   return Buffer.concat([cookie, Buffer.from(askerSession, 'hex')])
 }
 
@@ -108,21 +108,21 @@ export class PairKeys {
 
   /** Returns the key for packets to the peer. */
   outgoing(keyId: string, groupKey: Uint8Array): Uint8Array {
-    return remembered(this.#outgoing, keyId, () =>
+    return cachedKey(this.#outgoing, keyId, () =>
       pairKeyOf(this.#shared, groupKey, this.#session, this.#peerSession),
     )
   }
 
   /** Returns the key for packets from the peer. */
   incoming(keyId: string, groupKey: Uint8Array): Uint8Array {
-    return remembered(this.#incoming, keyId, () =>
+    return cachedKey(this.#incoming, keyId, () =>
       pairKeyOf(this.#shared, groupKey, this.#peerSession, this.#session),
     )
   }
 }
 
 /** Only keys from the local keyring reach this cache, so an outsider cannot fill it. */
-export function remembered(
+export function cachedKey(
   cache: Map<string, Uint8Array>,
   keyId: string,
   derive: () => Uint8Array,

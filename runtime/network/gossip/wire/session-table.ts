@@ -91,8 +91,8 @@ export class SessionTable {
     if (retired !== undefined && counter <= retired.newest) return undefined
     for (const former of [this.#byAddress.get(address), this.#byMember.get(id)])
       if (former !== undefined) this.#retire(former, nowMs)
-    const eldest = this.#sessions.keys().next()
-    if (this.#sessions.size >= this.#sizeMax && eldest.done !== true) this.#retire(eldest.value, nowMs)
+    const oldest = this.#sessions.keys().next()
+    if (this.#sessions.size >= this.#sizeMax && oldest.done !== true) this.#retire(oldest.value, nowMs)
     const peer: PeerSession = {
       session,
       id,
@@ -111,7 +111,7 @@ export class SessionTable {
   }
 
   /** Records that a packet sent to `address` reached the session. */
-  reachedAt(address: MemberAddress, session: string): void {
+  recordAlternateAddress(address: MemberAddress, session: string): void {
     setNewest(this.#alternateAddresses, address, session, this.#sizeMax)
   }
 

@@ -2,7 +2,7 @@ import { decodeCanonical } from '../../../../actors/vocabulary/canonical/decode-
 import { encodeCanonical } from '../../../../actors/vocabulary/canonical/encode-canonical.ts'
 import { KonorError, isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { BodyReader } from './body-reader.ts'
-import type { Speaker } from './packet-body.ts'
+import type { PacketSender } from './packet-body.ts'
 import {
   REPLY_BYTES_MAX,
   REPLY_PIECES_MAX,
@@ -33,19 +33,21 @@ export interface StreamReply {
 const OUTCOMES: readonly ReplyOutcome[] = ['more', 'last', 'refused']
 
 /** `[12, id, epoch, incarnation, name, payload]`, canonical CBOR. */
-export function encodeRequest({ id, epoch, incarnation }: Speaker, request: StreamRequest): Uint8Array {
+export function encodeRequest({ id, epoch, incarnation }: PacketSender, request: StreamRequest): Uint8Array {
   const { name, payload } = request
   return encodeCanonical([REQUEST_KIND, Buffer.from(id, 'hex'), epoch, incarnation, name, payload])
 }
 
 /** `[13, id, epoch, incarnation, index, outcome, bytes]`, canonical CBOR. */
-export function encodeReply({ id, epoch, incarnation }: Speaker, reply: StreamReply): Uint8Array {
+export function encodeReply({ id, epoch, incarnation }: PacketSender, reply: StreamReply): Uint8Array {
   const fields = [reply.index, OUTCOMES.indexOf(reply.outcome), reply.bytes]
   return encodeCanonical([REPLY_KIND, Buffer.from(id, 'hex'), epoch, incarnation, ...fields])
 }
 
 /** Decodes a request and its sender. Returns undefined for anything malformed or out of bounds. */
-export function decodeRequest(body: Uint8Array): { speaker: Speaker; request: StreamRequest } | undefined {
+export function decodeRequest(
+  body: Uint8Array,
+): { speaker: PacketSender; request: StreamRequest } | undefined {
   return decoded(body, REQUEST_KIND, reader => ({
     request: {
       name: reader.text('name', REQUEST_NAME_LENGTH_MAX),
@@ -55,7 +57,7 @@ export function decodeRequest(body: Uint8Array): { speaker: Speaker; request: St
 }
 
 /** Like `decodeRequest`, for a piece of a response. */
-export function decodeReply(body: Uint8Array): { speaker: Speaker; reply: StreamReply } | undefined {
+export function decodeReply(body: Uint8Array): { speaker: PacketSender; reply: StreamReply } | undefined {
   return decoded(body, REPLY_KIND, reader => {
     const index = reader.uint('index', REPLY_PIECES_MAX - 1)
     const outcome = OUTCOMES[reader.uint('outcome', OUTCOMES.length - 1)] ?? 'refused'
@@ -67,7 +69,7 @@ function decoded<T>(
   body: Uint8Array,
   kind: number,
   read: (reader: BodyReader) => T,
-): (T & { speaker: Speaker }) | undefined {
+): (T & { speaker: PacketSender }) | undefined {
   try {
     const reader = new BodyReader(decodeCanonical(body), 'body')
     if (reader.uint('kind') !== kind) return undefined

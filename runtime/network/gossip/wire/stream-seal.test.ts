@@ -97,8 +97,8 @@ test('a member in the middle can relay the hellos but cannot forge later packets
   }
   t.is(acceptor.openMessage(forged(NACK, speaker.id, a.sealer.session, 'dialer'), speaker), undefined)
   const taken: Handshake = { kind: 'handshake', key: b.sealer.publicKey }
-  t.false(dialer.openTaken(forged(taken, answerer.id, b.sealer.session, 'acceptor'), answerer))
-  t.true(dialer.openTaken(acceptor.taken(), answerer))
+  t.false(dialer.openAcknowledgement(forged(taken, answerer.id, b.sealer.session, 'acceptor'), answerer))
+  t.true(dialer.openAcknowledgement(acceptor.acknowledgement(), answerer))
 })
 
 test('rejects flipped bits, truncated packets and random bytes without throwing', t => {

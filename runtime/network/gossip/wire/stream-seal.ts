@@ -2,7 +2,7 @@ import { KonorError, isKonorError } from '../../../../actors/vocabulary/errors/k
 import type { Message } from '../core/messages.ts'
 import type { Keyring } from './keyring.ts'
 import type { MemberIdentity } from './member-identity.ts'
-import { decodeBody, encodeBody, type Handshake, type PacketBody, type Speaker } from './packet-body.ts'
+import { decodeBody, encodeBody, type Handshake, type PacketBody, type PacketSender } from './packet-body.ts'
 import { openPacket, packetKeyOf, readHeader } from './packet-cipher.ts'
 import { FLAG_KEYRING_DIGEST, FLAG_PAIR_KEY, type PacketSealer } from './packet-sealer.ts'
 import { type PairKeys, proveSession, verifySession } from './session-keys.ts'
@@ -74,7 +74,7 @@ export class StreamSeal {
   }
 
   /** Verifies a hello and returns its member, or undefined. All later packets on the stream come from that member. */
-  openHello(packet: Uint8Array): Speaker | undefined {
+  openHello(packet: Uint8Array): PacketSender | undefined {
     const opened = this.#open(packet, false)
     if (opened?.message.kind !== 'handshake') return undefined
     const { key, echo, proof } = opened.message
@@ -91,11 +91,11 @@ export class StreamSeal {
   /**
    * Returns the acceptor's last packet, which acknowledges the dialer's message and confirms the acceptor's identity.
    */
-  taken(): Uint8Array {
+  acknowledgement(): Uint8Array {
     return this.#seal({ kind: 'handshake', key: this.#credentials.sealer.publicKey })
   }
 
-  openTaken(packet: Uint8Array, speaker: Speaker): boolean {
+  openAcknowledgement(packet: Uint8Array, speaker: PacketSender): boolean {
     const opened = this.#open(packet, true)
     return opened?.message.kind === 'handshake' && opened.speaker.id === speaker.id
   }
@@ -105,7 +105,10 @@ export class StreamSeal {
   }
 
   /** Decrypts a message from the authenticated peer. Returns undefined for anything else. */
-  openMessage(packet: Uint8Array, speaker: Speaker): { speaker: Speaker; message: Message } | undefined {
+  openMessage(
+    packet: Uint8Array,
+    speaker: PacketSender,
+  ): { speaker: PacketSender; message: Message } | undefined {
     const opened = this.#open(packet, true)
     if (opened === undefined || opened.speaker.id !== speaker.id) return undefined
     const { message } = opened
@@ -118,7 +121,7 @@ export class StreamSeal {
   }
 
   /** Decrypts a request from the authenticated peer. Returns undefined for anything else. */
-  openRequest(packet: Uint8Array, speaker: Speaker): StreamRequest | undefined {
+  openRequest(packet: Uint8Array, speaker: PacketSender): StreamRequest | undefined {
     const opened = this.#openBody(packet, true)
     const decoded = opened === undefined ? undefined : decodeRequest(opened.body)
     return decoded?.speaker.id === speaker.id ? decoded.request : undefined
@@ -129,14 +132,14 @@ export class StreamSeal {
   }
 
   /** Decrypts response piece `index` from the authenticated peer. Returns undefined for anything else. */
-  openReply(packet: Uint8Array, speaker: Speaker, index: number): StreamReply | undefined {
+  openReply(packet: Uint8Array, speaker: PacketSender, index: number): StreamReply | undefined {
     const opened = this.#openBody(packet, true)
     const decoded = opened === undefined ? undefined : decodeReply(opened.body)
     if (decoded?.speaker.id !== speaker.id || decoded.reply.index !== index) return undefined
     return decoded.reply
   }
 
-  get #speaker(): Speaker {
+  get #speaker(): PacketSender {
     const { identity, self } = this.#credentials
     const { epoch, incarnation } = self()
     return { id: identity.id, epoch, incarnation }

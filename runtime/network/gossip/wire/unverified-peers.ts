@@ -89,7 +89,7 @@ function nameOf(cookie: Uint8Array): string {
   return Buffer.from(cookie).toString('hex')
 }
 
-interface Held {
+interface HeldRequest {
   readonly message: Message
   readonly atMs: number
   sends: number
@@ -101,13 +101,13 @@ interface Held {
  */
 export class HeldRequests {
   /** Oldest first. */
-  readonly #held = new Map<MemberAddress, Held>()
+  readonly #held = new Map<MemberAddress, HeldRequest>()
 
   get size(): number {
     return this.#held.size
   }
 
-  note(message: Message, to: MemberAddress, nowMs: number): void {
+  record(message: Message, to: MemberAddress, nowMs: number): void {
     if (message.kind !== 'ping' && message.kind !== 'join') return
     setNewest(this.#held, to, { message, atMs: nowMs, sends: 0 }, HELD_REQUESTS_MAX)
   }
@@ -141,8 +141,8 @@ export function createSourceLimiter(secret: Uint8Array): SourceLimiter {
     admits(host, nowMs) {
       const cell = createHmac('sha256', secret).update(host).digest().readUInt32BE() % SOURCE_CELLS
       const sinceMs = Math.max(0, nowMs - (filledAtMs[cell] ?? nowMs))
-      const gained = (sinceMs / 1_000) * SOURCE_PACKETS_PER_SECOND
-      const held = Math.min(SOURCE_BURST_PACKETS, (tokens[cell] ?? 0) + gained)
+      const refill = (sinceMs / 1_000) * SOURCE_PACKETS_PER_SECOND
+      const held = Math.min(SOURCE_BURST_PACKETS, (tokens[cell] ?? 0) + refill)
       filledAtMs[cell] = nowMs
       tokens[cell] = held < 1 ? held : held - 1
       return held >= 1

@@ -92,7 +92,7 @@ export interface DhtOptions {
 }
 
 /** Returns this process's address on its local network. */
-export function localEnd(dht: HyperDht): { readonly localHost: string; readonly localPort: number } {
+export function localEndpoint(dht: HyperDht): { readonly localHost: string; readonly localPort: number } {
   const bound = dht.address()
   const { host, port } = (bound?.host === '127.0.0.1' ? bound : dht.localAddress()) ?? {
     host: '0.0.0.0',

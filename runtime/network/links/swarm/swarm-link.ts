@@ -6,7 +6,7 @@ import {
   loadHyperswarm,
   createDht,
   type HyperDht,
-  localEnd,
+  localEndpoint,
   type SwarmLibrary,
   type SwarmPeer,
   type SwarmStream,
@@ -69,7 +69,7 @@ class SwarmDialler {
 
   async #find(topic: Uint8Array, signal: AbortSignal): Promise<SwarmSocket | undefined> {
     await this.#dht.fullyBootstrapped()
-    const end = localEnd(this.#dht)
+    const end = localEndpoint(this.#dht)
     return await firstPeer(this.#dht, this.#library, topic, signal, stream => new SwarmSocket(stream, end))
   }
 

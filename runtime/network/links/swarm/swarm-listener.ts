@@ -44,7 +44,7 @@ export function openSwarmListener(options: SwarmListenerOptions): SwarmListener 
   let swarm: Hyperswarm | undefined
   const announce = async (): Promise<void> => {
     for (let tries = 1; !closing.signal.aborted; tries++) {
-      swarm = enterSwarm(library, options)
+      swarm = createSwarm(library, options)
       await swarm.join(options.topic, { server: true, client: false }).flushed()
       if (closing.signal.aborted) return
       if (swarm.server.relayAddresses.length > 0)
@@ -68,7 +68,7 @@ export function openSwarmListener(options: SwarmListenerOptions): SwarmListener 
   }
 }
 
-function enterSwarm(library: SwarmLibrary, options: SwarmListenerOptions): Hyperswarm {
+function createSwarm(library: SwarmLibrary, options: SwarmListenerOptions): Hyperswarm {
   const swarm = new library.Hyperswarm({ dht: createDht(library, options) })
   let connections = 0
   swarm.on('connection', stream => {

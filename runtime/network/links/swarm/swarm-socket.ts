@@ -3,7 +3,7 @@ import { LINK_FLUSH_TIMEOUT_MS } from '../link.ts'
 import type { WireSocket } from '../guarded-socket.ts'
 import type { SwarmStream } from './load-hyperswarm.ts'
 
-export interface SwarmEnds {
+export interface SwarmEndpoints {
   /** This machine's address on its local network. */
   readonly localHost: string
   readonly localPort: number
@@ -19,7 +19,7 @@ export class SwarmSocket extends Duplex implements WireSocket {
   #written: (() => void) | undefined
   #flushTimer: NodeJS.Timeout | undefined
 
-  constructor(stream: SwarmStream, { localHost, localPort }: SwarmEnds) {
+  constructor(stream: SwarmStream, { localHost, localPort }: SwarmEndpoints) {
     // Destroy only with the underlying stream, which may still have bytes to send after both sides have ended.
     super({ allowHalfOpen: true, autoDestroy: false })
     this.#stream = stream

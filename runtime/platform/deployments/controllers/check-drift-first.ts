@@ -1,11 +1,11 @@
-import { type StackContext, totalOf } from '../../../../actors/stack/context.ts'
+import { type DeploymentContext, totalChanges } from '../../../../actors/stack/context.ts'
 import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import { type DriftCheckResult, recordDriftCheck } from './record-drift-check.ts'
 
 export interface DriftChecker {
   readonly leader: Leader
-  checkDrift(stack: StackContext): Promise<DriftCheckResult>
+  checkDrift(stack: DeploymentContext): Promise<DriftCheckResult>
 }
 
 /**
@@ -16,14 +16,14 @@ export interface DriftChecker {
  */
 export async function checkDriftFirst(
   { leader, checkDrift }: DriftChecker,
-  stack: StackContext,
+  stack: DeploymentContext,
 ): Promise<boolean> {
   const result = await checkDrift(stack).catch((thrown: unknown): DriftCheckResult => {
     if (!isKonorError(thrown) || thrown.spec.retryable) throw thrown
     return { is: 'failed', diagnostics: [{ summary: thrown.message }] }
   })
   if (typeof result === 'string') return false
-  const isDrifted = result.is === 'planned' && totalOf(result.counts) > 0
+  const isDrifted = result.is === 'planned' && totalChanges(result.counts) > 0
   if (isDrifted || result.is !== 'planned' || stack.unlooked) await recordDriftCheck(leader, stack, result)
   return !isDrifted
 }

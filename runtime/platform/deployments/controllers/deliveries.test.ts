@@ -1,6 +1,6 @@
 import test from 'ava'
-import { manifest, output, playedPlatform, deploymentAt } from './played-platform.test.kit.ts'
-import { playedUpgrades } from './played-upgrades.test.kit.ts'
+import { manifest, output, startFakePlatform, deploymentAt } from './played-platform.test.kit.ts'
+import { startFakeUpgrades } from './played-upgrades.test.kit.ts'
 
 const TEAM = manifest('Source', { name: 'team' }, { url: 'git@git.example:team.git', target: true })
 const DELIVER = { git: 'team', path: 'staging/{name}' }
@@ -15,7 +15,7 @@ function web(chosen: object = {}): string {
 }
 
 test("an offer cannot deliver outside its folder, from the runner's files, or to a missing source", async t => {
-  const { apply } = await playedPlatform(t)
+  const { apply } = await startFakePlatform(t)
   const refusal = async (text: string): Promise<string> => {
     const thrown = await t.throwsAsync(async () => apply(text))
     return JSON.stringify([thrown.message, thrown])
@@ -33,7 +33,7 @@ test("an offer cannot deliver outside its folder, from the runner's files, or to
 })
 
 test('a synced source also accepts deliveries, and its token stays on central', async t => {
-  const { apply, tasks } = await playedPlatform(t, undefined, ['kubernetes'], true)
+  const { apply, tasks } = await startFakePlatform(t, undefined, ['kubernetes'], true)
   const place = { url: 'https://git.example/platform.git', branch: 'main', path: 'catalog' }
   await apply(manifest('Source', { name: 'team' }, { ...place, tokenFile: '/git-token' }) + offer({}) + web())
   t.like(tasks, [{ do: 'plan', target: place }, { do: 'apply' }])
@@ -41,7 +41,7 @@ test('a synced source also accepts deliveries, and its token stays on central', 
 })
 
 test('an offer version that would orphan files or an Application is rejected', async t => {
-  const { apply, condition } = await playedPlatform(t, undefined, ['kubernetes'], true)
+  const { apply, condition } = await startFakePlatform(t, undefined, ['kubernetes'], true)
   const deliver = { ...DELIVER, argocd: true }
   await apply(TEAM + TEAM.replace('"team"', '"other"') + offer({ deliver }) + web())
   const moves = [{ ...deliver, path: 'prod/{name}' }, { ...deliver, git: 'other' }, DELIVER, undefined]
@@ -54,7 +54,7 @@ test('an offer version that would orphan files or an Application is rejected', a
 })
 
 test('a runner without delivery support gets no such task, and a sealed output fails the operation', async t => {
-  const { apply, tasks, condition } = await playedPlatform(t, undefined, ['script', 'kubernetes'])
+  const { apply, tasks, condition } = await startFakePlatform(t, undefined, ['script', 'kubernetes'])
   await apply(TEAM + offer({}) + web())
   t.deepEqual(tasks, [])
   t.regex(condition('/web')?.waitsFor ?? '', /and support for deliver/)
@@ -63,7 +63,7 @@ test('a runner without delivery support gets no such task, and a sealed output f
 })
 
 test("a delivery target is marked automatic for an upgrade, but not for a user's operation", async t => {
-  const { apply, tasks } = await playedUpgrades(t, { waves: ['100%'] })
+  const { apply, tasks } = await startFakeUpgrades(t, { waves: ['100%'] })
   const release = (timeout: string): string => {
     const engines = [{ kubernetes: 'web', deliver: { ...DELIVER, argocd: true }, timeout }]
     return manifest('Offer', { name: 'web' }, { engines, upgrade: { policy: 'waves' } })

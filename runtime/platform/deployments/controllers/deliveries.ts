@@ -1,5 +1,5 @@
-import type { Order } from '../../../../actors/stack/context.ts'
-import { stackAddress } from '../../../../actors/vocabulary/addresses.ts'
+import type { DeploymentOperation } from '../../../../actors/stack/context.ts'
+import { deploymentStateAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
 import type { Delivery } from '../../../../actors/vocabulary/delivery.ts'
@@ -17,7 +17,7 @@ import { factsInput } from './record-progress.ts'
  */
 export function targetField(
   view: StateView,
-  { options, jobs, to, isUpgrade, follows }: Order,
+  { options, jobs, to, isUpgrade, follows }: DeploymentOperation,
   what: Task['do'],
 ): Pick<Task, 'target'> {
   const source = options?.deliver && declaredDocument(view, 'source', options.deliver.git)
@@ -39,13 +39,13 @@ export async function recordDelivery(
 ): Promise<void> {
   if (delivery === undefined) return
   const isNew = (view: StateView): boolean => {
-    const stack = contextAt(view, stackAddress(path))
+    const stack = contextAt(view, deploymentStateAddress(path))
     if (stack?.runner?.node !== node || isSame(stack.delivery, delivery)) return false
     return stack.task === null ? stack.delivery?.commit === delivery.commit : stack.task.id === task
   }
   if (!isNew(leader.view)) return
   await leader.submit(({ view }) => {
-    const open = contextAt(view, stackAddress(path))?.task?.id ?? null
+    const open = contextAt(view, deploymentStateAddress(path))?.task?.id ?? null
     const events = isNew(view) ? [{ type: 'DELIVERED', delivery } as const] : []
     return { input: factsInput({ path, task: open, events }) }
   })

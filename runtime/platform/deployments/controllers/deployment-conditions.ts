@@ -3,7 +3,7 @@ import type { Condition } from '../../../monitoring/health/watch-conditions.ts'
 import { driftCheckFailure } from '../drift-schedule.ts'
 import { upgradeStatusesOf } from '../upgrades/upgrade-status.ts'
 import { hasFailed } from '../upgrades/upgrade-waves.ts'
-import { contextOf, isIn } from '../../../core/kernel/actor-record.ts'
+import { contextOf, isInState } from '../../../core/kernel/actor-record.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import { currentUpgrade } from '../reads/upgrade-text.ts'
 
@@ -12,14 +12,14 @@ export const DRIFT_CHECK_FAILURE_GRACE_MS = 60 * 60_000
 
 const drifted: Condition = {
   kind: 'drifted-deployment',
-  whyOver: 'the drift was repaired, or a later operation failed or deleted the deployment',
-  evaluate: inTrouble('drifted', 'has drifted from its desired state'),
+  clearReason: 'the drift was repaired, or a later operation failed or deleted the deployment',
+  evaluate: evaluateProblemState('drifted', 'has drifted from its desired state'),
 }
 
 const conflicting: Condition = {
   kind: 'conflicting-deployment',
-  whyOver: 'a later operation succeeded, failed for another reason, or deleted the deployment',
-  evaluate: inTrouble(
+  clearReason: 'a later operation succeeded, failed for another reason, or deleted the deployment',
+  evaluate: evaluateProblemState(
     'conflict',
     'cannot be delivered, because its files in Git were changed outside Konorkestra',
   ),
@@ -27,7 +27,7 @@ const conflicting: Condition = {
 
 const rolledBack: Condition = {
   kind: 'undone-upgrade',
-  whyOver: 'the offer has a new version, or the upgrade was retried',
+  clearReason: 'the offer has a new version, or the upgrade was retried',
   evaluate: view =>
     view.list('offer').flatMap(record => {
       const { name, head } = contextOf(record)
@@ -35,7 +35,7 @@ const rolledBack: Condition = {
       if (upgrade === undefined || contextOf(upgrade).back === null) return []
       const { version } = contextOf(upgrade).to
       // An owner who rolls back a working version needs no alert.
-      if (!isIn(upgrade, 'stranded') && !upgradeStatusesOf(view, name, version, upgrade).some(hasFailed))
+      if (!isInState(upgrade, 'stranded') && !upgradeStatusesOf(view, name, version, upgrade).some(hasFailed))
         return []
       const summary = `the upgrade of ${name} to version ${version} failed: run \`konor rollout status offer/${name}\` to see the cause and what was rolled back`
       return [{ subject: addressNamed('offer', name), summary }]
@@ -47,7 +47,7 @@ export function deploymentConditions(clock: Pick<Clock, 'wallMs'>): readonly Con
   // One alert per offer, because a lost runner or an expired credential affects all of its deployments.
   const checksFailing: Condition = {
     kind: 'unlooked-deployments',
-    whyOver: 'drift checks are working again, or none is scheduled',
+    clearReason: 'drift checks are working again, or none is scheduled',
     evaluate(view) {
       const offers = view.list('stack').flatMap(record => {
         const stack = contextOf(record)
@@ -63,7 +63,7 @@ export function deploymentConditions(clock: Pick<Clock, 'wallMs'>): readonly Con
   return [drifted, conflicting, rolledBack, checksFailing]
 }
 
-function inTrouble(is: 'drifted' | 'conflict', description: string): Condition['evaluate'] {
+function evaluateProblemState(is: 'drifted' | 'conflict', description: string): Condition['evaluate'] {
   return view =>
     view.list('stack').flatMap(record => {
       const { path, trouble } = contextOf(record)

@@ -1,6 +1,10 @@
-import type { Order, StackContext, StackEvent } from '../../../../actors/stack/context.ts'
+import type {
+  DeploymentOperation,
+  DeploymentContext,
+  DeploymentEvent,
+} from '../../../../actors/stack/context.ts'
 import { hasKind } from '../../../../actors/vocabulary/address.ts'
-import { CLUSTER, nodeAddress, stackAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { CLUSTER, nodeAddress, deploymentStateAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { diagnosticText, type EngineName, countChanges } from '../../../../actors/vocabulary/engine-plan.ts'
 import { type EnginePreview, forgettingText } from '../../../core/contract/deployment-views.ts'
 import { currentOutputsDigest, dependencyWaitOf, dependencyWaitText, dependentsOf } from '../dependencies.ts'
@@ -33,7 +37,7 @@ import {
   resolutionOf,
 } from './record-progress.ts'
 import { Upgrader } from './upgrader.ts'
-import { taskOf } from './runner-task.ts'
+import { buildRunnerTask } from './runner-task.ts'
 import { featuresFor, withoutOrderOptions } from '../order-flags.ts'
 import type { AdmitPreview, Undeclared } from '../writes/engine-previews.ts'
 import { encodeCanonical } from '../../../../actors/vocabulary/canonical/encode-canonical.ts'
@@ -68,7 +72,11 @@ interface RunnerLink {
   readonly sent: Map<string, string>
 }
 
-function canDo({ engines, delivers, features }: RunnerLink, order: Order, stack?: StackContext): boolean {
+function supportsOrder(
+  { engines, delivers, features }: RunnerLink,
+  order: DeploymentOperation,
+  stack?: DeploymentContext,
+): boolean {
   return (
     engines.includes(order.engine) &&
     (delivers || order.options?.deliver === undefined) &&
@@ -147,7 +155,7 @@ export class Dispatcher {
         logger.warn({ err, path: message.path }, 'could not record a delivery status'),
       )
     }
-    const stack = contextAt(this.#options.leader.view, stackAddress(message.path))
+    const stack = contextAt(this.#options.leader.view, deploymentStateAddress(message.path))
     if (stack?.runner?.node !== node || stack.task?.id !== message.task) return
     // A runner sends each engine state once, and the report that carried it may still be pending here.
     const before = this.#pendingReports.get(message.path)?.progress
@@ -167,7 +175,12 @@ export class Dispatcher {
   }
 
   /** Plans an operation on a copy of the engine state. Records any drift that it finds. */
-  async preview(path: string, order: Order, given: Undeclared, admit: AdmitPreview): Promise<EnginePreview> {
+  async preview(
+    path: string,
+    order: DeploymentOperation,
+    given: Undeclared,
+    admit: AdmitPreview,
+  ): Promise<EnginePreview> {
     const { leader } = this.#options
     if (order.needs === undefined) return this.#preview(path, order, given, admit)
     const hold = dependencyWaitOf(leader.view, path, order)
@@ -178,9 +191,14 @@ export class Dispatcher {
     return this.#preview(path, { ...order, values: event.values, inputs: event.inputs }, given, admit)
   }
 
-  async #preview(path: string, order: Order, given: Undeclared, admit: AdmitPreview): Promise<EnginePreview> {
+  async #preview(
+    path: string,
+    order: DeploymentOperation,
+    given: Undeclared,
+    admit: AdmitPreview,
+  ): Promise<EnginePreview> {
     const { leader, clock, random } = this.#options
-    const stack = contextAt(leader.view, stackAddress(path))
+    const stack = contextAt(leader.view, deploymentStateAddress(path))
     const node = this.#choose(path, order, stack)
     const link = this.#runners.get(node ?? '')?.link
     if (node === undefined || link === undefined)
@@ -189,7 +207,7 @@ export class Dispatcher {
       return { path, unplanned: `${PREVIEWS_MAX} plans are already in progress` }
     const id = newId(clock, random)
     const result = await this.#previews.request({ id, node, link, rank: 'diff' }, async () => {
-      const task = await taskOf(leader, { id, do: 'preview', path, order, stack, ...given })
+      const task = await buildRunnerTask(leader, { id, do: 'preview', path, order, stack, ...given })
       return (await admit(node, task)) ?? task
     })
     return typeof result === 'string'
@@ -201,13 +219,13 @@ export class Dispatcher {
    * A scheduled drift check starts only on a runner with no other plan in progress. Applies do not count, because they
    * may take hours.
    */
-  driftCheckCapacity(stack: StackContext): 'free' | 'busy' | 'no-runner' {
+  driftCheckCapacity(stack: DeploymentContext): 'free' | 'busy' | 'no-runner' {
     const node =
       stack.applied === null ? undefined : this.#choose(stack.path, withoutOrderOptions(stack.applied), stack)
     const sent = this.#runners.get(node ?? '')?.sent
     if (sent === undefined) return 'no-runner'
     const isPlanned = (path: string) =>
-      contextAt(this.#options.leader.view, stackAddress(path))?.task?.do === 'plan'
+      contextAt(this.#options.leader.view, deploymentStateAddress(path))?.task?.do === 'plan'
     const isBusy =
       this.#previews.count(one => one.node === node) >= CONCURRENT_DRIFT_CHECKS_MAX ||
       this.#previews.count(one => one.node === node && one.rank !== 'daily') > 0 ||
@@ -216,7 +234,10 @@ export class Dispatcher {
   }
 
   /** Replans the applied operation on a copy of the engine state. Records nothing. */
-  async checkDrift(stack: StackContext, rank: Exclude<PreviewPriority, 'diff'>): Promise<DriftCheckResult> {
+  async checkDrift(
+    stack: DeploymentContext,
+    rank: Exclude<PreviewPriority, 'diff'>,
+  ): Promise<DriftCheckResult> {
     const { leader, clock, random } = this.#options
     const { path, applied } = stack
     if (applied === null) throw new TypeError('a drift check requires an applied deployment')
@@ -225,7 +246,14 @@ export class Dispatcher {
     if (node === undefined || link === undefined) return noRunnerText(leader.view, path, applied)
     const id = newId(clock, random)
     return this.#previews.request({ id, node, link, rank }, async () => ({
-      ...(await taskOf(leader, { id, do: 'preview', path, order: applied, stack, isDriftCheck: true })),
+      ...(await buildRunnerTask(leader, {
+        id,
+        do: 'preview',
+        path,
+        order: applied,
+        stack,
+        isDriftCheck: true,
+      })),
       ...(rank === 'daily' && { isLook: true }),
     }))
   }
@@ -238,7 +266,7 @@ export class Dispatcher {
   #advance(path: string): void {
     const { leader, clock, logger } = this.#options
     if (this.#isStopped || this.#busy.has(path)) return
-    const stack = contextAt(leader.view, stackAddress(path))
+    const stack = contextAt(leader.view, deploymentStateAddress(path))
     if (stack === undefined || stack.task === null) return this.#close(path)
     this.#open.add(path)
     this.#cancelPoll ??= clock.startTimer(POLL_INTERVAL_MS, () => {
@@ -272,7 +300,7 @@ export class Dispatcher {
     }
   }
 
-  #stepFor(stack: StackContext): Promise<unknown> | undefined {
+  #stepFor(stack: DeploymentContext): Promise<unknown> | undefined {
     const { leader } = this.#options
     const { path, task, order, runner } = stack
     if (task === null || order === null) return undefined
@@ -281,7 +309,7 @@ export class Dispatcher {
       return recordDelivery(leader, report.node, report.progress)
         .then(() => recordProgress(this.#options, report.node, report.progress))
         .then(() => this.#pendingReports.get(path) === report && this.#pendingReports.delete(path))
-    const record = (event: StackEvent) =>
+    const record = (event: DeploymentEvent) =>
       leader.submit(preparation => ({
         input: factsInput({ path, task: task.id, events: [deniedApply(preparation, path) ?? event] }),
       }))
@@ -289,7 +317,7 @@ export class Dispatcher {
     if (order.to === 'push' && task.do === 'apply') return isFrozen ? undefined : record({ type: 'PUSHED' })
     if (!task.isAssigned && order.to !== 'push') {
       if (dependencyWaitOf(leader.view, path, order) !== undefined) return undefined
-      if (order.isForgetting) return recordForgetting(this.#options, stack)
+      if (order.isForgetting) return completeForgetTask(this.#options, stack)
       const isUnresolved =
         order.to !== 'destroy' && order.needs && order.given !== currentOutputsDigest(leader.view, order)
       if (isUnresolved) return recordResolution(leader, path, task.id)
@@ -306,18 +334,19 @@ export class Dispatcher {
     const linked = this.#runners.get(node)
     // An apply is bound to its runner's name, and another machine may have taken that name.
     const isAllowed = mayRun(leader.view, runnerAccess(leader.view, path, order), node)
-    if (linked !== undefined && canDo(linked, order, stack) && isAllowed) return this.#sendTask(linked, stack)
-    return task.isLost || !this.#isGone(node) ? undefined : record({ type: 'LOST' })
+    if (linked !== undefined && supportsOrder(linked, order, stack) && isAllowed)
+      return this.#sendTask(linked, stack)
+    return task.isLost || !this.#isRunnerGone(node) ? undefined : record({ type: 'LOST' })
   }
 
-  #sendTask({ link, sent }: RunnerLink, stack: StackContext): Promise<void> | undefined {
+  #sendTask({ link, sent }: RunnerLink, stack: DeploymentContext): Promise<void> | undefined {
     const { path, task, order } = stack
     if (task === null || order === null) return undefined
     const taskKey = `${task.id} ${task.abortedBy ?? ''}`
     if (sent.get(path) === taskKey) return undefined
     // The runner checks a pushed state on a copy, and retains its own state until the push is approved.
     const what = order.to === 'push' ? 'preview' : task.do
-    return taskOf(this.#options.leader, { id: task.id, do: what, path, order, stack }).then(made => {
+    return buildRunnerTask(this.#options.leader, { id: task.id, do: what, path, order, stack }).then(made => {
       sent.set(path, taskKey)
       this.#previews.preemptOn(stack.runner?.node ?? '')
       link.send(task.id, () => encodeRunnerMessage({ t: 'task', task: made }))
@@ -330,7 +359,11 @@ export class Dispatcher {
    * Prefers the deployment's own runner while that holds the state. Otherwise picks the eligible connected runner with
    * the fewest tasks.
    */
-  #choose(path: string, order: Order, stack: StackContext | undefined): string | undefined {
+  #choose(
+    path: string,
+    order: DeploymentOperation,
+    stack: DeploymentContext | undefined,
+  ): string | undefined {
     const { view } = this.#options.leader
     const access = runnerAccess(view, path, order)
     const { runners } = order
@@ -338,7 +371,8 @@ export class Dispatcher {
     const isHeld = own !== null && stack?.touched !== null
     const eligible = [...this.#runners].filter(([node, linked]) => {
       const groups = this.#groupsOf(node)
-      if (!canDo(linked, order, stack) || (runners !== null && !groups.includes(runners))) return false
+      if (!supportsOrder(linked, order, stack) || (runners !== null && !groups.includes(runners)))
+        return false
       if (!mayRun(view, access, node)) return false
       // Any node can claim to have an engine, but only a token adds it to a group.
       return (
@@ -346,12 +380,12 @@ export class Dispatcher {
       )
     })
     if (eligible.some(([node]) => node === own?.node)) return own?.node
-    if (isHeld && !this.#isGone(own.node) && !this.#runners.has(own.node)) return undefined
+    if (isHeld && !this.#isRunnerGone(own.node) && !this.#runners.has(own.node)) return undefined
     return eligible.sort(([, one], [, other]) => one.sent.size - other.sent.size)[0]?.[0]
   }
 
   /** Returns true if the runner was removed, or if this leader has seen no runner link from it for a whole lease. */
-  #isGone(node: string): boolean {
+  #isRunnerGone(node: string): boolean {
     const { leader, clock } = this.#options
     const record = liveAt(leader.view, nodeAddress(node))
     if (record === undefined) return true
@@ -368,9 +402,9 @@ export class Dispatcher {
  * outputs. The operation therefore passes the approval gate and the rules, and withdraws its outputs, like any
  * deletion.
  */
-function recordForgetting(
+function completeForgetTask(
   options: Parameters<typeof recordProgress>[0],
-  { path, task, runner }: StackContext,
+  { path, task, runner }: DeploymentContext,
 ): Promise<unknown> | undefined {
   const { leader } = options
   if (task === null || runner === null) return undefined

@@ -1,11 +1,11 @@
 import test, { type ExecutionContext } from 'ava'
-import type { StackContext } from '../../../../actors/stack/context.ts'
+import type { DeploymentContext } from '../../../../actors/stack/context.ts'
 import { nextDriftCheckAtMs } from '../drift-schedule.ts'
 import { silentLogger } from '../../../lib/ports/logger.ts'
 import { CONCURRENT_DRIFT_CHECKS_MAX } from './dispatcher.ts'
 import { deploymentConditions, DRIFT_CHECK_FAILURE_GRACE_MS } from './deployment-conditions.ts'
 import { DriftWatch, DRIFT_CHECK_GAP_MS, RETRY_PAUSE_MS, RUNNER_GRACE_MS } from './drift-watch.ts'
-import { manifest, output, playedPlatform, deploymentAt } from './played-platform.test.kit.ts'
+import { manifest, output, startFakePlatform, deploymentAt } from './played-platform.test.kit.ts'
 import { DRIFT_CHECK_TIMEOUT_MS, PREVIEW_TIMEOUT_MS } from './previews.ts'
 
 const DAY_MS = 86_400_000
@@ -13,7 +13,7 @@ const DAY_MS = 86_400_000
 const MOMENT_MS = 20_000
 
 async function start(t: ExecutionContext) {
-  const platform = await playedPlatform(t)
+  const platform = await startFakePlatform(t)
   const { leader, clock } = platform.core
   const events: string[] = []
   leader.onFolded(({ outputs }) => events.push(...outputs.map(({ type }) => type)))
@@ -177,7 +177,8 @@ test('drift checks are spread over the interval, and overdue ones are rate-limit
   const paths = Array.from({ length: 24 }, (_, at) => `/db-${at}`)
   await apply(paths.map(path => deploymentAt(path)).join(''))
   const waits = paths.map(
-    path => (nextDriftCheckAtMs(core.leader.view, stack(path) as StackContext) ?? NaN) - core.clock.wallMs(),
+    path =>
+      (nextDriftCheckAtMs(core.leader.view, stack(path) as DeploymentContext) ?? NaN) - core.clock.wallMs(),
   )
   t.true(waits.every(ms => ms <= DAY_MS))
   t.is(new Set(waits.map(ms => Math.floor((4 * ms) / DAY_MS))).size, 4)

@@ -1,5 +1,5 @@
-import type { StackContext } from '../../../../actors/stack/context.ts'
-import { stackAddress } from '../../../../actors/vocabulary/addresses.ts'
+import type { DeploymentContext } from '../../../../actors/stack/context.ts'
+import { deploymentStateAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { shouldFollowOutputs } from '../dependencies.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import { lastDriftCheckAtMs, driftCheckIntervalMs, nextDriftCheckAtMs } from '../drift-schedule.ts'
@@ -43,7 +43,7 @@ interface Backoff {
   readonly preemptions: number
   readonly untilMs: number
   /** The backoff applies until the deployment's next recorded drift check. */
-  readonly lookedAtMs: number
+  readonly checkedAtMs: number
 }
 
 /**
@@ -80,7 +80,7 @@ export class DriftWatch {
       this.#cancelTick = undefined
       this.#arm()
       if (clock.monotonicMs() - this.#readAtMs >= SCHEDULE_REFRESH_MS) this.#refreshSchedule()
-      this.#takeTurn()
+      this.#startNextCheck()
     })
   }
 
@@ -88,8 +88,9 @@ export class DriftWatch {
     const { leader, clock } = this.#options
     this.#readAtMs = clock.monotonicMs()
     for (const [path, backoff] of this.#backoffs) {
-      const stack = contextAt(leader.view, stackAddress(path))
-      if (stack === undefined || lastDriftCheckAtMs(stack) !== backoff.lookedAtMs) this.#backoffs.delete(path)
+      const stack = contextAt(leader.view, deploymentStateAddress(path))
+      if (stack === undefined || lastDriftCheckAtMs(stack) !== backoff.checkedAtMs)
+        this.#backoffs.delete(path)
     }
     const due = leader.view.list('stack').flatMap(record => {
       const stack = contextOf(record)
@@ -108,7 +109,7 @@ export class DriftWatch {
   }
 
   /** Returns how long the drift check is overdue, or a negative number if it is not due. */
-  #lateMs(stack: StackContext): number {
+  #lateMs(stack: DeploymentContext): number {
     const { leader, clock } = this.#options
     const dueAtMs = nextDriftCheckAtMs(leader.view, stack)
     // A deployment with a changed input gets its drift check before that change.
@@ -119,7 +120,7 @@ export class DriftWatch {
   }
 
   /** Starts at most one drift check, and reports at most one deployment that has no runner. */
-  #takeTurn(): void {
+  #startNextCheck(): void {
     const { runners, clock } = this.#options
     let [hasStarted, hasReported] = [false, false]
     for (const [key, { paths, noRunnerSinceMs }] of Array.from(this.#queues)) {
@@ -137,9 +138,9 @@ export class DriftWatch {
     }
   }
 
-  #firstDue(paths: string[]): StackContext | undefined {
+  #firstDue(paths: string[]): DeploymentContext | undefined {
     for (let path = paths.at(-1); path !== undefined; path = paths.at(-1)) {
-      const stack = contextAt(this.#options.leader.view, stackAddress(path))
+      const stack = contextAt(this.#options.leader.view, deploymentStateAddress(path))
       if (stack !== undefined && this.#lateMs(stack) >= 0) return stack
       paths.pop()
     }
@@ -150,7 +151,7 @@ export class DriftWatch {
   #reportNoRunner(paths: readonly string[]): boolean {
     const { leader } = this.#options
     for (const path of paths.toReversed()) {
-      const stack = contextAt(leader.view, stackAddress(path))
+      const stack = contextAt(leader.view, deploymentStateAddress(path))
       const why = stack?.applied && noRunnerText(this.#options.leader.view, stack.path, stack.applied)
       if (!why || stack.unlooked?.why === why || this.#lateMs(stack) < 0) continue
       this.#run(stack, () => recordDriftCheck(leader, stack, why))
@@ -159,7 +160,7 @@ export class DriftWatch {
     return false
   }
 
-  async #check(stack: StackContext): Promise<void> {
+  async #check(stack: DeploymentContext): Promise<void> {
     const { leader, runners } = this.#options
     const result = await runners.checkDrift(stack, 'daily').catch((thrown: Error) => thrown.message)
     if (this.#isStopped) return
@@ -169,7 +170,7 @@ export class DriftWatch {
     await recordDriftCheck(leader, stack, result)
   }
 
-  #run(stack: StackContext, work: () => Promise<unknown>): void {
+  #run(stack: DeploymentContext, work: () => Promise<unknown>): void {
     const { path } = stack
     this.#checking.add(path)
     void work()
@@ -181,7 +182,7 @@ export class DriftWatch {
   }
 
   /** Delays the deployment's drift checks. Returns the number of consecutive occurrences. */
-  #backOff(stack: StackContext, what: 'failures' | 'preemptions'): number {
+  #backOff(stack: DeploymentContext, what: 'failures' | 'preemptions'): number {
     const { leader, clock } = this.#options
     const { failures = 0, preemptions = 0 } = this.#backoffs.get(stack.path) ?? {}
     const counts =
@@ -195,7 +196,7 @@ export class DriftWatch {
     this.#backoffs.set(stack.path, {
       ...counts,
       untilMs: clock.monotonicMs() + pauseMs,
-      lookedAtMs: lastDriftCheckAtMs(stack),
+      checkedAtMs: lastDriftCheckAtMs(stack),
     })
     return counts[what]
   }

@@ -1,6 +1,6 @@
-import type { StackContext } from '../../../../actors/stack/context.ts'
+import type { DeploymentContext } from '../../../../actors/stack/context.ts'
 import { hasKind } from '../../../../actors/vocabulary/address.ts'
-import { stackAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { deploymentStateAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import {
   currentOutputsDigest,
@@ -15,7 +15,7 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { CancelTimer, Clock } from '../../../lib/ports/clock.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
 import type { Random } from '../../../lib/ports/random.ts'
-import { declaredAgain, prepareOrder } from '../writes/deployment-writes.ts'
+import { redeclaredOrder, prepareOrder } from '../writes/deployment-writes.ts'
 import { newId } from '../../../server/central/writes/writes-context.ts'
 import { checkDriftFirst, type DriftChecker } from './check-drift-first.ts'
 
@@ -56,10 +56,10 @@ export class OutputFollower {
         const stack = hasKind(address, 'stack') ? contextAt(leader.view, address) : undefined
         // Outputs change only when an apply finishes.
         if (stack !== undefined && stack.task?.isAssigned !== true)
-          this.#note([stack, ...dependentsOf(leader.view, stack.path)])
+          this.#markDue([stack, ...dependentsOf(leader.view, stack.path)])
       }
     })
-    this.#note(leader.view.list('stack').map(record => contextOf(record)))
+    this.#markDue(leader.view.list('stack').map(record => contextOf(record)))
   }
 
   stop(): void {
@@ -68,7 +68,7 @@ export class OutputFollower {
     this.#cancelPoll?.()
   }
 
-  #note(stacks: readonly StackContext[]): void {
+  #markDue(stacks: readonly DeploymentContext[]): void {
     for (const stack of stacks)
       if (shouldFollowOutputs(this.#options.leader.view, stack)) this.#due.add(stack.path)
     if (this.#isBusy || this.#isStopped || this.#due.size === 0) return
@@ -83,7 +83,7 @@ export class OutputFollower {
         this.#isBusy = false
         this.#cancelPoll?.()
         if (!this.#isStopped && this.#due.size > 0)
-          this.#cancelPoll = this.#options.clock.startTimer(POLL_INTERVAL_MS, () => this.#note([]))
+          this.#cancelPoll = this.#options.clock.startTimer(POLL_INTERVAL_MS, () => this.#markDue([]))
       })
   }
 
@@ -91,11 +91,11 @@ export class OutputFollower {
     const { leader, clock, random } = this.#options
     for (const paths of this.#following.values())
       for (const path of paths)
-        if (!this.#driftChecks.has(path) && !contextAt(leader.view, stackAddress(path))?.task)
+        if (!this.#driftChecks.has(path) && !contextAt(leader.view, deploymentStateAddress(path))?.task)
           paths.delete(path)
     for (const path of this.#due) {
       if (this.#isStopped) return
-      const stack = contextAt(leader.view, stackAddress(path))
+      const stack = contextAt(leader.view, deploymentStateAddress(path))
       const runner = stack?.runner?.node ?? ''
       const following = this.#following.get(runner) ?? new Set()
       const driftCheck = this.#driftChecks.get(path)
@@ -115,23 +115,23 @@ export class OutputFollower {
         const request = { id: newId(clock, random), caller, action: FOLLOW_ACTION, options: {} }
         await leader.submit(({ view }) => {
           // Do not replace an operation that a user has requested in the meantime.
-          if (contextAt(view, stackAddress(path))?.job !== stack.job)
+          if (contextAt(view, deploymentStateAddress(path))?.job !== stack.job)
             throw new KonorError('KONOR_ENGINE_VERSION_MOVED', `${path} was changed concurrently`)
           const follows = currentOutputsDigest(view, stack.declared)
-          return prepareOrder(request, path, { ...declaredAgain(stack), to: 'change', follows })
+          return prepareOrder(request, path, { ...redeclaredOrder(stack), to: 'change', follows })
         })
       }
     }
   }
 
-  #startDriftCheck(stack: StackContext): void {
+  #startDriftCheck(stack: DeploymentContext): void {
     const { logger } = this.#options
     const { path } = stack
     this.#driftChecks.set(path, 'asked')
     const runCheck = async (): Promise<void> => {
       if (!(await checkDriftFirst(this.#options, stack)) || this.#isStopped) return
       this.#driftChecks.set(path, 'through')
-      this.#note([])
+      this.#markDue([])
     }
     void runCheck()
       .catch(
@@ -144,9 +144,9 @@ export class OutputFollower {
 }
 
 /** A deployment waits for all of its dependencies, so that one output change causes one plan. */
-function dependenciesAreSettled(view: StateView, stack: StackContext): boolean {
+function dependenciesAreSettled(view: StateView, stack: DeploymentContext): boolean {
   const isBehind = (path: string): boolean => {
-    const needed = contextAt(view, stackAddress(path))
+    const needed = contextAt(view, deploymentStateAddress(path))
     return (
       needed !== undefined &&
       shouldFollowOutputs(view, needed) &&

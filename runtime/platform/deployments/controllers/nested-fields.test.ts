@@ -1,8 +1,8 @@
 import test from 'ava'
-import { manifest, output, playedPlatform, deploymentAt } from './played-platform.test.kit.ts'
+import { manifest, output, startFakePlatform, deploymentAt } from './played-platform.test.kit.ts'
 
 test('an unknown nested field never reaches an engine, from either an input or an output', async t => {
-  const { apply, condition, world } = await playedPlatform(t)
+  const { apply, condition, world } = await startFakePlatform(t)
   const form = { properties: { server: { properties: { size: {} } } } }
   await apply(manifest('Offer', { name: 'db' }, { form, engines: [{ script: '/db', runners: 'runners' }] }))
   await t.throwsAsync(apply(deploymentAt('/a', { server: { sise: 1 } }, { uses: 'db' })), {

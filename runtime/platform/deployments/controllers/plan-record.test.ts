@@ -5,14 +5,14 @@ import { ROOT } from '../../../core/leader/core.test.kit.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { Task } from '../../../network/links/runner-protocol.ts'
 import { openPart, sealPart } from '../../../lib/sealing/engine-state.ts'
-import { manifest, output, playedPlatform, runnerGroup, deploymentAt } from './played-platform.test.kit.ts'
+import { manifest, output, startFakePlatform, runnerGroup, deploymentAt } from './played-platform.test.kit.ts'
 import { factsInput } from './record-progress.ts'
 
 const DB = '/shop/db'
 const forWeb = { for: ['web'] }
 
 async function withGroup(t: ExecutionContext) {
-  const platform = await playedPlatform(t, undefined, ['script', 'terraform', 'helm'])
+  const platform = await startFakePlatform(t, undefined, ['script', 'terraform', 'helm'])
   await platform.apply(runnerGroup('web', '/shop/web'))
   const keys = () => contextAt(platform.core.leader.view, configSetAddress(DB))?.head.keys
   return { ...platform, keys, waitsFor: (path = DB) => platform.condition(path)?.waitsFor ?? '' }

@@ -1,15 +1,20 @@
 // What central records of a runner's plan, and what it adds to that plan for the reviewer.
 
-import { type Order, type StackContext, type StackPlan, totalOf } from '../../../../actors/stack/context.ts'
+import {
+  type DeploymentOperation,
+  type DeploymentContext,
+  type StoredEnginePlan,
+  totalChanges,
+} from '../../../../actors/stack/context.ts'
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOfBytes } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../../../actors/vocabulary/canonical/encode-canonical.ts'
 import { changesText, countChanges, type PlanNote } from '../../../../actors/vocabulary/engine-plan.ts'
 import { groupsLayering } from '../../../core/leader/state-queries.ts'
-import { sealedCopy, whyPushIsRisky } from '../order-flags.ts'
+import { sealedCopy, pushRiskOf } from '../order-flags.ts'
 import { checkOutputs } from '../../../core/leader/commands/approvals.ts'
-import { approvalsAt } from '../commands.ts'
-import { personOf } from '../../../core/governance/person.ts'
+import { requiredApprovalsAt } from '../commands.ts'
+import { userOf } from '../../../core/governance/person.ts'
 import type { Blob } from '../../../journal/journal.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { PlanResult } from '../../../network/links/runner-protocol.ts'
@@ -23,10 +28,10 @@ const NAMES_SHOWN_MAX = 10
 /** Returns an operation's plan with the notes that only central can add. */
 export function reviewedPlan(
   view: StateView,
-  { path, order, stack }: { path: string; order: Order; stack: StackContext | undefined },
+  { path, order, stack }: { path: string; order: DeploymentOperation; stack: DeploymentContext | undefined },
   result: PlanResult,
 ): PlanResult & { readonly withdraws: readonly string[] } {
-  const withdraws = stack === undefined ? [] : withdrawnBy(view, stack, order, result)
+  const withdraws = stack === undefined ? [] : removedOutputs(view, stack, order, result)
   const names = withdraws.slice(0, NAMES_SHOWN_MAX).join(', ')
   const isAutomatic = order.isUpgrade === true || order.follows !== undefined
   // An adopted state carries over to later operations until one of them is applied.
@@ -37,7 +42,9 @@ export function reviewedPlan(
     order.flags?.replace &&
       hold(`The operation uses --replace ${order.flags.replace.slice(0, 3).join(', ')}.`),
     order.flags?.forceConflicts && hold('The operation uses --force-conflicts.'),
-    isAdoption && totalOf(result.counts) > 0 && hold('The plan changes the infrastructure that it adopts.'),
+    isAdoption &&
+      totalChanges(result.counts) > 0 &&
+      hold('The plan changes the infrastructure that it adopts.'),
     newer &&
       order.to !== 'push' &&
       newer.lease !== stack?.lease &&
@@ -49,17 +56,17 @@ export function reviewedPlan(
       warning(
         `The drift check before this automatic change failed, so the plan may also revert manual changes: ${stack.unlooked.why}`,
       ),
-    !changesNothing(order, stack, result) && outputsHold(view, path, order),
+    !changesNothing(order, stack, result) && holdForOutputChanges(view, path, order),
   ].filter(note => typeof note === 'object' && note !== null)
   const all = [...notes, ...(result.notes ?? [])]
   return { ...result, ...(all.length > 0 && { notes: all }), withdraws }
 }
 
 /** A push changes no resource. The runner's plan only proves that the engine can read the new state. */
-export function pushPlan(preparation: Preparation, stack: StackContext, result: PlanResult): PlanResult {
+export function pushPlan(preparation: Preparation, stack: DeploymentContext, result: PlanResult): PlanResult {
   const { counts, changes, text } = result
-  const risk = whyPushIsRisky(preparation, stack)
-  const next = totalOf(counts) === 0 ? 'change nothing' : changesText(changes, totalOf(counts))
+  const risk = pushRiskOf(preparation, stack)
+  const next = totalChanges(counts) === 0 ? 'change nothing' : changesText(changes, totalChanges(counts))
   const note: PlanNote = {
     kind: 'import',
     text: `The push replaces the engine state and changes no resources. The next operation would ${next}.`,
@@ -75,10 +82,10 @@ export function pushPlan(preparation: Preparation, stack: StackContext, result: 
 
 export function planRecord(
   view: StateView,
-  stack: StackContext,
+  stack: DeploymentContext,
   task: string,
   result: PlanResult & { readonly withdraws?: readonly string[] },
-): { readonly plan: StackPlan; readonly blob: Blob } {
+): { readonly plan: StoredEnginePlan; readonly blob: Blob } {
   const { counts, changes, text, notes = [], unmasked, withdraws = [] } = result
   const content = { task, counts, changes, text, ...(notes.length > 0 && { notes }) }
   const bytes = encodeCanonical({ ...content, ...(unmasked && { unmasked }) } as unknown as CborValue)
@@ -92,7 +99,7 @@ export function planRecord(
     ...(notes.length > 0 && { notes: holdsFirst.slice(0, NOTES_KEPT_MAX) }),
     ...(withdraws.length > 0 && { withdraws }),
     ...(unmasked && { keyId: sealedCopy(unmasked).copy.keyId }),
-    needed: changesNothing(stack.order, stack, result) ? 0 : approvalsAt(view, stack.path),
+    needed: changesNothing(stack.order, stack, result) ? 0 : requiredApprovalsAt(view, stack.path),
     approvals: [],
   }
   return { blob, plan }
@@ -101,8 +108,8 @@ export function planRecord(
 /** Returns the current outputs that are not in `names`, if a group would still layer the deployment's path. */
 export function missingOutputs(
   view: StateView,
-  { path, outputs }: StackContext,
-  order: Order,
+  { path, outputs }: DeploymentContext,
+  order: DeploymentOperation,
   names: readonly string[],
 ): readonly string[] {
   if (order.to === 'destroy' || order.to === 'push') return []
@@ -114,7 +121,12 @@ export function missingOutputs(
 }
 
 /** An output that the engine could not predict is found missing only after the apply. The next plan then lists it. */
-function withdrawnBy(view: StateView, stack: StackContext, order: Order, { outputNames }: PlanResult) {
+function removedOutputs(
+  view: StateView,
+  stack: DeploymentContext,
+  order: DeploymentOperation,
+  { outputNames }: PlanResult,
+) {
   const missing = stack.touched?.inputs === order.inputs ? stack.missingOutputs : undefined
   const names = outputNames?.map(name => `${order.spec.prefix ?? ''}${name}`) ?? stack.outputs.keys
   return missingOutputs(
@@ -126,9 +138,13 @@ function withdrawnBy(view: StateView, stack: StackContext, order: Order, { outpu
 }
 
 /** An operation that changes no resource may still change the state, the outputs or the groups that receive them. */
-function changesNothing(order: Order | null, stack: StackContext | undefined, result: PlanResult): boolean {
+function changesNothing(
+  order: DeploymentOperation | null,
+  stack: DeploymentContext | undefined,
+  result: PlanResult,
+): boolean {
   return (
-    totalOf(result.counts) === 0 &&
+    totalChanges(result.counts) === 0 &&
     !result.notes?.some(({ kind, needsApproval }) => needsApproval || !['warning', 'hook'].includes(kind)) &&
     order?.to !== 'destroy' &&
     order?.digest === stack?.applied?.digest &&
@@ -137,8 +153,12 @@ function changesNothing(order: Order | null, stack: StackContext | undefined, re
 }
 
 /** Upgrades and changed inputs start operations that have passed no user's access check. */
-function outputsHold(view: StateView, path: string, order: Order): PlanNote | undefined {
-  const isByOperator = order.follows === undefined && personOf(view, order.askedBy ?? order.by).isOperator
+function holdForOutputChanges(
+  view: StateView,
+  path: string,
+  order: DeploymentOperation,
+): PlanNote | undefined {
+  const isByOperator = order.follows === undefined && userOf(view, order.askedBy ?? order.by).isOperator
   if (isByOperator || checkOutputs(view, { path, order }) === undefined) return undefined
   return hold(
     'The outputs reach a group that another Namespace protects. Only an operator can promote this plan.',

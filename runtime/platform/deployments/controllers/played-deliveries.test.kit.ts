@@ -1,11 +1,11 @@
 import type { TestCore } from '../../../core/leader/core.test.kit.ts'
-import { manifest, playedPlatform } from './played-platform.test.kit.ts'
+import { manifest, startFakePlatform } from './played-platform.test.kit.ts'
 
 /** Runs a plain commit, a conflict, a superseded apply, Argo CD and a deletion, for the golden journal. */
-export async function playDeliveries(core: TestCore): Promise<void> {
+export async function runDeliveryScenario(core: TestCore): Promise<void> {
   const ends: (() => unknown)[] = []
   const t = { teardown: (end: () => unknown) => void ends.push(end) }
-  const { apply, retry, remove, control, stall } = await playedPlatform(t, core, ['kubernetes'], true)
+  const { apply, retry, remove, control, stall } = await startFakePlatform(t, core, ['kubernetes'], true)
   const offer = (argocd: boolean): string => {
     const engines = [{ kubernetes: 'web', deliver: { git: 'team', path: 'staging/{name}', argocd } }]
     return manifest('Offer', { name: 'web' }, { engines, form: { additionalProperties: true } })

@@ -1,4 +1,4 @@
-import { jobAddress, stackAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { jobAddress, deploymentStateAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
 import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../../../actors/vocabulary/canonical/encode-canonical.ts'
@@ -11,7 +11,7 @@ import type { TeardownContext } from '../../../../simulations/kit/teardown-conte
 import type { Caller } from '../../../core/contract/caller.ts'
 import { ROOT, TestCore } from '../../../core/leader/core.test.kit.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
-import { contextAt, valueOf } from '../../../core/kernel/actor-record.ts'
+import { contextAt, stateValueOf } from '../../../core/kernel/actor-record.ts'
 import type { LongMessages } from '../../../network/links/long-messages.ts'
 import {
   decodeToRunner,
@@ -58,7 +58,7 @@ export function output(reference: string): { readonly $output: string } {
  * sealed. Changing `size` replaces the resource, and `note` changes none. `fail: plan` or `fail: apply` fails that
  * step.
  */
-export async function playedPlatform(
+export async function startFakePlatform(
   t: TeardownContext,
   given?: TestCore,
   engines: readonly EngineName[] = ['script'],
@@ -160,12 +160,12 @@ export async function playedPlatform(
       return () => settled(Promise.resolve(ends[0]?.()))
     },
     reads: createPlatformReads(leader),
-    stack: (path: string) => contextAt(leader.view, stackAddress(path)),
+    stack: (path: string) => contextAt(leader.view, deploymentStateAddress(path)),
     condition(path: string) {
-      const record = leader.view.get(stackAddress(path))
+      const record = leader.view.get(deploymentStateAddress(path))
       return record && conditionOf(leader.view, record)
     },
-    jobState: (id: string) => valueOf(leader.view.get(jobAddress(id)) as never),
+    jobState: (id: string) => stateValueOf(leader.view.get(jobAddress(id)) as never),
     apply: (text: string, by = ROOT) => settled(core.apply(text, {}, by)),
     order: (text: string, order: OrderOptions, by = ROOT) => settled(core.apply(text, { order }, by)),
     push: (path: string, state: string, by = ROOT) =>
@@ -197,9 +197,9 @@ export async function playedPlatform(
 }
 
 /** Runs drift that appears and clears, and a failed drift check, for the golden journal. */
-export async function playDriftChecks(core: TestCore): Promise<void> {
+export async function runDriftCheckScenario(core: TestCore): Promise<void> {
   const ends: (() => unknown)[] = []
-  const { apply, stack, retry } = await playedPlatform({ teardown: end => void ends.push(end) }, core)
+  const { apply, stack, retry } = await startFakePlatform({ teardown: end => void ends.push(end) }, core)
   await apply(deploymentAt('/few/looked'))
   const planOf = (changes: readonly ResourceChange[]) =>
     ({ is: 'planned', counts: countChanges(changes), changes, text: '' }) as const
@@ -213,9 +213,9 @@ export async function playDriftChecks(core: TestCore): Promise<void> {
 }
 
 /** Runs a state adoption, a replacement, a push, retained files and a removed output, for the golden journal. */
-export async function playAdoption(core: TestCore): Promise<void> {
+export async function runAdoptionScenario(core: TestCore): Promise<void> {
   const ends: (() => unknown)[] = []
-  const { apply, order, push, control, runner } = await playedPlatform(
+  const { apply, order, push, control, runner } = await startFakePlatform(
     { teardown: end => void ends.push(end) },
     core,
   )
@@ -235,9 +235,9 @@ export async function playAdoption(core: TestCore): Promise<void> {
 }
 
 /** Runs references, a quota, a propagated output and a sync, for the golden journal. */
-export async function playReferences(core: TestCore): Promise<void> {
+export async function runReferenceScenario(core: TestCore): Promise<void> {
   const ends: (() => unknown)[] = []
-  const { apply, control, remove } = await playedPlatform({ teardown: end => void ends.push(end) }, core)
+  const { apply, control, remove } = await startFakePlatform({ teardown: end => void ends.push(end) }, core)
   await apply(manifest('Namespace', { path: '/few' }, { approvals: 0, quota: { thing: 2 } }))
   await apply(deploymentAt('/few/db', { size: output('/few/net#id') }) + deploymentAt('/few/net', { id: 1 }))
   await apply(deploymentAt('/few/third')).catch(() => undefined)

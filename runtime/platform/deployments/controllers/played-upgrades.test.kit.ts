@@ -6,7 +6,7 @@ import { createDeploymentReads } from '../reads/deployment-reads.ts'
 import { createUpgradeReads } from '../reads/upgrade-reads.ts'
 import { upgradeWrites } from '../writes/upgrade-writes.ts'
 import { deploymentConditions } from './deployment-conditions.ts'
-import { manifest, playedPlatform } from './played-platform.test.kit.ts'
+import { manifest, startFakePlatform } from './played-platform.test.kit.ts'
 
 export function db(path: string, inputs: object = {}, more: object = {}): string {
   return manifest('Deployment', { path }, { uses: 'db', with: inputs, ...more })
@@ -28,8 +28,8 @@ export function dbOffer(defaults: object, more: object = { upgrade: { policy: 'w
 }
 
 /** Starts a fake platform with the offer `db` at version 1. Its upgrades use a gradual policy with these options. */
-export async function playedUpgrades(t: TeardownContext, options: object, given?: TestCore) {
-  const platform = await playedPlatform(t, given, ['script', 'kubernetes'], true)
+export async function startFakeUpgrades(t: TeardownContext, options: object, given?: TestCore) {
+  const platform = await startFakePlatform(t, given, ['script', 'kubernetes'], true)
   const { leader, clock } = platform.core
   const policy = manifest('Policy', { name: 'waves' }, { uses: 'gradual', with: { bake: '1h', ...options } })
   await platform.apply(policy + dbOffer({ release: 1 }))
@@ -59,10 +59,10 @@ export async function playedUpgrades(t: TeardownContext, options: object, given?
 }
 
 /** Covers every path through the `upgrade` and `turn` statecharts, for the golden journal. */
-export async function playUpgrades(core: TestCore): Promise<void> {
+export async function runUpgradeScenario(core: TestCore): Promise<void> {
   const ends: (() => unknown)[] = []
   const options = { waves: [1, '100%'], promote: 'manual', failureBudget: 0 }
-  const { apply, control, controlUpgrade, pass, remove } = await playedUpgrades(
+  const { apply, control, controlUpgrade, pass, remove } = await startFakeUpgrades(
     { teardown: end => void ends.push(end) },
     options,
     core,

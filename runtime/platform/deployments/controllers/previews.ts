@@ -1,4 +1,4 @@
-import type { Order } from '../../../../actors/stack/context.ts'
+import type { DeploymentOperation } from '../../../../actors/stack/context.ts'
 import { runnerAccess } from '../runner-access.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { LongMessages } from '../../../network/links/long-messages.ts'
@@ -30,7 +30,7 @@ interface PreviewRequest {
   readonly rank: PreviewPriority
 }
 
-export function noRunnerText(view: StateView, path: string, order: Order): string {
+export function noRunnerText(view: StateView, path: string, order: DeploymentOperation): string {
   const access = runnerAccess(view, path, order)
   if (access.to === 'none') return access.why
   return `no eligible runner with --engine ${order.engine} is connected`

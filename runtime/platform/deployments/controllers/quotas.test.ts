@@ -1,12 +1,12 @@
 import test from 'ava'
 import { ROOT } from '../../../core/leader/core.test.kit.ts'
-import { manifest, playedPlatform, deploymentAt } from './played-platform.test.kit.ts'
+import { manifest, startFakePlatform, deploymentAt } from './played-platform.test.kit.ts'
 
 const namespace = (path: string, quota?: object, more: object = {}): string =>
   manifest('Namespace', { path }, { approvals: 0, quota, ...more })
 
 test('of 50 concurrent operations under a quota of 5, exactly five succeed', async t => {
-  const { core, apply, settle, world, reads } = await playedPlatform(t)
+  const { core, apply, settle, world, reads } = await startFakePlatform(t)
   await apply(namespace('/shop', { thing: 5 }))
   const orders = Array.from({ length: 50 }, (_, at) => core.apply(deploymentAt(`/shop/db-${at}`), {}, ROOT))
   const refused = (await Promise.allSettled(orders)).flatMap(one =>
@@ -21,7 +21,7 @@ test('of 50 concurrent operations under a quota of 5, exactly five succeed', asy
 })
 
 test('quota is released only when the engine reports the deployment deleted', async t => {
-  const { apply, remove, control } = await playedPlatform(t)
+  const { apply, remove, control } = await startFakePlatform(t)
   await apply(namespace('/shop', { deployments: 1 }) + deploymentAt('/shop/a'))
   await remove('/shop/a')
   await t.throwsAsync(apply(deploymentAt('/shop/b')), { code: 'KONOR_ENGINE_QUOTA' })
@@ -30,7 +30,7 @@ test('quota is released only when the engine reports the deployment deleted', as
 })
 
 test('a job fits the quota entirely or not at all, even a quota that it declares itself', async t => {
-  const { apply, stack } = await playedPlatform(t)
+  const { apply, stack } = await startFakePlatform(t)
   await t.throwsAsync(
     apply(namespace('/shop', { deployments: 1 }) + deploymentAt('/shop/a') + deploymentAt('/shop/b')),
     {
@@ -41,7 +41,7 @@ test('a job fits the quota entirely or not at all, even a quota that it declares
 })
 
 test('above a lowered quota, deployments can change but cannot switch to an offer without quota', async t => {
-  const { apply } = await playedPlatform(t)
+  const { apply } = await startFakePlatform(t)
   await apply(
     manifest('Offer', { name: 'dear' }, { engines: [{ script: '/dear', runners: 'runners' }] }) +
       deploymentAt('/shop/a') +
@@ -53,7 +53,7 @@ test('above a lowered quota, deployments can change but cannot switch to an offe
 })
 
 test('Namespace admins cannot bypass a quota by changing it or by adding a child Namespace', async t => {
-  const { apply, member } = await playedPlatform(t)
+  const { apply, member } = await startFakePlatform(t)
   const roles = { roles: { admin: ['shop'] } }
   await apply(
     manifest('Team', { name: 'shop' }, { members: [] }) + namespace('/shop', { deployments: 0 }, roles),
@@ -70,7 +70,7 @@ test('Namespace admins cannot bypass a quota by changing it or by adding a child
 })
 
 test('users cannot bypass quotas and rules with a wrong path or their own labels', async t => {
-  const { apply, member } = await playedPlatform(t)
+  const { apply, member } = await startFakePlatform(t)
   const rule = manifest('Rule', { path: '/rule' }, { expression: 'true', message: 'No.' })
   const own = (labels: object) =>
     manifest('Namespace', { path: '/prod/shop', labels }, { roles: { admin: ['everyone'] } })

@@ -1,5 +1,9 @@
-import { type StackContext, type StackEvent, totalOf } from '../../../../actors/stack/context.ts'
-import { stackAddress } from '../../../../actors/vocabulary/addresses.ts'
+import {
+  type DeploymentContext,
+  type DeploymentEvent,
+  totalChanges,
+} from '../../../../actors/stack/context.ts'
+import { deploymentStateAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { diagnosticText } from '../../../../actors/vocabulary/engine-plan.ts'
 import { KonorError, isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
@@ -13,7 +17,7 @@ import { planRecord } from './plan-record.ts'
 import { factsInput } from './record-progress.ts'
 
 /** Maximum length of the stored reason for a failed drift check. */
-const WHY_LENGTH_MAX = 500
+const REASON_LENGTH_MAX = 500
 /** Replaces the task ID, so that the same drift produces the same blob every day. */
 const DRIFT_CHECK_TASK_ID = 'look'
 
@@ -26,14 +30,14 @@ export type DriftCheckResult = TaskResult | string
  */
 export async function recordDriftCheck(
   leader: Leader,
-  before: StackContext,
+  before: DeploymentContext,
   result: DriftCheckResult,
 ): Promise<boolean> {
   const { path } = before
   try {
     await leader.submit(({ view }) => {
-      const { event, blobs } = factOf(view, before, result)
-      const now = contextAt(view, stackAddress(path))
+      const { event, blobs } = driftCheckFact(view, before, result)
+      const now = contextAt(view, deploymentStateAddress(path))
       const isKnown = event.type === 'UNLOOKED' && now?.unlooked?.why === event.why
       if (isKnown || isSuperseded(before, now))
         throw new KonorError('KONOR_ENGINE_VERSION_MOVED', `the drift check of ${path} has no new result`)
@@ -47,7 +51,7 @@ export async function recordDriftCheck(
 }
 
 /** Returns true if an operation or a diff has changed the deployment since the check started. */
-function isSuperseded(before: StackContext, now: StackContext | undefined): boolean {
+function isSuperseded(before: DeploymentContext, now: DeploymentContext | undefined): boolean {
   if (now === undefined || orderForDriftCheck(now) === null) return true
   return (
     now.born !== before.born ||
@@ -57,19 +61,20 @@ function isSuperseded(before: StackContext, now: StackContext | undefined): bool
   )
 }
 
-function factOf(
+function driftCheckFact(
   view: StateView,
-  stack: StackContext,
+  stack: DeploymentContext,
   result: DriftCheckResult,
-): { event: StackEvent; blobs: readonly Blob[] } {
+): { event: DeploymentEvent; blobs: readonly Blob[] } {
   if (typeof result === 'string' || result.is !== 'planned')
-    return { event: { type: 'UNLOOKED', why: clipText(whyNot(result), WHY_LENGTH_MAX) }, blobs: [] }
-  if (totalOf(result.counts) === 0) return { event: { type: 'LOOKED', plan: null, for: 'watch' }, blobs: [] }
+    return { event: { type: 'UNLOOKED', why: clipText(failureReason(result), REASON_LENGTH_MAX) }, blobs: [] }
+  if (totalChanges(result.counts) === 0)
+    return { event: { type: 'LOOKED', plan: null, for: 'watch' }, blobs: [] }
   const { plan, blob } = planRecord(view, stack, DRIFT_CHECK_TASK_ID, result)
   return { event: { type: 'LOOKED', plan, for: 'watch' }, blobs: [blob] }
 }
 
-function whyNot(result: DriftCheckResult): string {
+function failureReason(result: DriftCheckResult): string {
   if (typeof result === 'string') return result
   const reported = result.is === 'failed' ? result.diagnostics.map(diagnosticText).join('; ') : ''
   return reported || 'the runner did not return a plan'

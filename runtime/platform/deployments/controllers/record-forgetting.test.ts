@@ -2,11 +2,11 @@ import test from 'ava'
 import { configSetAddress } from '../../../../actors/vocabulary/address.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import { RUNNER_LEASE_MS } from './dispatcher.ts'
-import { manifest, output, playedPlatform, deploymentAt } from './played-platform.test.kit.ts'
+import { manifest, output, startFakePlatform, deploymentAt } from './played-platform.test.kit.ts'
 
 test('a publisher can forget a deployment whose runner is lost, under the same checks as a deletion', async t => {
   const { apply, remove, forget, control, unlink, member, stack, condition, world, core } =
-    await playedPlatform(t)
+    await startFakePlatform(t)
   await apply(deploymentAt('/shop/net', { id: 1 }) + deploymentAt('/shop/db', { on: output('/shop/net#id') }))
   await apply(manifest('Namespace', { path: '/shop' }, { roles: { editor: ['devs'], publisher: ['leads'] } }))
   const [dev, lead] = [await member('dev', 'devs'), await member('lead', 'leads')]
@@ -24,7 +24,7 @@ test('a publisher can forget a deployment whose runner is lost, under the same c
 })
 
 test('a rule that forbids a destroy also forbids forgetting', async t => {
-  const { apply, forget, condition } = await playedPlatform(t)
+  const { apply, forget, condition } = await startFakePlatform(t)
   await apply(deploymentAt('/shop/db'))
   await apply(
     manifest('Rule', { path: '/rules/keep' }, { expression: 'plan.destroy == 0', message: 'It stays.' }) +
@@ -35,7 +35,7 @@ test('a rule that forbids a destroy also forbids forgetting', async t => {
 })
 
 test('forgetting waits for a running apply, and a promotion completes it if the runner is lost', async t => {
-  const { apply, forget, stall, control, unlink, settle, condition, stack, core } = await playedPlatform(t)
+  const { apply, forget, stall, control, unlink, settle, condition, stack, core } = await startFakePlatform(t)
   await apply(deploymentAt('/db', { size: 1 }))
   await apply(deploymentAt('/db', { size: 2 }))
   stall('/db')

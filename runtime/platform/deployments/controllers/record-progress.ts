@@ -2,13 +2,13 @@ import { systemInput } from '../../../core/leader/input-of.ts'
 import { specOfSelector } from '../../../core/leader/selection.ts'
 import {
   type PublishedOutputs,
-  type Order,
-  type StackContext,
-  type StackEvent,
-  totalOf,
+  type DeploymentOperation,
+  type DeploymentContext,
+  type DeploymentEvent,
+  totalChanges,
 } from '../../../../actors/stack/context.ts'
 import { configSetAddress } from '../../../../actors/vocabulary/address.ts'
-import { stackAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { deploymentStateAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { decodeCanonical } from '../../../../actors/vocabulary/canonical/decode-cbor.ts'
 import { digestOf, digestOfBytes } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { encodeCanonical } from '../../../../actors/vocabulary/canonical/encode-canonical.ts'
@@ -53,11 +53,14 @@ import type { Preparation, Prepared, JobRequest } from '../../../core/leader/pre
 import { pathsFor } from '../../../../actors/vocabulary/layering.ts'
 
 /** The length of the digest prefix that the state stores for each output. */
-const MARK_LENGTH = 16
+const DIGEST_PREFIX_LENGTH = 16
 const ORIGIN = { file: 'outputs', line: 1 }
 
 /** One `stack` event, with the data that must become durable with it. */
-type Fact = { readonly event: StackEvent; readonly blobs?: readonly Blob[] } & Pick<StackFacts, 'declare'>
+type Fact = { readonly event: DeploymentEvent; readonly blobs?: readonly Blob[] } & Pick<
+  StackFacts,
+  'declare'
+>
 
 export function factsInput(facts: StackFacts): Input {
   return systemInput<PlatformCommand>('stack-facts', facts)
@@ -81,14 +84,14 @@ export async function recordProgress(
   })
   const request = requestOf()
   await leader.submit((preparation): Prepared => {
-    const stack = contextAt(preparation.view, stackAddress(path))
+    const stack = contextAt(preparation.view, deploymentStateAddress(path))
     if (stack?.task?.id !== task || stack.runner?.node !== node)
       return { input: factsInput({ path, task, events: [] }) }
     const lines = blobOf(encodeCanonical({ lines: log }))
     const facts: readonly Fact[] = [
-      ...(state === undefined ? [] : [mirrored(state)]),
+      ...(state === undefined ? [] : [stateCopyFact(state)]),
       ...(isStateTooLarge === true ? [{ event: { type: 'UNMIRRORED' } } as const] : []),
-      ...(kept === undefined ? [] : keptFiles(stack, kept)),
+      ...(kept === undefined ? [] : keptFileFacts(stack, kept)),
       ...(result === undefined ? [] : [factOf(preparation, request, stack, result)]),
     ]
     const declare = facts.at(-1)?.declare
@@ -108,7 +111,7 @@ export async function recordProgress(
 /** Resolves an operation's output references, or fails the operation with the reason. */
 export function recordResolution(leader: SealingLeader, path: string, task: string): Promise<unknown> {
   return leader.submit(preparation => {
-    const order = contextAt(preparation.view, stackAddress(path))?.order ?? null
+    const order = contextAt(preparation.view, deploymentStateAddress(path))?.order ?? null
     const events = order === null ? [] : [resolutionOf(preparation, path, order)]
     return { input: factsInput({ path, task, events }) }
   })
@@ -117,9 +120,9 @@ export function recordResolution(leader: SealingLeader, path: string, task: stri
 export function resolutionOf(
   preparation: Preparation,
   path: string,
-  order: Order,
+  order: DeploymentOperation,
   offer?: OfferContent,
-): Extract<StackEvent, { readonly type: 'RESOLVED' | 'FAILED' }> {
+): Extract<DeploymentEvent, { readonly type: 'RESOLVED' | 'FAILED' }> {
   try {
     return { type: 'RESOLVED', ...resolveOrder(preparation, path, order, offer) }
   } catch (thrown) {
@@ -133,18 +136,23 @@ export function resolutionOf(
  */
 export async function recordPreview(
   leader: SealingLeader,
-  { path, order, id, stack }: { path: string; order: Order; id: string; stack: StackContext | undefined },
+  {
+    path,
+    order,
+    id,
+    stack,
+  }: { path: string; order: DeploymentOperation; id: string; stack: DeploymentContext | undefined },
   result: TaskResult,
 ): Promise<EnginePreview & Pick<PlanResult, 'unmasked'>> {
   if (result.is === 'failed') return { path, unplanned: result.diagnostics.map(diagnosticText).join('; ') }
   if (result.is !== 'planned') return { path, unplanned: 'the runner did not return a plan' }
-  const isDrifted = totalOf(result.counts) > 0
+  const isDrifted = totalChanges(result.counts) > 0
   const isNew = isDrifted || stack?.trouble?.is === 'drifted' || Boolean(stack?.unlooked)
   if (isNew && stack?.task === null && order.flags === undefined && order.inputs === stack.applied?.inputs)
     await leader.submit(({ view }) => {
       const { plan, blob } = planRecord(view, stack, id, result)
       // An apply since the copy was taken has changed the engine state.
-      const isFresh = contextAt(view, stackAddress(path))?.tasks === stack.tasks
+      const isFresh = contextAt(view, deploymentStateAddress(path))?.tasks === stack.tasks
       const events = isFresh ? [{ type: 'LOOKED', plan: isDrifted ? plan : null, for: 'diff' } as const] : []
       return { input: factsInput({ path, task: null, events }), blobs: [blob] }
     })
@@ -156,9 +164,9 @@ export async function recordPreview(
  * Returns a failure event if a rule denies an apply just before it is sent to its runner. Rules may have changed while
  * the plan waited for a promotion, a thaw or a runner.
  */
-export function deniedApply(preparation: Preparation, path: string): StackEvent | undefined {
+export function deniedApply(preparation: Preparation, path: string): DeploymentEvent | undefined {
   const { view, blob } = preparation
-  const stack = contextAt(view, stackAddress(path))
+  const stack = contextAt(view, deploymentStateAddress(path))
   if (stack?.task?.do !== 'apply' || stack.task.isAssigned || stack.plan === null) return undefined
   const { digest } = stack.plan
   return deniedPlan(preparation, stack, () => decodeCanonical(blob(digest)) as unknown as RulePlanInput)
@@ -166,9 +174,9 @@ export function deniedApply(preparation: Preparation, path: string): StackEvent 
 
 function deniedPlan(
   preparation: Preparation,
-  { path, order }: StackContext,
+  { path, order }: DeploymentContext,
   plan: () => RulePlanInput,
-): StackEvent | undefined {
+): DeploymentEvent | undefined {
   // A rule that forbids destroying a deployment also forbids forgetting it.
   const loss = [{ address: path, action: 'destroy' }] as const
   const judged = order?.isForgetting
@@ -179,12 +187,12 @@ function deniedPlan(
   return denials.length === 0 ? undefined : { type: 'FAILED', diagnostics }
 }
 
-function mirrored(text: string): Fact {
+function stateCopyFact(text: string): Fact {
   const { copy, blob } = sealedCopy(text)
   return { event: { type: 'MIRRORED', state: copy }, blobs: [blob] }
 }
 
-function keptFiles({ kept }: StackContext, text: string): readonly Fact[] {
+function keptFileFacts({ kept }: DeploymentContext, text: string): readonly Fact[] {
   if (text === '') return kept ? [{ event: { type: 'KEPT', kept: null } }] : []
   const { copy, blob } = sealedCopy(text)
   return copy.digest === kept?.digest ? [] : [{ event: { type: 'KEPT', kept: copy }, blobs: [blob] }]
@@ -193,11 +201,11 @@ function keptFiles({ kept }: StackContext, text: string): readonly Fact[] {
 function factOf(
   preparation: Preparation,
   request: JobRequest,
-  stack: StackContext,
+  stack: DeploymentContext,
   result: TaskResult,
 ): Fact {
   const isPlan = stack.task?.do === 'plan'
-  if (result.is === 'done' && !isPlan) return done(preparation, request, stack, result.outputs)
+  if (result.is === 'done' && !isPlan) return completionFact(preparation, request, stack, result.outputs)
   if (result.is === 'failed') return { event: { type: 'FAILED', diagnostics: result.diagnostics } }
   if (result.is === 'cut-off' && !isPlan)
     return { event: { type: 'CUT_OFF', unknown: result.unknown.slice(0, CHANGES_KEPT_MAX) } }
@@ -219,7 +227,12 @@ function factOf(
 }
 
 /** The new outputs replace the previous ones. Entries that users added at the path remain. */
-function done(preparation: Preparation, request: JobRequest, stack: StackContext, bytes: Uint8Array): Fact {
+function completionFact(
+  preparation: Preparation,
+  request: JobRequest,
+  stack: DeploymentContext,
+  bytes: Uint8Array,
+): Fact {
   const { path, order, outputs: before } = stack
   try {
     const outputs = entriesIn(bytes)
@@ -239,7 +252,11 @@ function done(preparation: Preparation, request: JobRequest, stack: StackContext
       )
     const entries = { ...Object.fromEntries(kept), ...outputs }
     const isDestroy = order?.to === 'destroy'
-    const { layered, groups } = relayered(preparation.view, stack, isDestroy ? [] : (order?.spec.for ?? []))
+    const { layered, groups } = groupsWithChangedLayers(
+      preparation.view,
+      stack,
+      isDestroy ? [] : (order?.spec.for ?? []),
+    )
     const set: ManifestDocument = { kind: 'ConfigSet', path, labels: head.labels, entries, origin: ORIGIN }
     const { input, blobs = [] } = prepareApply(
       preparation,
@@ -250,7 +267,7 @@ function done(preparation: Preparation, request: JobRequest, stack: StackContext
     const given: PublishedOutputs = {
       keys: Object.keys(outputs).sort(),
       marks: Object.fromEntries(
-        Object.entries(outputs).map(([key, value]) => [key, digestOf(value).slice(0, MARK_LENGTH)]),
+        Object.entries(outputs).map(([key, value]) => [key, digestOf(value).slice(0, DIGEST_PREFIX_LENGTH)]),
       ),
       layered,
       job: isNew ? request.id : before.job,
@@ -277,7 +294,11 @@ function entriesIn(bytes: Uint8Array): Entries {
  * Returns the groups that gain or lose the path. The path becomes a group's first layer, so it overrides no value that
  * a process already reads. A group that listed the path explicitly retains it.
  */
-function relayered(view: StateView, { path, outputs }: StackContext, wanted: readonly string[]) {
+function groupsWithChangedLayers(
+  view: StateView,
+  { path, outputs }: DeploymentContext,
+  wanted: readonly string[],
+) {
   const groups: GroupDocument[] = []
   const layered: string[] = []
   for (const name of new Set([...wanted, ...outputs.layered])) {
@@ -315,7 +336,7 @@ function isLeftEmpty(view: StateView, path: string): boolean {
   const isEmpty = head !== undefined && !head.deleted && head.keys === 0
   return (
     isEmpty &&
-    view.get(stackAddress(path)) === undefined &&
+    view.get(deploymentStateAddress(path)) === undefined &&
     !groupsLayering(view, path).some(({ sets }) => sets.includes(path))
   )
 }

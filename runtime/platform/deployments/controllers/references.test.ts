@@ -1,7 +1,7 @@
 import test, { type ExecutionContext } from 'ava'
 import fc from 'fast-check'
 import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import { manifest, output, playedPlatform, deploymentAt } from './played-platform.test.kit.ts'
+import { manifest, output, startFakePlatform, deploymentAt } from './played-platform.test.kit.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import { configSetAddress } from '../../../../actors/vocabulary/address.ts'
 
@@ -14,7 +14,7 @@ const DIAMOND =
   deploymentAt('/net', { id: 'one' })
 
 async function twoTeams(t: ExecutionContext) {
-  const platform = await playedPlatform(t)
+  const platform = await startFakePlatform(t)
   await platform.apply(
     ['ops', 'shop', 'blog']
       .map(
@@ -34,7 +34,7 @@ async function twoTeams(t: ExecutionContext) {
 }
 
 test('dependencies are created first, and one output change causes one apply per dependent', async t => {
-  const { apply, applied, world, reads } = await playedPlatform(t)
+  const { apply, applied, world, reads } = await startFakePlatform(t)
   await apply(DIAMOND)
   await apply(deploymentAt('/net', { id: 'two' }))
   t.deepEqual(
@@ -48,7 +48,7 @@ test('dependencies are created first, and one output change causes one apply per
 })
 
 test('a cycle is rejected with its full path, even if a later change closes it', async t => {
-  const { apply, stack } = await playedPlatform(t)
+  const { apply, stack } = await startFakePlatform(t)
   await t.throwsAsync(apply(deploymentAt('/a', { x: output('/a#x') })), { message: /\/a → \/a$/ })
   await apply(DIAMOND)
   const closing = deploymentAt('/other') + deploymentAt('/net', { id: output('/app#db') })
@@ -57,7 +57,7 @@ test('a cycle is rejected with its full path, even if a later change closes it',
 })
 
 test('a deployment in use cannot be deleted until its dependents are', async t => {
-  const { apply, remove, control, applied, condition } = await playedPlatform(t)
+  const { apply, remove, control, applied, condition } = await startFakePlatform(t)
   await apply(DIAMOND)
   await t.throwsAsync(remove('/net'), { code: 'KONOR_ENGINE_IN_USE', message: '/net is used by /app, /db' })
   for (const path of ['/app', '/db', '/net']) await remove(path)
@@ -72,7 +72,7 @@ test('a deployment in use cannot be deleted until its dependents are', async t =
 })
 
 test('a reference persists until an operation without it is applied', async t => {
-  const { apply, remove } = await playedPlatform(t)
+  const { apply, remove } = await startFakePlatform(t)
   await apply(deploymentAt('/net', { id: 1 }) + deploymentAt('/db', { net: output('/net#id') }))
   await apply(deploymentAt('/db', { fail: 'plan' }))
   await t.throwsAsync(remove('/net'), { code: 'KONOR_ENGINE_IN_USE' })
@@ -81,7 +81,7 @@ test('a reference persists until an operation without it is applied', async t =>
 })
 
 test('a dependent waits for a failed dependency, reports that, and continues once it is fixed', async t => {
-  const { apply, condition, jobState, world } = await playedPlatform(t)
+  const { apply, condition, jobState, world } = await startFakePlatform(t)
   await apply(deploymentAt('/net', { fail: 'apply' }))
   const job = await apply(deploymentAt('/db', { net: output('/net#id') }))
   t.deepEqual(condition('/db'), {
@@ -95,7 +95,7 @@ test('a dependent waits for a failed dependency, reports that, and continues onc
 })
 
 test('a missing or invalid output is reported, immediately if that is already known', async t => {
-  const { apply, condition } = await playedPlatform(t)
+  const { apply, condition } = await startFakePlatform(t)
   await apply(
     deploymentAt('/net', { id: 'text' }) +
       deploymentAt('/a', { x: output('/net#ip') }) +
@@ -115,7 +115,7 @@ test('a missing or invalid output is reported, immediately if that is already kn
 })
 
 test('a plan that was approved with older outputs is not applied', async t => {
-  const { apply, control, world, condition } = await playedPlatform(t)
+  const { apply, control, world, condition } = await startFakePlatform(t)
   await apply(deploymentAt('/net', { id: 1 }) + deploymentAt('/db', { size: output('/net#id') }))
   await apply(deploymentAt('/net', { id: 2 }))
   await apply(deploymentAt('/net', { id: 3 }))
@@ -129,7 +129,7 @@ test('a plan that was approved with older outputs is not applied', async t => {
 })
 
 test('an aborted plan for changed outputs is not recreated, even by a new leader', async t => {
-  const { apply, control, retry, condition, failOver, settle } = await playedPlatform(t)
+  const { apply, control, retry, condition, failOver, settle } = await startFakePlatform(t)
   await apply(deploymentAt('/net', { id: 1 }) + deploymentAt('/db', { size: output('/net#id') }))
   await apply(deploymentAt('/net', { id: 2 }))
   await control('abort', '/db')
@@ -141,7 +141,7 @@ test('an aborted plan for changed outputs is not recreated, even by a new leader
 })
 
 test("a sealed output reaches the dependent's runner but is never stored in an operation", async t => {
-  const { apply, world, stack, tasks } = await playedPlatform(t)
+  const { apply, world, stack, tasks } = await startFakePlatform(t)
   await apply(
     deploymentAt('/a', { password: 'first-secret' }) +
       deploymentAt('/b', { password: output('/a#password') }),
@@ -171,7 +171,7 @@ test('a team can reference only deployments shared with it, and learns nothing a
 })
 
 test("a changed output needs the dependent's approvals, even if no resource changes", async t => {
-  const { apply, control, condition, member } = await playedPlatform(t)
+  const { apply, control, condition, member } = await startFakePlatform(t)
   await apply(deploymentAt('/net', { id: 1 }) + deploymentAt('/shop/app', { note: output('/net#id') }))
   await apply(
     manifest('Team', { name: 'leads' }, { members: [] }) +
@@ -187,7 +187,7 @@ test("a changed output needs the dependent's approvals, even if no resource chan
 })
 
 test('no dependent is created while its dependency is being destroyed', async t => {
-  const { apply, remove, control, applied, stall } = await playedPlatform(t)
+  const { apply, remove, control, applied, stall } = await startFakePlatform(t)
   await apply(deploymentAt('/net', { id: 1 }))
   await remove('/net')
   const resume = stall('/net')
@@ -221,7 +221,7 @@ test('for any operations, applies follow the graph and ready deployments have cu
   const property = fc.asyncProperty(
     fc.array(operation, { minLength: 25, maxLength: 40 }),
     async operations => {
-      const { apply, remove, control, reads, world, stack, condition } = await playedPlatform(t)
+      const { apply, remove, control, reads, world, stack, condition } = await startFakePlatform(t)
       for (const one of operations) {
         const chosen = 'order' in one && {
           id: one.needs ? output(`${one.needs}#id`) : one.id,
@@ -257,7 +257,7 @@ test('for any operations, applies follow the graph and ready deployments have cu
 })
 
 test('pruning keeps the outputs of a deployment', async t => {
-  const { apply, core } = await playedPlatform(t)
+  const { apply, core } = await startFakePlatform(t)
   const set = (path: string): string => manifest('ConfigSet', { path }, { entries: { a: 1 } })
   await apply(deploymentAt('/shop/net', { id: 'one' }) + set('/shop/old'))
   await core.apply(set('/shop/app'), { prune: { prefix: '/shop', isForced: true } })

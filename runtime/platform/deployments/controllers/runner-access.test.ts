@@ -1,12 +1,12 @@
 import test, { type ExecutionContext } from 'ava'
 import { DOCUMENT_VERSIONS_KEPT_MAX } from '../../../../actors/document/statechart.ts'
-import { stackAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { deploymentStateAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import { ROOT } from '../../../core/leader/core.test.kit.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { LongMessages } from '../../../network/links/long-messages.ts'
 import { decodeToRunner, encodeRunnerMessage } from '../../../network/links/runner-protocol.ts'
-import { manifest, output, playedPlatform, runnerGroup, deploymentAt } from './played-platform.test.kit.ts'
+import { manifest, output, startFakePlatform, runnerGroup, deploymentAt } from './played-platform.test.kit.ts'
 
 function namespace(path: string, team: string): string {
   return manifest('Namespace', { path }, { approvals: 0, roles: { admin: [team] } })
@@ -22,7 +22,7 @@ function order(path = '/bank/db', more: object = {}): string {
 }
 
 async function twoTeams(t: ExecutionContext) {
-  const platform = await playedPlatform(t)
+  const platform = await startFakePlatform(t)
   const { core, apply, member, settle } = platform
   await apply(namespace('/bank', 'bank') + namespace('/shop', 'shop'))
   return {
@@ -127,7 +127,7 @@ test('a deployment keeps its runners after its offer version is no longer retain
     await core.apply(offer('runners', `edit ${count}`), {}, ROOT)
   await apply(order('/bank/db', { with: { note: 1 } }))
   t.is(condition('/bank/db')?.state, 'ready')
-  t.like(contextAt(core.leader.view, stackAddress('/bank/db'))?.applied, {
+  t.like(contextAt(core.leader.view, deploymentStateAddress('/bank/db'))?.applied, {
     offer: { version: 1 },
     values: { note: 1 },
   })

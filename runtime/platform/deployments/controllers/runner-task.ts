@@ -1,11 +1,11 @@
 // The inputs for building a runner's task.
 
-import type { Order, SealedCopy, StackContext } from '../../../../actors/stack/context.ts'
+import type { DeploymentOperation, SealedCopy, DeploymentContext } from '../../../../actors/stack/context.ts'
 import { withFixedValues } from '../../offers/fixed-values.ts'
 import type { SealingLeader } from '../../../core/leader/leader.ts'
-import { offerIn } from '../orders.ts'
+import { decodeOffer } from '../orders.ts'
 import { withoutOrderOptions } from '../order-flags.ts'
-import { appliedValues, openedValues } from '../resolve-order.ts'
+import { appliedValues, decryptValues } from '../resolve-order.ts'
 import type { Task } from '../../../network/links/runner-protocol.ts'
 import { stateScope } from '../../../lib/sealing/seals.ts'
 import { withBlobs } from '../../../server/central/writes/preview.ts'
@@ -15,13 +15,13 @@ import type { Undeclared } from '../writes/engine-previews.ts'
 import type { Preparation } from '../../../core/leader/preparation.ts'
 
 interface TaskRequest extends Pick<Task, 'id' | 'do' | 'path'>, Undeclared {
-  readonly order: Order
-  readonly stack: StackContext | undefined
+  readonly order: DeploymentOperation
+  readonly stack: DeploymentContext | undefined
   /** Plans the operation with the inputs that it was applied with. */
   readonly isDriftCheck?: true
 }
 
-export function taskOf(leader: SealingLeader, request: TaskRequest): Promise<Task> {
+export function buildRunnerTask(leader: SealingLeader, request: TaskRequest): Promise<Task> {
   const { isDriftCheck, order } = request
   return withBlobs(leader, preparation =>
     build(preparation, isDriftCheck ? { ...request, order: withoutOrderOptions(order) } : request),
@@ -34,21 +34,21 @@ function build(preparation: Preparation, request: TaskRequest): Task {
   const keysOf = (scope: string) => seals.keysOf(scope).map(({ id: keyId, key }) => ({ id: keyId, key }))
   const outputKey = keysOf(path).at(-1)
   if (outputKey === undefined) throw new TypeError('the keyring is empty')
-  const textOf = (copy: SealedCopy | null | undefined): string | null =>
+  const decryptCopy = (copy: SealedCopy | null | undefined): string | null =>
     !copy || what === 'apply'
       ? null
       : Buffer.from(
           request.state?.digest === copy.digest ? request.state.bytes : blob(copy.digest),
         ).toString()
-  const offer = what === 'apply' ? undefined : (request.offer ?? offerIn(blob(order.offer.digest)))
+  const offer = what === 'apply' ? undefined : (request.offer ?? decodeOffer(blob(order.offer.digest)))
   const { values, secrets } =
     request.isDriftCheck && stack
       ? appliedValues(preparation, order, stack)
-      : openedValues(preparation, order, stack?.sealed)
+      : decryptValues(preparation, order, stack?.sealed)
   const isOfferUnused =
     !stack?.touched &&
     !view.list('stack').some(record => contextOf(record).applied?.spec.uses === order.spec.uses)
-  const kept = textOf(stack?.kept)
+  const kept = decryptCopy(stack?.kept)
   return {
     id,
     path,
@@ -70,7 +70,7 @@ function build(preparation: Preparation, request: TaskRequest): Task {
     secrets,
     prefix: order.spec.prefix ?? '',
     // An operation's own state is installed before its first plan. Only a preview must read it from the operation.
-    state: textOf((what === 'preview' && order.state) || stack?.state),
+    state: decryptCopy((what === 'preview' && order.state) || stack?.state),
     ...(kept !== null && { kept }),
     stateKeys: keysOf(stateScope(path)),
     outputKey,

@@ -2,12 +2,12 @@ import test from 'ava'
 import { ROOT } from '../../../core/leader/core.test.kit.ts'
 import { upgradeWrites } from '../writes/upgrade-writes.ts'
 import { manifest, output, deploymentAt } from './played-platform.test.kit.ts'
-import { db, dbOffer, playedUpgrades } from './played-upgrades.test.kit.ts'
+import { db, dbOffer, startFakeUpgrades } from './played-upgrades.test.kit.ts'
 
 const ALL_AT_ONCE = { waves: ['100%'], failureBudget: 0 }
 
 test('production does not substitute for a staging wave that cannot be upgraded', async t => {
-  const { apply, pass, world, on, upgrade, controlUpgrade } = await playedUpgrades(t, {
+  const { apply, pass, world, on, upgrade, controlUpgrade } = await startFakeUpgrades(t, {
     waves: [{ where: { env: 'staging' } }, '100%'],
   })
   const production = ['/a', '/b']
@@ -29,7 +29,7 @@ test('production does not substitute for a staging wave that cannot be upgraded'
 
 test('a later wave waits for its calendar', async t => {
   const freezes = [{ from: '2000-01-01', to: '2100-01-01' }]
-  const { apply, pass, on, upgrade } = await playedUpgrades(t, { waves: [1, '100%'], freezes })
+  const { apply, pass, on, upgrade } = await startFakeUpgrades(t, { waves: [1, '100%'], freezes })
   await apply(db('/a') + db('/b'))
   await apply(dbOffer({ release: 2 }))
   await pass(24)
@@ -38,7 +38,7 @@ test('a later wave waits for its calendar', async t => {
 })
 
 test("the user who requested an upgrade cannot approve it, but the deployment's author can", async t => {
-  const { apply, member, control, controlUpgrade, on, remove, retry, world } = await playedUpgrades(
+  const { apply, member, control, controlUpgrade, on, remove, retry, world } = await startFakeUpgrades(
     t,
     ALL_AT_ONCE,
   )
@@ -69,7 +69,7 @@ test("the user who requested an upgrade cannot approve it, but the deployment's 
 })
 
 test('a retry right after an abort adopts the open operation and rolls it back if it fails', async t => {
-  const { apply, core, settle, control, upgrade, condition } = await playedUpgrades(t, ALL_AT_ONCE)
+  const { apply, core, settle, control, upgrade, condition } = await startFakeUpgrades(t, ALL_AT_ONCE)
   await apply(db('/a'))
   await apply(dbOffer({ release: 2, size: 2, fail: 'apply' }))
   for (const action of ['pause', 'abort', 'retry'] as const)
@@ -81,7 +81,7 @@ test('a retry right after an abort adopts the open operation and rolls it back i
 })
 
 test('an operation blocked by a failed dependency needs a user, in both upgrade and rollback', async t => {
-  const { apply, upgrade, controlUpgrade } = await playedUpgrades(t, ALL_AT_ONCE)
+  const { apply, upgrade, controlUpgrade } = await startFakeUpgrades(t, ALL_AT_ONCE)
   await apply(
     deploymentAt('/net', { id: 1 }) + db('/a', { id: output('/net#id') }) + db('/b', { id: output('/a#id') }),
   )
@@ -95,7 +95,7 @@ test('an operation blocked by a failed dependency needs a user, in both upgrade 
 })
 
 test('finished upgrades leave no policy run, and no turn for a deleted deployment', async t => {
-  const { apply, pass, core, forget, upgrade } = await playedUpgrades(t, ALL_AT_ONCE)
+  const { apply, pass, core, forget, upgrade } = await startFakeUpgrades(t, ALL_AT_ONCE)
   const runsOfGroups = core.leader.view.count('policy-run')
   await apply(db('/a'))
   for (const defaults of [{ release: 2 }, { fail: 'plan' }, { size: 2 }]) {

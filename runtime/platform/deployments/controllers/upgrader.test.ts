@@ -3,14 +3,14 @@ import { ROOT } from '../../../core/leader/core.test.kit.ts'
 import { readerOf } from '../../../core/governance/reader.ts'
 import { FOLLOWING_MAX } from './follow-outputs.ts'
 import { manifest, output } from './played-platform.test.kit.ts'
-import { db, dbOffer, playedUpgrades } from './played-upgrades.test.kit.ts'
+import { db, dbOffer, startFakeUpgrades } from './played-upgrades.test.kit.ts'
 
 const pathsOf = (count: number) => Array.from({ length: count }, (_, index) => `/d/${index}`)
 const all = (paths: readonly string[]) => paths.map(path => db(path)).join('')
 const ALL_AT_ONCE = { waves: ['100%'], failureBudget: 0 }
 
 test('a new version reaches volunteers first and then waves, exactly once, across failovers', async t => {
-  const { apply, pass, on, upgrade, applied, failOver, controlUpgrade } = await playedUpgrades(t, {
+  const { apply, pass, on, upgrade, applied, failOver, controlUpgrade } = await startFakeUpgrades(t, {
     waves: [1, '50%'],
     promote: 'once',
   })
@@ -42,7 +42,7 @@ test('a new version reaches volunteers first and then waves, exactly once, acros
 })
 
 test('without a policy an upgrade starts only manually, and it requires a gradual policy', async t => {
-  const { apply, on, upgrade, controlUpgrade } = await playedUpgrades(t, ALL_AT_ONCE)
+  const { apply, on, upgrade, controlUpgrade } = await startFakeUpgrades(t, ALL_AT_ONCE)
   await apply(db('/a') + dbOffer({ release: 1 }))
   await apply(dbOffer({ release: 2 }, {}))
   t.like(upgrade(), { state: 'none', actions: ['start'], counts: { waiting: 1 } })
@@ -57,7 +57,7 @@ test('without a policy an upgrade starts only manually, and it requires a gradua
 })
 
 test('one failure rolls back all upgraded deployments, and new ones get the previous version', async t => {
-  const { apply, pass, on, upgrade, applied, world, condition, stack } = await playedUpgrades(t, {
+  const { apply, pass, on, upgrade, applied, world, condition, stack } = await startFakeUpgrades(t, {
     waves: [2, '100%'],
     failureBudget: 0,
   })
@@ -79,7 +79,7 @@ test('one failure rolls back all upgraded deployments, and new ones get the prev
 })
 
 test('a failure within the budget rolls back only that deployment and leaves the upgrade incomplete', async t => {
-  const { apply, pass, on, upgrade } = await playedUpgrades(t, { waves: [1, '100%'], failureBudget: 1 })
+  const { apply, pass, on, upgrade } = await startFakeUpgrades(t, { waves: [1, '100%'], failureBudget: 1 })
   await apply(db('/bad', {}, { upgrade: 'first' }) + db('/good', { fail: 'never' }))
   await apply(dbOffer({ release: 2, fail: 'plan' }))
   await pass(1)
@@ -89,7 +89,7 @@ test('a failure within the budget rolls back only that deployment and leaves the
 })
 
 test('upgrade and rollback plans wait days for approval, even if the document is reapplied', async t => {
-  const { apply, pass, on, upgrade, control, controlUpgrade, stack, applied } = await playedUpgrades(
+  const { apply, pass, on, upgrade, control, controlUpgrade, stack, applied } = await startFakeUpgrades(
     t,
     ALL_AT_ONCE,
   )
@@ -118,7 +118,7 @@ test('upgrade and rollback plans wait days for approval, even if the document is
 })
 
 test('the owner can advance past a plan that waits for approval, but cannot approve it', async t => {
-  const { apply, pass, on, upgrade, control, controlUpgrade, condition } = await playedUpgrades(
+  const { apply, pass, on, upgrade, control, controlUpgrade, condition } = await startFakeUpgrades(
     t,
     ALL_AT_ONCE,
   )
@@ -135,7 +135,7 @@ test('the owner can advance past a plan that waits for approval, but cannot appr
 })
 
 test('teams can pin, opt out, abort, delete and change deployments during an upgrade', async t => {
-  const { apply, pass, on, upgrade, control, remove, world } = await playedUpgrades(t, ALL_AT_ONCE)
+  const { apply, pass, on, upgrade, control, remove, world } = await startFakeUpgrades(t, ALL_AT_ONCE)
   const paths = ['/pins', '/opts', '/aborts', '/deletes', '/changes']
   await apply(all(paths))
   await apply(dbOffer({ release: 2, size: 2 }))
@@ -153,7 +153,10 @@ test('teams can pin, opt out, abort, delete and change deployments during an upg
 })
 
 test('failed, drifted, invalid and rule-violating deployments are skipped and are not failures', async t => {
-  const { apply, pass, upgrade, applied, world, retry, controlUpgrade } = await playedUpgrades(t, ALL_AT_ONCE)
+  const { apply, pass, upgrade, applied, world, retry, controlUpgrade } = await startFakeUpgrades(
+    t,
+    ALL_AT_ONCE,
+  )
   const rule = manifest(
     'Rule',
     { path: '/rules/old' },
@@ -181,7 +184,7 @@ test('failed, drifted, invalid and rule-violating deployments are skipped and ar
 })
 
 test('a newer version supersedes an upgrade, and each deployment rolls back to its own version', async t => {
-  const { apply, on, upgrade, controlUpgrade, applied } = await playedUpgrades(t, { waves: [1, '100%'] })
+  const { apply, on, upgrade, controlUpgrade, applied } = await startFakeUpgrades(t, { waves: [1, '100%'] })
   const paths = pathsOf(3)
   await apply(all(paths))
   await apply(dbOffer({ release: 2 }))
@@ -197,7 +200,7 @@ test('a newer version supersedes an upgrade, and each deployment rolls back to i
 })
 
 test('a deployment reports when it cannot roll back', async t => {
-  const { apply, upgrade, controlUpgrade, on } = await playedUpgrades(t, ALL_AT_ONCE)
+  const { apply, upgrade, controlUpgrade, on } = await startFakeUpgrades(t, ALL_AT_ONCE)
   await apply(dbOffer({}, { form: {} }) + db('/a'))
   await apply(dbOffer({ release: 3 }))
   await apply(db('/a', { novel: 1 }))
@@ -208,7 +211,7 @@ test('a deployment reports when it cannot roll back', async t => {
 })
 
 test('a freeze and a pause block an upgrade, and references are preserved', async t => {
-  const { apply, pass, on, core, settle, controlUpgrade, world, upgrade } = await playedUpgrades(
+  const { apply, pass, on, core, settle, controlUpgrade, world, upgrade } = await startFakeUpgrades(
     t,
     ALL_AT_ONCE,
   )
@@ -229,7 +232,7 @@ test('a freeze and a pause block an upgrade, and references are preserved', asyn
 })
 
 test('only the owner controls an upgrade, teams keep their approvals, and hidden paths stay hidden', async t => {
-  const { apply, member, controlUpgrade, control, upgradeReads, core, on } = await playedUpgrades(
+  const { apply, member, controlUpgrade, control, upgradeReads, core, on } = await startFakeUpgrades(
     t,
     ALL_AT_ONCE,
   )
@@ -259,7 +262,7 @@ test('only the owner controls an upgrade, teams keep their approvals, and hidden
 })
 
 test('a runner receives a limited number of upgrade operations at a time', async t => {
-  const { apply, stall, stack, on } = await playedUpgrades(t, ALL_AT_ONCE)
+  const { apply, stall, stack, on } = await startFakeUpgrades(t, ALL_AT_ONCE)
   const paths = pathsOf(FOLLOWING_MAX + 2)
   await apply(all(paths))
   const resumes = paths.map(path => stall(path))
@@ -270,7 +273,7 @@ test('a runner receives a limited number of upgrade operations at a time', async
 })
 
 test('a commit to Git is not a success, and a Git conflict is not a failure of the version', async t => {
-  const { apply, pass, upgrade, condition, alerts } = await playedUpgrades(t, ALL_AT_ONCE)
+  const { apply, pass, upgrade, condition, alerts } = await startFakeUpgrades(t, ALL_AT_ONCE)
   const engines = [{ kubernetes: 'web', deliver: { git: 'team', path: 'staging/{name}' } }]
   const delivered = (defaults: object) => dbOffer(defaults, { engines, upgrade: { policy: 'waves' } })
   const target = manifest('Source', { name: 'team' }, { url: 'git@git.example:team.git', target: true })
@@ -286,7 +289,7 @@ test('a commit to Git is not a success, and a Git conflict is not a failure of t
 })
 
 test('a failed version raises an alert until the next one, but a manual rollback does not', async t => {
-  const { apply, pass, upgrade, controlUpgrade, alerts } = await playedUpgrades(t, ALL_AT_ONCE)
+  const { apply, pass, upgrade, controlUpgrade, alerts } = await startFakeUpgrades(t, ALL_AT_ONCE)
   await apply(db('/a'))
   await apply(dbOffer({ release: 2, fail: 'apply' }))
   t.deepEqual(alerts(), ['undone-upgrade offer/db'])
@@ -299,7 +302,7 @@ test('a failed version raises an alert until the next one, but a manual rollback
 })
 
 test('the catalog shows the version for new deployments, also after the newest was rolled back', async t => {
-  const { apply, pass, on, inCatalog } = await playedUpgrades(t, ALL_AT_ONCE)
+  const { apply, pass, on, inCatalog } = await startFakeUpgrades(t, ALL_AT_ONCE)
   await apply(db('/a'))
   await apply(dbOffer({ release: 2, fail: 'apply' }))
   t.like(inCatalog(), { version: 2, fallback: 1 })

@@ -1,6 +1,10 @@
 import { isPaused } from '../../../../actors/upgrade/statechart.ts'
-import { type Address, hasKind, restOf } from '../../../../actors/vocabulary/address.ts'
-import { stackAddress, turnAddress, upgradeAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { type Address, hasKind, pathAfterKind } from '../../../../actors/vocabulary/address.ts'
+import {
+  deploymentStateAddress,
+  upgradeStepAddress,
+  upgradeAddress,
+} from '../../../../actors/vocabulary/addresses.ts'
 import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { isKonorError, KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { dependencyWaitOf } from '../dependencies.ts'
@@ -13,10 +17,10 @@ import {
   type DeploymentUpgradeStatus,
   upgradeStatusOf,
   upgradeStatusesOf,
-  whyNotRollBack,
+  rollbackBlocker,
 } from '../upgrades/upgrade-status.ts'
 import { duePolicyOf, planUpgrade, progressOf, rollbackTargetOf } from '../upgrades/upgrade-waves.ts'
-import { type ActorRecord, contextAt, contextOf, isIn } from '../../../core/kernel/actor-record.ts'
+import { type ActorRecord, contextAt, contextOf, isInState } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { CancelTimer, Clock } from '../../../lib/ports/clock.ts'
 import type { Random } from '../../../lib/ports/random.ts'
@@ -24,15 +28,15 @@ import { newId } from '../../../server/central/writes/writes-context.ts'
 import { FOLLOWING_MAX } from './follow-outputs.ts'
 import type { PlatformCommand } from '../../commands.ts'
 import type { Preparation } from '../../../core/leader/preparation.ts'
-import type { StackContext, Order } from '../../../../actors/stack/context.ts'
+import type { DeploymentContext, DeploymentOperation } from '../../../../actors/stack/context.ts'
 import { driftCheckIntervalMs, orderForDriftCheck } from '../drift-schedule.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
 import { checkDriftFirst, type DriftChecker } from './check-drift-first.ts'
 import type { UpgradeContext } from '../../../../actors/upgrade/context.ts'
-import type { TurnContext } from '../../../../actors/turn/statechart.ts'
+import type { UpgradeStepContext } from '../../../../actors/turn/statechart.ts'
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { OfferPin } from '../../../../actors/vocabulary/offer-pin.ts'
-import { orderAt } from '../orders.ts'
+import { orderAtVersion } from '../orders.ts'
 import { refuseDenied } from '../../rules/rules.ts'
 import { prepareOrder } from '../writes/deployment-writes.ts'
 
@@ -78,7 +82,7 @@ class UpgradeDriftGuard {
    * Returns true if the operation may start now. Otherwise a drift check is running, and `onEnded` is called when it
    * finishes.
    */
-  allows(stack: StackContext): boolean {
+  allows(stack: DeploymentContext): boolean {
     const { leader, clock } = this.#options
     const { path, declared } = stack
     for (const [one, atMs] of this.#clearAtMs)
@@ -90,7 +94,7 @@ class UpgradeDriftGuard {
     return false
   }
 
-  async #check(stack: StackContext): Promise<void> {
+  async #check(stack: DeploymentContext): Promise<void> {
     const { clock, logger } = this.#options
     const { path } = stack
     this.#checking.add(path)
@@ -122,11 +126,11 @@ export class Upgrader {
   constructor(options: UpgraderOptions) {
     const { leader } = options
     this.#options = options
-    this.#driftGuard = new UpgradeDriftGuard(options, offer => this.#note([offer]))
+    this.#driftGuard = new UpgradeDriftGuard(options, offer => this.#markChanged([offer]))
     this.#unsubscribe = leader.onFolded(({ changed }) =>
-      this.#note([...changed].flatMap(address => offersMovedBy(leader.view, address))),
+      this.#markChanged([...changed].flatMap(address => offersAffectedBy(leader.view, address))),
     )
-    this.#note(offersIn(leader.view))
+    this.#markChanged(offersIn(leader.view))
   }
 
   stop(): void {
@@ -135,7 +139,7 @@ export class Upgrader {
     this.#cancelRound?.()
   }
 
-  #note(offers: readonly string[]): void {
+  #markChanged(offers: readonly string[]): void {
     for (const offer of offers) this.#changed.add(offer)
     if (this.#isBusy || this.#isStopped || this.#changed.size === 0) return
     this.#isBusy = true
@@ -145,7 +149,7 @@ export class Upgrader {
       if (this.#isStopped) return
       this.#cancelRound = this.#options.clock.startTimer(ROUND_EVERY_MS, () => {
         this.#isBusy = false
-        this.#note([])
+        this.#markChanged([])
       })
     })
   }
@@ -180,7 +184,7 @@ export class Upgrader {
     const { leader } = this.#options
     if (duePlanOf(leader.view, offer) === undefined) return
     await leader.submit(({ view }) => {
-      const plan = duePlanOf(view, offer) ?? moved(offer)
+      const plan = duePlanOf(view, offer) ?? throwVersionMoved(offer)
       return { input: inputOf<PlatformCommand>(UPGRADER, 'steer-upgrade', { offer, action: 'start', plan }) }
     })
   }
@@ -202,8 +206,8 @@ export class Upgrader {
 }
 
 /** Returns the offers whose upgrades may have work after a change to this actor. */
-function offersMovedBy(view: StateView, address: Address): readonly string[] {
-  if (hasKind(address, 'offer') || hasKind(address, 'upgrade')) return [restOf(address)]
+function offersAffectedBy(view: StateView, address: Address): readonly string[] {
+  if (hasKind(address, 'offer') || hasKind(address, 'upgrade')) return [pathAfterKind(address)]
   if (hasKind(address, 'policy')) return offersIn(view)
   if (hasKind(address, 'turn')) return [contextAt(view, address)?.offer ?? []].flat()
   if (!hasKind(address, 'stack')) return []
@@ -236,7 +240,7 @@ function duePlanOf(view: StateView, offer: string) {
 }
 
 function dueOf(view: StateView, { stack, due }: DeploymentUpgradeStatus): DeploymentUpgradeStatus['due'] {
-  return isLeftFailed(stack, view.get(turnAddress(stack.path))) ? 'back' : due
+  return isLeftFailed(stack, view.get(upgradeStepAddress(stack.path))) ? 'back' : due
 }
 
 /**
@@ -261,12 +265,13 @@ function withinBounds(
     )
       add(one)
   }
-  let room = UPGRADE_ORDERS_OPEN_MAX - open.length
+  let freeSlots = UPGRADE_ORDERS_OPEN_MAX - open.length
   return due.filter(one => {
     const { order, task, runner } = one.stack
     // Canceling an apply that has not started must not wait for capacity.
     if (one.due === 'back' && order !== null) return true
-    if ((working.get(runner?.node) ?? 0) >= FOLLOWING_MAX || (order === null && room-- <= 0)) return false
+    if ((working.get(runner?.node) ?? 0) >= FOLLOWING_MAX || (order === null && freeSlots-- <= 0))
+      return false
     if (task === null) add(one)
     return true
   })
@@ -281,24 +286,25 @@ function stepFor(
 ): UpgradeStep {
   const { view } = preparation
   const { path } = seen.stack
-  const [stack, record] = [view.get(stackAddress(path)), view.get(seenUpgrade.address)]
-  if (stack === undefined || record === undefined || contextOf(stack).isDeleting) return moved(path)
+  const [stack, record] = [view.get(deploymentStateAddress(path)), view.get(seenUpgrade.address)]
+  if (stack === undefined || record === undefined || contextOf(stack).isDeleting)
+    return throwVersionMoved(path)
   const upgrade = contextOf(record)
-  if (upgrade.number !== contextOf(seenUpgrade).number) return moved(path)
+  if (upgrade.number !== contextOf(seenUpgrade).number) return throwVersionMoved(path)
   const now = upgradeStatusOf(view, stack, upgrade.to.version, record)
-  const [due, turn] = [dueOf(view, now), contextAt(view, turnAddress(path))]
+  const [due, turn] = [dueOf(view, now), contextAt(view, upgradeStepAddress(path))]
   if (due === 'back' && turn !== undefined) return rollbackStep(preparation, job, now.stack, turn, upgrade)
-  const isAdvancing = (isIn(record, 'rolling') || isIn(record, 'finishing')) && !isPaused(upgrade)
+  const isAdvancing = (isInState(record, 'rolling') || isInState(record, 'finishing')) && !isPaused(upgrade)
   return due === 'up' && seen.due === 'up' && isAdvancing
     ? upgradeStep(preparation, job, now.stack, upgrade)
-    : moved(path)
+    : throwVersionMoved(path)
 }
 
 function stepInput(step: UpgradeStep) {
   return inputOf<PlatformCommand>(UPGRADER, 'upgrade-step', step)
 }
 
-function moved(what: string): never {
+function throwVersionMoved(what: string): never {
   throw new KonorError('KONOR_ENGINE_VERSION_MOVED', `${what} has changed since the upgrade read it`)
 }
 
@@ -306,7 +312,7 @@ function moved(what: string): never {
 function upgradeStep(
   preparation: Preparation,
   job: string,
-  stack: StackContext,
+  stack: DeploymentContext,
   { offer, number, to, wave: present, by }: UpgradeContext,
 ): UpgradeStep {
   const wave = present?.wave ?? 0
@@ -324,21 +330,25 @@ function upgradeStep(
 function rollbackStep(
   preparation: Preparation,
   job: string,
-  stack: StackContext,
-  turn: TurnContext,
+  stack: DeploymentContext,
+  turn: UpgradeStepContext,
   { back, by }: UpgradeContext,
 ): UpgradeStep {
   const { path, offer, from, to } = turn
-  const order = whyNotRollBack(stack, turn) ?? orderOrRefusal(preparation, stack, from)
+  const order = rollbackBlocker(stack, turn) ?? orderOrRefusal(preparation, stack, from)
   if (typeof order === 'string') return { path, stranded: order }
   const message = `rollback of ${offer} from version ${to.version} to version ${from.version}`
   const attributed = { ...order, askedBy: back?.by ?? by }
   return { path, job, declare: declared(job, 'deployment.downgrade', message, path, attributed) }
 }
 
-function orderOrRefusal(preparation: Preparation, stack: StackContext, pin: OfferPin): Order | string {
+function orderOrRefusal(
+  preparation: Preparation,
+  stack: DeploymentContext,
+  pin: OfferPin,
+): DeploymentOperation | string {
   try {
-    const placed = orderAt(preparation, stack, pin)
+    const placed = orderAtVersion(preparation, stack, pin)
     refuseDenied(preparation, [placed])
     return placed.order
   } catch (thrown) {
@@ -348,6 +358,12 @@ function orderOrRefusal(preparation: Preparation, stack: StackContext, pin: Offe
   }
 }
 
-function declared(id: string, action: string, message: string, path: string, order: Order): CborValue {
+function declared(
+  id: string,
+  action: string,
+  message: string,
+  path: string,
+  order: DeploymentOperation,
+): CborValue {
   return prepareOrder({ id, caller: { ...UPGRADER, message }, action, options: {} }, path, order).input.body
 }

@@ -32,7 +32,7 @@ export function listDeployments(
   >
   for (const { state } of counted) counts[state]++
   const found = counted.filter(({ state }) => filter.state?.includes(state) ?? true)
-  const rankOf = filter.sort === 'trouble' ? troubleRankOf : () => 0
+  const rankOf = filter.sort === 'trouble' ? severityRankOf : () => 0
   const source = {
     items: found.sort((one, other) => rankOf(one) - rankOf(other)),
     keyOf: (one: Listed) => `${filter.sort === 'trouble' ? rankOf(one) : ''}${contextOf(one.record).path}`,
@@ -42,7 +42,7 @@ export function listDeployments(
 }
 
 /** Stalled deployments rank first, then those in progress, then ready ones. */
-function troubleRankOf({ state, isHeld }: Listed): number {
+function severityRankOf({ state, isHeld }: Listed): number {
   if (state === 'changing' || state === 'deleting') return 1
   return isInDesiredState(state) && !isHeld ? 2 : 0
 }

@@ -1,10 +1,10 @@
 import type { JobContext } from '../../../../actors/job/context.ts'
 import { planText } from '../../../../actors/stack/statechart.ts'
 import { healthyStatus } from '../../../../actors/stack/instructions.ts'
-import type { StackContext } from '../../../../actors/stack/context.ts'
+import type { DeploymentContext } from '../../../../actors/stack/context.ts'
 import { engineOf, type OfferSpec } from '../../../../actors/stack/offer.ts'
 import { addressNamed, configSetAddress } from '../../../../actors/vocabulary/address.ts'
-import { CLUSTER, jobAddress, stackAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { CLUSTER, jobAddress, deploymentStateAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { changesText, isDestructive } from '../../../../actors/vocabulary/engine-plan.ts'
 import {
@@ -39,9 +39,15 @@ import {
   nextDriftCheckAtMs,
 } from '../drift-schedule.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
-import { approvalsAt, approvalsGiven, isUnknown } from '../commands.ts'
+import { requiredApprovalsAt, approvalsGiven, hasUnknownApplyResult } from '../commands.ts'
 import { fallbackFor } from '../orders.ts'
-import { type ActorRecord, contextAt, contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
+import {
+  type ActorRecord,
+  contextAt,
+  contextOf,
+  isDone,
+  isInState,
+} from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { Entries } from '../../../core/manifest/manifest-document.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
@@ -50,7 +56,7 @@ import { listDeployments } from './deployment-list.ts'
 import { notFound } from '../../../server/central/reads/lookup.ts'
 import { runnerWait } from './runner-wait.ts'
 import { pageOf } from '../../../server/central/reads/page-of.ts'
-import { behindOf } from './upgrade-text.ts'
+import { outdatedReason } from './upgrade-text.ts'
 import { type Cause, causeField } from '../../../core/contract/cause.ts'
 import { engineCause, parseCause } from '../../../core/leader/parse-cause.ts'
 import { isOnlyCommitted } from '../../../../actors/vocabulary/delivery.ts'
@@ -62,7 +68,7 @@ const UNWATCHED = 'Central cannot see whether the commit was applied to a cluste
 
 export function createDeploymentReads(positioned: PositionedState, blobs: DecodedBlobs): DeploymentReads {
   const stackAt = (path: string): ActorRecord<'stack'> => {
-    const record = positioned.view.get(stackAddress(path))
+    const record = positioned.view.get(deploymentStateAddress(path))
     if (record === undefined) throw notFound('deployment', path)
     return record
   }
@@ -121,7 +127,7 @@ export function createDeploymentReads(positioned: PositionedState, blobs: Decode
 export function ordersOfJob(view: StateView, { stacks = [], stackOutcomes = [], logs = [] }: JobContext) {
   return stacks.map((path): { readonly outcome: DeploymentOutcome; readonly step: StepView } => {
     const ended = stackOutcomes.find(one => one.path === path)
-    const record = ended === undefined ? view.get(stackAddress(path)) : undefined
+    const record = ended === undefined ? view.get(deploymentStateAddress(path)) : undefined
     const condition = record && conditionOf(view, record)
     const reason = ended?.reason ?? (condition?.waitsFor && `waiting for ${condition.waitsFor}`)
     const cause =
@@ -160,8 +166,10 @@ export function conditionOf(
 } {
   const stack = contextOf(record)
   const { path, order, task, trouble } = stack
-  if (isUnknown(record)) return { state: 'unknown', waitsFor: unknownText(stack), needsPerson: true }
-  if (isIn(record, 'paused')) return { state: 'paused', waitsFor: gateText(view, stack), needsPerson: true }
+  if (hasUnknownApplyResult(record))
+    return { state: 'unknown', waitsFor: unknownText(stack), needsPerson: true }
+  if (isInState(record, 'paused'))
+    return { state: 'paused', waitsFor: gateText(view, stack), needsPerson: true }
   if (task !== null) {
     const state = order?.to === 'destroy' ? 'deleting' : 'changing'
     const hold = task.isAssigned || order === null ? undefined : dependencyWaitOf(view, path, order)
@@ -200,7 +208,7 @@ export function conditionOf(
 }
 
 /** A drift check is not a task, so no other message would name an unreachable runner. */
-function turnText(view: StateView, { declared, runner }: StackContext): string {
+function turnText(view: StateView, { declared, runner }: DeploymentContext): string {
   const hasDriftChecks = driftCheckIntervalMs(view, declared.spec.uses) !== undefined
   return `its turn${hasDriftChecks && runner !== null ? ` and a drift check on ${runner.node}` : ''}`
 }
@@ -211,7 +219,7 @@ function needsManualAction(view: StateView, first: DependencyWait): boolean {
     hold.is === 'used' ? hold.users.map(({ path }) => path) : [hold.path]
   const awaited = new Set(othersIn(first))
   for (const path of awaited) {
-    const { task = null, order = null } = contextAt(view, stackAddress(path)) ?? {}
+    const { task = null, order = null } = contextAt(view, deploymentStateAddress(path)) ?? {}
     if (task === null || order === null || task.isLost) return true
     const hold = task.isAssigned ? undefined : dependencyWaitOf(view, path, order)
     for (const other of hold ? othersIn(hold) : []) awaited.add(other)
@@ -223,7 +231,7 @@ function needsManualAction(view: StateView, first: DependencyWait): boolean {
  * Returns the `order` that an undo restores: the applied one if it differs from the declared one, otherwise the
  * previous one.
  */
-export function undoOrderOf({ declared, applied, previous }: StackContext) {
+export function undoOrderOf({ declared, applied, previous }: DeploymentContext) {
   return applied !== null && applied.digest !== declared.digest ? applied : previous
 }
 
@@ -231,7 +239,7 @@ export function undoOrderOf({ declared, applied, previous }: StackContext) {
 async function overriddenOutputs(
   view: StateView,
   blobs: DecodedBlobs,
-  { path, declared, outputs }: StackContext,
+  { path, declared, outputs }: DeploymentContext,
 ) {
   const found: { group: string; by: string; keys: readonly string[] }[] = []
   for (const group of declared.spec.for ?? []) {
@@ -269,7 +277,7 @@ function deploymentView(view: StateView, record: ActorRecord<'stack'>): Omit<Dep
   const { spec, labels, offer, engine } = declared
   const { state, waitsFor, cause } = conditionOf(view, record)
   const isHeld = isHeldIn(view, state, stack)
-  const behind = behindOf(view, record)
+  const behind = outdatedReason(view, record)
   const head = contextAt(view, addressNamed('deployment', path))?.head
   return {
     path,
@@ -311,7 +319,7 @@ function deploymentView(view: StateView, record: ActorRecord<'stack'>): Omit<Dep
 
 function driftCheckFields(
   view: StateView,
-  stack: StackContext,
+  stack: DeploymentContext,
 ): Pick<DeploymentView, 'lookedAt' | 'nextLookAt' | 'unlooked'> {
   const [lastMs, nextMs, failed] = [
     lastDriftCheckAtMs(stack),
@@ -327,13 +335,13 @@ function driftCheckFields(
   }
 }
 
-export function isHeldIn(view: StateView, state: DeploymentState, stack: StackContext): boolean {
+export function isHeldIn(view: StateView, state: DeploymentState, stack: DeploymentContext): boolean {
   return (
     isInDesiredState(state) && (stack.applied?.digest !== stack.declared.digest || isOutdated(view, stack))
   )
 }
 
-export function heldText({ path, declared, applied }: StackContext): string {
+export function heldText({ path, declared, applied }: DeploymentContext): string {
   return applied?.digest === declared.digest
     ? `a referenced output changed, but the resulting plan was aborted. To try again, run konor rollout retry ${path}`
     : `the latest change was aborted, so the previous configuration is still running. To try again, run konor rollout retry ${path}. To discard the change, run konor rollout undo ${path}`
@@ -342,15 +350,15 @@ export function heldText({ path, declared, applied }: StackContext): string {
 function actionsOf(record: ActorRecord<'stack'>): readonly DeploymentAction[] {
   const stack = contextOf(record)
   const possible: Readonly<Record<DeploymentAction, boolean>> = {
-    promote: isIn(record, 'paused') || isUnknown(record),
+    promote: isInState(record, 'paused') || hasUnknownApplyResult(record),
     abort: stack.order !== null,
-    retry: isIn(record, 'idle'),
+    retry: isInState(record, 'idle'),
     undo: undoOrderOf(stack) !== null,
   }
   return (Object.keys(possible) as DeploymentAction[]).filter(action => possible[action])
 }
 
-function unknownText({ path, doubts, plan, runner, order, next }: StackContext): string {
+function unknownText({ path, doubts, plan, runner, order, next }: DeploymentContext): string {
   const what =
     doubts.length > 0
       ? `the apply on ${runner?.node} was interrupted, and the result of these changes is unknown: ${changesText(doubts)}`
@@ -360,11 +368,11 @@ function unknownText({ path, doubts, plan, runner, order, next }: StackContext):
   return `manual inspection: ${what}. Remove any partly created resources, then run konor rollout ${verb} ${path}${does}`
 }
 
-function gateText(view: StateView, stack: StackContext): string {
+function gateText(view: StateView, stack: DeploymentContext): string {
   const { path, plan } = stack
   if (plan === null) return 'approval by a publisher'
   const losses = plan.counts.replace + plan.counts.destroy
-  const needed = approvalsAt(view, path)
+  const needed = requiredApprovalsAt(view, path)
   const given = approvalsGiven(view, stack, plan.approvals)
   const who =
     needed === 0
@@ -380,7 +388,7 @@ function gateText(view: StateView, stack: StackContext): string {
 }
 
 /** Describes what triggered a plan, and how many deployments a destructive change would affect. */
-function impactText(view: StateView, { path, order, applied, plan }: StackContext): string {
+function impactText(view: StateView, { path, order, applied, plan }: DeploymentContext): string {
   const isFollowing = order?.digest === applied?.digest && order?.given !== applied?.given
   const users =
     plan !== null && plan.counts.replace + plan.counts.destroy > 0 ? dependentsOf(view, path).length : 0
@@ -389,7 +397,7 @@ function impactText(view: StateView, { path, order, applied, plan }: StackContex
 }
 
 /** Describes the requested settings that an engine plan does not show. */
-function orderChanges({ order, applied }: StackContext): string {
+function orderChanges({ order, applied }: DeploymentContext): string {
   if (order === null || applied === null || order.to === 'destroy') return ''
   const fields = (['with', 'for', 'share', 'prefix', 'upgrade'] as const).filter(
     field => digestOf(order.spec[field] ?? null) !== digestOf(applied.spec[field] ?? null),
@@ -400,7 +408,7 @@ function orderChanges({ order, applied }: StackContext): string {
   return shown.length === 0 ? '' : `. Requested settings: ${shown.join(', ')}`
 }
 
-function deliveryField({ delivery, touched, declared }: StackContext): Pick<DeploymentView, 'delivery'> {
+function deliveryField({ delivery, touched, declared }: DeploymentContext): Pick<DeploymentView, 'delivery'> {
   const { deliver } = (touched ?? declared).options ?? {}
   if (delivery === undefined || deliver === undefined) return {}
   const { argocd, ...place } = delivery
@@ -413,7 +421,7 @@ function deliveryField({ delivery, touched, declared }: StackContext): Pick<Depl
 }
 
 /** Returns the last Argo CD status, as a suffix for the message of a running apply. */
-function argoWaitText({ delivery, task }: StackContext): string {
+function argoWaitText({ delivery, task }: DeploymentContext): string {
   const message = task?.do === 'apply' && task.isAssigned ? delivery?.argocd?.message : undefined
   return message === undefined ? '' : `. Last Argo CD status: ${message}`
 }

@@ -1,5 +1,5 @@
-import type { StackContext } from '../../../../actors/stack/context.ts'
-import { stackAddress } from '../../../../actors/vocabulary/addresses.ts'
+import type { DeploymentContext } from '../../../../actors/stack/context.ts'
+import { deploymentStateAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type {
   DependenciesView,
   DependencyEdge,
@@ -8,9 +8,9 @@ import type {
   Touched,
 } from '../../../core/contract/platform-views.ts'
 import type { PlatformReads } from '../../../core/contract/reads.ts'
-import { isUsed, neededPaths, needsOf, dependencyDepthsOf, dependentsOf } from '../dependencies.ts'
+import { hasDependents, neededPaths, needsOf, dependencyDepthsOf, dependentsOf } from '../dependencies.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
-import { quotaAt, usedOf } from '../quotas.ts'
+import { quotaAt, quotaUsageOf } from '../quotas.ts'
 import { teamsIn } from '../../../core/governance/likely-mistakes.ts'
 import { isAtLeast, namespacePaths } from '../../../core/governance/namespaces.ts'
 import { EVERYONE, memberOf } from '../../../core/governance/person.ts'
@@ -41,8 +41,8 @@ export function createPlatformReads(positioned: PositionedState): PlatformReads 
       const { view } = positioned
       refuseUnknownTeam(view, team)
       const own = rolesOf(view, memberOf(team), false).filter(({ role }) => isAtLeast(role, 'editor'))
-      const binds = (at: string): boolean => own.some(({ path }) => `${path}/`.startsWith(`${at}/`))
-      return quotas(page, path => keep(path) && binds(path))
+      const appliesToTeam = (at: string): boolean => own.some(({ path }) => `${path}/`.startsWith(`${at}/`))
+      return quotas(page, path => keep(path) && appliesToTeam(path))
     },
     teamRoles: (team, keep = () => true) =>
       rolesOf(positioned.view, memberOf(team), false).filter(({ path }) => keep(path)),
@@ -62,7 +62,7 @@ function quotaView(view: StateView, path: string): QuotaView {
   const limits = Object.entries(quotaAt(view, path) ?? {}).map(([of, max]) => ({
     of,
     max,
-    used: usedOf(view, path, of),
+    used: quotaUsageOf(view, path, of),
   }))
   return { path, limits: limits.toSorted((one, other) => (one.of < other.of ? -1 : 1)) }
 }
@@ -72,7 +72,7 @@ function wholeGraph(view: StateView, visibility: Visibility): DependenciesView {
     .list('stack')
     .map(record => contextOf(record))
     .filter(({ path }) => visibility.isShown(path))
-  const some = all.filter(stack => needsOf(stack).length > 0 || isUsed(view, stack.path))
+  const some = all.filter(stack => needsOf(stack).length > 0 || hasDependents(view, stack.path))
   const { nodes, edges } = graphOf(
     view,
     some.map(({ path }) => path),
@@ -85,7 +85,7 @@ function wholeGraph(view: StateView, visibility: Visibility): DependenciesView {
 
 /** Returns a deployment, its dependencies, and all dependents that a change of its outputs would reach. */
 function graphAround(view: StateView, path: string, visibility: Visibility): DependenciesView {
-  if (view.get(stackAddress(path)) === undefined) throw notFound('deployment', path)
+  if (view.get(deploymentStateAddress(path)) === undefined) throw notFound('deployment', path)
   const below = dependencyDepthsOf([path], one => shownNeeds(view, one, visibility)).steps.keys()
   const reached = new Set(
     dependencyDepthsOf([path], one => dependentsOf(view, one).map(user => user.path)).steps.keys(),
@@ -112,7 +112,7 @@ function graphOf(view: StateView, paths: readonly string[], visibility: Visibili
   )
   const edges: DependencyEdge[] = []
   const nodes = inOrder.flatMap(([path, step]) => {
-    const record = view.get(stackAddress(path))
+    const record = view.get(deploymentStateAddress(path))
     if (record === undefined) return []
     const stack = contextOf(record)
     const { uses, for: groups = [] } = stack.declared.spec
@@ -135,10 +135,10 @@ function graphOf(view: StateView, paths: readonly string[], visibility: Visibili
 
 /** A deployment's references are part of its `order`, so they need the same access. */
 function shownNeeds(view: StateView, path: string, visibility: Visibility): readonly string[] {
-  const stack = visibility.isOpen(path) ? contextAt(view, stackAddress(path)) : undefined
+  const stack = visibility.isOpen(path) ? contextAt(view, deploymentStateAddress(path)) : undefined
   return stack === undefined ? [] : neededPaths(stack).filter(one => visibility.isShown(one))
 }
 
-function outputsOf(stack: StackContext, path: string): readonly string[] {
+function outputsOf(stack: DeploymentContext, path: string): readonly string[] {
   return [...new Set(needsOf(stack).flatMap(need => (need.path === path ? need.output : [])))].sort()
 }

@@ -1,4 +1,4 @@
-import type { StackContext } from '../../../../actors/stack/context.ts'
+import type { DeploymentContext } from '../../../../actors/stack/context.ts'
 import { nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { mayRun, runnerAccess } from '../runner-access.ts'
 import { contextOf, isDone } from '../../../core/kernel/actor-record.ts'
@@ -16,7 +16,7 @@ const FEATURE_TEXTS: Readonly<Record<RunnerFeature, string>> = {
 /** What a deployment with an open task waits for. The text completes "waits for". */
 export function runnerWait(
   view: StateView,
-  stack: StackContext,
+  stack: DeploymentContext,
 ): { readonly text: string; readonly needsPerson: boolean } {
   const { path, order, runner } = stack
   const usual = { text: runnerText(view, stack), needsPerson: false }
@@ -34,7 +34,7 @@ export function runnerWait(
   return { text: `${usual.text}. ${hint}`, needsPerson: false }
 }
 
-function runnerText(view: StateView, stack: StackContext): string {
+function runnerText(view: StateView, stack: DeploymentContext): string {
   const { order, task, runner, touched } = stack
   const engine = order?.engine
   const node = runner === null ? undefined : view.get(nodeAddress(runner.node))

@@ -1,7 +1,7 @@
 import { policyRunOf } from '../../../../actors/upgrade/statechart.ts'
 import type { UpgradeContext } from '../../../../actors/upgrade/context.ts'
 import { upgradeAddress } from '../../../../actors/vocabulary/addresses.ts'
-import type { Reach } from '../../../../actors/vocabulary/cohort.ts'
+import type { WaveSize } from '../../../../actors/vocabulary/cohort.ts'
 import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { UpgradeReads } from '../../../core/contract/reads.ts'
 import type { UpgradeView } from '../../../core/contract/upgrade-views.ts'
@@ -16,8 +16,14 @@ import { freezeOf } from '../../../core/leader/state-queries.ts'
 import { upgradeActionsOf } from '../upgrades/commands.ts'
 import { upgradePolicy } from '../upgrades/upgrade-policy.ts'
 import { type DeploymentUpgradeStatus, upgradeStatusesOf } from '../upgrades/upgrade-status.ts'
-import { duePolicyOf, hasFailed, isVolunteers, defaultPolicyOf } from '../upgrades/upgrade-waves.ts'
-import { type ActorRecord, contextAt, contextOf, isIn, valueOf } from '../../../core/kernel/actor-record.ts'
+import { duePolicyOf, hasFailed, isOptInWave, defaultPolicyOf } from '../upgrades/upgrade-waves.ts'
+import {
+  type ActorRecord,
+  contextAt,
+  contextOf,
+  isInState,
+  stateValueOf,
+} from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
 import { notFound } from '../../../server/central/reads/lookup.ts'
@@ -47,7 +53,8 @@ export function createUpgradeReads(positioned: PositionedState, now: () => TimeR
       const counted = isOwner ? all : shown
       const counts = countsOf(counted)
       const isAnyFree = all.some(({ is }) => is === 'waiting')
-      const isThrough = record !== undefined && (isIn(record, 'succeeded') || isIn(record, 'committed'))
+      const isThrough =
+        record !== undefined && (isInState(record, 'succeeded') || isInState(record, 'committed'))
       const actions = upgradeActionsOf(view, offer).filter((action, _, possible) => {
         if (action === 'start') return !possible.includes('retry') && (isAnyFree || version < latest)
         return record !== undefined && (action !== 'retry' || isAnyFree || !isThrough)
@@ -59,7 +66,7 @@ export function createUpgradeReads(positioned: PositionedState, now: () => TimeR
       const isRollbackAtGate = rollingBack.length > 0 && rollingBack.every(isRollbackHeld)
       return {
         ...common,
-        state: upgrade.hold === null ? (valueOf(record) as UpgradeState) : 'paused',
+        state: upgrade.hold === null ? (stateValueOf(record) as UpgradeState) : 'paused',
         number: upgrade.number,
         policy: upgrade.policy.name,
         wave: upgrade.wave?.wave ?? 0,
@@ -144,13 +151,15 @@ function wavesOf(
   })
 }
 
-function waveText(to: Reach): string {
-  return isVolunteers(to) ? 'early adopters' : reachText(to, 'deployment')
+function waveText(to: WaveSize): string {
+  return isOptInWave(to) ? 'early adopters' : reachText(to, 'deployment')
 }
 
 function untilOf(view: StateView, record: ActorRecord<'upgrade'>, now: TimeReference) {
   const run =
-    isIn(record, 'rolling') && freezeOf(view) === null ? view.get(policyRunOf(contextOf(record))) : undefined
-  const [bake] = run !== undefined && isIn(run, 'baking') ? Object.values(run.deadlines) : []
+    isInState(record, 'rolling') && freezeOf(view) === null
+      ? view.get(policyRunOf(contextOf(record)))
+      : undefined
+  const [bake] = run !== undefined && isInState(run, 'baking') ? Object.values(run.deadlines) : []
   return bake === undefined ? {} : { until: isoTime(now.wallMs + bake.dueMs - now.timeMs) }
 }

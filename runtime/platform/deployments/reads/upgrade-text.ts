@@ -1,5 +1,5 @@
 import { healthyStatus } from '../../../../actors/stack/instructions.ts'
-import type { StackContext } from '../../../../actors/stack/context.ts'
+import type { DeploymentContext } from '../../../../actors/stack/context.ts'
 import { isPaused, isUnproven, policyRunOf, TIMED_OUT } from '../../../../actors/upgrade/statechart.ts'
 import { upgradeAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { UpgradeStatusView } from '../../../core/contract/upgrade-views.ts'
@@ -8,7 +8,7 @@ import { awaitsPromotion } from '../../../core/leader/awaits-user.ts'
 import { declaredDocument } from '../../../core/leader/documents-to-changes.ts'
 import { freezeOf } from '../../../core/leader/state-queries.ts'
 import { isOpen, type DeploymentUpgradeStatus, upgradeStatusOf } from '../upgrades/upgrade-status.ts'
-import { type ActorRecord, contextOf, isIn, valueOf } from '../../../core/kernel/actor-record.ts'
+import { type ActorRecord, contextOf, isInState, stateValueOf } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 
 // User-facing text about upgrades. Text about a whole upgrade names no path, because the reader may not have access to
@@ -28,7 +28,7 @@ export function currentUpgrade(view: StateView, offer: string, latest: number) {
 }
 
 /** Whether the running or declared version is older than the offer's latest. */
-export function isBehind(view: StateView, { applied, declared }: StackContext): boolean {
+export function isBehind(view: StateView, { applied, declared }: DeploymentContext): boolean {
   const latest = declaredDocument(view, 'offer', declared.spec.uses)?.head.version ?? 0
   return Math.min(declared.offer.version, (applied ?? declared).offer.version) < latest
 }
@@ -37,7 +37,7 @@ export function isBehind(view: StateView, { applied, declared }: StackContext): 
  * Explains why a deployment is not on its offer's latest version, or cannot leave that version. Otherwise returns
  * undefined.
  */
-export function behindOf(view: StateView, record: ActorRecord<'stack'>): UpgradeStatusView | undefined {
+export function outdatedReason(view: StateView, record: ActorRecord<'stack'>): UpgradeStatusView | undefined {
   const stack = contextOf(record)
   const { uses } = stack.declared.spec
   const latest = declaredDocument(view, 'offer', uses)?.head.version ?? 0
@@ -102,7 +102,7 @@ export function upgradeText(
   const frozen = isOpen(record) ? freezeOf(view) : null
   if (frozen !== null)
     return { reason: `waiting for konor thaw: ${frozen.by} froze the cluster`, needsPerson: true }
-  if (isIn(record, 'rolling')) return rollingText(view, record, counts, command)
+  if (isInState(record, 'rolling')) return rollingText(view, record, counts, command)
   const fresh = `new deployments use version ${fallback}`
   const texts: Readonly<Record<string, string>> = {
     finishing: 'all waves have completed, but some operations are still running',
@@ -116,9 +116,9 @@ export function upgradeText(
     undone: `${back?.reason}. The upgrade was rolled back, and ${fresh}. To try again, run ${command('retry')}`,
     stranded: `${back?.reason}. Some deployments could not be rolled back, and ${fresh}. To retry the rollback, run ${command('undo')}`,
   }
-  const isFinishHeld = isIn(record, 'finishing') && counts['at-gate'] > 0 && counts.upgrading === 0
+  const isFinishHeld = isInState(record, 'finishing') && counts['at-gate'] > 0 && counts.upgrading === 0
   return {
-    reason: texts[String(valueOf(record))] ?? '',
+    reason: texts[String(stateValueOf(record))] ?? '',
     needsPerson: isOpen(record) && (isFinishHeld || isRollbackAtGate),
   }
 }
@@ -137,8 +137,9 @@ function rollingText(
   if (isPaused(upgrade)) return needsAction(`paused in ${which}. To continue, run ${command('resume')}`)
   if (run !== undefined && hold === null && awaitsPromotion(run))
     return needsAction(`${which} is complete. To start the next wave, run ${command('promote')}`)
-  if (run !== undefined && isIn(run, 'baking')) return { reason: `${which} is baking`, needsPerson: false }
-  if (run !== undefined && isIn(run, 'closed'))
+  if (run !== undefined && isInState(run, 'baking'))
+    return { reason: `${which} is baking`, needsPerson: false }
+  if (run !== undefined && isInState(run, 'closed'))
     return {
       reason: `the next wave is waiting for the calendar: ${contextOf(run).calendar?.reason}`,
       needsPerson: false,

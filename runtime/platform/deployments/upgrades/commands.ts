@@ -1,12 +1,12 @@
-import type { TurnContext } from '../../../../actors/turn/statechart.ts'
+import type { UpgradeStepContext } from '../../../../actors/turn/statechart.ts'
 import { isUnproven, policyRunOf, TIMED_OUT } from '../../../../actors/upgrade/statechart.ts'
-import type { Tally, UpgradePlan } from '../../../../actors/upgrade/context.ts'
+import type { UpgradeCounts, UpgradePlan } from '../../../../actors/upgrade/context.ts'
 import { addressNamed } from '../../../../actors/vocabulary/address.ts'
-import { turnAddress, upgradeAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { upgradeStepAddress, upgradeAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
 import { type Instruction, spawn, send } from '../../../../actors/vocabulary/instruction.ts'
 import { UPGRADE_ACTIONS, type UpgradeAction } from '../../../core/contract/upgrade-states.ts'
-import { type ActorRecord, contextOf, isIn } from '../../../core/kernel/actor-record.ts'
+import { type ActorRecord, contextOf, isInState } from '../../../core/kernel/actor-record.ts'
 import type { Audit, CommandHandler } from '../../../core/kernel/input.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { activeStates } from '../../../core/leader/awaits-user.ts'
@@ -26,9 +26,9 @@ interface ControlUpgradeBody {
 
 /** One step of an upgrade, which the leader derives from the immediately preceding state. */
 export type UpgradeStep =
-  | { readonly offer: string; readonly tally: Tally; readonly asOf: number }
+  | { readonly offer: string; readonly tally: UpgradeCounts; readonly asOf: number }
   /** `declare` is a `DeclareBody` with the operation. It is omitted if the operation was rejected. */
-  | { readonly turn: Omit<TurnContext, 'failure'>; readonly declare?: CborValue }
+  | { readonly turn: Omit<UpgradeStepContext, 'failure'>; readonly declare?: CborValue }
   | { readonly path: string; readonly job: string; readonly declare: CborValue }
   | { readonly path: string; readonly stranded: string }
 
@@ -77,7 +77,7 @@ export function upgradeActionsOf(view: StateView, offer: string): readonly Upgra
   const record = view.get(upgradeAddress(offer))
   if (record === undefined) return ['start']
   const { to, hold, tally } = contextOf(record)
-  const isForward = isIn(record, 'rolling') || isIn(record, 'finishing')
+  const isForward = isInState(record, 'rolling') || isInState(record, 'finishing')
   const head = view.get(addressNamed('offer', offer))
   const isNewest = head === undefined || contextOf(head).head.version === to.version
   const isHeld = tally !== null && (tally.held > 0 || isUnproven(tally))
@@ -88,9 +88,9 @@ export function upgradeActionsOf(view: StateView, offer: string): readonly Upgra
     resume: acceptsEvent(view, record, 'RESUME'),
     promote:
       acceptsEvent(view, record, 'PROMOTE') ||
-      (isIn(record, 'rolling') && (hold === TIMED_OUT || (hold === null && isHeld))),
+      (isInState(record, 'rolling') && (hold === TIMED_OUT || (hold === null && isHeld))),
     abort: isForward,
-    undo: !isIn(record, 'returning'),
+    undo: !isInState(record, 'returning'),
   }
   return UPGRADE_ACTIONS.filter(action => possible[action])
 }
@@ -105,7 +105,9 @@ export function upgradeStepCommand(applyDeclare: CommandHandler): CommandHandler
       return { instructions: isFresh ? [send(address, { type: 'COUNTED', tally: step.tally })] : [] }
     }
     if ('stranded' in step)
-      return { instructions: [send(turnAddress(step.path), { type: 'STRAND', reason: step.stranded })] }
+      return {
+        instructions: [send(upgradeStepAddress(step.path), { type: 'STRAND', reason: step.stranded })],
+      }
     const ordered =
       step.declare === undefined
         ? { instructions: [] }
@@ -114,10 +116,10 @@ export function upgradeStepCommand(applyDeclare: CommandHandler): CommandHandler
     const noted: readonly Instruction[] =
       'turn' in step
         ? [
-            { do: 'stop', address: turnAddress(step.turn.path) },
-            spawn(turnAddress(step.turn.path), step.turn),
+            { do: 'stop', address: upgradeStepAddress(step.turn.path) },
+            spawn(upgradeStepAddress(step.turn.path), step.turn),
           ]
-        : [send(turnAddress(step.path), { type: 'GO_BACK', job: step.job })]
+        : [send(upgradeStepAddress(step.path), { type: 'GO_BACK', job: step.job })]
     return { ...ordered, instructions: [...noted, ...ordered.instructions] }
   }
 }
@@ -147,6 +149,6 @@ function control(
 }
 
 function acceptsEvent(view: StateView, record: ActorRecord<'upgrade'>, event: string): boolean {
-  const run = isIn(record, 'rolling') ? view.get(policyRunOf(contextOf(record))) : undefined
+  const run = isInState(record, 'rolling') ? view.get(policyRunOf(contextOf(record))) : undefined
   return run !== undefined && activeStates(run).some(({ on = {} }) => Object.hasOwn(on, event))
 }

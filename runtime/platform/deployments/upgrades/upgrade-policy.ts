@@ -5,7 +5,7 @@ import { gradual } from '../../../../policies/gradual.ts'
 import type { DeclaredPolicy } from '../../../../policies/resolve-policy.ts'
 import { statechartNameOf } from '../../../../policies/vocabulary/policy-definition.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
-import { type ManifestDocument, plainOf } from '../../../core/manifest/manifest-document.ts'
+import { type ManifestDocument, plainDocumentsOfKind } from '../../../core/manifest/manifest-document.ts'
 import { policyNamed } from '../../../core/leader/compile-job.ts'
 
 /**
@@ -34,7 +34,7 @@ export function upgradePolicy(
 /** Throws for the first Offer in `documents` whose `upgrade` names an unsuitable policy. */
 export function refuseUnsuitablePolicies(view: StateView, documents: readonly ManifestDocument[]): void {
   const pendingPolicies = documents.filter(document => document.kind === 'Policy')
-  for (const { spec } of plainOf(documents, 'offer')) {
+  for (const { spec } of plainDocumentsOfKind(documents, 'offer')) {
     const { upgrade } = spec as unknown as OfferSpec
     if (upgrade !== undefined) upgradePolicy(view, upgrade.policy, pendingPolicies)
   }

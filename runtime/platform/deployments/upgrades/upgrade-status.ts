@@ -1,13 +1,19 @@
-import type { Order, StackContext } from '../../../../actors/stack/context.ts'
-import type { TurnContext } from '../../../../actors/turn/statechart.ts'
+import type { DeploymentOperation, DeploymentContext } from '../../../../actors/stack/context.ts'
+import type { UpgradeStepContext } from '../../../../actors/turn/statechart.ts'
 import type { UpgradeContext } from '../../../../actors/upgrade/context.ts'
-import { stackAddress, turnAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { deploymentStateAddress, upgradeStepAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
 import type { UpgradeStatus } from '../../../core/contract/upgrade-states.ts'
-import { type ActorRecord, contextAt, contextOf, isIn, valueOf } from '../../../core/kernel/actor-record.ts'
+import {
+  type ActorRecord,
+  contextAt,
+  contextOf,
+  isInState,
+  stateValueOf,
+} from '../../../core/kernel/actor-record.ts'
 import type { ActorIndex, StateView } from '../../../core/kernel/kernel-state.ts'
 import { type DependencyWait, dependencyWaitOf } from '../dependencies.ts'
-import { isUnknown } from '../commands.ts'
+import { hasUnknownApplyResult } from '../commands.ts'
 
 // Derives each deployment's status in an offer upgrade from its `stack` and `turn` actors. This status decides both
 // which operations start and what users see.
@@ -18,7 +24,7 @@ const BY_OFFER: ActorIndex<'stack'> = {
 }
 
 export interface DeploymentUpgradeStatus {
-  readonly stack: StackContext
+  readonly stack: DeploymentContext
   readonly is: UpgradeStatus
   /** The reason for `left-out` or `stranded`. */
   readonly why?: string
@@ -33,7 +39,7 @@ export interface DeploymentUpgradeStatus {
 type DerivedStatus = Omit<DeploymentUpgradeStatus, 'stack' | 'turn'>
 
 export function isOpen(upgrade: ActorRecord<'upgrade'>): boolean {
-  return ['rolling', 'finishing', 'returning'].some(state => isIn(upgrade, state))
+  return ['rolling', 'finishing', 'returning'].some(state => isInState(upgrade, state))
 }
 
 /**
@@ -59,7 +65,7 @@ export function upgradeStatusOf(
   upgrade?: ActorRecord<'upgrade'>,
 ): DeploymentUpgradeStatus {
   const stack = contextOf(record)
-  const turn = view.get(turnAddress(stack.path))
+  const turn = view.get(upgradeStepAddress(stack.path))
   if (turn !== undefined && upgrade !== undefined && belongsTo(contextOf(turn), contextOf(upgrade))) {
     const needsPerson = waitsForUser(view, stack)
     return { stack, turn, needsPerson, ...afterOrder(stack, turn, upgrade, needsPerson) }
@@ -71,26 +77,26 @@ export function upgradeStatusOf(
  * A deployment on which a version failed rolls back regardless of the upgrade's outcome, unless its team has changed
  * it since.
  */
-export function isLeftFailed(stack: StackContext, turn: ActorRecord<'turn'> | undefined): boolean {
-  return turn !== undefined && isIn(turn, 'failed') && stack.job === contextOf(turn).job
+export function isLeftFailed(stack: DeploymentContext, turn: ActorRecord<'turn'> | undefined): boolean {
+  return turn !== undefined && isInState(turn, 'failed') && stack.job === contextOf(turn).job
 }
 
 /**
  * Returns true if the deployment waits for approval, is `unknown`, or depends on a deployment that cannot recover
  * automatically.
  */
-function waitsForUser(view: StateView, first: StackContext): boolean {
-  for (let stack: StackContext | undefined = first; stack?.order;) {
-    const { path, order, task }: StackContext = stack
+function waitsForUser(view: StateView, first: DeploymentContext): boolean {
+  for (let stack: DeploymentContext | undefined = first; stack?.order;) {
+    const { path, order, task }: DeploymentContext = stack
     if (task === null || task.isLost) return true
     const hold: DependencyWait | undefined = task.isAssigned ? undefined : dependencyWaitOf(view, path, order)
     if (hold?.is !== 'changing') return hold !== undefined
-    stack = contextAt(view, stackAddress(hold.path))
+    stack = contextAt(view, deploymentStateAddress(hold.path))
   }
   return false
 }
 
-function belongsTo(turn: TurnContext, { offer, number, to, back }: UpgradeContext): boolean {
+function belongsTo(turn: UpgradeStepContext, { offer, number, to, back }: UpgradeContext): boolean {
   return (
     turn.offer === offer &&
     (back?.isWhole === true ? turn.to.version === to.version : turn.upgrade === number)
@@ -108,7 +114,7 @@ function beforeOrder(
     return { is: 'current' }
   const kept = optOutStatus(stack)
   if (kept !== undefined) return kept
-  if (isUnknown(record)) return leftOut('the result of its last apply is unknown')
+  if (hasUnknownApplyResult(record)) return leftOut('the result of its last apply is unknown')
   // An engine is running another operation. Wait for it to finish.
   if (stack.task !== null || isLeftFailed(stack, earlier)) return { is: 'waiting' }
   if (trouble !== null)
@@ -123,14 +129,14 @@ function beforeOrder(
 const ABORTED_CHANGE = "its team's last change was aborted, and the upgrade would apply that change"
 
 function afterOrder(
-  stack: StackContext,
+  stack: DeploymentContext,
   turn: ActorRecord<'turn'>,
   upgrade: ActorRecord<'upgrade'>,
   needsPerson: boolean,
 ): DerivedStatus {
   const { to, reason, failure } = contextOf(turn)
   const { back } = contextOf(upgrade)
-  const state = valueOf(turn)
+  const state = stateValueOf(turn)
   if (state === 'skipped') return runsVersion(stack, to.version) ? { is: 'current' } : leftOut(reason ?? '')
   if (state === 'returning') return { is: 'going-back' }
   if (isLeftFailed(stack, turn)) return { is: 'going-back', due: 'back' }
@@ -141,7 +147,7 @@ function afterOrder(
     return { is: 'going-back' }
   if (state === 'stranded') {
     const isRequestedAgain =
-      isIn(upgrade, 'returning') && back?.isWhole === true && turn.changedSeq < back.seq
+      isInState(upgrade, 'returning') && back?.isWhole === true && turn.changedSeq < back.seq
     if (!isRequestedAgain) return optOutStatus(stack) ?? { is: 'stranded', why: reason ?? '' }
   }
   if (back !== null && hasVersion && state !== 'returned') return rollbackStatus(stack, turn, upgrade)
@@ -151,21 +157,21 @@ function afterOrder(
 }
 
 function rollbackStatus(
-  stack: StackContext,
+  stack: DeploymentContext,
   turn: ActorRecord<'turn'>,
   upgrade: ActorRecord<'upgrade'>,
 ): DerivedStatus {
   const kept = optOutStatus(stack)
   if (kept !== undefined) return kept
-  if (!isIn(upgrade, 'returning'))
+  if (!isInState(upgrade, 'returning'))
     return { is: 'stranded', why: 'it got this version after the upgrade had ended' }
   // The rollback waits for the team's operation, but supersedes the upgrade's own.
-  const isFree = stack.order === null || (isIn(turn, 'upgrading') && stack.job === contextOf(turn).job)
+  const isFree = stack.order === null || (isInState(turn, 'upgrading') && stack.job === contextOf(turn).job)
   return isFree ? { is: 'going-back', due: 'back' } : { is: 'going-back' }
 }
 
 /** Returns why a rollback would change more than the offer version, or undefined if it would not. */
-export function whyNotRollBack(stack: StackContext, turn: TurnContext): string | undefined {
+export function rollbackBlocker(stack: DeploymentContext, turn: UpgradeStepContext): string | undefined {
   const { trouble } = stack
   const isOfUpgrade = stack.job === turn.job && trouble?.is === 'failed'
   if (trouble !== null && !isOfUpgrade && stack.order === null)
@@ -174,18 +180,18 @@ export function whyNotRollBack(stack: StackContext, turn: TurnContext): string |
 }
 
 /** Returns true if an engine has applied this version or a later one, and no older version is declared. */
-function runsVersion({ applied, declared }: StackContext, version: number): boolean {
+function runsVersion({ applied, declared }: DeploymentContext, version: number): boolean {
   return applied !== null && Math.min(applied.offer.version, declared.offer.version) >= version
 }
 
-function optOutStatus({ declared: { spec } }: StackContext): DerivedStatus | undefined {
+function optOutStatus({ declared: { spec } }: DeploymentContext): DerivedStatus | undefined {
   if (spec.version !== undefined) return { is: 'pinned' }
   return spec.upgrade === 'never' ? { is: 'never' } : undefined
 }
 
 /** Returns true if the declared document differs from the applied one. */
-function hasUnappliedChange({ declared, applied }: StackContext): boolean {
-  const documentOf = ({ spec, labels }: Order) => digestOf([spec, labels] as never)
+function hasUnappliedChange({ declared, applied }: DeploymentContext): boolean {
+  const documentOf = ({ spec, labels }: DeploymentOperation) => digestOf([spec, labels] as never)
   return (
     applied !== null && declared.digest !== applied.digest && documentOf(declared) !== documentOf(applied)
   )

@@ -1,9 +1,9 @@
 import { healthyStatus } from '../../../../actors/stack/instructions.ts'
 import type { OfferSpec } from '../../../../actors/stack/offer.ts'
 import { isPaused } from '../../../../actors/upgrade/statechart.ts'
-import type { Tally, UpgradeContext, UpgradePlan } from '../../../../actors/upgrade/context.ts'
+import type { UpgradeCounts, UpgradeContext, UpgradePlan } from '../../../../actors/upgrade/context.ts'
 import { upgradeAddress } from '../../../../actors/vocabulary/addresses.ts'
-import type { Reach } from '../../../../actors/vocabulary/cohort.ts'
+import type { WaveSize } from '../../../../actors/vocabulary/cohort.ts'
 import { NO_COUNTS } from '../../../../actors/vocabulary/counts.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { chooseNodes, type EligibleNode } from '../../../../policies/kit/choose-nodes.ts'
@@ -14,12 +14,12 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { declaredDocument } from '../../../core/leader/documents-to-changes.ts'
 import { upgradePolicy } from './upgrade-policy.ts'
 import { type DeploymentUpgradeStatus, upgradeStatusesOf } from './upgrade-status.ts'
-import { labelsAbove } from '../../rules/rules.ts'
+import { inheritedLabels } from '../../rules/rules.ts'
 
 // Assigns deployments to waves with the same code that selects the nodes of a group.
 
 /** The wave of deployments that opted to upgrade first. The selector sees the field as a label. */
-const VOLUNTEERS: Reach = { where: { 'spec.upgrade': 'first' } }
+const OPT_IN_WAVE: WaveSize = { where: { 'spec.upgrade': 'first' } }
 
 const IN_PROGRESS: readonly UpgradeStatus[] = ['waiting', 'upgrading', 'at-gate']
 
@@ -54,15 +54,15 @@ export function planUpgrade(
   const waiting = all.filter(({ is }) => is === 'waiting')
   if (waiting.length === 0) return undefined
   const { waves, salt = `offer/${offer}` } = policy.options
-  const nodesThat = (wanted: UpgradeStatus) =>
+  const nodesWithStatus = (wanted: UpgradeStatus) =>
     all.filter(({ is }) => is === wanted).map(one => asEligibleNode(view, one))
-  const reaches = [VOLUNTEERS, ...(waves as readonly Reach[]), '100%']
+  const reaches = [OPT_IN_WAVE, ...(waves as readonly WaveSize[]), '100%']
   return {
     offer,
     to: { version: head.version, digest: head.digest },
     fallback: fallbackOf(view, offer, waiting),
     policy,
-    waves: nonEmptyWaves(nodesThat('waiting'), nodesThat('left-out'), reaches, String(salt)),
+    waves: nonEmptyWaves(nodesWithStatus('waiting'), nodesWithStatus('left-out'), reaches, String(salt)),
     by,
   }
 }
@@ -83,12 +83,12 @@ function fallbackOf(view: StateView, offer: string, waiting: readonly Deployment
  * Returns true if the wave selects deployments by label (staging, for example). Other deployments must not substitute
  * for them.
  */
-function isByLabels(to: Reach): boolean {
-  return typeof to === 'object' && 'where' in to && !isVolunteers(to)
+function isByLabels(to: WaveSize): boolean {
+  return typeof to === 'object' && 'where' in to && !isOptInWave(to)
 }
 
-export function isVolunteers(to: Reach): boolean {
-  return JSON.stringify(to) === JSON.stringify(VOLUNTEERS)
+export function isOptInWave(to: WaveSize): boolean {
+  return JSON.stringify(to) === JSON.stringify(OPT_IN_WAVE)
 }
 
 /**
@@ -99,7 +99,7 @@ export function isVolunteers(to: Reach): boolean {
 function nonEmptyWaves(
   all: readonly EligibleNode[],
   leftOut: readonly EligibleNode[],
-  reaches: readonly Reach[],
+  reaches: readonly WaveSize[],
   salt: string,
 ) {
   const waves: UpgradePlan['waves'][number][] = []
@@ -119,7 +119,7 @@ export function progressOf(
   view: StateView,
   record: ActorRecord<'upgrade'>,
   all: readonly DeploymentUpgradeStatus[],
-): { readonly tally: Tally; readonly due: readonly DeploymentUpgradeStatus[] } {
+): { readonly tally: UpgradeCounts; readonly due: readonly DeploymentUpgradeStatus[] } {
   const upgrade = contextOf(record)
   const count = (...wanted: readonly UpgradeStatus[]) => all.filter(({ is }) => wanted.includes(is)).length
   const { members, isSpent } = upgrade.back === null ? membersOf(view, upgrade, all) : NO_MEMBERS
@@ -152,7 +152,7 @@ function membersOf(view: StateView, upgrade: UpgradeContext, all: readonly Deplo
   )
   const nodes = participants.map(one => asEligibleNode(view, one))
   const chosen = (
-    to: Reach,
+    to: WaveSize,
     before: readonly DeploymentUpgradeStatus[],
   ): readonly DeploymentUpgradeStatus[] => {
     const { members } = chooseNodes(nodes, { to, salt, members: before.map(({ stack }) => stack.path) })
@@ -199,7 +199,7 @@ function asEligibleNode(
     programs: 'running',
     labels: () => ({
       ...declared.labels,
-      ...labelsAbove(view, path, []),
+      ...inheritedLabels(view, path, []),
       'spec.upgrade': declared.spec.upgrade ?? '',
     }),
   }

@@ -1,5 +1,5 @@
-import type { Order, StackContext } from '../../../../actors/stack/context.ts'
-import { jobAddress, stackAddress } from '../../../../actors/vocabulary/addresses.ts'
+import type { DeploymentOperation, DeploymentContext } from '../../../../actors/stack/context.ts'
+import { jobAddress, deploymentStateAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { forgettingText } from '../../../core/contract/deployment-views.ts'
@@ -8,10 +8,10 @@ import { declaredDocument } from '../../../core/leader/documents-to-changes.ts'
 import { idempotencyOf, declareInput } from '../../../core/leader/input-of.ts'
 import { plainJob, prepareApply } from '../../../core/leader/prepare-apply.ts'
 import { refuseUsedDeployment } from '../references.ts'
-import { isUnknown } from '../commands.ts'
+import { hasUnknownApplyResult } from '../commands.ts'
 import { refuseDenied } from '../../rules/rules.ts'
-import { hiddenAt, viewDenied } from '../../../core/governance/reader.ts'
-import { contextAt, contextOf, isIn } from '../../../core/kernel/actor-record.ts'
+import { isPathHidden, viewDenied } from '../../../core/governance/reader.ts'
+import { contextAt, contextOf, isInState } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { type PlainDocument } from '../../../core/manifest/manifest-document.ts'
 import { undoOrderOf } from '../reads/deployment-reads.ts'
@@ -50,8 +50,8 @@ export function deploymentWrites(context: WritesContext): Omit<DeploymentWrites,
         return reads.job((answer.body as { readonly job: string }).job)
       }
       if (action === 'promote' || action === 'abort') return control(action)
-      const record = leader.view.get(stackAddress(path))
-      if (action === 'retry' && record !== undefined && isUnknown(record)) {
+      const record = leader.view.get(deploymentStateAddress(path))
+      if (action === 'retry' && record !== undefined && hasUnknownApplyResult(record)) {
         // Continuing from an unknown state needs a publisher's approval, even if the caller requests a retry.
         if (contextOf(record).order !== null) return control('promote')
         await submitPlain<PlatformCommand>(context, caller, 'steer-stack', { path, action: 'promote' })
@@ -69,8 +69,8 @@ export function deploymentToRetry(view: StateView, id: string): string | undefin
   const record = view.get(jobAddress(id))
   const [path, more] = (record && contextOf(record).stacks) ?? []
   if (record === undefined || path === undefined) return undefined
-  const isNewest = contextAt(view, stackAddress(path))?.job === id
-  if (more === undefined && isNewest && !isIn(record, 'cancelled')) return path
+  const isNewest = contextAt(view, deploymentStateAddress(path))?.job === id
+  if (more === undefined && isNewest && !isInState(record, 'cancelled')) return path
   const message = `job ${id} was cancelled or superseded, or covers several deployments: repeat the deploy or delete, or run konor rollout retry ${path}`
   throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', message, { details: { job: id } })
 }
@@ -114,11 +114,11 @@ export function prepareRepair(preparation: Preparation, request: JobRequest, pat
   }
   if (isDeleting) return prepareDestroy(preparation, request, path)
   refuseDenied(preparation, [{ path, order: declared }])
-  return prepareOrder(request, path, { ...declaredAgain(stack), to: 'repair' })
+  return prepareOrder(request, path, { ...redeclaredOrder(stack), to: 'repair' })
 }
 
 /** Returns the declared `order` for reuse. After an upgrade is applied, the `order` is attributed to its team again. */
-export function declaredAgain({ declared, applied }: StackContext): Order {
+export function redeclaredOrder({ declared, applied }: DeploymentContext): DeploymentOperation {
   const { askedBy: _, ...own } = withoutOrderOptions(declared)
   // The first operation's engine state is already installed and may have advanced since.
   const { state: _state, ...unfinished } = declared
@@ -147,7 +147,7 @@ function prepareUndo(preparation: Preparation, request: JobRequest, path: string
   return prepareApply(preparation, request, [document])
 }
 
-export function prepareOrder(request: JobRequest, path: string, order: Order): Prepared {
+export function prepareOrder(request: JobRequest, path: string, order: DeploymentOperation): Prepared {
   const input = declareInput(request, {
     job: { ...plainJob(request, 'deploy', [], []), stacks: [path] },
     orders: [{ path, order: { ...order, jobs: [request.id] } }],
@@ -159,9 +159,9 @@ export function stackNamed(
   view: StateView,
   { caller }: Pick<JobRequest, 'caller'>,
   path: string,
-): StackContext {
-  if (hiddenAt(view, caller.principal, path)) throw viewDenied(path)
-  const record = view.get(stackAddress(path))
+): DeploymentContext {
+  if (isPathHidden(view, caller.principal, path)) throw viewDenied(path)
+  const record = view.get(deploymentStateAddress(path))
   if (record === undefined) throw notFound('deployment', path)
   return contextOf(record)
 }

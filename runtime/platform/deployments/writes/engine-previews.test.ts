@@ -2,7 +2,7 @@ import test, { type ExecutionContext } from 'ava'
 import type { Caller } from '../../../core/contract/caller.ts'
 import { ROOT } from '../../../core/leader/core.test.kit.ts'
 import { encodeRunnerMessage } from '../../../network/links/runner-protocol.ts'
-import { manifest, output, playedPlatform, deploymentAt } from '../controllers/played-platform.test.kit.ts'
+import { manifest, output, startFakePlatform, deploymentAt } from '../controllers/played-platform.test.kit.ts'
 import { createReads } from '../../../server/central/reads/create-reads.ts'
 import { readsOf, writesOf } from '../../../server/central/writes/writes.test.kit.ts'
 
@@ -15,7 +15,7 @@ const offer = (script: string) =>
 const USER = deploymentAt('/bank/user', { note: output('/bank/db#password') })
 
 async function start(t: ExecutionContext, hasNamespace = true) {
-  const platform = await playedPlatform(t)
+  const platform = await startFakePlatform(t)
   const { core, apply, member, tasks } = platform
   const writes = writesOf(core, platform.dispatcher())
   await writes.apply([{ file: 'offer.yaml', text: offer('/thing') }], {}, ROOT)

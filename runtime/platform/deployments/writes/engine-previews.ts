@@ -1,7 +1,7 @@
 // A preview with an engine runs an offer's code on a runner, with that runner's credentials.
 
 import type { Blob } from '../../../journal/journal.ts'
-import type { Order } from '../../../../actors/stack/context.ts'
+import type { DeploymentOperation } from '../../../../actors/stack/context.ts'
 import { addressNamed } from '../../../../actors/vocabulary/address.ts'
 import { CLUSTER } from '../../../../actors/vocabulary/addresses.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
@@ -17,7 +17,7 @@ import { isGoverned } from '../../../core/governance/access.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { Task } from '../../../network/links/runner-protocol.ts'
-import { type ManifestDocument, plainOf } from '../../../core/manifest/manifest-document.ts'
+import { type ManifestDocument, plainDocumentsOfKind } from '../../../core/manifest/manifest-document.ts'
 import { withBlobs } from '../../../server/central/writes/preview.ts'
 import { submitPlain, type PreviewedApply } from '../../../server/central/writes/writes-context.ts'
 import type { PreviewBody } from '../audit-commands.ts'
@@ -34,7 +34,7 @@ export type AdmitPreview = (node: string, task: Task) => Promise<string | undefi
 export interface PlanPreviews {
   preview(
     path: string,
-    order: Order,
+    order: DeploymentOperation,
     given: Undeclared,
     admit: AdmitPreview,
   ): Promise<EnginePreview & { readonly unmasked?: string }>
@@ -76,7 +76,9 @@ async function planOf(
   { path, order, blob }: PreparedOrder,
   documents: readonly ManifestDocument[],
 ): Promise<EnginePreview> {
-  const given = plainOf(documents, 'offer').find(one => documentDigest(one) === order.offer.digest)
+  const given = plainDocumentsOfKind(documents, 'offer').find(
+    one => documentDigest(one) === order.offer.digest,
+  )
   const offer = given as OfferContent | undefined
   const declared = given === undefined || isDeclared(leader.view, order)
   const preview = await runners.preview(path, order, { offer, state: blob }, async (node, task) => {
@@ -105,7 +107,7 @@ async function planOf(
   return denials.length === 0 ? plan : { ...plan, denied: denials.map(denialText) }
 }
 
-function isDeclared(view: StateView, { spec, offer }: Order): boolean {
+function isDeclared(view: StateView, { spec, offer }: DeploymentOperation): boolean {
   const { versions = [] } = contextAt(view, addressNamed('offer', spec.uses)) ?? {}
   return versions.some(({ digest, deleted }) => !deleted && digest === offer.digest)
 }

@@ -1,9 +1,9 @@
 import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
-import { stackAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { deploymentStateAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { DeploymentWrites } from '../../../core/contract/writes.ts'
-import { openedState, sealedState, withoutOrderOptions } from '../order-flags.ts'
-import { isUnknown } from '../commands.ts'
+import { decryptState, sealedState, withoutOrderOptions } from '../order-flags.ts'
+import { hasUnknownApplyResult } from '../commands.ts'
 import { prepareOrder, stackNamed } from './deployment-writes.ts'
 import { withBlobs } from '../../../server/central/writes/preview.ts'
 import {
@@ -33,7 +33,7 @@ export function stateWrites(context: WritesContext): Pick<DeploymentWrites, 'pul
             `the state of ${path} is too large for central. Copy it from engines/ in the data directory of ${newerState.on}`,
           )
         if (state === null) throw new KonorError('KONOR_ENGINE_NOT_FOUND', `${path} has no engine state`)
-        const opened = openedState(preparation, path, state)
+        const opened = decryptState(preparation, path, state)
         if (opened !== undefined) return opened
         throw new KonorError(
           'KONOR_SEAL_KEY_UNKNOWN',
@@ -55,8 +55,8 @@ export function preparePush(
   state: Uint8Array,
 ): Prepared {
   const { order, touched, declared } = stackNamed(preparation.view, request, path)
-  const record = preparation.view.get(stackAddress(path))
-  if (order !== null && order.to !== 'push' && !(record && isUnknown(record)))
+  const record = preparation.view.get(deploymentStateAddress(path))
+  if (order !== null && order.to !== 'push' && !(record && hasUnknownApplyResult(record)))
     throw notPossible(
       `job ${order.jobs[0]} is in progress at ${path}. Wait for it, or run: konor rollout abort ${path}`,
     )

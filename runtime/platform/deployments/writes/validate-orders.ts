@@ -10,14 +10,18 @@ import { prepareApply } from '../../../core/leader/prepare-apply.ts'
 import type { PlacedOrder } from '../../../core/leader/commands/declare-body.ts'
 import { isStrict } from '../../../core/governance/access.ts'
 import { namespacePaths } from '../../../core/governance/namespaces.ts'
-import { memberOf, personOf } from '../../../core/governance/person.ts'
+import { memberOf, userOf } from '../../../core/governance/person.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
-import { type ManifestSource, plainOf, type PlainDocument } from '../../../core/manifest/manifest-document.ts'
+import {
+  type ManifestSource,
+  plainDocumentsOfKind,
+  type PlainDocument,
+} from '../../../core/manifest/manifest-document.ts'
 import { parseManifests } from '../../../core/manifest/parse-manifests.ts'
 import { refuseUnknownTeam } from '../reads/platform-reads.ts'
 import { withBlobs } from '../../../server/central/writes/preview.ts'
 import { dryRunJob, jobRequest, type WritesContext } from '../../../server/central/writes/writes-context.ts'
-import { refuseUnfitValues } from '../../offers/form-values.ts'
+import { rejectInvalidValues } from '../../offers/form-values.ts'
 import { orderOf } from '../orders.ts'
 import { allowedNeed, refuseCycle } from '../references.ts'
 import { quotasExceeded } from '../quotas.ts'
@@ -37,7 +41,7 @@ export async function validateOrders(
 ): Promise<ValidationView> {
   const { leader, readManifests } = context
   const by = team === undefined ? caller.principal : impersonateTeam(leader.view, caller, team)
-  const documents = plainOf(
+  const documents = plainDocumentsOfKind(
     await (readManifests?.(sources) ?? parseManifests(sources, leader.registry.kinds)),
     'deployment',
   )
@@ -69,7 +73,7 @@ export async function validateOrders(
  * that access too.
  */
 function impersonateTeam(view: StateView, { principal }: Caller, team: string): string {
-  const { isOperator, teams } = personOf(view, principal)
+  const { isOperator, teams } = userOf(view, principal)
   if (!isOperator && !teams.has(team) && (namespacePaths(view).length > 0 || isStrict(view)))
     throw new KonorError(
       'KONOR_ENGINE_DENIED',
@@ -111,14 +115,14 @@ function violationsOf(
         request,
         document,
         documents,
-        (...form) => void attempt({ check: 'form', path }, () => refuseUnfitValues(...form)),
+        (...form) => void attempt({ check: 'form', path }, () => rejectInvalidValues(...form)),
       ),
     )
   })
   const pendingOrders = new Map(orders.map(({ path, order }) => [path, order]))
   // A reference to an operation that failed to parse is not a violation of its own.
   const unread = new Set(documents.map(({ name }) => name).filter(path => !pendingOrders.has(path)))
-  const person = personOf(view, by)
+  const person = userOf(view, by)
   // Only allowed references count. A cycle through a forbidden one would reveal the references of a hidden deployment.
   const linked = new Map(pendingOrders)
   for (const placed of orders) {

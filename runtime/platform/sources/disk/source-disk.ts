@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path'
 import { unreadableFile } from '../../../../actors/vocabulary/errors/unreadable-file.ts'
 import { BRANCH_DEFAULT, type SourceSpec } from '../../../core/contract/source-views.ts'
 import { CommitFiles, type Entry } from '../../../lib/git/commit-files.ts'
-import { writtenFor } from '../../../lib/git/delivered-file.ts'
+import { deploymentPathInHeader } from '../../../lib/git/delivered-file.ts'
 import { GitMirror } from '../../../lib/git/git-mirror.ts'
 import { type FoundFile, listFolder, manifestsIn, refuseLarge, unreadable } from './source-folder.ts'
 
@@ -39,11 +39,11 @@ export interface SourceDisk {
 
 /** Stores a clone of each repository under `sources/` in the data directory. A missing clone is recreated. */
 export function createSourceDisk(dataDir: string): SourceDisk {
-  const homeOf = (name: string): string => resolve(dataDir, 'sources', name)
+  const directoryOf = (name: string): string => resolve(dataDir, 'sources', name)
   return {
     read: request =>
-      isPlainFolder(request.spec) ? readFolder(request) : readRepository(request, homeOf(request.name)),
-    forget: name => rm(homeOf(name), { recursive: true, force: true }),
+      isPlainFolder(request.spec) ? readFolder(request) : readRepository(request, directoryOf(request.name)),
+    forget: name => rm(directoryOf(name), { recursive: true, force: true }),
     secretIn,
   }
 }
@@ -108,7 +108,7 @@ async function removeDelivered(root: string): Promise<void> {
   for (const file of (await listFolder(root)).candidates.map(name => join(root, name))) {
     // A symlink may point to a file that was already removed.
     const text = existsSync(file) ? await readFile(file, 'utf8') : ''
-    if (writtenFor(text) !== undefined) await rm(file)
+    if (deploymentPathInHeader(text) !== undefined) await rm(file)
   }
 }
 

@@ -8,7 +8,7 @@ function caseOf(group: object, ...nodes: readonly Partial<GroupNodeView>[]) {
   const steady = { name: 'web', state: 'steady', committed: { revision: 4 }, held: [], counts }
   const odd = nodes.map((one, at) => ({ node: `n${at}`, liveness: 'alive', active: 3, ...one }))
   return groupCase(
-    { oddNodes: () => odd } as unknown as StateReads,
+    { divergedNodes: () => odd } as unknown as StateReads,
     { ...steady, ...group } as unknown as GroupView,
   )
 }

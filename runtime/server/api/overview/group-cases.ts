@@ -5,7 +5,7 @@ import type { GroupNodeView, GroupView } from '../../../core/contract/views.ts'
 import { waveText } from '../../../core/contract/wave-text.ts'
 import type { NeedKind } from '../../../core/contract/need-kinds.ts'
 import { canKeepRunning } from '../../../core/kinds/group/held.ts'
-import { spreadOf } from '../../../core/kinds/group/spread.ts'
+import { revisionProgressOf } from '../../../core/kinds/group/spread.ts'
 import { firstLineOf } from '../../../core/contract/change-message.ts'
 import { type Cause, isUserRollback, rejectingNodes } from '../../../core/contract/cause.ts'
 
@@ -41,7 +41,7 @@ export function groupCase(reads: StateReads, group: GroupView): Case | undefined
   if (rollout !== undefined && candidate !== undefined) {
     const { revision, job, startedAt: at, needsPerson, waitsFor } = rollout
     const refusing =
-      (rollout.counts['rejected'] ?? 0) > 0 ? named(reads, name, refusalOf(revision)) : undefined
+      (rollout.counts['rejected'] ?? 0) > 0 ? listNodeFindings(reads, name, refusalOf(revision)) : undefined
     const about = { revision, job, at }
     // A freeze is reported once, not for each group that it blocks.
     if (state !== 'paused' && (!needsPerson || group.frozen !== undefined))
@@ -72,13 +72,13 @@ export function groupCase(reads: StateReads, group: GroupView): Case | undefined
     })
   }
   if (committed === null || group.counts.has >= group.counts.live) return undefined
-  const drift = named(reads, name, driftOf(committed.revision))
+  const drift = listNodeFindings(reads, name, driftOf(committed.revision))
   return drift === undefined ? undefined : one('group-drifted', drift)
 }
 
 /** Describes the rollout's progress, for a user who decides whether to continue it. */
 function progressText(group: GroupView): string {
-  const { done, of, words } = spreadOf(group)
+  const { done, of, words } = revisionProgressOf(group)
   const wave = group.rollout?.wave
   const nodes = `${of.toLocaleString('en')} ${of === 1 ? 'node' : 'nodes'}`
   const reach = `${words === 'applied' ? 'applied on' : 'delivered to'} ${done.toLocaleString('en')} of ${nodes}`
@@ -98,20 +98,20 @@ function refusalOf(revision: number): Finding {
 function driftOf(revision: number): Finding {
   return ({ liveness, draining, active, progress, fallback }) => {
     if (liveness !== 'alive' || draining === true || active === null || active === revision) return undefined
-    const isComing = progress?.revision === revision && progress.phase !== 'rejected'
-    if (isComing && fallback === undefined) return undefined
+    const isInProgress = progress?.revision === revision && progress.phase !== 'rejected'
+    if (isInProgress && fallback === undefined) return undefined
     const why = fallback?.reason ?? progress?.reason
     return `serves revision ${active} instead of ${revision}${why === undefined ? '' : ` (${why})`}`
   }
 }
 
 /** Lists the first few nodes with a finding, each as `NODE: WHAT`. */
-function named(
+function listNodeFindings(
   reads: StateReads,
   group: string,
   finding: Finding,
 ): Pick<CaseView, 'reason' | 'nodes'> | undefined {
-  const found = reads.oddNodes(group).flatMap(one => {
+  const found = reads.divergedNodes(group).flatMap(one => {
     const what = finding(one)
     return what === undefined ? [] : [{ node: one.node, text: `${one.node}: ${what}` }]
   })

@@ -38,7 +38,7 @@ export interface NeedsInput {
  * Returns everything that is stalled or failed and needs manual action, most severe first. The result's size is
  * bounded.
  */
-export async function needsOf({ reads, requests, upgrades, now }: NeedsInput): Promise<NeedsView> {
+export async function collectNeeds({ reads, requests, upgrades, now }: NeedsInput): Promise<NeedsView> {
   const groups = reads.groups(ALL).items
   const { cases: deployments, uncompared } = await deploymentCases(reads)
   const own = [

@@ -4,14 +4,14 @@ import { isoTime } from '../../../lib/ports/iso-time.ts'
 import { ALL, groupCase } from './group-cases.ts'
 
 /** Maximum rollouts, and deployments, listed individually. */
-const MOVING_MAX = 6
+const IN_PROGRESS_MAX = 6
 const UNREACHABLE_MAX = 5
 
 /**
  * Returns what is in progress, and counts of the rest. A group that needs attention counts as neither moving nor
  * steady.
  */
-export async function overviewOf(reads: StateReads): Promise<OverviewView> {
+export async function buildOverview(reads: StateReads): Promise<OverviewView> {
   const all = reads.groups(ALL).items
   const groups = all.filter(group => groupCase(reads, group) === undefined)
   const moving = groups.filter(({ state }) => state !== 'steady')
@@ -24,7 +24,7 @@ export async function overviewOf(reads: StateReads): Promise<OverviewView> {
     .slice(0, UNREACHABLE_MAX)
     .map(({ name, liveness, sinceMs }) => ({ name, liveness, since: isoTime(sinceMs) }))
   const { next: _, ...deployments } = await reads.deployments(
-    { limit: MOVING_MAX },
+    { limit: IN_PROGRESS_MAX },
     { state: ['changing', 'deleting'] },
   )
   return {
@@ -32,7 +32,7 @@ export async function overviewOf(reads: StateReads): Promise<OverviewView> {
       all: all.length,
       steady: groups.length - moving.length,
       moving: moving.length,
-      items: moving.slice(0, MOVING_MAX),
+      items: moving.slice(0, IN_PROGRESS_MAX),
     },
     deployments,
     nodes: { counts, away: unreachable },

@@ -56,11 +56,11 @@ export async function search(searched: SearchInput, text: string, limit: number)
   }
   for (const kind of FOUND_KINDS) found[kind] ??= best(kind, candidates[kind] ?? [], words, limit)
   const kinds = FOUND_KINDS.filter(kind => (found[kind]?.count ?? 0) > 0)
-  const isWhole = ({ name }: FoundView): number => Number(rankOf(name, words) === 0)
+  const exactMatchRank = ({ name }: FoundView): number => Number(rankOf(name, words) === 0)
   return {
     items: kinds
       .flatMap(kind => found[kind]?.items ?? [])
-      .sort((one, other) => isWhole(other) - isWhole(one)),
+      .sort((one, other) => exactMatchRank(other) - exactMatchRank(one)),
     counts: Object.fromEntries(kinds.map(kind => [kind, found[kind]?.count])),
     unseen: [
       ...unseen,
@@ -89,7 +89,7 @@ function candidatesOf({ reads, keys, requests }: SearchInput) {
     configset: lists.ConfigSets.items.map(({ path }) => ({ name: path })),
     offer: lists.offers.items.map(({ name, about }) => ({ name, detail: about })),
     policy: lists.policies.items.map(({ name }) => ({ name })),
-    person: peopleOf(keys, lists.jobs.items),
+    person: usersOf(keys, lists.jobs.items),
     request: requests.items.map(({ id, state, title, authors, base }) => ({
       name: id,
       state,
@@ -114,7 +114,7 @@ function jobCandidate({ id, kind, state, by, message, groups, deployments = [] }
 }
 
 /** Returns API keys, and signed-in users who made a recent change. */
-function peopleOf(keys: readonly ApiKeyView[], jobs: readonly JobView[]): readonly Candidate[] {
+function usersOf(keys: readonly ApiKeyView[], jobs: readonly JobView[]): readonly Candidate[] {
   const signedIn = new Set(jobs.map(({ by }) => by).filter(by => by.startsWith('person/')))
   return [
     ...keys.map(({ id, state, person, teams }) => ({

@@ -1,6 +1,6 @@
 import type { FastifyInstance } from 'fastify'
 import type { ApiContext } from '../api-context.ts'
-import { historyRequest, pageRequest, sealPage } from '../cursor.ts'
+import { historyRequest, pageRequest, withOpaqueCursor } from '../cursor.ts'
 import { requireActorAccess } from '../guard-reads.ts'
 import { atQuery, historyAtQuery, readerOf, readsAt, disconnectSignal } from '../consistency.ts'
 import { pageOf } from '../schemas/components.ts'
@@ -24,7 +24,7 @@ export function actorRoutes(app: FastifyInstance, context: ApiContext): void {
     answers: { 200: pageOf('Actor') },
     async handler(request, reply) {
       const reads = await readsAt(context, request, reply)
-      return sealPage('actors', reads.actors(pageRequest('actors', request.query), request.query))
+      return withOpaqueCursor('actors', reads.actors(pageRequest('actors', request.query), request.query))
     },
   })
 
@@ -52,7 +52,7 @@ export function actorRoutes(app: FastifyInstance, context: ApiContext): void {
       const { address } = request.params
       requireActorAccess(readerOf(context, request), address)
       const list = `actors/${address}/events`
-      return sealPage(list, await control.actorEvents(address, historyRequest(list, request.query)))
+      return withOpaqueCursor(list, await control.actorEvents(address, historyRequest(list, request.query)))
     },
   })
 }

@@ -1,5 +1,5 @@
 import type { FastifyInstance } from 'fastify'
-import { type Address, kindOf, restOf } from '../../../../actors/vocabulary/address.ts'
+import { type Address, kindOf, pathAfterKind } from '../../../../actors/vocabulary/address.ts'
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
 import type { AuditView } from '../../../core/contract/views.ts'
@@ -20,7 +20,7 @@ import { pathSchema } from '../../../core/manifest/schemas.ts'
 import type { ApiContext } from '../api-context.ts'
 import { guardedAudit } from '../guard-audit.ts'
 import { assertConfigPath } from '../parse-request.ts'
-import { pageRequest, sealPage, seqIn } from '../cursor.ts'
+import { pageRequest, withOpaqueCursor, seqIn } from '../cursor.ts'
 import { requirePathAccess, guardReads } from '../guard-reads.ts'
 import { readerOf } from '../consistency.ts'
 import { requiredVersion } from '../representations.ts'
@@ -147,7 +147,7 @@ function auditRoute(app: FastifyInstance, context: ApiContext): void {
       const page = await guardedAudit(context.control, reader, pageRequest(list, request.query), { keep })
       const reads = guardReads(context.control, reader)
       const items = await Promise.all(page.items.map(entry => eventsOf(reads, entry, namespace)))
-      return sealPage(list, { items: items.flat(), next: page.next })
+      return withOpaqueCursor(list, { items: items.flat(), next: page.next })
     },
   })
 }
@@ -161,7 +161,7 @@ function isAbout(data: CborValue, namespace: string): boolean {
 }
 
 function isBelow(address: string, namespace: string): boolean {
-  const path = `/${restOf(address as Address)}`
+  const path = `/${pathAfterKind(address as Address)}`
   const isAtPath = ['configset', 'namespace', 'rule', 'schema'].includes(kindOf(address as Address))
   return isAtPath && (path === namespace || path.startsWith(`${namespace}/`))
 }
@@ -177,14 +177,18 @@ async function eventsOf(reads: StateReads, entry: AuditView, namespace: string) 
     outcome,
     actor: {
       type: kindOf(actor as Address),
-      id: restOf(actor as Address),
+      id: pathAfterKind(actor as Address),
       ...(ip === undefined ? {} : { ip }),
     },
   }
   const sets = setsBelow(entry, namespace)
   if (sets.length === 0)
     return [
-      { ...common, action: entry.action, resource: { namespace: `/${restOf(entry.resource as Address)}` } },
+      {
+        ...common,
+        action: entry.action,
+        resource: { namespace: `/${pathAfterKind(entry.resource as Address)}` },
+      },
     ]
   const { id: requestId } = (detail['request'] ?? {}) as { readonly id?: string }
   const workflow = requestId === undefined ? {} : { workflow: { requestId, state: 'published' } }

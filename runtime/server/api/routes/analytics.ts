@@ -5,7 +5,7 @@ import type { ApiContext } from '../api-context.ts'
 import { requireListed, listed } from '../guard-reads.ts'
 import { callerOf } from '../authenticate.ts'
 import { readerOf } from '../consistency.ts'
-import { pageRequest, sealPage } from '../cursor.ts'
+import { pageRequest, withOpaqueCursor } from '../cursor.ts'
 import { pageOf } from '../schemas/components.ts'
 import { nameParam, pageQuery, query, addRoute } from '../schemas/route-schema.ts'
 import { array, object, oneOf, ref, type Schema, text } from '../../../core/manifest/json-schema.ts'
@@ -65,7 +65,7 @@ function healthRoutes(app: FastifyInstance, { control }: ApiContext): void {
     async handler(request) {
       const { sort: order, ...page } = request.query
       const list = `analytics/nodes/${order}`
-      return sealPage(
+      return withOpaqueCursor(
         list,
         control.fleetHealth(pageRequest(list, page), order, listedNodes(control, request)),
       )
@@ -82,7 +82,7 @@ function shareRoutes(app: FastifyInstance, { control }: ApiContext): void {
     answers: { 200: pageOf('VersionShare') },
     config: { answeredBy: 'leader' },
     handler: async request =>
-      sealPage(
+      withOpaqueCursor(
         'versions',
         control.versions(pageRequest('versions', request.query), listedNodes(control, request)),
       ),
@@ -96,7 +96,7 @@ function shareRoutes(app: FastifyInstance, { control }: ApiContext): void {
     answers: { 200: pageOf('PlatformShare') },
     config: { answeredBy: 'leader' },
     handler: async request =>
-      sealPage(
+      withOpaqueCursor(
         'platforms',
         control.platforms(pageRequest('platforms', request.query), listedNodes(control, request)),
       ),
@@ -127,9 +127,9 @@ function alertRoutes(app: FastifyInstance, { control }: ApiContext): void {
         const kind = given === 'drift-check-failing' ? 'unlooked-deployments' : given
         const reader = readerOf({ control }, request)
         const filter = { ...(state === undefined ? {} : { state }), ...(kind === undefined ? {} : { kind }) }
-        return sealPage(
+        return withOpaqueCursor(
           list,
-          control.alerts(pageRequest(list, page), filter, address => reader.sees(address)),
+          control.alerts(pageRequest(list, page), filter, address => reader.mayList(address)),
         )
       },
     })

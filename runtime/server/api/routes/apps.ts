@@ -5,9 +5,9 @@ import { APP_ACTIONS, type AppAction } from '../../../network/links/protocol.ts'
 import { closed, nullable, ref, text } from '../../../core/manifest/json-schema.ts'
 import type { ApiContext } from '../api-context.ts'
 import { readerOf } from '../consistency.ts'
-import { allRoutesHave } from '../route-facts.ts'
+import { setRouteDefaults } from '../route-facts.ts'
 import { callerOf } from '../authenticate.ts'
-import { pageRequest, sealPage } from '../cursor.ts'
+import { pageRequest, withOpaqueCursor } from '../cursor.ts'
 import { pageOf } from '../schemas/components.ts'
 import { pageQuery, addRoute } from '../schemas/route-schema.ts'
 
@@ -30,11 +30,11 @@ const SUMMARIES: Readonly<Record<AppAction, string>> = {
 
 /** Routes for the Git-deployed applications that agents manage. */
 export function appRoutes(app: FastifyInstance, { control }: ApiContext): void {
-  allRoutesHave(app, { answeredBy: 'leader' })
+  setRouteDefaults(app, { answeredBy: 'leader' })
   // An application's status quotes output from its containers.
   const readableNode = (request: FastifyRequest<ByName>): string => {
     const { node } = request.params
-    if (!readerOf({ control }, request).reads(nodeAddress(node)))
+    if (!readerOf({ control }, request).mayReadText(nodeAddress(node)))
       throw viewDenied(`the applications of node ${node}`)
     return node
   }
@@ -47,9 +47,9 @@ export function appRoutes(app: FastifyInstance, { control }: ApiContext): void {
     answers: { 200: pageOf('App') },
     async handler(request) {
       const reader = readerOf({ control }, request)
-      return sealPage(
+      return withOpaqueCursor(
         'apps',
-        control.apps(pageRequest('apps', request.query), node => reader.reads(nodeAddress(node))),
+        control.apps(pageRequest('apps', request.query), node => reader.mayReadText(nodeAddress(node))),
       )
     },
   })

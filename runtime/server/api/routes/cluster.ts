@@ -2,7 +2,7 @@ import type { FastifyInstance, FastifyRequest } from 'fastify'
 import type { ApiContext } from '../api-context.ts'
 import { readerOf } from '../consistency.ts'
 import { requireClusterWide } from '../guard-reads.ts'
-import { allRoutesHave } from '../route-facts.ts'
+import { setRouteDefaults } from '../route-facts.ts'
 import { callerOf } from '../authenticate.ts'
 import { addRoute } from '../schemas/route-schema.ts'
 import { array, boolean, closed, object, ref, text } from '../../../core/manifest/json-schema.ts'
@@ -11,7 +11,7 @@ import { LINK_CENTRALS_MAX, LINK_TEXT_LENGTH_MAX } from '../../../network/links/
 import { announcedSchema, type CentralView, handOverSchema } from '../../../core/contract/fleet-views.ts'
 
 const tag = 'cluster'
-const answers = { 200: object({ frozen: boolean }) }
+const responses = { 200: object({ frozen: boolean }) }
 const FREEZE_ACTIONS = [
   ['freeze', 'Freeze the cluster: pause all new rollouts'],
   ['thaw', 'Thaw the cluster'],
@@ -23,7 +23,7 @@ export function clusterRoutes(app: FastifyInstance, { control }: ApiContext): vo
     access: 'authenticated',
     tag,
     summary: 'Get the freeze status of the cluster',
-    answers,
+    answers: responses,
     handler: async () => ({ frozen: control.frozen() }),
   })
 
@@ -32,7 +32,7 @@ export function clusterRoutes(app: FastifyInstance, { control }: ApiContext): vo
       access: 'command',
       tag,
       summary,
-      answers,
+      answers: responses,
       config: { hasNoRateLimit: true },
       async handler(request) {
         await control[action](callerOf(request))
@@ -107,7 +107,7 @@ export function centralsOf({ centrals, control, clock }: ApiContext) {
 
 /** Routes for gossip status and key rotation. */
 export function gossipRoutes(app: FastifyInstance, { control }: ApiContext): void {
-  allRoutesHave(app, { answeredBy: 'leader' })
+  setRouteDefaults(app, { answeredBy: 'leader' })
   addRoute(app, 'GET', '/api/v1/gossip', {
     access: 'filtered',
     tag: 'gossip',

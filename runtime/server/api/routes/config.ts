@@ -4,10 +4,10 @@ import type { StateReads } from '../../../core/contract/reads.ts'
 import type { EntryChange } from '../../../core/contract/writes.ts'
 import { previewResponse, respondWithJob } from '../respond-with-job.ts'
 import type { ApiContext } from '../api-context.ts'
-import { allRoutesHave } from '../route-facts.ts'
+import { setRouteDefaults } from '../route-facts.ts'
 import { callerOf } from '../authenticate.ts'
 import { assertConfigPath } from '../parse-request.ts'
-import { type PageQuery, pageRequest, sealCursor, sealPage } from '../cursor.ts'
+import { type PageQuery, pageRequest, encodeCursor, withOpaqueCursor } from '../cursor.ts'
 import { requiredVersion, JSON_TYPE, RAW_TYPE, sendConfiguration, YAML_TYPE } from '../representations.ts'
 import { atQuery, readsAt } from '../consistency.ts'
 import { pageOf } from '../schemas/components.ts'
@@ -53,7 +53,7 @@ const revealQuery = {
 const versionQuery = { version: { ...integer, description: 'an earlier version of the ConfigSet' } }
 
 export function configRoutes(app: FastifyInstance, context: ApiContext): void {
-  allRoutesHave(app, { holdsValues: true })
+  setRouteDefaults(app, { holdsValues: true })
   readPaths(app, context)
 
   addRoute(app, 'GET', '/api/v1/config/:path/:key', {
@@ -84,7 +84,7 @@ export function configRoutes(app: FastifyInstance, context: ApiContext): void {
 
 function readPaths(app: FastifyInstance, context: ApiContext): void {
   const listSets = (reads: StateReads, prefix: string, page: PageQuery) =>
-    sealPage('config', reads.paths(prefix, pageRequest('config', page)))
+    withOpaqueCursor('config', reads.paths(prefix, pageRequest('config', page)))
   for (const url of ['/api/v1/config', '/api/v1/config/'])
     addRoute(app, 'GET', url, {
       access: 'filtered',
@@ -257,7 +257,7 @@ export function historyRoutes(app: FastifyInstance, context: ApiContext): void {
       const page = pageRequest(list, query)
       const reads = await readsAt(context, request, reply)
       const includesChanges = query.changes === true || query.key !== undefined
-      return sealPage(
+      return withOpaqueCursor(
         list,
         includesChanges ? await reads.changes(path, page, query.key) : reads.history(path, page),
       )
@@ -290,5 +290,5 @@ async function pageOfEntries(
   const last = taken.at(-1)
   const isEnd = last === undefined || last === keys.at(-1)
   const items = taken.map(key => ({ key, value: view.entries[key] ?? null }))
-  return { view, page: { items, next: isEnd ? null : sealCursor(list, `${view.version}:${last}`) } }
+  return { view, page: { items, next: isEnd ? null : encodeCursor(list, `${view.version}:${last}`) } }
 }

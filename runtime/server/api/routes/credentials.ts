@@ -13,7 +13,7 @@ import type { ApiContext } from '../api-context.ts'
 import { readerOf } from '../consistency.ts'
 import { listed } from '../guard-reads.ts'
 import { callerOf } from '../authenticate.ts'
-import { pageRequest, sealPage } from '../cursor.ts'
+import { pageRequest, withOpaqueCursor } from '../cursor.ts'
 import { pageOf } from '../schemas/components.ts'
 import { nameParam, pageQuery, addRoute } from '../schemas/route-schema.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
@@ -59,7 +59,7 @@ export function keyRoutes(app: FastifyInstance, context: ApiContext): void {
     query: pageQuery(),
     answers: { 200: pageOf('ApiKey') },
     handler: async request =>
-      sealPage(
+      withOpaqueCursor(
         'keys',
         control.apiKeys(pageRequest('keys', request.query), listed(readerOf(context, request), 'key')),
       ),
@@ -84,7 +84,7 @@ export function keyRoutes(app: FastifyInstance, context: ApiContext): void {
     params: { id: text() },
     answers: { 204: null },
     async handler(request, reply) {
-      await control.allowPerson(request.params.id, callerOf(request))
+      await control.allowUser(request.params.id, callerOf(request))
       return reply.status(204).send()
     },
   })
@@ -160,7 +160,7 @@ export function tokenRoutes(app: FastifyInstance, context: ApiContext): void {
     query: pageQuery(),
     answers: { 200: pageOf('Token') },
     handler: async request =>
-      sealPage(
+      withOpaqueCursor(
         'tokens',
         control.tokens(pageRequest('tokens', request.query), listed(readerOf(context, request), 'token')),
       ),

@@ -15,7 +15,7 @@ import { respondWithJob } from '../respond-with-job.ts'
 import type { ApiContext } from '../api-context.ts'
 import { callerOf, clientOf, isCredentialValid } from '../authenticate.ts'
 import { atQuery, readsAt, disconnectSignal } from '../consistency.ts'
-import { type PageQuery, pageRequest, sealPage } from '../cursor.ts'
+import { type PageQuery, pageRequest, withOpaqueCursor } from '../cursor.ts'
 import { EVENT_STREAM, beginStream } from '../event-stream.ts'
 import { assertConfigPath } from '../parse-request.ts'
 import { requiredVersion, JSON_TYPE, negotiate } from '../representations.ts'
@@ -51,7 +51,7 @@ export function catalogRoutes(app: FastifyInstance, context: ApiContext): void {
     async handler(request, reply) {
       const reads = await readsAt(context, request, reply)
       const page = pageRequest('catalog', request.query)
-      return sealPage('catalog', reads.catalog(page, request.query.search))
+      return withOpaqueCursor('catalog', reads.catalog(page, request.query.search))
     },
   })
 
@@ -104,7 +104,7 @@ function listRoute(app: FastifyInstance, context: ApiContext): void {
       const list = filter.sort === 'trouble' ? `${tag} by trouble` : tag
       const reads = await readsAt(context, request, reply)
       const found = await reads.deployments(pageRequest(list, request.query), filter)
-      return { ...found, ...sealPage(list, found) }
+      return { ...found, ...withOpaqueCursor(list, found) }
     },
   })
 }

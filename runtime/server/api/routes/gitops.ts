@@ -9,7 +9,7 @@ import type { ApiContext } from '../api-context.ts'
 import { guardedAudit } from '../guard-audit.ts'
 import { callerOf } from '../authenticate.ts'
 import { readerOf, readsAt } from '../consistency.ts'
-import { historyRequest, pageRequest, sealPage } from '../cursor.ts'
+import { historyRequest, pageRequest, withOpaqueCursor } from '../cursor.ts'
 import { assertConfigPath } from '../parse-request.ts'
 import { jobResponses, pageQuery, addRoute } from '../schemas/route-schema.ts'
 import { maySeeSource, syncSource } from './sources.ts'
@@ -38,7 +38,7 @@ function statusRoute(app: FastifyInstance, context: ApiContext): void {
       const sources = context.control.sources({ limit: PAGE_ITEMS_MAX }).items
       const reads = await readsAt(context, request, reply)
       const found = await reads.deployments(pageRequest(tag, request.query), { delivered: true })
-      return { sources: sources.filter(one => maySeeSource(reader, one)), ...sealPage(tag, found) }
+      return { sources: sources.filter(one => maySeeSource(reader, one)), ...withOpaqueCursor(tag, found) }
     },
   })
 }
@@ -95,7 +95,7 @@ function historyRoute(app: FastifyInstance, context: ApiContext): void {
         deployment: resource.slice('deployment'.length),
         ...detail,
       }))
-      return sealPage('commits', { items, next: found.next })
+      return withOpaqueCursor('commits', { items, next: found.next })
     },
   })
 }

@@ -1,6 +1,6 @@
 import type { FastifyInstance } from 'fastify'
 import type { ApiContext } from '../api-context.ts'
-import { pageRequest, sealPage } from '../cursor.ts'
+import { pageRequest, withOpaqueCursor } from '../cursor.ts'
 import { requiredVersion, JSON_TYPE, sendConfiguration, YAML_TYPE } from '../representations.ts'
 import { atQuery, readerOf, readsAt } from '../consistency.ts'
 import { requireListed } from '../guard-reads.ts'
@@ -28,7 +28,7 @@ export function groupRoutes(app: FastifyInstance, context: ApiContext): void {
       const { name } = request.params
       const list = `groups/${name}/revisions`
       const reads = await readsAt(context, request, reply)
-      return sealPage(list, reads.groupRevisions(name, pageRequest(list, request.query)))
+      return withOpaqueCursor(list, reads.groupRevisions(name, pageRequest(list, request.query)))
     },
   })
 
@@ -56,7 +56,7 @@ export function groupRoutes(app: FastifyInstance, context: ApiContext): void {
       const { name } = request.params
       const list = `groups/${name}/nodes`
       const reads = await readsAt(context, request, reply)
-      return sealPage(list, reads.groupNodes(name, pageRequest(list, request.query), request.query))
+      return withOpaqueCursor(list, reads.groupNodes(name, pageRequest(list, request.query), request.query))
     },
   })
 

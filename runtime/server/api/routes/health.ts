@@ -22,7 +22,7 @@ export function healthRoutes(app: FastifyInstance, { control, centrals }: ApiCon
     answers: { 200: ref('Health'), 503: ref('Health') },
     async handler(_request, reply) {
       const health = control.health()
-      const role = health.role ?? (centrals?.leads() === false ? 'following' : 'leading')
+      const role = health.role ?? (centrals?.isLeader() === false ? 'following' : 'leading')
       return reply.status(health.ready ? 200 : 503).send({ ...health, role })
     },
   })

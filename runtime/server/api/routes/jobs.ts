@@ -6,7 +6,7 @@ import type { StateReads } from '../../../core/contract/reads.ts'
 import type { JobView } from '../../../core/contract/views.ts'
 import type { ApiContext } from '../api-context.ts'
 import { callerOf } from '../authenticate.ts'
-import { pageRequest, sealPage } from '../cursor.ts'
+import { pageRequest, withOpaqueCursor } from '../cursor.ts'
 import { atQuery, readerOf, readsAt } from '../consistency.ts'
 import { pageOf } from '../schemas/components.ts'
 import {
@@ -48,7 +48,7 @@ export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
       const { diff, ...filter } = request.query
       const { items, next } = reads.jobs(limitedForDiffs(pageRequest('jobs', request.query), diff), filter)
       const jobs = await Promise.all(items.map(job => withSummary(reads, job)))
-      return sealPage('jobs', {
+      return withOpaqueCursor('jobs', {
         items: diff ? await withDiffs(reads, jobs, ({ id }) => id, filter) : jobs,
         next,
       })

@@ -4,7 +4,7 @@ import { ref } from '../../../core/manifest/json-schema.ts'
 import { respondWithJob } from '../respond-with-job.ts'
 import type { ApiContext } from '../api-context.ts'
 import { callerOf } from '../authenticate.ts'
-import { pageRequest, sealPage } from '../cursor.ts'
+import { pageRequest, withOpaqueCursor } from '../cursor.ts'
 import { requiredVersion } from '../representations.ts'
 import { atQuery, readsAt } from '../consistency.ts'
 import { pageOf } from '../schemas/components.ts'
@@ -31,7 +31,7 @@ function routesOf(
     query: pageQuery(atQuery),
     answers: { 200: pageOf(kind) },
     handler: async (request, reply) =>
-      sealPage(tag, list(await readsAt(context, request, reply), pageRequest(tag, request.query))),
+      withOpaqueCursor(tag, list(await readsAt(context, request, reply), pageRequest(tag, request.query))),
   })
 
   addRoute(app, 'GET', `${url}/:name`, {

@@ -3,7 +3,7 @@ import { nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { ApiContext } from '../api-context.ts'
 import { callerOf } from '../authenticate.ts'
-import { pageRequest, sealPage } from '../cursor.ts'
+import { pageRequest, withOpaqueCursor } from '../cursor.ts'
 import { atQuery, readerOf, readsAt } from '../consistency.ts'
 import { redactNode } from '../redact.ts'
 import { pageOf } from '../schemas/components.ts'
@@ -37,7 +37,7 @@ export function nodeRoutes(app: FastifyInstance, context: ApiContext): void {
     answers: { 200: pageOf('Node') },
     async handler(request, reply) {
       const reads = await readsAt(context, request, reply)
-      return sealPage('nodes', reads.nodes(pageRequest('nodes', request.query)))
+      return withOpaqueCursor('nodes', reads.nodes(pageRequest('nodes', request.query)))
     },
   })
 

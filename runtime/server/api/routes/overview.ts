@@ -9,8 +9,8 @@ import { callerOf } from '../authenticate.ts'
 import { atQuery, readerOf, readsAt } from '../consistency.ts'
 import { listed, shownRequest } from '../guard-reads.ts'
 import { ALL } from '../overview/group-cases.ts'
-import { type NeedsInput, needsOf } from '../overview/needs.ts'
-import { overviewOf } from '../overview/overview.ts'
+import { type NeedsInput, collectNeeds } from '../overview/needs.ts'
+import { buildOverview } from '../overview/overview.ts'
 import { NEWEST_MAX, search } from '../overview/search.ts'
 import { query, addRoute } from '../schemas/route-schema.ts'
 import { withBlockers } from './requests.ts'
@@ -30,7 +30,7 @@ export function overviewRoutes(app: FastifyInstance, context: ApiContext): void 
     query: query(atQuery),
     answers: { 200: needsSchema },
     handler: async (request, reply) =>
-      needsOf(await collectNeedsInput(context, request, await readsAt(context, request, reply))),
+      collectNeeds(await collectNeedsInput(context, request, await readsAt(context, request, reply))),
   })
 
   addRoute(app, 'GET', '/api/v1/overview', {
@@ -39,7 +39,7 @@ export function overviewRoutes(app: FastifyInstance, context: ApiContext): void 
     summary: 'List the rollouts and deployments in progress, with counts for the rest',
     query: query(atQuery),
     answers: { 200: overviewSchema },
-    handler: async (request, reply) => overviewOf(await readsAt(context, request, reply)),
+    handler: async (request, reply) => buildOverview(await readsAt(context, request, reply)),
   })
 
   addRoute(app, 'GET', '/api/v1/search', {
@@ -88,7 +88,7 @@ async function collectNeedsInput(
   if ('at' in (request.query as object)) return { reads, requests, upgrades }
   const now = {
     isFrozen: control.frozen(),
-    alerts: control.alerts(ALL, { state: 'raised' }, address => reader.sees(address)).items,
+    alerts: control.alerts(ALL, { state: 'raised' }, address => reader.mayList(address)).items,
     sources: control.sources(ALL).items.filter(source => maySeeSource(reader, source)),
   }
   return { reads, requests, upgrades, now }

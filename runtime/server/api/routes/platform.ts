@@ -3,7 +3,7 @@ import { ref, text } from '../../../core/manifest/json-schema.ts'
 import type { ApiContext } from '../api-context.ts'
 import { atQuery, readerOf, readsAt } from '../consistency.ts'
 import { requireListed } from '../guard-reads.ts'
-import { pageRequest, sealPage } from '../cursor.ts'
+import { pageRequest, withOpaqueCursor } from '../cursor.ts'
 import { assertConfigPath } from '../parse-request.ts'
 import { pageOf } from '../schemas/components.ts'
 import { nameParam, pageQuery, query, addRoute } from '../schemas/route-schema.ts'
@@ -38,7 +38,7 @@ export function quotaRoutes(app: FastifyInstance, context: ApiContext): void {
     answers: { 200: pageOf('Quota') },
     async handler(request, reply) {
       const reads = await readsAt(context, request, reply)
-      return sealPage('quotas', reads.quotas(pageRequest('quotas', request.query)))
+      return withOpaqueCursor('quotas', reads.quotas(pageRequest('quotas', request.query)))
     },
   })
 
@@ -52,7 +52,7 @@ export function quotaRoutes(app: FastifyInstance, context: ApiContext): void {
     async handler(request, reply) {
       const team = requireListed(readerOf(context, request), 'team', request.params.name)
       const reads = await readsAt(context, request, reply)
-      return sealPage('quotas', reads.teamQuotas(team, pageRequest('quotas', request.query)))
+      return withOpaqueCursor('quotas', reads.teamQuotas(team, pageRequest('quotas', request.query)))
     },
   })
 

@@ -8,7 +8,7 @@ import { guardReads, requireActorAccess, requireFullAccess } from '../guard-read
 import { historyAtQuery, readerOf, disconnectSignal } from '../consistency.ts'
 import { pageQuery, query, addRoute } from '../schemas/route-schema.ts'
 import { momentSchema, recordDetailSchema, recordsSchema } from '../../../core/contract/record-views.ts'
-import { historyRequest, sealPage } from '../cursor.ts'
+import { historyRequest, withOpaqueCursor } from '../cursor.ts'
 import { pageOf } from '../schemas/components.ts'
 import { diffQuery, limitedForDiffs, withDiffs } from '../with-diffs.ts'
 
@@ -31,7 +31,7 @@ export function recordRoutes(app: FastifyInstance, context: ApiContext): void {
           'KONOR_API_INVALID_REQUEST',
           'time: expected a timestamp such as 2026-03-01T12:00:00Z',
         )
-      return control.moment(wallMs)
+      return control.recordAtTime(wallMs)
     },
   })
 
@@ -89,11 +89,11 @@ export function auditRoutes(app: FastifyInstance, context: ApiContext): void {
       const reader = readerOf(context, request)
       const page = limitedForDiffs(historyRequest('audit', query), query.diff)
       const found = await guardedAudit(context.control, reader, page, query)
-      if (query.diff !== true) return sealPage('audit', found)
+      if (query.diff !== true) return withOpaqueCursor('audit', found)
       const items = await withDiffs(guardReads(context.control, reader), found.items, ({ detail }) =>
         'sets' in detail ? String(detail['job']) : undefined,
       )
-      return sealPage('audit', { ...found, items })
+      return withOpaqueCursor('audit', { ...found, items })
     },
   })
 }

@@ -8,7 +8,7 @@ import {
 } from '../../../core/rehearsals/rehearsal-spec.ts'
 import type { Rehearsals } from '../../../core/rehearsals/rehearsals.ts'
 import type { ApiContext } from '../api-context.ts'
-import { allRoutesHave } from '../route-facts.ts'
+import { setRouteDefaults } from '../route-facts.ts'
 import {
   EVENT_HEARTBEAT_MS,
   EVENT_STALL_MS_MAX,
@@ -66,7 +66,7 @@ const body = closed(
 
 /** Routes for rehearsals, which run in the background on this central and are stored in memory. */
 export function rehearsalRoutes(app: FastifyInstance, context: ApiContext): void {
-  allRoutesHave(app, { answeredBy: 'leader' })
+  setRouteDefaults(app, { answeredBy: 'leader' })
   addRoute(app, 'POST', '/api/v1/rehearsals', {
     access: 'command',
     tag,

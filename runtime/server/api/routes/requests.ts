@@ -22,10 +22,10 @@ import { ifSpec } from '../../../core/contract/document-views.ts'
 import { pathSchema } from '../../../core/manifest/schemas.ts'
 import type { ApiContext } from '../api-context.ts'
 import { viewDenied } from '../../../core/governance/reader.ts'
-import { allRoutesHave } from '../route-facts.ts'
+import { setRouteDefaults } from '../route-facts.ts'
 import { MANIFEST_BODY_BYTES_MAX } from '../../../core/contract/rest-terms.ts'
-import { callerOf, callerOfSecond } from '../authenticate.ts'
-import { pageRequest, sealPage } from '../cursor.ts'
+import { callerOf, callerForSecondWrite } from '../authenticate.ts'
+import { pageRequest, withOpaqueCursor } from '../cursor.ts'
 import { shownRequest, shownRequestDiff } from '../guard-reads.ts'
 import { atQuery, readerOf, readsAt } from '../consistency.ts'
 import { pageOf } from '../schemas/components.ts'
@@ -60,7 +60,7 @@ const body = closed({}, fields)
 
 /** Routes for change requests: drafts, reviews, approvals and publishing. */
 export function requestRoutes(app: FastifyInstance, context: ApiContext): void {
-  allRoutesHave(app, { holdsValues: true })
+  setRouteDefaults(app, { holdsValues: true })
   const { control } = context
   addRoute(app, 'POST', '/api/v1/requests', {
     access: 'command',
@@ -96,7 +96,7 @@ export function requestRoutes(app: FastifyInstance, context: ApiContext): void {
       const caller = callerOf(request)
       const found = await control.editRequest(id, contentOf(request.body), caller)
       return request.body.submit === true && found.state !== 'pending-review'
-        ? control.stepRequest(id, 'submit', {}, callerOfSecond(caller))
+        ? control.stepRequest(id, 'submit', {}, callerForSecondWrite(caller))
         : found
     },
   })
@@ -147,8 +147,8 @@ export function submitDraft(
   id: string,
   caller: Caller,
 ): Promise<RequestView> {
-  return control.stepRequest(id, 'submit', {}, callerOfSecond(caller)).catch((thrown: unknown) => {
-    throw keptAsDraft(thrown, id)
+  return control.stepRequest(id, 'submit', {}, callerForSecondWrite(caller)).catch((thrown: unknown) => {
+    throw savedAsDraftError(thrown, id)
   })
 }
 
@@ -180,7 +180,7 @@ function readRoutes(app: FastifyInstance, context: ApiContext): void {
       const reads = await readsAt(context, request, reply)
       const found = await reads.requests(pageRequest('requests', page), filter)
       const items = found.items.map(one => withBlockers(context, request, shownRequest(reader, one)))
-      return sealPage('requests', { ...found, items })
+      return withOpaqueCursor('requests', { ...found, items })
     },
   })
 
@@ -263,7 +263,7 @@ export function whoAmIRoute(app: FastifyInstance, { control }: ApiContext): void
       const { about } = request.query
       const reader = readerOf({ control }, request)
       // A denial would name the paths of the group or node.
-      const isHidden = about !== undefined && /^(group|node)\//.test(about) && !reader.sees(about)
+      const isHidden = about !== undefined && /^(group|node)\//.test(about) && !reader.mayList(about)
       const unless = isHidden ? viewDenied(about).message : about && control.blocker(caller.principal, about)
       return { ...control.whoAmI(caller), ...(unless ? { unless } : {}) }
     },
@@ -316,7 +316,7 @@ async function readVisibleRequest(
  * A request that fails to submit remains a draft. Point its author to it, so that they fix it instead of creating
  * another.
  */
-function keptAsDraft(thrown: unknown, id: string): unknown {
+function savedAsDraftError(thrown: unknown, id: string): unknown {
   if (!isKonorError(thrown)) return thrown
   const { code, message, details, errors } = thrown
   const withDraftHint = `${message}. The request was saved as a draft: konor request show ${id}`

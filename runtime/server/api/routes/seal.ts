@@ -2,7 +2,7 @@ import type { FastifyInstance } from 'fastify'
 import type { ApiContext } from '../api-context.ts'
 import { readerOf } from '../consistency.ts'
 import { requireClusterWide, requirePathAccess } from '../guard-reads.ts'
-import { allRoutesHave } from '../route-facts.ts'
+import { setRouteDefaults } from '../route-facts.ts'
 import { callerOf } from '../authenticate.ts'
 import { addRoute } from '../schemas/route-schema.ts'
 import { anyValue, closed, mapOf, object, text } from '../../../core/manifest/json-schema.ts'
@@ -14,7 +14,7 @@ const tag = 'seal'
 /** Routes for the keys of sealed values. */
 export function sealRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
-  allRoutesHave(app, { answeredBy: 'leader' })
+  setRouteDefaults(app, { answeredBy: 'leader' })
   addRoute(app, 'GET', '/api/v1/seal', {
     access: 'filtered',
     tag,

@@ -32,7 +32,7 @@ async function startTwo(t: ExecutionContext) {
   const central = await startTestCentral(t)
   const reader = await central.root('POST', 'keys', { name: 'reader', readOnly: true })
   const [secret, ended] = [nodeRandom.bytes(32), new EndedSessions(clock)]
-  const centrals = { ...fakeCentrals(), leads: () => isLed }
+  const centrals = { ...fakeCentrals(), isLeader: () => isLed }
   const start = () => {
     const sessions = new Sessions({ secret, clock, random: nodeRandom, ended })
     return serveApi(t, central, { clock, sessions, centrals })

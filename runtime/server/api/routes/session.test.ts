@@ -3,7 +3,7 @@ import type { Clock } from '../../../lib/ports/clock.ts'
 import { nodeClock } from '../../../lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../../lib/ports/node/node-random.ts'
 import { EndedSessions } from '../sessions/ended-sessions.ts'
-import { PROLONG_AFTER_MS, SESSION_MS, Sessions } from '../sessions/sessions.ts'
+import { EXTEND_AFTER_MS, SESSION_MS, Sessions } from '../sessions/sessions.ts'
 import { SIGN_IN_CODE_MS } from '../sessions/sign-in.ts'
 import { serveApi, startTestCentral } from '../../../../simulations/kit/central.test.kit.ts'
 
@@ -100,9 +100,9 @@ test('a session lasts twelve hours from its last use', async t => {
   const first = cookieOf(await signIn(url, { apiKey: rootKey }))
   const getSession = (cookie: string) => fetch(`${url}/api/v1/session`, { headers: { cookie } })
   t.is((await getSession(first)).headers.get('set-cookie'), null)
-  clock.forward(SESSION_MS - PROLONG_AFTER_MS)
+  clock.forward(SESSION_MS - EXTEND_AFTER_MS)
   const prolonged = await getSession(first)
-  clock.forward(PROLONG_AFTER_MS)
+  clock.forward(EXTEND_AFTER_MS)
   t.is((await getSession(first)).status, 401)
   t.is((await getSession(cookieOf(prolonged))).status, 200)
 })

@@ -1,12 +1,12 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import { type Address, restOf } from '../../../../actors/vocabulary/address.ts'
+import { type Address, pathAfterKind } from '../../../../actors/vocabulary/address.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { array, closed, object, text, time } from '../../../core/manifest/json-schema.ts'
 import { apiKeyDigest } from '../../../core/contract/access-views.ts'
 import type { AuthenticatedCaller, CredentialHolder } from '../../../core/contract/caller.ts'
 import { resumedSessionSchema, ticketSchema, sessionSchema } from '../../../core/contract/session-views.ts'
 import type { ApiContext } from '../api-context.ts'
-import { inNoTeam, verifyOrDeny } from '../authenticate.ts'
+import { noTeamError, verifyOrDeny } from '../authenticate.ts'
 import { addRoute } from '../schemas/route-schema.ts'
 import {
   clearSessionCookie,
@@ -21,7 +21,7 @@ import { centralsOf } from './cluster.ts'
 const RETURNED_LENGTH_MAX = 8_192
 
 const tag = 'session'
-const answers = { 200: sessionSchema }
+const responses = { 200: sessionSchema }
 
 const signInBody = {
   ...closed(
@@ -48,7 +48,7 @@ export function sessionRoutes(app: FastifyInstance, context: ApiContext): void {
     tag,
     summary: 'Sign in a browser and set a session cookie',
     body: signInBody,
-    answers,
+    answers: responses,
     config: { needsNoJournal: true },
     async handler(request, reply) {
       const { apiKey, code = '', returned } = request.body
@@ -67,7 +67,7 @@ export function sessionRoutes(app: FastifyInstance, context: ApiContext): void {
     access: 'authenticated',
     tag,
     summary: 'Get the current session',
-    answers,
+    answers: responses,
     config: { needsNoJournal: true },
     async handler(request, reply) {
       const { principal, session } = request
@@ -164,13 +164,19 @@ async function finishSignIn(
 ) {
   const { control, sessions, options } = context
   if (options.identity === undefined) throw new KonorError('KONOR_API_NOT_FOUND', NO_PROVIDER)
-  const memory = sessions.signIns.in(request.headers.cookie)
+  const memory = sessions.signIns.fromCookies(request.headers.cookie)
   if (memory === undefined)
     return app.deny(request, reply, 'the sign-in expired or was not started in this browser: sign in again')
-  const vouched = await verifyOrDeny(app, request, reply, options.identity.finish(returned, memory))
-  const principal = await control.meet(vouched)
-  if (principal === undefined) throw inNoTeam(vouched)
-  return startSession(context, request, reply, { person: restOf(principal.principal as Address) }, principal)
+  const verified = await verifyOrDeny(app, request, reply, options.identity.finish(returned, memory))
+  const principal = await control.authenticateUser(verified)
+  if (principal === undefined) throw noTeamError(verified)
+  return startSession(
+    context,
+    request,
+    reply,
+    { person: pathAfterKind(principal.principal as Address) },
+    principal,
+  )
 }
 
 const NO_PROVIDER = 'SSO is not configured: central was started without --oidc-issuer'
@@ -258,7 +264,7 @@ function sessionView(
 ) {
   const warning = control.health().role === 'looking' ? RECOVERY_MODE_WARNING : own
   return {
-    name: restOf(principal as Address),
+    name: pathAfterKind(principal as Address),
     role: scopes.includes('admin') ? 'admin' : 'viewer',
     csrf: sessions.csrfOf(session),
     ...(warning === undefined ? {} : { warning }),

@@ -8,7 +8,7 @@ import { respondWithJob } from '../respond-with-job.ts'
 import type { ApiContext } from '../api-context.ts'
 import { callerOf } from '../authenticate.ts'
 import { readerOf } from '../consistency.ts'
-import { pageRequest, sealPage } from '../cursor.ts'
+import { pageRequest, withOpaqueCursor } from '../cursor.ts'
 import { requiredVersion } from '../representations.ts'
 import { pageOf } from '../schemas/components.ts'
 import { forceQuery, jobResponses, nameParam, pageQuery, query, addRoute } from '../schemas/route-schema.ts'
@@ -25,7 +25,7 @@ const config = { answeredBy: 'leader' } as const
 /** A Source's problems quote its documents, and a Source without an owner can hold documents of all teams. */
 export function maySeeSource(reader: Reader, { name, status }: SourceView): boolean {
   return (
-    reader.sees(addressNamed('source', name)) &&
+    reader.mayList(addressNamed('source', name)) &&
     !status.documents.some(({ address }) => reader.mentionsHidden(address))
   )
 }
@@ -54,7 +54,7 @@ export function sourceRoutes(app: FastifyInstance, context: ApiContext): void {
     async handler(request) {
       const reader = readerOf(context, request)
       const { items, next } = control.sources(pageRequest(tag, request.query))
-      return sealPage(tag, { items: items.filter(source => maySeeSource(reader, source)), next })
+      return withOpaqueCursor(tag, { items: items.filter(source => maySeeSource(reader, source)), next })
     },
   })
 

@@ -3,7 +3,7 @@ import { flagsSchema, valuesSchema } from '../../../core/contract/value-views.ts
 import { text } from '../../../core/manifest/json-schema.ts'
 import type { ApiContext } from '../api-context.ts'
 import { atQuery, readsAt } from '../consistency.ts'
-import { pageRequest, sealPage } from '../cursor.ts'
+import { pageRequest, withOpaqueCursor } from '../cursor.ts'
 import { assertConfigPath } from '../parse-request.ts'
 import { JSON_TYPE, sendConfiguration, YAML_TYPE } from '../representations.ts'
 import { pageOf } from '../schemas/components.ts'
@@ -37,7 +37,10 @@ export function valueRoutes(app: FastifyInstance, context: ApiContext): void {
       const path = assertConfigPath(request.params.path)
       const list = `usage${path}`
       const reads = await readsAt(context, request, reply)
-      return sealPage(list, await reads.pathUsage(path, pageRequest(list, request.query), request.query.key))
+      return withOpaqueCursor(
+        list,
+        await reads.pathUsage(path, pageRequest(list, request.query), request.query.key),
+      )
     },
   })
 

@@ -21,7 +21,7 @@ type QueryOf<Of> = Partial<ValuesOf<Of>> & {
 }
 
 /** Response schemas by status. `null` means no body. */
-type Answers = Readonly<Record<number, Schema | null>>
+type ResponseSchemas = Readonly<Record<number, Schema | null>>
 
 /** The types of a validated request. */
 interface Parts<Params, Query, Body> {
@@ -41,7 +41,7 @@ interface Route<Params, Query, Body> extends Pick<
   readonly query?: Schema<Query>
   readonly params?: Params
   readonly body?: Schema<Body>
-  readonly answers: Answers
+  readonly answers: ResponseSchemas
   /** Response media types. Defaults to JSON. */
   readonly produces?: readonly string[]
   /**
@@ -88,7 +88,7 @@ export function addRoute<Params extends Members, Query, Body>(
 }
 
 /** Describes a route's responses, including the common problem response. */
-function responsesOf(answers: Answers, produces: readonly string[] = [JSON_TYPE]): object {
+function responsesOf(answers: ResponseSchemas, produces: readonly string[] = [JSON_TYPE]): object {
   const response: Record<string, unknown> = {
     default: {
       description: 'An error (RFC 9457 problem details)',

@@ -12,7 +12,7 @@ import { SIGN_IN_MS, SignInStates } from './sign-in.ts'
 /** Session lifetime after its last use. */
 export const SESSION_MS = 12 * 60 * 60 * 1000
 /** A session is extended only after this long, so that not every response sets a cookie. */
-export const PROLONG_AFTER_MS = 10 * 60 * 1000
+export const EXTEND_AFTER_MS = 10 * 60 * 1000
 
 const ID_BYTES = 16
 const DIGEST_BYTES = 32
@@ -65,7 +65,7 @@ export class Sessions {
   }
 
   /** Returns the session in a `Cookie` header, unless it has expired or ended. */
-  in(cookies: string | undefined): BrowserSession | undefined {
+  fromCookies(cookies: string | undefined): BrowserSession | undefined {
     const session = this.#open(cookieIn(cookies, this.cookieName) ?? '')
     return session !== undefined && this.#clock.wallMs() < session.untilMs && this.isOpen(session)
       ? session
@@ -81,10 +81,10 @@ export class Sessions {
    * Returns the extended session if an extension is due. SSO sessions are never extended, because the identity
    * provider may have revoked the user's access.
    */
-  prolonged(session: BrowserSession): BrowserSession | undefined {
+  extendIfDue(session: BrowserSession): BrowserSession | undefined {
     if ('person' in session.holder) return undefined
     const untilMs = this.#clock.wallMs() + SESSION_MS
-    return untilMs - session.untilMs < PROLONG_AFTER_MS ? undefined : { ...session, untilMs }
+    return untilMs - session.untilMs < EXTEND_AFTER_MS ? undefined : { ...session, untilMs }
   }
 
   /** Ends the session for every copy of its cookie. */

@@ -63,7 +63,7 @@ export class SignInStates {
     return this.#seal.seal(Buffer.from(JSON.stringify({ ...memory, untilMs })))
   }
 
-  in(cookies: string | undefined): SignInState | undefined {
+  fromCookies(cookies: string | undefined): SignInState | undefined {
     const plain = this.#seal.open(cookieIn(cookies, this.cookieName) ?? '')
     if (plain === undefined) return undefined
     const { untilMs, ...memory } = JSON.parse(plain.toString('utf8')) as SignInState & { untilMs: number }

@@ -82,7 +82,7 @@ export class AppsRegistry {
     return found.sort((a, b) => (keyOfApp(a) < keyOfApp(b) ? -1 : 1))
   }
 
-  one(node: string, name: string): AppView {
+  get(node: string, name: string): AppView {
     const found = this.list().find(app => app.node === node && app.name === name)
     if (found !== undefined) return found
     throw new KonorError(
@@ -148,16 +148,16 @@ export function appsControl(
         { items: registry.list().filter(({ node }) => keep(node)), keyOf: keyOfApp, view: app => app },
         page,
       ),
-    app: (node, name) => registry.one(node, name),
+    app: (node, name) => registry.get(node, name),
     async controlApp(request, caller: Caller) {
-      registry.one(request.node, request.app)
+      registry.get(request.node, request.app)
       // The journal authorizes and audits the action.
       const { node, app, action, to = null } = request
       await submitPlain(context, caller, 'steer-app', { node, app, action, to })
       const idempotency = idempotencyOf(caller)
       const once = idempotency === null ? {} : { request: digestOf([idempotency.key, idempotency.digest]) }
       await registry.control({ ...request, ...once }, send)
-      return registry.one(request.node, request.app)
+      return registry.get(request.node, request.app)
     },
   }
 }

@@ -9,10 +9,12 @@ export function betterLeader(
   name: string,
   except?: string,
 ): string | undefined {
-  const missedBy = (one: string): number =>
+  const countUnableToReach = (one: string): number =>
     statuses.filter(({ unreached }) => unreached?.includes(one)).length
   const [best] = statuses
     .filter(one => one.unable === undefined && one.name !== except)
-    .toSorted((a, b) => missedBy(a.name) - missedBy(b.name))
-  return best !== undefined && missedBy(best.name) < missedBy(name) ? best.name : undefined
+    .toSorted((a, b) => countUnableToReach(a.name) - countUnableToReach(b.name))
+  return best !== undefined && countUnableToReach(best.name) < countUnableToReach(name)
+    ? best.name
+    : undefined
 }

@@ -3,7 +3,7 @@ import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { Control } from '../../../core/contract/control.ts'
 import type { SealingLeader } from '../../../core/leader/leader.ts'
 import type { LogService } from '../../../journal/stream/log-service.ts'
-import type { Centrals, Unsent } from '../../api/api-context.ts'
+import type { Centrals, UnsentReason } from '../../api/api-context.ts'
 import { Replica, type ReplicaOptions, type ReplicaRole } from '../compose-replica.ts'
 import { WriteWatch } from '../operations/write-watch.ts'
 import type { HealthCheck } from '../reads/health-view.ts'
@@ -27,14 +27,14 @@ import { SwitchingControl } from './switching-control.ts'
  */
 const TERM_MS_MIN = 20_000
 /** The centrals detect one fault at different times, so the leader acts only on a choice that has lasted this long. */
-const CHOICE_MS_MIN = 2_500
+const PREFERRED_LEADER_MS_MIN = 2_500
 /**
  * An overloaded leader also misses probes, but its successor would inherit the load. After a timer that is `LAG_MS`
- * late, the leader therefore waits for `LAG_HOLD_MS`, and at most until the choice has lasted `CHOICE_MS_MAX`.
+ * late, the leader therefore waits for `LAG_HOLD_MS`, and at most until the choice has lasted `PREFERRED_LEADER_MS_MAX`.
  */
 const LAG_MS = 500
 const LAG_HOLD_MS = 10_000
-const CHOICE_MS_MAX = 45_000
+const PREFERRED_LEADER_MS_MAX = 45_000
 
 export interface CentralRolesOptions extends Omit<LogHealthOptions, 'onDenied'> {
   readonly service: MonitoredLog & Pick<LogService, 'broadcast' | 'listen'>
@@ -73,7 +73,7 @@ export class CentralRoles {
   /** In monotonic time. */
   #termFromMs = 0
   /** The central that should lead instead of this one, and since when. */
-  #choice: { readonly name: string; readonly sinceMs: number } | undefined
+  #preferredLeader: { readonly name: string; readonly sinceMs: number } | undefined
   /** The last epoch after which it left the claim to a central that more centrals reach. */
   #deferredEpoch: number | undefined
   #laggedAtMs = -Infinity
@@ -91,7 +91,7 @@ export class CentralRoles {
       secret,
       clock,
       own: () => this.#status(),
-      onTick: lagMs => this.#review(lagMs),
+      onTick: lagMs => this.#reviewLeadership(lagMs),
     })
     this.#switching = new SwitchingControl({
       current: () => this.replica?.control,
@@ -103,12 +103,12 @@ export class CentralRoles {
     this.centrals = {
       list: () => centralViews(this.#registry.list(), this.#registry.leader()),
       urls: () => this.#registry.urls(),
-      leads: () => this.#leads(),
+      isLeader: () => this.#isLeader(),
       leaderUrl: () => this.#registry.leader()?.url,
       seal: text =>
         createHmac('sha256', secret).update(`konorkestra/passed-on/v1\n${text}`).digest('base64url'),
       refusal: () => this.#log.refusal(),
-      unreachedLeader: () => this.#unreachedLeader(),
+      whyLeaderUnreachable: () => this.#whyLeaderUnreachable(),
       isAbandoned: () => this.#isAbandoned,
       staleMs: () => this.#registry.staleMs,
       handOver: (caller, to) => this.#started?.handOver.request(caller, to) ?? Promise.reject(noRole()),
@@ -211,27 +211,34 @@ export class CentralRoles {
     return false
   }
 
-  #review(lagMs: number): void {
+  #reviewLeadership(lagMs: number): void {
     if (lagMs > LAG_MS) this.#laggedAtMs = this.#options.clock.monotonicMs()
     const isStale = this.#registry.staleMs !== undefined
     // Event readers then reconnect, and learn of the change from the new response.
     if (isStale !== this.#wasStale) this.#switching.switched()
     this.#wasStale = isStale
-    this.#giveWay()
+    this.#handOverToBetterLeader()
     this.#started?.handOver
       .serveRequests()
       .catch((err: unknown) => this.#options.logger.warn({ err }, 'a requested handover failed'))
   }
 
   /** Hands over to a central that more centrals reach. */
-  #giveWay(): void {
+  #handOverToBetterLeader(): void {
     const { clock, logger } = this.#options
     const nowMs = clock.monotonicMs()
-    const own = this.#leads() ? this.#started?.name : undefined
+    const own = this.#isLeader() ? this.#started?.name : undefined
     const name = own === undefined ? undefined : betterLeader(this.#registry.list(), own)
-    if (name !== this.#choice?.name) this.#choice = name === undefined ? undefined : { name, sinceMs: nowMs }
-    if (this.#choice === undefined || nowMs - this.#choice.sinceMs < CHOICE_MS_MIN) return
-    const isBusy = nowMs - this.#laggedAtMs < LAG_HOLD_MS && nowMs - this.#choice.sinceMs < CHOICE_MS_MAX
+    if (name !== this.#preferredLeader?.name)
+      this.#preferredLeader = name === undefined ? undefined : { name, sinceMs: nowMs }
+    if (
+      this.#preferredLeader === undefined ||
+      nowMs - this.#preferredLeader.sinceMs < PREFERRED_LEADER_MS_MIN
+    )
+      return
+    const isBusy =
+      nowMs - this.#laggedAtMs < LAG_HOLD_MS &&
+      nowMs - this.#preferredLeader.sinceMs < PREFERRED_LEADER_MS_MAX
     if (isBusy || nowMs - this.#termFromMs < TERM_MS_MIN) return
     logger.warn({ successor: name }, 'other centrals cannot reach this leader; handing over')
     this.#stepDown(name)
@@ -245,7 +252,7 @@ export class CentralRoles {
       .map(one => ({ name: one.name, rest: one.url, link: linkOf(one, addresses?.link ?? '') }))
   }
 
-  #unreachedLeader(): Unsent | undefined {
+  #whyLeaderUnreachable(): UnsentReason | undefined {
     const leader = this.#registry.leader()
     const failure = leader && this.#probes.failure(leader.name, 'rest')
     return leader && failure && { leaderUrl: leader.url, ...failure }
@@ -257,7 +264,7 @@ export class CentralRoles {
       .catch((err: unknown) => this.#options.logger.warn({ err }, 'could not step down gracefully'))
   }
 
-  #leads(): boolean {
+  #isLeader(): boolean {
     return this.#started?.replica.role === 'leads' && !this.#started.handOver.isUnderWay
   }
 
@@ -270,7 +277,7 @@ export class CentralRoles {
     const unreached = this.#probes.unreached.filter(one => this.#registry.has(one))
     return {
       name,
-      role: this.#leads() ? 'leading' : 'following',
+      role: this.#isLeader() ? 'leading' : 'following',
       epoch: position.epoch,
       seq: position.seq,
       ...addresses,
@@ -284,7 +291,7 @@ export class CentralRoles {
 
   #healthChecks(): readonly HealthCheck[] {
     const writes = this.#writes.check()
-    return [leaderCheck(this.#registry, this.#unreachedLeader()), ...this.#log.checks(writes.ok), writes]
+    return [leaderCheck(this.#registry, this.#whyLeaderUnreachable()), ...this.#log.checks(writes.ok), writes]
   }
 }
 

@@ -3,7 +3,7 @@ import type { LogService } from '../../../journal/stream/log-service.ts'
 import type { CancelTimer, Clock } from '../../../lib/ports/clock.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import type { CentralView } from '../../../core/contract/fleet-views.ts'
-import type { Unsent } from '../../api/api-context.ts'
+import type { UnsentReason } from '../../api/api-context.ts'
 import { unsentText } from '../../api/forwarder.ts'
 import type { HealthCheck } from '../reads/health-view.ts'
 import { SignedMessages } from './signed-messages.ts'
@@ -82,11 +82,11 @@ export class CentralsRegistry {
   readonly #urls = new Set<string>()
   readonly #stopListening: () => void
   #cancel: CancelTimer = () => {}
-  #naming: ReceivedStatus | undefined
+  #successorStatus: ReceivedStatus | undefined
   /** When the newest leader status arrived whose records this central has folded. A leader receives its own. */
   #currentAtMs: number
   /** The oldest leader status whose records it has not folded yet. */
-  #awaited: ReceivedStatus | undefined
+  #unfoldedLeaderStatus: ReceivedStatus | undefined
   #lastLeader: string | undefined
 
   constructor(options: CentralsRegistryOptions) {
@@ -126,7 +126,7 @@ export class CentralsRegistry {
 
   /** Returns the successor that the leader of `epoch` recently named. */
   successorAfter(epoch: number): string | undefined {
-    const naming = this.#naming
+    const naming = this.#successorStatus
     if (naming?.status.epoch !== epoch) return undefined
     return this.#options.clock.monotonicMs() - naming.atMs < SUCCESSOR_MS
       ? naming.status.successor
@@ -186,7 +186,7 @@ export class CentralsRegistry {
     if (status === undefined) return
     const received = { status, atMs: this.#options.clock.monotonicMs() }
     this.#received.set(status.name, received)
-    if (status.successor !== undefined) this.#naming = received
+    if (status.successor !== undefined) this.#successorStatus = received
     if (status.role === 'leading') this.#compareWith(received)
     if (this.#links.size < ADDRESSES_MAX) this.#links.add(status.link)
     if (this.#urls.size < ADDRESSES_MAX) this.#urls.add(status.url)
@@ -197,9 +197,12 @@ export class CentralsRegistry {
     // A replaced leader still receives its own status, which proves nothing.
     if (own === undefined || received.status.epoch < Math.max(own.epoch, this.leader()?.epoch ?? 0)) return
     this.#lastLeader = received.status.name
-    const folded = [received, this.#awaited].find(one => one !== undefined && one.status.seq <= own.seq)
+    const folded = [received, this.#unfoldedLeaderStatus].find(
+      one => one !== undefined && one.status.seq <= own.seq,
+    )
     if (folded !== undefined) this.#currentAtMs = folded.atMs
-    if (folded !== undefined || this.#awaited === undefined) this.#awaited = received
+    if (folded !== undefined || this.#unfoldedLeaderStatus === undefined)
+      this.#unfoldedLeaderStatus = received
   }
 }
 
@@ -233,15 +236,15 @@ export function centralViews(
 /** Checks the registry for a current leader, because a follower's folded epoch does not show whether one exists. */
 export function leaderCheck(
   registry: Pick<CentralsRegistry, 'leader' | 'list'>,
-  unreached?: Unsent,
+  unreached?: UnsentReason,
 ): HealthCheck {
   const leader = registry.leader()
   if (unreached !== undefined) return { name: 'leader', ok: false, detail: unsentText(unreached) }
   if (leader !== undefined)
     return { name: 'leader', ok: true, detail: `${leader.name} is the leader, epoch ${leader.epoch}` }
   const statuses = registry.list()
-  const isHopeless = statuses.length > 0 && statuses.every(({ unable }) => unable !== undefined)
-  const outlook = isHopeless
+  const canNoneLead = statuses.length > 0 && statuses.every(({ unable }) => unable !== undefined)
+  const outlook = canNoneLead
     ? statuses.map(({ name, unable }) => `${name} cannot lead: ${unable}`).join('; ')
     : 'failover is expected within seconds'
   return { name: 'leader', ok: false, detail: `no leader; ${outlook}` }

@@ -1,12 +1,12 @@
 import test from 'ava'
-import type { Recorded, SealingLeader } from '../../../core/leader/leader.ts'
+import type { RecordedInput, SealingLeader } from '../../../core/leader/leader.ts'
 import { throwsCode } from '../../../journal/throws-code.test.kit.ts'
 import { nodeClock } from '../../../lib/ports/node/node-clock.ts'
 import { failFastOnLostLog } from './fail-fast-on-lost-log.ts'
 
 test('a waiting write fails with an undecided outcome when the log is lost', async t => {
-  const recorded: Recorded = { body: {}, timeline: 1, seq: 7 }
-  const journal: ((recorded: Recorded) => void)[] = []
+  const recorded: RecordedInput = { body: {}, timeline: 1, seq: 7 }
+  const journal: ((recorded: RecordedInput) => void)[] = []
   const leader = { submit: () => new Promise(resolve => journal.push(resolve)) } as unknown as SealingLeader
   let isLost = false
   const { submit } = failFastOnLostLog(leader, { isLost: () => isLost, clock: nodeClock })

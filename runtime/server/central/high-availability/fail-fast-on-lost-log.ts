@@ -1,6 +1,6 @@
 import type { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import type { Recorded, SealingLeader } from '../../../core/leader/leader.ts'
-import { undecided } from '../../../core/contract/problem.ts'
+import type { RecordedInput, SealingLeader } from '../../../core/leader/leader.ts'
+import { outcomeUnknownError } from '../../../core/contract/problem.ts'
 import type { CancelTimer, Clock } from '../../../lib/ports/clock.ts'
 
 /** Interval for checking whether the log is lost while a write is waiting. */
@@ -22,7 +22,7 @@ export function failFastOnLostLog(leader: SealingLeader, { isLost, clock }: Lost
   let cancel: CancelTimer | undefined
   const poll = (): void => {
     cancel = undefined
-    if (isLost()) for (const reject of waiting) reject(undecided())
+    if (isLost()) for (const reject of waiting) reject(outcomeUnknownError())
     else if (waiting.size > 0) cancel = clock.startTimer(POLL_INTERVAL_MS, poll)
   }
   return {
@@ -36,7 +36,7 @@ export function failFastOnLostLog(leader: SealingLeader, { isLost, clock }: Lost
       return leader.position
     },
     submit(prepare, isControl) {
-      return new Promise<Recorded>((resolve, reject) => {
+      return new Promise<RecordedInput>((resolve, reject) => {
         waiting.add(reject)
         cancel ??= clock.startTimer(POLL_INTERVAL_MS, poll)
         const settled = leader.submit(prepare, isControl)

@@ -1,4 +1,4 @@
-import { bindBoth } from '../../../network/gossip/udp/bind-both.ts'
+import { bindUdpAndTcp } from '../../../network/gossip/udp/bind-both.ts'
 import {
   formatGossipAddress,
   type GossipAddress,
@@ -41,7 +41,7 @@ export async function holdGossipPort(bind: string, mayMove = false): Promise<Hel
     onError: () => user.streams?.onError(),
   }
   const bindAt = (at: GossipAddress) =>
-    bindBoth(
+    bindUdpAndTcp(
       at,
       address => nodeSockets.listen(address, handlers),
       address => nodeSockets.bindDatagrams(address),

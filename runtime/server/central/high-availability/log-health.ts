@@ -74,13 +74,13 @@ export class LogHealth {
    * messages and depose them forever.
    */
   get unable(): string | undefined {
-    const missing = this.#vital()
+    const missing = this.#missingVitalPermissions()
     return missing.length === 0 ? undefined : describeMissing(missing)
   }
 
   /** Returns the reason why this central cannot write now, if one is known. */
   refusal(): KonorError | undefined {
-    const missing = this.#vital()
+    const missing = this.#missingVitalPermissions()
     return missing.length === 0 ? this.#lost() : permissionsMissing(missing)
   }
 
@@ -130,7 +130,7 @@ export class LogHealth {
     )
   }
 
-  #vital(): readonly Permission[] {
+  #missingVitalPermissions(): readonly Permission[] {
     return this.#permissions.missing.filter(({ isVital }) => isVital)
   }
 }
@@ -163,11 +163,11 @@ export interface StorageWatchOptions {
 export class StorageWatch {
   readonly condition: Condition = {
     kind: 'log-storage',
-    whyOver: 'NATS has enough free storage again',
-    evaluate: () => this.#fills && (this.#isLow ? [{ subject: CLUSTER, summary: this.detail }] : []),
+    clearReason: 'NATS has enough free storage again',
+    evaluate: () => this.#usages && (this.#isLow ? [{ subject: CLUSTER, summary: this.detail }] : []),
   }
   readonly #options: StorageWatchOptions
-  #fills: readonly StorageUsage[] | undefined
+  #usages: readonly StorageUsage[] | undefined
   #isLow = false
   #cancel: CancelTimer = () => {}
   #isStopped = false
@@ -179,7 +179,7 @@ export class StorageWatch {
 
   /** Describes the last reported storage use. */
   get detail(): string {
-    const fills = this.#fills
+    const fills = this.#usages
     if (fills === undefined) return 'the NATS servers have not reported their storage use yet'
     const figures = fills.map(describe).join('; ')
     if (this.#isLow)
@@ -206,10 +206,10 @@ export class StorageWatch {
   #update(fills: readonly StorageUsage[]): void {
     const { logger, metrics } = this.#options
     const wasLow = this.#isLow
-    this.#fills = fills
-    this.#isLow = fills.some(fill => shareOf(fill) >= (wasLow ? CLEAR_AT_SHARE : WARN_AT_SHARE))
+    this.#usages = fills
+    this.#isLow = fills.some(fill => usedShareOf(fill) >= (wasLow ? CLEAR_AT_SHARE : WARN_AT_SHARE))
     if (this.#isLow && !wasLow) logger.warn({}, this.detail)
-    if (wasLow && !this.#isLow) logger.info({}, `${this.condition.whyOver}: ${this.detail}`)
+    if (wasLow && !this.#isLow) logger.info({}, `${this.condition.clearReason}: ${this.detail}`)
     metrics.resetGauge('konor_log_storage_bytes')
     metrics.resetGauge('konor_log_storage_max_bytes')
     for (const { of, usedBytes, maxBytes } of fills) {
@@ -219,14 +219,15 @@ export class StorageWatch {
   }
 }
 
-function shareOf({ usedBytes, maxBytes = Infinity }: StorageUsage): number {
+function usedShareOf({ usedBytes, maxBytes = Infinity }: StorageUsage): number {
   return usedBytes / maxBytes
 }
 
 function describe(fill: StorageUsage): string {
   const { of, usedBytes, maxBytes } = fill
   const mib = (bytes: number): string => `${(bytes / MIB).toFixed(1)} MiB`
-  const bound = maxBytes === undefined ? '' : ` of ${mib(maxBytes)} (${Math.floor(100 * shareOf(fill))} %)`
+  const bound =
+    maxBytes === undefined ? '' : ` of ${mib(maxBytes)} (${Math.floor(100 * usedShareOf(fill))} %)`
   const amount = `${mib(usedBytes)}${bound}`
   return of === 'server' ? `the journal uses ${amount} on each server` : `the account uses ${amount}`
 }

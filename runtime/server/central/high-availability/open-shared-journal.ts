@@ -17,7 +17,7 @@ export async function openSharedJournal(
   const journal = new StreamJournal({ service, clock, random, logger, faults })
   closers.push(() => journal.close())
   if (await journal.isUnfinishedCopy()) throw unfinishedCopy('on NATS')
-  if (keepHistoryMs === undefined || service.canCut) return journal
+  if (keepHistoryMs === undefined || service.canTruncate) return journal
   throw new KonorError(
     'KONOR_CLI_USAGE',
     "cannot use --keep-history: an earlier version created the journal's stream with deny_purge, which NATS cannot remove",

@@ -1,6 +1,6 @@
 import type { CancelTimer, Clock } from '../../../lib/ports/clock.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
-import type { Unsent } from '../../api/api-context.ts'
+import type { UnsentReason } from '../../api/api-context.ts'
 import type { CentralStatus } from './centrals-registry.ts'
 
 /** The interval between probes of one port, and the timeout of each. */
@@ -12,7 +12,7 @@ const REMEMBER_MS = 300_000
 
 /** Writes travel to the REST port, and agents are relayed to the link port. */
 export type PeerPort = 'rest' | 'link'
-export type ProbeFailure = Pick<Unsent, 'code' | 'reason'>
+export type ProbeFailure = Pick<UnsentReason, 'code' | 'reason'>
 
 /** Connects to an address once. Resolves with undefined if it responds. Never rejects. */
 export type ProbePort = (

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { parseLinkAddress } from '../../../network/links/link.ts'
-import { unsentBy } from '../../api/forward-to-leader.ts'
+import { unsentReasonOf } from '../../api/forward-to-leader.ts'
 import { PROBE_TIMED_OUT, type ProbeFailure, type ProbePort } from './peer-probes.ts'
 
 /** Probes the REST port with the request for liveness, and the link port with a connection that sends nothing. */
@@ -11,7 +11,7 @@ export const probePort: ProbePort = async (port, address, signal) => {
   } catch (thrown) {
     if (signal.aborted) return PROBE_TIMED_OUT
     const { code = 'unknown', message: reason } = thrown as NodeJS.ErrnoException
-    const unsent = unsentBy(thrown, address)
+    const unsent = unsentReasonOf(thrown, address)
     return unsent === undefined ? { code, reason } : { code: unsent.code, reason: unsent.reason }
   }
 }

@@ -18,7 +18,7 @@ export interface SharedAdminKeyOptions {
 /** Updates `admin.key` of a central in a high availability cluster, across role changes. */
 export class SharedAdminKey {
   readonly #options: SharedAdminKeyOptions
-  #keeping: Promise<void> = Promise.resolve()
+  #pendingWrite: Promise<void> = Promise.resolve()
   #stopWatching: () => unknown = () => {}
   #hadRole = false
 
@@ -34,8 +34,8 @@ export class SharedAdminKey {
 
   /** Serializes writes, because a role may start while startup is still writing the file. */
   update(): Promise<void> {
-    const kept = this.#keeping.then(() => this.#write())
-    this.#keeping = kept.catch(() => {})
+    const kept = this.#pendingWrite.then(() => this.#write())
+    this.#pendingWrite = kept.catch(() => {})
     return kept
   }
 

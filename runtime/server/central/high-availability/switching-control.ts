@@ -28,7 +28,7 @@ export class SwitchingControl {
   readonly control: Control
   readonly #options: SwitchingOptions
   /** Callbacks that run when the current role ends. */
-  readonly #atSwitch = new Set<() => void>()
+  readonly #switchListeners = new Set<() => void>()
 
   constructor(options: SwitchingOptions) {
     this.#options = options
@@ -49,10 +49,10 @@ export class SwitchingControl {
 
   /** Call after the role changes. */
   switched(): void {
-    for (const end of this.#atSwitch) end()
+    for (const end of this.#switchListeners) end()
   }
 
-  #now(): Control {
+  #currentControl(): Control {
     const control = this.#options.current()
     if (control === undefined)
       throw new KonorError('KONOR_ENGINE_NO_LEADER', 'this central is changing its role: try again')
@@ -61,7 +61,7 @@ export class SwitchingControl {
 
   #forwarding(name: string | symbol): (...args: unknown[]) => unknown {
     return (...args) => {
-      const control = this.#now()
+      const control = this.#currentControl()
       return Reflect.apply(Reflect.get(control, name) as (...all: unknown[]) => unknown, control, args)
     }
   }
@@ -70,12 +70,12 @@ export class SwitchingControl {
     const ending = new AbortController()
     const end = (): void => ending.abort()
     signal.addEventListener('abort', end, { once: true })
-    this.#atSwitch.add(end)
+    this.#switchListeners.add(end)
     try {
       if (since !== undefined) await this.#caughtUp(since)
-      if (!ending.signal.aborted) yield* this.#now().events(since, ending.signal)
+      if (!ending.signal.aborted) yield* this.#currentControl().events(since, ending.signal)
     } finally {
-      this.#atSwitch.delete(end)
+      this.#switchListeners.delete(end)
       signal.removeEventListener('abort', end)
     }
   }
@@ -96,7 +96,7 @@ export class SwitchingControl {
     const untilMs = clock.monotonicMs() + timeoutMs
     for (;;) {
       const leftMs = Math.max(0, untilMs - clock.monotonicMs())
-      const control = leftMs === 0 ? this.#now() : current()
+      const control = leftMs === 0 ? this.#currentControl() : current()
       if (control === undefined) {
         await new Promise<void>(resolve => void clock.startTimer(Math.min(leftMs, ROLE_POLL_MS), resolve))
         continue
@@ -112,12 +112,12 @@ export class SwitchingControl {
   async #untilSwitched<T>(waiting: Promise<T>): Promise<{ readonly value: T } | undefined> {
     let end: () => void = () => {}
     const switched = new Promise<undefined>(resolve => (end = () => resolve(undefined)))
-    this.#atSwitch.add(end)
+    this.#switchListeners.add(end)
     waiting.catch(() => {})
     try {
       return await Promise.race([waiting.then(value => ({ value })), switched])
     } finally {
-      this.#atSwitch.delete(end)
+      this.#switchListeners.delete(end)
     }
   }
 

@@ -8,7 +8,7 @@ import {
   type AdoptBody,
   isFromLostHistory,
   isUnseenGeneration,
-  type Signed,
+  type SignedGeneration,
 } from '../../../core/leader/commands/adopt.ts'
 import { isDone } from '../../../core/kernel/actor-record.ts'
 import { verifyCommitted } from '../../../network/links/committed-proof.ts'
@@ -43,11 +43,11 @@ export interface AdoptionOptions extends Signer {
  * Returns the revision that a node reports as committed, only if a central signed it. An unverified claim from one
  * node must not reach the others.
  */
-export function signedOf(
+export function signedGenerationOf(
   { clusterId, publicKey }: Signer,
   { group, proof }: GroupRun,
   isVariant = false,
-): Signed | undefined {
+): SignedGeneration | undefined {
   if (proof === undefined) return undefined
   const { signature, timeline, epoch, revision, digest, sizeBytes } = proof
   const signed = { timeline, revision, digest, sizeBytes }
@@ -89,8 +89,8 @@ export class Adoption {
     const { leader, clock, random, logger } = this.#options
     const { group, highest } = run
     if (run.proof === undefined || !isUnseenGeneration(leader.view, group, run.proof)) return
-    const variant = signedOf(this.#options, run, true)
-    const signed = variant ?? signedOf(this.#options, run)
+    const variant = signedGenerationOf(this.#options, run, true)
+    const signed = variant ?? signedGenerationOf(this.#options, run)
     if (signed === undefined)
       return logger.warn({ node, group }, 'a node reported a revision without a valid signature from central')
     const record = (job?: JobInput, blobs: Prepared['blobs'] = []) => {

@@ -2,7 +2,7 @@ import { subscriptionAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { isKonorError, KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
-import { isFromLostHistory, isLater, type Signed } from '../../../core/leader/commands/adopt.ts'
+import { isFromLostHistory, isLater, type SignedGeneration } from '../../../core/leader/commands/adopt.ts'
 import type { AgentHello, GroupRun } from '../../../network/links/protocol.ts'
 import type { AfterSurvey, HistoryGuard, SurveyResult } from '../link-host/survey.ts'
 import type { Digest } from '../../../../actors/vocabulary/canonical/digest.ts'
@@ -12,7 +12,7 @@ import { decodeEntries } from '../../../core/manifest/canonical-entries.ts'
 import type { Entries } from '../../../core/manifest/manifest-document.ts'
 import { diffEntries, type EntryDiff, layerEntries } from '../../../core/planner/resolve-bundle.ts'
 import { DecodedBlobs } from '../reads/decoded-blobs.ts'
-import { type Signer, signedOf } from './adoption.ts'
+import { type Signer, signedGenerationOf } from './adoption.ts'
 import { bundleFor } from '../../../../actors/vocabulary/layering.ts'
 
 /**
@@ -24,7 +24,7 @@ const SURVEY_BYTES_MAX = 256 * 1024 * 1024
 const UNKNOWN_KEPT_MAX = 1_000
 
 /** The newest generation of a group that a node has presented, with its bundle if this journal lacks it. */
-interface Newest extends Signed {
+interface Newest extends SignedGeneration {
   readonly bytes?: Uint8Array
 }
 
@@ -56,7 +56,7 @@ export class FleetSurvey implements HistoryGuard {
     if (node !== undefined && history === undefined) this.tooOld.add(node)
     if (node === undefined || history === undefined) throw this.closed
     return async surveyed => {
-      for (const run of surveyed.runs) await this.#note(node, run, surveyed)
+      for (const run of surveyed.runs) await this.#recordRun(node, run, surveyed)
       this.tooOld.delete(node)
       this.reported.add(node)
       throw this.closed
@@ -64,12 +64,12 @@ export class FleetSurvey implements HistoryGuard {
   }
 
   /** Returns what a group's nodes run, if this journal lacks it. */
-  beyond(group: string): Newest | undefined {
+  missingRevisionOf(group: string): Newest | undefined {
     const newest = this.#newest.get(group)
     return newest && isFromLostHistory(this.#leader.view, group, newest) ? newest : undefined
   }
 
-  async #note(node: string, run: GroupRun, { fetch }: SurveyResult): Promise<void> {
+  async #recordRun(node: string, run: GroupRun, { fetch }: SurveyResult): Promise<void> {
     const { view } = this.#leader
     const { group, proof } = run
     if (groupNamed(view, group) === undefined || view.get(subscriptionAddress(group, node)) === undefined) {
@@ -81,8 +81,8 @@ export class FleetSurvey implements HistoryGuard {
     const lacksBytes =
       known?.digest === proof.digest && known.bytes === undefined && isFromLostHistory(view, group, known)
     if (!isLater(proof, known) && !lacksBytes) return
-    const variant = signedOf(this.#signer, run, true)
-    const signed = variant ?? signedOf(this.#signer, run)
+    const variant = signedGenerationOf(this.#signer, run, true)
+    const signed = variant ?? signedGenerationOf(this.#signer, run)
     if (signed === undefined) return
     this.#newest.set(group, signed)
     // One variant does not show what the other nodes run, so the group is reported without a diff.
@@ -118,7 +118,7 @@ export async function fleetDiff(
     if (isDone(record) || committed === null) continue
     const { adopted } = committed
     const { digest } = bundleFor(committed)
-    const beyond = survey?.beyond(group)
+    const beyond = survey?.missingRevisionOf(group)
     if (beyond !== undefined) {
       const changes =
         beyond.bytes && (await changesTo(decodeEntries(beyond.bytes), adopted?.instead ?? digest))

@@ -12,7 +12,7 @@ import type { SurveyResult } from '../link-host/survey.ts'
 import { Adoption } from './adoption.ts'
 import { fleetDiff } from './fleet-survey.ts'
 import { claimsOf, historyField, containsAgentHistory } from '../../../core/leader/own-history.ts'
-import { MET_ALERT_MS, SecondCentrals } from './second-centrals.ts'
+import { OTHER_CENTRAL_ALERT_MS, SplitBrainDetector } from './second-centrals.ts'
 
 /** Starts a central after a takeover, with `web` at revision 1 on three nodes. */
 async function takenOver() {
@@ -130,7 +130,12 @@ test('one stray node raises an alert, and only a majority makes central step dow
   const { core } = await takenOver()
   const { leader, clock } = core
   let outrun = 0
-  const seconds = new SecondCentrals({ leader, clock, logger: silentLogger, onOutrun: () => outrun++ })
+  const seconds = new SplitBrainDetector({
+    leader,
+    clock,
+    logger: silentLogger,
+    onMajorityLost: () => outrun++,
+  })
   const subjects = () => seconds.evaluate()?.map(({ subject }) => subject)
   for (const _ of [1, 2, 3]) seconds.followsAnother('n1')
   t.deepEqual([outrun, subjects()?.length], [0, 1])
@@ -138,7 +143,7 @@ test('one stray node raises an alert, and only a majority makes central step dow
     seconds.followsThis('n1', { address: 'own:1', claim, isLooking: true })
   seconds.followsThis('n1', { address: 'other:1', claim: { seq: 1, wallMs: 1 }, isLooking: true })
   t.deepEqual(subjects(), ['central/other:1'])
-  clock.advanceBy(MET_ALERT_MS + 1)
+  clock.advanceBy(OTHER_CENTRAL_ALERT_MS + 1)
   t.deepEqual(subjects(), [])
   for (const node of ['n1', 'n2', 'n3']) seconds.followsAnother(node)
   t.is(outrun, 1)

@@ -5,7 +5,7 @@ import type { Clock } from '../../../lib/ports/clock.ts'
 import type { HistoryGuard } from '../link-host/survey.ts'
 import type { Adoption } from './adoption.ts'
 import { containsAgentHistory } from '../../../core/leader/own-history.ts'
-import type { SecondCentrals } from './second-centrals.ts'
+import type { SplitBrainDetector } from './second-centrals.ts'
 
 /**
  * For this long after a takeover, central also accepts nodes from a later journal timeline. Timeline IDs derive from
@@ -19,7 +19,7 @@ export interface LeaderLinkGuardOptions {
   /** True if this term started with a takeover. */
   readonly hasTakenOver: boolean
   readonly adoption: Pick<Adoption, 'adopt'>
-  readonly seconds: Pick<SecondCentrals, 'followsAnother' | 'followsThis'>
+  readonly seconds: Pick<SplitBrainDetector, 'followsAnother' | 'followsThis'>
 }
 
 /**

@@ -13,7 +13,7 @@ import { Adoption } from './adoption.ts'
 import { fleetDiff, FleetSurvey } from './fleet-survey.ts'
 import { leaderLinkGuard } from './leader-link-guard.ts'
 import { recoveryModeMessage } from '../../../core/leader/own-history.ts'
-import { SecondCentrals } from './second-centrals.ts'
+import { SplitBrainDetector } from './second-centrals.ts'
 import type { CommandName } from '../../../core/leader/commands/commands.ts'
 
 const NEXT = 'Preview a takeover with konor diff, then perform it with konor up --take-over'
@@ -35,11 +35,11 @@ export function openHistory(
   const signer = { clusterId, publicKey: keys.keyPair.publicKey }
   const why = recoveryModeMessage(leader.view)
   if (why === undefined) {
-    const seconds = new SecondCentrals({
+    const seconds = new SplitBrainDetector({
       leader,
       clock,
       logger,
-      onOutrun: alert => void enterRecoveryMode(leader, alert),
+      onMajorityLost: alert => void enterRecoveryMode(leader, alert),
     })
     const adoption = new Adoption({ ...signer, leader, clock, random, logger })
     const guard = leaderLinkGuard({ leader, clock, hasTakenOver, adoption, seconds })
@@ -57,7 +57,7 @@ export function openHistory(
     conditions: [],
     reads,
     recoveryControl: (writes, kernel) => ({
-      ...followerControl(refusing(leader, refusal), kernel, options),
+      ...followerControl(readOnlyLeader(leader, refusal), kernel, options),
       ...readOnlyOperations(writes),
       ...reads,
     }),
@@ -80,7 +80,10 @@ async function enterRecoveryMode(leader: Leadership['leader'], alert: AlertConte
   }
 }
 
-function refusing(leader: Leadership['leader'], refusal: KonorError): Parameters<typeof followerControl>[0] {
+function readOnlyLeader(
+  leader: Leadership['leader'],
+  refusal: KonorError,
+): Parameters<typeof followerControl>[0] {
   const refuse = () => Promise.reject(refusal)
   return {
     registry: leader.registry,
@@ -98,9 +101,27 @@ function refusing(leader: Leadership['leader'], refusal: KonorError): Parameters
 
 /** Selects the previews, and the reads that write a record (sign-ins and reveals). */
 function readOnlyOperations(writes: ControlWrites): Partial<ControlWrites> {
-  const { dryRun, preview, checkPolicies, requestDiff, undoTarget, sealStatus, reveal, meet, barrier } =
-    writes
+  const {
+    dryRun,
+    preview,
+    checkPolicies,
+    requestDiff,
+    undoTarget,
+    sealStatus,
+    reveal,
+    authenticateUser,
+    barrier,
+  } = writes
   const previews = { dryRun, preview, checkPolicies, requestDiff, undoTarget, compare: writes.compare }
   const { previewEntries, previewUndo, previewRequest } = writes
-  return { ...previews, previewEntries, previewUndo, previewRequest, sealStatus, reveal, meet, barrier }
+  return {
+    ...previews,
+    previewEntries,
+    previewUndo,
+    previewRequest,
+    sealStatus,
+    reveal,
+    authenticateUser,
+    barrier,
+  }
 }

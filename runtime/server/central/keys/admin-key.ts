@@ -9,7 +9,7 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
 import type { Random } from '../../../lib/ports/random.ts'
 import type { ClusterKeys } from './cluster-keys.ts'
-import { readIfThere, writeSecret } from './secret-file.ts'
+import { readIfExists, writeSecret } from './secret-file.ts'
 import { apiKeyOf } from '../writes/token-mint.ts'
 
 const FILE = 'admin.key'
@@ -29,7 +29,7 @@ export async function adminKey(
     isFirst,
   }: { readonly random: Random; readonly shared?: ClusterKeys; readonly isFirst: boolean },
 ): Promise<string> {
-  const stored = readIfThere(join(dataDir, FILE))
+  const stored = readIfExists(join(dataDir, FILE))
   if (stored !== undefined) return Buffer.from(stored).toString('utf8').trim()
   const secret =
     shared === undefined
@@ -58,7 +58,7 @@ export async function keepAdminKey(
   { control, view, secret, logger }: KeepAdminKeyOptions,
 ): Promise<void> {
   const file = join(dataDir, FILE)
-  const isThere = readIfThere(file) !== undefined
+  const isThere = readIfExists(file) !== undefined
   if (control.authenticate(key) !== undefined) {
     if (!isThere) await writeKey(dataDir, key)
     return

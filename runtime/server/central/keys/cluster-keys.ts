@@ -7,7 +7,7 @@ import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { KeyPair } from '../../../network/links/link.ts'
 import { createKeyPair } from '../../../network/links/secret-stream.ts'
 import type { Random } from '../../../lib/ports/random.ts'
-import { readIfThere, writeSecret } from './secret-file.ts'
+import { readIfExists, writeSecret } from './secret-file.ts'
 
 const TEXT_PREFIX = 'konor-cluster-1.'
 
@@ -26,7 +26,7 @@ export async function clusterKeys(
   { random, isNew }: { readonly random: Random; readonly isNew: boolean },
 ): Promise<ClusterKeys> {
   const file = join(dataDir, 'cluster.key')
-  const stored = readIfThere(file)
+  const stored = readIfExists(file)
   if (stored !== undefined) return decodeKeys(file, stored)
   if (!isNew)
     throw new KonorError(
@@ -42,7 +42,7 @@ export async function clusterKeys(
  * Reads the key that all centrals of a cluster share, from `newClusterKey` or from a data directory's `cluster.key`.
  */
 export function givenClusterKeys(file: string): ClusterKeys {
-  const given = readIfThere(file)
+  const given = readIfExists(file)
   if (given === undefined)
     throw new KonorError('KONOR_CLI_FILE_UNREADABLE', `cluster key file ${file} does not exist`, {
       help: `Copy it from another central of the cluster. For a new cluster, create it with \`konor cluster-key ${file}\`.`,
@@ -63,7 +63,7 @@ export function newClusterKey(random: Random): string {
 export async function webhookSecret(dataDir: string, { tokenSecret }: ClusterKeys): Promise<string> {
   const key = createHmac('sha256', tokenSecret).update('konorkestra/webhook-secret/v1').digest('base64')
   const secret = `whsec_${key}`
-  const stored = readIfThere(join(dataDir, 'webhook.secret'))
+  const stored = readIfExists(join(dataDir, 'webhook.secret'))
   if (
     Buffer.from(stored ?? [])
       .toString('utf8')

@@ -12,7 +12,7 @@ import {
   type RingSecret,
   ringSecret,
 } from '../../../lib/sealing/key-ring.ts'
-import { readIfThere, writeFirstSecret, writeSecret } from './secret-file.ts'
+import { readIfExists, writeFirstSecret, writeSecret } from './secret-file.ts'
 
 /** The key ring's file name in a data directory. */
 export const RING_FILE = 'values.keys'
@@ -35,9 +35,9 @@ export interface RingFileOptions {
 /** Opens the key ring file (0600), and creates it at first start. Throws `KONOR_SEAL_RING_DAMAGED`. */
 export async function openRingFile(options: RingFileOptions): Promise<KeyRing> {
   const ring = new RingFile(options)
-  if (readIfThere(options.file) === undefined)
-    await ring.write(await options.first(ring.fresh()), writeFirstSecret).catch((cause: unknown) => {
-      throw notMade(options.file, cause)
+  if (readIfExists(options.file) === undefined)
+    await ring.write(await options.first(ring.generateSecret()), writeFirstSecret).catch((cause: unknown) => {
+      throw explainCreateError(options.file, cause)
     })
   ring.read()
   options.reloads?.add('the keys for sealed values', () => ring.reread())
@@ -57,7 +57,7 @@ export async function openSharedRing(
 ): Promise<KeyRing> {
   const own = join(dataDir, RING_FILE)
   // A formerly standalone central continues to use its own key file.
-  const file = given ?? (readIfThere(own) === undefined ? undefined : own)
+  const file = given ?? (readIfExists(own) === undefined ? undefined : own)
   if (file === undefined) return derivedRing(tokenSecret)
   const first = async (fresh: RingSecret) => [
     (await ports.isBootstrapped()) ? derivedSecret(tokenSecret) : fresh,
@@ -98,7 +98,7 @@ class RingFile implements KeyRing {
 
   async add(): Promise<RingSecret> {
     this.refresh()
-    const secret = this.fresh()
+    const secret = this.generateSecret()
     await this.write([...this.#secrets, secret])
     this.read()
     return secret
@@ -110,7 +110,7 @@ class RingFile implements KeyRing {
     this.read()
   }
 
-  fresh(): RingSecret {
+  generateSecret(): RingSecret {
     const { clock, random } = this.#options
     // The key must sort last, even if the central that created the previous key had a fast clock.
     const timeMs = Math.max(
@@ -152,7 +152,7 @@ class RingFile implements KeyRing {
 }
 
 /** A mistyped `--value-keys` usually points to a folder that central may not write to. */
-function notMade(file: string, cause: unknown): unknown {
+function explainCreateError(file: string, cause: unknown): unknown {
   const { code = '' } = cause as NodeJS.ErrnoException
   if (!['EACCES', 'EPERM', 'EROFS'].includes(code)) return cause
   const message = `value key file ${file} does not exist, and central cannot create it (${code})`

@@ -5,7 +5,7 @@ import { unreadableFile } from '../../../../actors/vocabulary/errors/unreadable-
 import { syncDirectory } from '../../../journal/sync-directory.ts'
 
 /** Returns undefined for a missing file. Throws `KONOR_CLI_FILE_UNREADABLE` with the file and the cause. */
-export function readIfThere(file: string): Uint8Array | undefined {
+export function readIfExists(file: string): Uint8Array | undefined {
   try {
     return readFileSync(file)
   } catch (cause) {

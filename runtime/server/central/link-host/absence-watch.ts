@@ -12,7 +12,7 @@ import {
 } from '../../../core/leader/commands/absence.ts'
 import { mayBeForgotten } from '../../../core/leader/commands/ephemeral.ts'
 import type { Input } from '../../../core/kernel/input.ts'
-import { contextAt, contextOf, isIn } from '../../../core/kernel/actor-record.ts'
+import { contextAt, contextOf, isInState } from '../../../core/kernel/actor-record.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
 import { absenceInput, forgetInput } from './inputs.ts'
@@ -108,7 +108,7 @@ export class AbsenceWatch {
     if (record === undefined) return []
     return Object.keys(contextOf(record).groups).filter(group => {
       const subscription = view.get(subscriptionAddress(group, node))
-      return subscription !== undefined && isIn(subscription, 'following')
+      return subscription !== undefined && isInState(subscription, 'following')
     })
   }
 

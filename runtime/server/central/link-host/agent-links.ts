@@ -1,6 +1,6 @@
-import { kindOf, restOf } from '../../../../actors/vocabulary/address.ts'
+import { kindOf, pathAfterKind } from '../../../../actors/vocabulary/address.ts'
 import { CLUSTER, identityAddress } from '../../../../actors/vocabulary/addresses.ts'
-import type { Folded, Leader } from '../../../core/leader/leader.ts'
+import type { FoldedRecord, Leader } from '../../../core/leader/leader.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import { createBlobServer } from '../../../network/links/blob-transfer.ts'
 import { encodeCentralMessage } from '../../../network/links/link-codec.ts'
@@ -62,7 +62,7 @@ export class AgentLinks implements SessionHost<AgentSession> {
   /** Every open link with its sequence number, oldest first. */
   readonly #sessions = new Map<AgentSession, number>()
   /** Links whose agent has not sent `hello` yet. */
-  readonly #greeting = new Set<AgentSession>()
+  readonly #awaitingHello = new Set<AgentSession>()
   readonly #welcomed = new Map<string, AgentSession>()
   /** The run ID that each agent reported, which identifies one start. */
   readonly #runs = new WeakMap<AgentSession, string>()
@@ -134,9 +134,9 @@ export class AgentLinks implements SessionHost<AgentSession> {
       suspectAfterMs,
       offlineAfterMs,
       suspectsAtOnce: this.guard.hasTakenOver,
-      accusesAfterMs: Math.max(
+      livenessGraceMs: Math.max(
         linkDetectionBoundMs({ heartbeatMs, suspectAfterMs, offlineAfterMs }),
-        options.accusesAfterMs ?? 0,
+        options.livenessGraceMs ?? 0,
       ),
     })
     this.#liveness = liveness
@@ -175,7 +175,7 @@ export class AgentLinks implements SessionHost<AgentSession> {
   opened(link: Link): AgentSession {
     const session = new AgentSession(link, this)
     this.#sessions.set(session, ++this.#opened)
-    this.#greeting.add(session)
+    this.#awaitingHello.add(session)
     void link.closed.then(() => this.#closed(session))
     return session
   }
@@ -185,12 +185,12 @@ export class AgentLinks implements SessionHost<AgentSession> {
     return Math.ceil(this.#heartbeatMs * (1 - jitter))
   }
 
-  grantRest(node: string, intervalMs: number = this.#welcomed.size * PING_INTERVAL_PER_LINK_MS): number {
+  grantPingDelay(node: string, intervalMs: number = this.#welcomed.size * PING_INTERVAL_PER_LINK_MS): number {
     const restMs = Math.min(intervalMs, PING_INTERVAL_MS_MAX) - this.#heartbeatMs
-    return restMs > 0 && this.#liveness?.rest(node, restMs) === true ? restMs : 0
+    return restMs > 0 && this.#liveness?.allowSilence(node, restMs) === true ? restMs : 0
   }
 
-  async isTaken(node: string, session: AgentSession, run: string | undefined): Promise<boolean> {
+  async isNameInUse(node: string, session: AgentSession, run: string | undefined): Promise<boolean> {
     if (run !== undefined) this.#runs.set(session, run)
     const older = this.#welcomed.get(node)
     // An agent that reconnects after a lost link need not wait.
@@ -224,7 +224,7 @@ export class AgentLinks implements SessionHost<AgentSession> {
       session.refuse('KONOR_LINK_REPLACED', 'this node already has a newer link')
       return false
     }
-    this.#greeting.delete(session)
+    this.#awaitingHello.delete(session)
     this.#welcomed.set(node, session)
     session.node = node
     if (older !== undefined) {
@@ -242,7 +242,7 @@ export class AgentLinks implements SessionHost<AgentSession> {
   #closed(session: AgentSession): void {
     session.end()
     this.#sessions.delete(session)
-    this.#greeting.delete(session)
+    this.#awaitingHello.delete(session)
     if (this.#forget(session)) this.#liveness?.down(session.node, session.lastSeenAtMs)
   }
 
@@ -258,12 +258,12 @@ export class AgentLinks implements SessionHost<AgentSession> {
     return this.#sessions.get(session) ?? 0
   }
 
-  #folded({ changed }: Folded): void {
-    this.feed.note(changed)
+  #folded({ changed }: FoldedRecord): void {
+    this.feed.markChanged(changed)
     let identityGone = false
     for (const address of changed) {
       const kind = kindOf(address)
-      if (kind === 'node') this.#liveness?.nodeChanged(restOf(address))
+      if (kind === 'node') this.#liveness?.nodeChanged(pathAfterKind(address))
       else if (kind === 'identity') identityGone ||= this.leader.view.get(address) === undefined
     }
     // Runs after the pending desired states are sent, so a removed node first learns that it lost its groups.
@@ -282,7 +282,7 @@ export class AgentLinks implements SessionHost<AgentSession> {
     membership.packEnvelopes(node => this.#welcomed.has(node))
     const invitation = membership.invitation()
     for (const [node, session] of this.#welcomed) {
-      const gossip = { ...invitation, ...membership.postFor(node) }
+      const gossip = { ...invitation, ...membership.envelopesFor(node) }
       session.sendGossipKeys(encodeCentralMessage({ t: 'gossip', gossip }), membership.keyStage)
     }
   }
@@ -311,10 +311,10 @@ export class AgentLinks implements SessionHost<AgentSession> {
 
   #sweep(): void {
     const nowMs = this.time.nowMs()
-    for (const session of this.#greeting)
+    for (const session of this.#awaitingHello)
       if (!session.isHeld && nowMs - session.waitsSinceMs >= HELLO_TIMEOUT_MS)
         session.refuse('KONOR_LINK_NO_HELLO', 'timed out waiting for hello')
-    for (const session of this.#sessions.keys()) session.swept()
+    for (const session of this.#sessions.keys()) session.resetRateLimit()
     this.feed.retry()
     this.#sendCentrals()
     this.#liveness?.sweep()

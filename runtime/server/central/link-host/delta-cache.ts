@@ -1,6 +1,6 @@
 import type { Digest } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { type BundleDelta, encodeSteps } from '../../../network/links/bundle-delta.ts'
-import type { NodeShare } from './desired-state.ts'
+import type { NodeGroupState } from './desired-state.ts'
 import { setNewest } from '../../../lib/ports/bounded-map.ts'
 
 /** Maximum cached deltas, which is at most 16 MiB. The oldest is evicted first. */
@@ -20,7 +20,7 @@ export class DeltaCache {
    * Returns a delta for each bundle that `next` names and `sent` does not. `sent` is the group's previous desired state
    * on the same link. Every base comes from one of the two, so a node learns only about bundles that it could fetch.
    */
-  between(sent: NodeShare | undefined, next: NodeShare): readonly BundleDelta[] {
+  between(sent: NodeGroupState | undefined, next: NodeGroupState): readonly BundleDelta[] {
     const known = [sent?.candidate?.digest, sent?.committed?.digest]
     const deltas: BundleDelta[] = []
     let base = known[0] ?? known[1]

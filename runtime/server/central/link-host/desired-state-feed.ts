@@ -1,9 +1,9 @@
-import { type Address, kindOf, restOf } from '../../../../actors/vocabulary/address.ts'
+import { type Address, kindOf, pathAfterKind } from '../../../../actors/vocabulary/address.ts'
 import { subscriptionAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { type Digest, digestOfBytes } from '../../../../actors/vocabulary/canonical/digest.ts'
 import type { SentCandidate } from '../../../core/leader/candidate-for.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
-import { joinedVia, rekeyedOf } from '../../../core/leader/selection.ts'
+import { joinedVia, peerKeyGenerationOf } from '../../../core/leader/selection.ts'
 import { encodeCentralMessage } from '../../../network/links/link-codec.ts'
 import type { Link } from '../../../network/links/link.ts'
 import { LINK_INLINE_BUNDLE_BYTES_MAX } from '../../../network/links/message-bounds.ts'
@@ -19,10 +19,10 @@ import {
   type GroupDesiredState,
   groupsOf,
   groupDesiredStateOf,
-  type NodeShare,
-  shareOf,
+  type NodeGroupState,
+  narrowToNode,
 } from './desired-state.ts'
-import { boundTo } from '../../../core/leader/commands/machine-rights.ts'
+import { tokenLabelsOf } from '../../../core/leader/commands/machine-rights.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { overrideLabelNames } from '../../../core/leader/peer-scope.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
@@ -31,7 +31,7 @@ import { groupNamed } from '../../../core/leader/state-queries.ts'
 interface Offer {
   /** Identifies the offer. Excludes the epoch. */
   readonly key: string
-  readonly share: NodeShare
+  readonly share: NodeGroupState
   readonly message: DesiredStateMessage
   readonly bytes: Uint8Array
   /** The same message with deltas, by their bases and targets. */
@@ -144,11 +144,11 @@ export class DesiredStateFeed {
   }
 
   /** Notes what a record changed. Sending is deferred to a microtask, so that records folded together are batched. */
-  note(changed: Iterable<Address>): void {
+  markChanged(changed: Iterable<Address>): void {
     if (this.#nodes.size === 0) return
-    for (const address of changed) this.#noteOne(address)
+    for (const address of changed) this.#markActorChanged(address)
     const { timeline } = this.#leader.position
-    if (timeline !== this.#timeline) this.#noteAll()
+    if (timeline !== this.#timeline) this.#markAllChanged()
     this.#timeline = timeline
     if (this.#flushing || this.#dirtyGroups.size + this.#dirtySubscriptions.size === 0) return
     this.#flushing = true
@@ -163,8 +163,8 @@ export class DesiredStateFeed {
       for (const group of groups) if (receiver.groups.has(group)) this.#refresh(receiver, group)
   }
 
-  #noteOne(address: Address): void {
-    const rest = restOf(address)
+  #markActorChanged(address: Address): void {
+    const rest = pathAfterKind(address)
     switch (kindOf(address)) {
       case 'group':
         this.#dirtyGroups.add(rest)
@@ -176,13 +176,13 @@ export class DesiredStateFeed {
         this.#dirtySubscriptions.add(address)
         break
       case 'cluster':
-        this.#noteAll()
+        this.#markAllChanged()
         break
       default:
     }
   }
 
-  #noteAll(): void {
+  #markAllChanged(): void {
     for (const group of this.#members.keys()) this.#dirtyGroups.add(group)
   }
 
@@ -197,7 +197,7 @@ export class DesiredStateFeed {
       const before = this.#current.get(group)
       // Most group changes affect only counters, which agents do not need.
       if (before !== undefined && this.#renew(group).key === before.key) continue
-      const keying = keyingOf(this.#leader.view, group)
+      const keying = peerKeyFingerprint(this.#leader.view, group)
       for (const receiver of this.#members.get(group) ?? []) {
         const onLink = receiver.groups.get(group)
         if (onLink !== undefined && onLink.keying !== keying) {
@@ -209,7 +209,7 @@ export class DesiredStateFeed {
       }
     }
     for (const address of subscriptions) {
-      const rest = restOf(address)
+      const rest = pathAfterKind(address)
       const slash = rest.indexOf('/')
       const receiver = this.#nodes.get(rest.slice(slash + 1))
       if (receiver === undefined) continue
@@ -235,11 +235,11 @@ export class DesiredStateFeed {
     const current = this.#current.get(group) ?? this.#renew(group)
     const record = view.get(subscriptionAddress(group, receiver.node))
     const onLink = receiver.groups.get(group)
-    const share = shareOf(
+    const share = narrowToNode(
       current.groupState,
       record,
       onLink?.sentCandidate ?? null,
-      boundTo(view, receiver.node),
+      tokenLabelsOf(view, receiver.node),
     )
     if (onLink === undefined && share.removed) return
     const known = onLink ?? this.#join(receiver, group)
@@ -303,7 +303,7 @@ export class DesiredStateFeed {
 
   #offerOf(
     { groupState, offers, timeline, epoch }: Current,
-    share: NodeShare,
+    share: NodeGroupState,
     { accepts }: DesiredStateReceiver,
   ): Offer {
     const isVariant = share.committed !== null && groupState.varying.has(share.committed.revision)
@@ -315,7 +315,7 @@ export class DesiredStateFeed {
     if (known !== undefined) return known
     const desiredState = desiredStateFrom(groupState, share, { ...this.#leader.position, timeline, epoch })
     const traced = groupState.trace === null ? {} : { traceparent: traceparentOf(groupState.trace, key) }
-    const proven = isUnsigned ? {} : this.#provenBy(groupState, share, { timeline, epoch, isVariant })
+    const proven = isUnsigned ? {} : this.#proofField(groupState, share, { timeline, epoch, isVariant })
     const message = {
       t: 'desire',
       desire: desiredState,
@@ -335,7 +335,7 @@ export class DesiredStateFeed {
   }
 
   /** A bundle with sealed values is never inlined. The fetch checks whether the agent may have it. */
-  #smallBundle({ candidate, committed }: NodeShare): { digest: Digest; bundle: Uint8Array } | undefined {
+  #smallBundle({ candidate, committed }: NodeGroupState): { digest: Digest; bundle: Uint8Array } | undefined {
     const newest = candidate ?? committed
     if (newest === null || newest.sizeBytes > LINK_INLINE_BUNDLE_BYTES_MAX) return undefined
     const bundle = this.#leader.cachedBlob?.(newest.digest)
@@ -346,9 +346,9 @@ export class DesiredStateFeed {
    * Signs only the group's current committed revision. An older one that a draining node retains is only for that
    * node.
    */
-  #provenBy(
+  #proofField(
     groupState: GroupDesiredState,
-    share: NodeShare,
+    share: NodeGroupState,
     order: { readonly timeline: number; readonly epoch: number; readonly isVariant: boolean },
   ) {
     const { group, committed } = groupState
@@ -357,7 +357,7 @@ export class DesiredStateFeed {
   }
 
   #join(receiver: DesiredStateReceiver, group: string): GroupOnLink {
-    const keying = keyingOf(this.#leader.view, group)
+    const keying = peerKeyFingerprint(this.#leader.view, group)
     const onLink: GroupOnLink = { sent: undefined, sentCandidate: null, reported: false, keying }
     receiver.groups.set(group, onLink)
     const members = this.#members.get(group) ?? new Set()
@@ -386,12 +386,12 @@ function traceparentOf(trace: string, key: string): string {
 }
 
 /** Changes whenever the peer key of any node of the group does. */
-function keyingOf(view: StateView, group: string): string {
-  return `${rekeyedOf(view, group)} ${overrideLabelNames(groupNamed(view, group)).join()}`
+function peerKeyFingerprint(view: StateView, group: string): string {
+  return `${peerKeyGenerationOf(view, group)} ${overrideLabelNames(groupNamed(view, group)).join()}`
 }
 
 /** A cohort only grows, so its size identifies its members. */
-function reachOf({ cohort }: GroupDesiredState): string {
+function cohortFingerprint({ cohort }: GroupDesiredState): string {
   return String(cohort?.members?.length ?? 'all')
 }
 
@@ -411,5 +411,5 @@ function desiredStateKey({
 /** Changes whenever the desired state or the peer key of any node of the group may. */
 function groupStateKey(view: StateView, groupState: GroupDesiredState): string {
   const { group, isGone, isHeld } = groupState
-  return `${isGone} ${isHeld} ${keyingOf(view, group)} ${reachOf(groupState)} ${desiredStateKey(groupState)}`
+  return `${isGone} ${isHeld} ${peerKeyFingerprint(view, group)} ${cohortFingerprint(groupState)} ${desiredStateKey(groupState)}`
 }

@@ -22,9 +22,9 @@ import { POLICY_CHAIN_MAX } from '../../../../policies/resolve-policy.ts'
 import { durationMs } from '../../../../actors/vocabulary/duration.ts'
 import { candidateFor, type SentCandidate } from '../../../core/leader/candidate-for.ts'
 import { isFrozenFor } from '../../../core/leader/state-queries.ts'
-import { type ActorRecord, contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
+import { type ActorRecord, contextOf, isDone, isInState } from '../../../core/kernel/actor-record.ts'
 import type { Position, StateView } from '../../../core/kernel/kernel-state.ts'
-import { boundTo } from '../../../core/leader/commands/machine-rights.ts'
+import { tokenLabelsOf } from '../../../core/leader/commands/machine-rights.ts'
 import type { NodeLabels } from '../../../../actors/vocabulary/node-labels.ts'
 import { bundleFor } from '../../../../actors/vocabulary/layering.ts'
 
@@ -59,7 +59,7 @@ export interface GroupDesiredState {
 }
 
 /** The part of a group's desired state that applies to one node. */
-export interface NodeShare {
+export interface NodeGroupState {
   readonly committed: Generation | null
   readonly candidate: Candidate | null
   readonly removed: boolean
@@ -67,8 +67,8 @@ export interface NodeShare {
   readonly applyTimeoutMs?: number
 }
 
-const NOTHING: NodeShare = { committed: null, candidate: null, removed: false }
-const REMOVED: NodeShare = { committed: null, candidate: null, removed: true }
+const NOTHING: NodeGroupState = { committed: null, candidate: null, removed: false }
+const REMOVED: NodeGroupState = { committed: null, candidate: null, removed: true }
 
 /**
  * Derives the desired state of `node` for `group` from the journal state. `sent` is the candidate last sent on the
@@ -86,14 +86,19 @@ export function desiredStateOf(
   sent: SentCandidate | null = null,
 ): DesiredState {
   const groupState = groupDesiredStateOf(view, group)
-  const share = shareOf(groupState, view.get(subscriptionAddress(group, node)), sent, boundTo(view, node))
+  const share = narrowToNode(
+    groupState,
+    view.get(subscriptionAddress(group, node)),
+    sent,
+    tokenLabelsOf(view, node),
+  )
   return desiredStateFrom(groupState, share, position)
 }
 
 /** Builds the desired state that an agent receives from its share of the group's. */
 export function desiredStateFrom(
   groupState: GroupDesiredState,
-  share: NodeShare,
+  share: NodeGroupState,
   { timeline, epoch }: Position,
 ): DesiredState {
   const { group, retry, applyTimeoutMs, processes } = groupState
@@ -116,7 +121,7 @@ export function groupDesiredStateOf(view: StateView, group: string): GroupDesire
   const record = view.get(groupAddress(group))
   if (record === undefined || isDone(record)) return deletedGroupState(group)
   const context = contextOf(record)
-  const rollout = isIn(record, 'rolling') ? rolloutOf(view, context) : undefined
+  const rollout = isInState(record, 'rolling') ? rolloutOf(view, context) : undefined
   return {
     group,
     isGone: false,
@@ -142,12 +147,12 @@ export function groupDesiredStateOf(view: StateView, group: string): GroupDesire
 }
 
 /** Narrows a group's desired state to one node, using its subscription and its token labels. */
-export function shareOf(
+export function narrowToNode(
   groupState: GroupDesiredState,
   record: ActorRecord<'sub'> | undefined,
   sent: SentCandidate | null,
   bound?: NodeLabels,
-): NodeShare {
+): NodeGroupState {
   const share = revisionsFor(groupState, record, sent)
   if (groupState.varying.size === 0) return share
   const own = <One extends Generation>(one: One | null): One | null => {
@@ -161,12 +166,12 @@ function revisionsFor(
   groupState: GroupDesiredState,
   record: ActorRecord<'sub'> | undefined,
   sent: SentCandidate | null,
-): NodeShare {
+): NodeGroupState {
   if (groupState.isGone || record === undefined || isGone(record)) return REMOVED
   const subscription = contextOf(record)
   const { committed, slowTimeouts } = groupState
-  const share = isIn(record, 'draining')
-    ? drainingShare(groupState, subscription)
+  const share = isInState(record, 'draining')
+    ? drainingNodeState(groupState, subscription)
     : { committed, candidate: candidateFor(groupState, subscription, sent), removed: false }
   if (slowTimeouts === undefined || !hasSlowProcess(subscription.known)) return share
   const candidate = share.candidate && { ...share.candidate, applyTimeoutMs: slowTimeouts.candidateMs }
@@ -177,7 +182,7 @@ function revisionsFor(
  * A draining node stays on its revision and receives nothing new. The exception is a rollback, which reaches every
  * node that has the rolled-back revision.
  */
-function drainingShare(groupState: GroupDesiredState, { active }: SubscriptionContext): NodeShare {
+function drainingNodeState(groupState: GroupDesiredState, { active }: SubscriptionContext): NodeGroupState {
   if (active === null) return NOTHING
   const { candidate, committed } = groupState
   if (active === candidate?.revision) {

@@ -20,7 +20,7 @@ class FakeGossip {
     }
   }
 
-  postFor() {
+  envelopesFor() {
     return {}
   }
 

@@ -17,7 +17,7 @@ async function lead(core: TestCore) {
   const membership: LinkMembership = {
     keyStage: 0,
     invitation: () => ({ preset: 'lan', keys: [new Uint8Array(32)], seeds: [] }),
-    postFor: () => ({}),
+    envelopesFor: () => ({}),
     packEnvelopes() {},
     bundleKey: () => new Uint8Array(32),
     isReturning: () => false,

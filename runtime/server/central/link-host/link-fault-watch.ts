@@ -37,7 +37,7 @@ export interface LinkFaultWatchOptions {
 }
 
 /** A node that has no link, or whose link is not proven yet. All times are observed time. */
-interface Watched {
+interface WatchedNode {
   /** When the link opened, or since when the node has had none. */
   sinceMs: number
   /** Whether a link of the node failed. Only then must the next one be proven. */
@@ -54,7 +54,7 @@ interface Watched {
  */
 export class LinkFaultWatch {
   readonly #options: LinkFaultWatchOptions
-  readonly #watched = new Map<string, Watched>()
+  readonly #watched = new Map<string, WatchedNode>()
   #recordedAtMs = -Infinity
   #isRecording = false
 
@@ -92,7 +92,7 @@ export class LinkFaultWatch {
       const isOver =
         link === undefined
           ? liveness !== 'alive' && liveness !== 'suspect'
-          : this.#prove(watched, link, nowMs)
+          : this.#verifyLink(watched, link, nowMs)
       const journaled = liveness === undefined ? null : this.#journaled(node)
       const fault = isOver ? null : faultOf(watched, link === undefined ? nowMs - watched.sinceMs : 0)
       if (fault === journaled) {
@@ -104,7 +104,7 @@ export class LinkFaultWatch {
   }
 
   /** Returns whether the link works. Until it does, keeps one ping in flight. */
-  #prove(watched: Watched, link: ProbedLink, nowMs: number): boolean {
+  #verifyLink(watched: WatchedNode, link: ProbedLink, nowMs: number): boolean {
     const { hasFailed, ping, sinceMs } = watched
     if (!hasFailed) return true
     if (ping !== undefined && !isAnswered(ping) && !link.isHeld) return false
@@ -130,11 +130,11 @@ export class LinkFaultWatch {
   }
 }
 
-function isAnswered({ link, pongs }: NonNullable<Watched['ping']>): boolean {
+function isAnswered({ link, pongs }: NonNullable<WatchedNode['ping']>): boolean {
   return link.pongs > pongs
 }
 
-function faultOf({ stalls }: Watched, unlinkedMs: number): LinkFault | null {
+function faultOf({ stalls }: WatchedNode, unlinkedMs: number): LinkFault | null {
   if (stalls >= STALLS_MIN && unlinkedMs < STALLS_KEPT_MS) return 'stalling'
   return unlinkedMs >= LINK_LOST_AFTER_MS ? 'lost' : null
 }

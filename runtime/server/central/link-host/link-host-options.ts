@@ -59,7 +59,7 @@ export interface LinkHostOptions {
      * Startup grace period in which no node is marked as failed. It lasts at least the detection bound that the
      * timeouts above imply.
      */
-    readonly accusesAfterMs?: number
+    readonly livenessGraceMs?: number
   }
 }
 

@@ -1,7 +1,7 @@
 import type { LivenessState } from '../../../../actors/node/statechart.ts'
 import { nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
-import { contextOf, isDone, valueOf } from '../../../core/kernel/actor-record.ts'
+import { contextOf, isDone, stateValueOf } from '../../../core/kernel/actor-record.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
 import {
@@ -43,7 +43,7 @@ export interface LivenessOptions {
   /** How long a node that gossip does not know stays suspect before it is offline. */
   readonly offlineAfterMs: number
   /** Startup grace period in which no node is marked as failed. */
-  readonly accusesAfterMs: number
+  readonly livenessGraceMs: number
   /**
    * Marks a node as suspect until its first message, even in the grace period. Used when the journaled liveness is as
    * old as a backup.
@@ -66,22 +66,22 @@ class NodeEvidence {
   #lastSeenAtMs = -Infinity
   #gracefulLeave: { readonly epoch: number | undefined } | undefined
   #gossip: GossipEvidence | undefined
-  #restsUntilMs = -Infinity
+  #silenceAllowedUntilMs = -Infinity
 
   /** Link silence counts only from this time on. */
   get restsUntilMs(): number {
-    return this.#restsUntilMs
+    return this.#silenceAllowedUntilMs
   }
 
   /** Excuses link silence until `untilMs`. Returns false, and excuses nothing, unless gossip has the node as alive. */
-  rest(untilMs: number): boolean {
+  allowSilence(untilMs: number): boolean {
     if (this.#gossip?.status !== 'alive') return false
-    this.#restsUntilMs = untilMs
+    this.#silenceAllowedUntilMs = untilMs
     return true
   }
 
   welcomed(nowMs: number): void {
-    this.#restsUntilMs = -Infinity
+    this.#silenceAllowedUntilMs = -Infinity
     this.#welcomedAtMs = nowMs
     this.#missingSinceMs = undefined
     this.#gracefulLeave = undefined
@@ -107,20 +107,20 @@ class NodeEvidence {
 
   /** Marks the link as active. Returns true if the node was missing. */
   markActive(): boolean {
-    const isNews = this.#missingSinceMs !== undefined
+    const wasMissing = this.#missingSinceMs !== undefined
     this.#missingSinceMs = undefined
-    return isNews
+    return wasMissing
   }
 
   /** Stores gossip's view of the node. Returns true if gossip has just started to suspect it. */
-  gossipUpdated(sighting: MemberOfNode | undefined, nowMs: number): boolean {
+  gossipUpdated(member: MemberOfNode | undefined, nowMs: number): boolean {
     const before = this.#gossip
-    const isDoubt = sighting !== undefined && sighting.status !== 'alive'
-    const wasDoubt = before !== undefined && before.status !== 'alive' && before.epoch === sighting?.epoch
-    const doubtedAtMs = wasDoubt ? before.suspectedAtMs : nowMs
-    this.#gossip = sighting === undefined ? undefined : { ...sighting, suspectedAtMs: doubtedAtMs }
-    if (sighting?.status !== 'alive') this.#restsUntilMs = Math.min(this.#restsUntilMs, nowMs)
-    return isDoubt && !wasDoubt
+    const isSuspected = member !== undefined && member.status !== 'alive'
+    const wasSuspected = before !== undefined && before.status !== 'alive' && before.epoch === member?.epoch
+    const suspectedSinceMs = wasSuspected ? before.suspectedAtMs : nowMs
+    this.#gossip = member === undefined ? undefined : { ...member, suspectedAtMs: suspectedSinceMs }
+    if (member?.status !== 'alive') this.#silenceAllowedUntilMs = Math.min(this.#silenceAllowedUntilMs, nowMs)
+    return isSuspected && !wasSuspected
   }
 
   /**
@@ -166,7 +166,7 @@ export class LivenessMonitor {
   readonly #disputed = new Set<string>()
   readonly #absences: AbsenceWatch
   readonly #linkFaults: LinkFaultWatch
-  readonly #accusesFromMs: number
+  readonly #graceEndsMs: number
   #publishedAtMs = -Infinity
   #publishing = false
   #cancelSoon: (() => void) | undefined
@@ -177,7 +177,7 @@ export class LivenessMonitor {
     this.#options = options
     this.#absences = new AbsenceWatch(options)
     this.#linkFaults = new LinkFaultWatch({ ...options, livenessOf: node => this.#journaled(node) })
-    this.#accusesFromMs = options.time.nowMs() + options.accusesAfterMs
+    this.#graceEndsMs = options.time.nowMs() + options.livenessGraceMs
     for (const record of options.leader.view.list('node')) this.nodeChanged(contextOf(record).name)
     this.#absences.inherit()
   }
@@ -189,7 +189,7 @@ export class LivenessMonitor {
 
   /** The node was welcomed on a link. */
   up(node: string): void {
-    this.#of(node).welcomed(this.#options.time.nowMs())
+    this.#evidenceOf(node).welcomed(this.#options.time.nowMs())
     this.#linkFaults.linkChanged(node)
     // `hello` marked the node alive, but an in-flight change may have been folded after it.
     this.#open.add(node)
@@ -197,7 +197,7 @@ export class LivenessMonitor {
 
   /** The node's link closed. `lastSeenAtMs` is the observed time of its last message. */
   down(node: string, lastSeenAtMs: number): void {
-    this.#of(node).lost(this.#options.time.nowMs(), lastSeenAtMs)
+    this.#evidenceOf(node).lost(this.#options.time.nowMs(), lastSeenAtMs)
     this.#linkFaults.linkChanged(node)
     this.#open.add(node)
     this.#publishSoon()
@@ -205,22 +205,22 @@ export class LivenessMonitor {
 
   /** The node announced a graceful leave. */
   left(node: string): void {
-    this.#of(node).leftGracefully(this.#options.time.nowMs())
+    this.#evidenceOf(node).leftGracefully(this.#options.time.nowMs())
     this.#open.add(node)
     this.#publishSoon()
   }
 
   /** Excuses `restMs` of link silence for as long as gossip has the node as alive. Returns false if it does not now. */
-  rest(node: string, restMs: number): boolean {
-    return this.#of(node).rest(this.#options.time.nowMs() + restMs)
+  allowSilence(node: string, restMs: number): boolean {
+    return this.#evidenceOf(node).allowSilence(this.#options.time.nowMs() + restMs)
   }
 
   /** Updates gossip's view of the node. Undefined means that gossip no longer knows it. */
-  gossipUpdated(node: string, sighting: MemberOfNode | undefined): void {
+  gossipUpdated(node: string, member: MemberOfNode | undefined): void {
     const { time, linkOf } = this.#options
-    const isDoubted = this.#of(node).gossipUpdated(sighting, time.nowMs())
+    const isSuspected = this.#evidenceOf(node).gossipUpdated(member, time.nowMs())
     this.#open.add(node)
-    if (isDoubted) linkOf(node)?.probe()
+    if (isSuspected) linkOf(node)?.probe()
     this.#publishSoon()
   }
 
@@ -254,8 +254,8 @@ export class LivenessMonitor {
     if (suspicious) this.#judgeAfter(GRACE_TURNS)
     else this.#publish()
     if (this.#stopped) return
-    this.#absences.check(this.#mayAccuse())
-    this.#linkFaults.check(this.#mayAccuse())
+    this.#absences.check(this.#mayDeclareFailure())
+    this.#linkFaults.check(this.#mayDeclareFailure())
   }
 
   stop(): void {
@@ -264,7 +264,7 @@ export class LivenessMonitor {
     this.#cancelJudge()
   }
 
-  #of(node: string): NodeEvidence {
+  #evidenceOf(node: string): NodeEvidence {
     const known = this.#evidence.get(node)
     if (known !== undefined) return known
     const evidence = new NodeEvidence()
@@ -288,10 +288,10 @@ export class LivenessMonitor {
   #judgeSilence(): void {
     const { links, time, suspectAfterMs, offlineAfterMs } = this.#options
     const nowMs = time.nowMs()
-    for (const link of time.isFair ? [...links()] : []) {
+    for (const link of time.isReliable ? [...links()] : []) {
       const silentMs = this.#silentMs(link, nowMs)
       if (silentMs < suspectAfterMs) continue
-      const sinceMs = this.#of(link.node).missed(nowMs)
+      const sinceMs = this.#evidenceOf(link.node).missed(nowMs)
       this.#open.add(link.node)
       if (nowMs - sinceMs >= offlineAfterMs) link.giveUp(silentMs)
     }
@@ -321,7 +321,9 @@ export class LivenessMonitor {
     this.#publishing = true
     // Inputs submitted in one turn share one record. Nodes that recover while the input is queued are filtered out.
     const recorded = this.#inputsOf(changes).map(part =>
-      leader.submitFact(livenessInput(part), () => livenessInput(part.filter(one => this.#isStillSo(one)))),
+      leader.submitFact(livenessInput(part), () =>
+        livenessInput(part.filter(one => this.#isVerdictCurrent(one))),
+      ),
     )
     void Promise.allSettled(recorded).then(results => {
       this.#publishing = false
@@ -336,7 +338,7 @@ export class LivenessMonitor {
 
   #changes(): LivenessChange[] {
     const nowMs = this.#options.time.nowMs()
-    const mayAccuse = this.#mayAccuse()
+    const mayDeclareFailure = this.#mayDeclareFailure()
     const changes: LivenessChange[] = []
     for (const node of this.#open) {
       const journaled = this.#journaled(node)
@@ -345,27 +347,27 @@ export class LivenessMonitor {
         continue
       }
       const verdict = this.#judge(node, nowMs)
-      const isAccusation =
+      const isFailureVerdict =
         verdict.to === 'offline' || (verdict.to === 'suspect' && this.#options.suspectsAtOnce !== true)
       if (journaled !== verdict.to && !isWorse(journaled, verdict.to)) {
-        if (!isAccusation || mayAccuse) changes.push({ node, to: verdict.to })
+        if (!isFailureVerdict || mayDeclareFailure) changes.push({ node, to: verdict.to })
       } else if (!verdict.isPending) this.#open.delete(node)
     }
     return changes
   }
 
-  #mayAccuse(): boolean {
+  #mayDeclareFailure(): boolean {
     const { time } = this.#options
-    return time.isFair && time.nowMs() >= this.#accusesFromMs
+    return time.isReliable && time.nowMs() >= this.#graceEndsMs
   }
 
-  #isStillSo({ node, to }: LivenessChange): boolean {
+  #isVerdictCurrent({ node, to }: LivenessChange): boolean {
     return this.#journaled(node) !== undefined && this.#judge(node, this.#options.time.nowMs()).to === to
   }
 
   #judge(node: string, nowMs: number): LivenessVerdict {
     const { linkOf, isReturning, suspectAfterMs: silenceMs, offlineAfterMs, logger } = this.#options
-    const evidence = this.#of(node).snapshot(linkOf(node), isReturning(node))
+    const evidence = this.#evidenceOf(node).snapshot(linkOf(node), isReturning(node))
     const verdict = judgeLiveness(evidence, { offlineAfterMs, answerMs: LINK_ANSWER_MS, silenceMs }, nowMs)
     if (!verdict.isDisputed) this.#disputed.delete(node)
     else if (!this.#disputed.has(node)) {
@@ -379,7 +381,7 @@ export class LivenessMonitor {
   #journaled(node: string): LivenessState | undefined {
     const record = this.#options.leader.view.get(nodeAddress(node))
     if (record === undefined || isDone(record)) return undefined
-    const { lifecycle, liveness } = valueOf(record) as {
+    const { lifecycle, liveness } = stateValueOf(record) as {
       readonly lifecycle: string
       readonly liveness: string
     }

@@ -1,7 +1,7 @@
 import test from 'ava'
 import fc from 'fast-check'
 import { nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
-import type { Leader, Recorded } from '../../../core/leader/leader.ts'
+import type { Leader, RecordedInput } from '../../../core/leader/leader.ts'
 import type { ActorRecord } from '../../../core/kernel/actor-record.ts'
 import type { Input } from '../../../core/kernel/input.ts'
 import { KernelState } from '../../../core/kernel/kernel-state.ts'
@@ -20,7 +20,7 @@ const TIMES = {
   heartbeatMs: HEARTBEAT_MS,
   suspectAfterMs: 6_000,
   offlineAfterMs: 10_000,
-  accusesAfterMs: 5_000,
+  livenessGraceMs: 5_000,
 }
 /** Time for all verdicts to converge, given the detection bound and one record per second. */
 const CONVERGE_MS = 30_000
@@ -64,7 +64,7 @@ class LivenessModel {
     const leader = {
       view: this.#state,
       submitFact: ({ route }: Input, anew: () => Input) =>
-        new Promise<Recorded>((resolve, reject) => {
+        new Promise<RecordedInput>((resolve, reject) => {
           // Link faults have their own tests, and do not affect liveness.
           if (route === 'link-faults') return resolve({ body: null, timeline: 1, seq: 1 })
           this.#waiting.push(() => {

@@ -10,7 +10,7 @@ export class ObservedTime {
   readonly #toleratedLagMs: number
   readonly #graceMs: number
   #stalledMs = 0
-  #fairAtMs = 0
+  #reliableAtMs = 0
 
   constructor(clock: Clock, options: { readonly toleratedLagMs: number; readonly graceMs: number }) {
     this.#clock = clock
@@ -27,12 +27,12 @@ export class ObservedTime {
     const lagMs = this.#clock.monotonicMs() - dueMs
     if (lagMs <= this.#toleratedLagMs) return
     this.#stalledMs += lagMs
-    this.#fairAtMs = this.nowMs() + this.#graceMs
+    this.#reliableAtMs = this.nowMs() + this.#graceMs
   }
 
   /** Whether silence may currently count against a peer. */
-  get isFair(): boolean {
-    return this.nowMs() >= this.#fairAtMs
+  get isReliable(): boolean {
+    return this.nowMs() >= this.#reliableAtMs
   }
 }
 

@@ -1,5 +1,5 @@
 import type { Input } from '../../../core/kernel/input.ts'
-import type { Leader, Recorded } from '../../../core/leader/leader.ts'
+import type { Leader, RecordedInput } from '../../../core/leader/leader.ts'
 import type { CancelTimer, Clock } from '../../../lib/ports/clock.ts'
 import { RECONNECT_BURST_MAX, RECONNECT_RECORD_INTERVAL_MS } from './link-host-options.ts'
 
@@ -26,13 +26,13 @@ export class ReconnectBatcher {
   }
 
   /** @param isReconnect False for a link that has redeemed a token. A join never waits. */
-  hello(link: object, input: Input, isReconnect: boolean): Promise<Recorded> {
+  hello(link: object, input: Input, isReconnect: boolean): Promise<RecordedInput> {
     if (!isReconnect) return this.#leader.submitFact(input)
     this.#unreported.add(link)
     return this.#pace(link, input)
   }
 
-  report(link: object, input: Input): Promise<Recorded> {
+  report(link: object, input: Input): Promise<RecordedInput> {
     const isPaced = this.#unreported.delete(link) || this.#waiting.has(link)
     return isPaced ? this.#pace(link, input) : this.#leader.submitFact(input)
   }
@@ -44,7 +44,7 @@ export class ReconnectBatcher {
     for (const submit of this.#batch.splice(0)) submit()
   }
 
-  #pace(link: object, input: Input): Promise<Recorded> {
+  #pace(link: object, input: Input): Promise<RecordedInput> {
     if (this.#batch.length === 0) {
       const nowMs = this.#clock.monotonicMs()
       this.#fullAtMs = Math.max(this.#fullAtMs, nowMs) + RECONNECT_RECORD_INTERVAL_MS

@@ -53,7 +53,7 @@ test('guessing is bounded, honest clients are never rejected, and no client star
           waiting++
           const isWrong = index % wrongIn === 0
           limiter
-            .pass(
+            .run(
               address,
               () => redeem(address, isWrong),
               thrown => thrown instanceof RangeError,

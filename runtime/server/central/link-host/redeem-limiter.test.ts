@@ -9,7 +9,7 @@ test('a queued attempt stays tracked when all other attempts finish at once', as
   let most = 0
   let underWay = 0
   const join = (): Promise<void> =>
-    limiter.pass(
+    limiter.run(
       'a',
       async () => {
         most = Math.max(most, ++underWay)

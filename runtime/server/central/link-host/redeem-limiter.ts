@@ -36,7 +36,7 @@ export class RedeemLimiter {
   }
 
   /** Queues and runs one redemption. Throws `KONOR_LINK_ATTEMPTS` if the address has failed too often. */
-  async pass<T>(
+  async run<T>(
     address: string,
     redeem: () => Promise<T>,
     isFailure: (thrown: unknown) => boolean,
@@ -59,7 +59,7 @@ export class RedeemLimiter {
     } finally {
       attempts.present--
       attempts.waiting.shift()?.()
-      this.#forgetClean(address, attempts)
+      this.#forgetIfIdle(address, attempts)
     }
   }
 
@@ -99,7 +99,7 @@ export class RedeemLimiter {
     attempts.refilledAtMs = nowMs
   }
 
-  #forgetClean(address: string, attempts: Attempts): void {
+  #forgetIfIdle(address: string, attempts: Attempts): void {
     if (attempts.present === 0 && attempts.failuresLeft >= REDEEM_FAILURES_PER_ADDRESS_MAX)
       this.#addresses.delete(address)
   }

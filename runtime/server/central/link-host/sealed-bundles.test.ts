@@ -1,7 +1,7 @@
 import test from 'ava'
 import { manifests } from '../../../../simulations/kit/central.test.kit.ts'
 import { mapInBlob } from '../../../core/manifest/canonical-entries.ts'
-import { isSealed, partsOf } from '../../../lib/sealing/sealed-value.ts'
+import { isSealed, parseSealed } from '../../../lib/sealing/sealed-value.ts'
 import { openValue } from '../../../lib/sealing/value-key.ts'
 import { type TestAgent, TestHost } from './link-host.test.kit.ts'
 
@@ -55,7 +55,7 @@ test('an agent receives value keys only for its own groups', async t => {
   await fetchShop(agent)
   const { password = null } = mapInBlob((await agent.next('chunk')).bytes)
   if (!isSealed(password)) return t.fail('it came in plain')
-  const { keyId } = partsOf(password)
+  const { keyId } = parseSealed(password)
   const others = world.core.leader.seals.keysOf('/bank').map(({ id }) => id)
   const ask = async (group: string) => {
     agent.send({ t: 'ask-value-keys', group, ids: [keyId, ...others] })

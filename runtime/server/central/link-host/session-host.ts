@@ -2,7 +2,7 @@ import { nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import { historyField } from '../../../core/leader/own-history.ts'
-import { rekeyedOf } from '../../../core/leader/selection.ts'
+import { peerKeyGenerationOf } from '../../../core/leader/selection.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { Position, StateView } from '../../../core/kernel/kernel-state.ts'
 import { encodeCentralMessage } from '../../../network/links/link-codec.ts'
@@ -26,7 +26,7 @@ import type { ObservedTime } from './observed-time.ts'
 import type { ReconnectBatcher } from './reconnect-batcher.ts'
 import type { RedeemLimiter } from './redeem-limiter.ts'
 import type { HistoryGuard } from './survey.ts'
-import { boundTo } from '../../../core/leader/commands/machine-rights.ts'
+import { tokenLabelsOf } from '../../../core/leader/commands/machine-rights.ts'
 import { peerScopeOf } from '../../../core/leader/peer-scope.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 
@@ -50,9 +50,9 @@ export interface SessionHost<Session> {
   /** Returns the heartbeat interval for one agent. */
   nextHeartbeatMs(): number
   /** Allows the node to delay its next ping, and returns the delay. Returns 0 if it must not. */
-  grantRest(node: string): number
+  grantPingDelay(node: string): number
   /** Whether another live agent is connected as `node`. Probes that agent, which takes a moment. */
-  isTaken(node: string, session: Session, run: string | undefined): Promise<boolean>
+  isNameInUse(node: string, session: Session, run: string | undefined): Promise<boolean>
   /**
    * Makes this the session of `node` and closes any older link. Returns false if a newer link already won and this one
    * was rejected.
@@ -77,8 +77,8 @@ export function checkHello(hello: AgentHello, clusterId: string, position: Posit
       `the agent supports protocol versions ${min} to ${max}, but this central supports ${LINK_PROTOCOL.min} to ${LINK_PROTOCOL.max}`,
     )
   const latestMs = Math.max(position.timeline, wallMs) + TIMELINE_AHEAD_MS_MAX
-  const isFar = hello.timeline > latestMs || hello.epoch - position.epoch > EPOCH_JUMP_MAX
-  if (isFar)
+  const isTooFarAhead = hello.timeline > latestMs || hello.epoch - position.epoch > EPOCH_JUMP_MAX
+  if (isTooFarAhead)
     throw new KonorError(
       'KONOR_LINK_MALFORMED',
       `the agent reports epoch ${hello.epoch} of timeline ${hello.timeline}, which is impossible if central's clock is correct`,
@@ -110,7 +110,7 @@ export function welcomeOf(
     ...(keeps.length === 0 ? {} : { keeps }),
     // The node needs these to join gossip and to decrypt the bundles that its groups share.
     ...(membership && {
-      gossip: { ...membership.invitation(), ...membership.postFor(node) },
+      gossip: { ...membership.invitation(), ...membership.envelopesFor(node) },
       bundleKeys: bundleKeysOf(leader.view, membership, node, groups),
     }),
   }
@@ -141,21 +141,25 @@ function bundleKeysOf(
   node: string,
   groups: readonly string[],
 ): NonNullable<Welcome['bundleKeys']> {
-  const bound = boundTo(view, node)
+  const bound = tokenLabelsOf(view, node)
   return groups.map(group => ({
     group,
-    key: membership.bundleKey(group, rekeyedOf(view, group), peerScopeOf(groupNamed(view, group), bound)),
+    key: membership.bundleKey(
+      group,
+      peerKeyGenerationOf(view, group),
+      peerScopeOf(groupNamed(view, group), bound),
+    ),
   }))
 }
 
 /** Passes the statistics of a ping on, and builds the response. */
 export function acceptPing(
-  host: Pick<SessionHost<never>, 'leader' | 'hooks' | 'grantRest'>,
+  host: Pick<SessionHost<never>, 'leader' | 'hooks' | 'grantPingDelay'>,
   node: string,
   { n, heartbeat }: PingMessage,
 ): PongMessage {
   host.hooks.sink?.received({ node, via: 'link', ...(heartbeat === undefined ? {} : { heartbeat }) })
-  const restMs = host.grantRest(node)
+  const restMs = host.grantPingDelay(node)
   return { t: 'pong', n, ...historyField(host.leader), ...(restMs > 0 && { restMs }) }
 }
 

@@ -4,18 +4,18 @@ import type { ErrorCode } from '../../../../actors/vocabulary/errors/index.ts'
 import { isKonorError, KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { claimsOf } from '../../../core/leader/own-history.ts'
 import { contextOf } from '../../../core/kernel/actor-record.ts'
-import { LINK_FETCHES_MAX, type Withhold } from '../../../network/links/blob-transfer.ts'
+import { LINK_FETCHES_MAX, type BlobAccessCheck } from '../../../network/links/blob-transfer.ts'
 import { decodeAgentMessage, encodeCentralMessage } from '../../../network/links/link-codec.ts'
 import type { Link, LinkHandler } from '../../../network/links/link.ts'
 import { LongMessages } from '../../../network/links/long-messages.ts'
 import type {
   AgentHello,
   AgentMessage,
-  AskValueKeys,
+  ValueKeysRequest,
   CentralMessage,
   FetchMessage,
   PieceMessage,
-  PieceTaken,
+  PieceAck,
   Redeem,
   ReportMessage,
 } from '../../../network/links/protocol.ts'
@@ -30,7 +30,7 @@ import {
 } from './link-host-options.ts'
 import type { MonitoredLink } from './liveness-monitor.ts'
 import { checkHello, type SessionHost, acceptMeasured, acceptPing, welcomeOf } from './session-host.ts'
-import { Survey } from './survey.ts'
+import { RevisionSurvey } from './survey.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
@@ -39,7 +39,7 @@ import type { ValueKey } from '../../../lib/sealing/value-key.ts'
 import { mapInBlob } from '../../../core/manifest/canonical-entries.ts'
 import { holdsSealed, maySeal } from '../../../lib/sealing/sealed-value.ts'
 import { groupsOf } from './desired-state.ts'
-import { boundTo } from '../../../core/leader/commands/machine-rights.ts'
+import { tokenLabelsOf } from '../../../core/leader/commands/machine-rights.ts'
 import type { NodeLabels } from '../../../../actors/vocabulary/node-labels.ts'
 import { pathsFor, trustedLabels } from '../../../../actors/vocabulary/layering.ts'
 
@@ -53,7 +53,7 @@ const REFUSAL = {
 const known = new WeakMap<Uint8Array, boolean>()
 
 /** Withholds bundles with sealed values. An agent that cannot decrypt them would serve the ciphertext as the value. */
-const withholdSealed: Withhold = blob => {
+const withholdSealed: BlobAccessCheck = blob => {
   const holds = known.get(blob) ?? (maySeal(blob) && holdsSealed(mapInBlob(blob)))
   known.set(blob, holds)
   return holds ? REFUSAL : undefined
@@ -80,9 +80,9 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
   /** Copied from `hello`. */
   accepts: DesiredStateReceiver['accepts'] = {}
   #isEnded = false
-  #survey: Survey | undefined
+  #survey: RevisionSurvey | undefined
   /** Set only for runners. */
-  #long: LongMessages | undefined
+  #longMessages: LongMessages | undefined
   #redeems = 0
   #failures = 0
   #messages = 0
@@ -138,7 +138,8 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
   /** Stops reading from the link and releases anything that waits on it. */
   end(): void {
     this.#isEnded = true
-    if (this.#long !== undefined) this.#host.hooks.runners?.onDisconnect(this.node, this.#long)
+    if (this.#longMessages !== undefined)
+      this.#host.hooks.runners?.onDisconnect(this.node, this.#longMessages)
     this.#reportDone?.()
   }
 
@@ -149,7 +150,7 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
   }
 
   /** Resets the rate limit counter after a sweep. */
-  swept(): void {
+  resetRateLimit(): void {
     this.#messages = 0
   }
 
@@ -208,7 +209,7 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
         return this.#host.hooks.apps?.onControlResult(node, message)
       case 'piece':
       case 'piece-taken':
-        return this.#piece(message, node)
+        return this.#handleLongMessage(message, node)
       case 'leave':
         this.#host.left(this)
         return this.link.close()
@@ -223,9 +224,9 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
     }
   }
 
-  #piece(message: PieceMessage | PieceTaken, node: string): void {
-    const long = (this.#long ??= new LongMessages(piece => this.#sendOrClose(piece)))
-    if (long.isPaced(message)) this.#messages--
+  #handleLongMessage(message: PieceMessage | PieceAck, node: string): void {
+    const long = (this.#longMessages ??= new LongMessages(piece => this.#sendOrClose(piece)))
+    if (long.isFlowControlled(message)) this.#messages--
     const whole = long.take(message)
     if (whole !== undefined) this.#host.hooks.runners?.onMessage(node, long, whole)
   }
@@ -239,7 +240,7 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
       return this.refuse('KONOR_LINK_FLOOD', 'too many join tokens on one link', token)
     try {
       const input = redeemInput(message, this.key)
-      const { body } = await redeems.pass(
+      const { body } = await redeems.run(
         this.remoteHost,
         () => leader.submit(() => ({ input })),
         // An agent that waits for its name has a valid token, and must not lock out others at its address.
@@ -270,7 +271,7 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
     const afterSurvey = await guard.admit(hello, known)
     if (known === undefined) return this.#refuseUnknown()
     if (afterSurvey === undefined) return this.#welcome(hello, known, [])
-    this.#survey = new Survey(this.link)
+    this.#survey = new RevisionSurvey(this.link)
     // Not awaited, because a paused link is not read and the responses arrive on it.
     this.#survey
       .ask()
@@ -281,7 +282,7 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
 
   async #welcome(hello: AgentHello, known: string, keeps: readonly string[]): Promise<void> {
     const { leader, logger } = this.#host
-    if (await this.#host.isTaken(known, this, hello.run)) {
+    if (await this.#host.isNameInUse(known, this, hello.run)) {
       const advice =
         'stop this agent, or restart it with an empty data directory, a new token and a different name'
       return this.refuse('KONOR_LINK_DUPLICATE', `another agent is using the key of node ${known}: ${advice}`)
@@ -359,7 +360,7 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
       .finally(() => this.#fetches--)
   }
 
-  #sendValueKeys(message: AskValueKeys, node: string): void {
+  #sendValueKeys(message: ValueKeysRequest, node: string): void {
     const { leader, hooks } = this.#host
     const { seals } = hooks
     const keys = seals === undefined ? [] : valueKeysFor(leader.view, seals, node, message)
@@ -437,7 +438,7 @@ function valueKeysFor(
   const context = groupsOf(view, node).includes(group) ? groupNamed(view, group) : undefined
   if (context === undefined) return []
   const wanted = new Set(ids)
-  return [...layeredBy(context, boundTo(view, node))]
+  return [...layeredBy(context, tokenLabelsOf(view, node))]
     .flatMap(path => seals.keysOf(path))
     .filter(({ id }) => wanted.has(id))
     .map(({ id, key }) => ({ id, key }))

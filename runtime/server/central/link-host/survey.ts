@@ -33,7 +33,7 @@ export interface HistoryGuard {
 }
 
 /** Queries an agent's revisions between its `hello` and the response. All waits end when the link closes. */
-export class Survey {
+export class RevisionSurvey {
   readonly #link: Link
   readonly #fetcher = new BlobFetcher()
   readonly #runs: GroupRun[] = []

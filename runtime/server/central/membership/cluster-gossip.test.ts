@@ -2,7 +2,7 @@ import test from 'ava'
 import { declare, TestCore } from '../../../core/leader/core.test.kit.ts'
 import {
   createMemberIdentity,
-  createRecordSeal,
+  createRecordSigner,
   memberIdOf,
 } from '../../../network/gossip/wire/member-identity.ts'
 import { silentLogger } from '../../../lib/ports/logger.ts'
@@ -30,7 +30,7 @@ test('a new node ignores the earlier graceful leave of a removed node with the s
     logger: silentLogger,
   })
   t.teardown(() => member.host.close())
-  const seal = createRecordSeal(createMemberIdentity(keyPairOf('a').secretKey), 'c1')
+  const seal = createRecordSigner(createMemberIdentity(keyPairOf('a').secretKey), 'c1')
   const life = { id: memberIdOf(keyPairOf('a').publicKey), epoch: 3, incarnation: 0 }
   const farewell = { state: 'left' as const, ...life }
   member.host.member.step({

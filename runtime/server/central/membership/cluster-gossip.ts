@@ -1,6 +1,6 @@
-import { kindOf, restOf } from '../../../../actors/vocabulary/address.ts'
+import { kindOf, pathAfterKind } from '../../../../actors/vocabulary/address.ts'
 import { KEYRING, nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
-import type { Folded, Leader } from '../../../core/leader/leader.ts'
+import type { FoldedRecord, Leader } from '../../../core/leader/leader.ts'
 import type { MemberEvent } from '../../../network/gossip/core/step.ts'
 import { isLive, type MemberRecord } from '../../../network/gossip/core/member-record.ts'
 import type { MemberId } from '../../../network/gossip/core/messages.ts'
@@ -9,7 +9,7 @@ import type { Logger } from '../../../lib/ports/logger.ts'
 import type { Random } from '../../../lib/ports/random.ts'
 import type { HeartbeatSink } from '../../../monitoring/health/health-fleet.ts'
 import { memberIdOf } from '../../../network/gossip/wire/member-identity.ts'
-import { type ActorRecord, contextOf, isDone, valueOf } from '../../../core/kernel/actor-record.ts'
+import { type ActorRecord, contextOf, isDone, stateValueOf } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { CentralMember } from './central-member.ts'
 import {
@@ -42,7 +42,7 @@ export interface GossipCounts {
   refutations: number
 }
 
-type Listener = (node: string, sighting: MemberOfNode | undefined) => void
+type Listener = (node: string, memberState: MemberOfNode | undefined) => void
 
 /** Adapts gossip to the cluster. Maps members to nodes, the journaled key stage to keys, and events to sightings. */
 export class ClusterGossip implements LinkMembership {
@@ -50,7 +50,7 @@ export class ClusterGossip implements LinkMembership {
   readonly roster: MemberRoster
   readonly counts: GossipCounts = { probesReached: 0, probesFailed: 0, refutations: 0 }
   readonly #options: ClusterGossipOptions
-  readonly #sightings = new Map<MemberId, MemberOfNode>()
+  readonly #memberStates = new Map<MemberId, MemberOfNode>()
   readonly #roundTrips = new Map<MemberId, number>()
   readonly #listeners = new Set<Listener>()
   readonly #keyListeners = new Set<() => void>()
@@ -67,7 +67,7 @@ export class ClusterGossip implements LinkMembership {
     this.#installKeys()
     // No node is connected yet. Earlier leaders' rotations waited for the nodes that are live in the journal.
     this.#envelopes = this.#envelopesFor(node => !countsAsLive(leader.view.get(nodeAddress(node))))
-    for (const record of member.host.member.records()) this.#note(record)
+    for (const record of member.host.member.records()) this.#recordMember(record)
     this.#unsubscribe = [
       member.onEvent(event => this.#onMemberEvent(event)),
       leader.onFolded(folded => this.#folded(folded)),
@@ -84,11 +84,11 @@ export class ClusterGossip implements LinkMembership {
     return { preset: this.member.preset, keys, seeds: [this.member.host.address, ...this.#sampleAlive()] }
   }
 
-  postFor(node: string): Pick<GossipInvitation, 'post'> {
+  envelopesFor(node: string): Pick<GossipInvitation, 'post'> {
     const member = this.roster.memberOf(node)
     if (member === undefined) return {}
     this.#envelopes.drop(member)
-    return { post: this.#envelopes.postFor(member) }
+    return { post: this.#envelopes.envelopesFor(member) }
   }
 
   packEnvelopes(isLinked: (node: string) => boolean): void {
@@ -101,9 +101,9 @@ export class ClusterGossip implements LinkMembership {
 
   watch(listener: Listener): () => void {
     this.#listeners.add(listener)
-    for (const [id, sighting] of this.#sightings) {
+    for (const [id, memberState] of this.#memberStates) {
       const node = this.roster.nodeOf(id)
-      if (node !== undefined) listener(node, sighting)
+      if (node !== undefined) listener(node, memberState)
     }
     return () => this.#listeners.delete(listener)
   }
@@ -162,14 +162,14 @@ export class ClusterGossip implements LinkMembership {
     for (const id of keyring.state.keyIds) if (!ids.includes(id)) keyring.remove(id)
   }
 
-  #folded({ changed }: Folded): void {
+  #folded({ changed }: FoldedRecord): void {
     const { position, view } = this.#options.leader
     // Envelopes carry the epoch too.
     if (this.member.followLeader(position))
       this.packEnvelopes(node => countsAsLive(view.get(nodeAddress(node))))
     for (const address of changed) {
       if (address === KEYRING) this.#advanceKeys()
-      else if (kindOf(address) === 'node') this.#noteNode(restOf(address))
+      else if (kindOf(address) === 'node') this.#onNodeChanged(pathAfterKind(address))
     }
   }
 
@@ -182,36 +182,36 @@ export class ClusterGossip implements LinkMembership {
   }
 
   /** Gossip may already know a new node. */
-  #noteNode(node: string): void {
+  #onNodeChanged(node: string): void {
     const former = this.roster.memberOf(node)
-    if (!this.roster.note(node)) return
+    if (!this.roster.update(node)) return
     if (former !== undefined) this.#envelopes.drop(former)
     const id = this.roster.memberOf(node)
-    const sighting = id === undefined ? undefined : this.#sightings.get(id)
+    const memberState = id === undefined ? undefined : this.#memberStates.get(id)
     // An earlier `dead` or `left` status belongs to a removed node that had the same key.
-    const isOver = sighting?.status === 'dead' || sighting?.status === 'left'
-    this.#notify(node, isOver ? undefined : sighting)
+    const isOver = memberState?.status === 'dead' || memberState?.status === 'left'
+    this.#notify(node, isOver ? undefined : memberState)
   }
 
   #onMemberEvent(event: MemberEvent): void {
     switch (event.type) {
       case 'MEMBER_JOINED':
       case 'MEMBER_ALIVE':
-        return this.#sight(event.member.id, { status: 'alive', epoch: event.member.epoch })
+        return this.#setMemberState(event.member.id, { status: 'alive', epoch: event.member.epoch })
       case 'MEMBER_UPDATED':
-        return this.#sight(event.member.id, {
-          status: this.#sightings.get(event.member.id)?.status ?? 'alive',
+        return this.#setMemberState(event.member.id, {
+          status: this.#memberStates.get(event.member.id)?.status ?? 'alive',
           epoch: event.member.epoch,
         })
       case 'MEMBER_SUSPECT':
-        return this.#sight(event.member.id, { status: 'suspect', epoch: event.member.epoch })
+        return this.#setMemberState(event.member.id, { status: 'suspect', epoch: event.member.epoch })
       case 'MEMBER_DEAD':
-        return this.#sight(event.member.id, { status: 'dead', epoch: event.member.epoch })
+        return this.#setMemberState(event.member.id, { status: 'dead', epoch: event.member.epoch })
       case 'MEMBER_LEFT':
-        return this.#sight(event.member.id, { status: 'left', epoch: event.member.epoch })
+        return this.#setMemberState(event.member.id, { status: 'left', epoch: event.member.epoch })
       case 'MEMBER_REAPED':
         this.#roundTrips.delete(event.id)
-        return this.#sight(event.id, undefined)
+        return this.#setMemberState(event.id, undefined)
       case 'HEARTBEAT_RECEIVED':
         return this.#onHeartbeat(event)
       case 'PROBE_ENDED':
@@ -227,21 +227,21 @@ export class ClusterGossip implements LinkMembership {
     }
   }
 
-  #note({ id, status, epoch }: MemberRecord): void {
+  #recordMember({ id, status, epoch }: MemberRecord): void {
     if (id !== this.member.host.member.self.id && status !== 'candidate')
-      this.#sightings.set(id, { status, epoch })
+      this.#memberStates.set(id, { status, epoch })
   }
 
-  #sight(id: MemberId, sighting: MemberOfNode | undefined): void {
-    if (sighting === undefined) this.#sightings.delete(id)
-    else this.#sightings.set(id, sighting)
+  #setMemberState(id: MemberId, memberState: MemberOfNode | undefined): void {
+    if (memberState === undefined) this.#memberStates.delete(id)
+    else this.#memberStates.set(id, memberState)
     const node = this.roster.nodeOf(id)
     // A member without a node was removed or never joined. Its liveness is not recorded.
-    if (node !== undefined) this.#notify(node, sighting)
+    if (node !== undefined) this.#notify(node, memberState)
   }
 
-  #notify(node: string, sighting: MemberOfNode | undefined): void {
-    for (const listener of this.#listeners) listener(node, sighting)
+  #notify(node: string, memberState: MemberOfNode | undefined): void {
+    for (const listener of this.#listeners) listener(node, memberState)
   }
 
   #onHeartbeat(event: Extract<MemberEvent, { type: 'HEARTBEAT_RECEIVED' }>): void {
@@ -274,7 +274,7 @@ interface Entry {
 
 /** Whether the journal has this node as alive or suspect. */
 export function countsAsLive(record: ActorRecord | undefined): boolean {
-  const liveness = record && (valueOf(record) as { readonly liveness: string }).liveness
+  const liveness = record && (stateValueOf(record) as { readonly liveness: string }).liveness
   return liveness === 'alive' || liveness === 'suspect'
 }
 
@@ -286,11 +286,11 @@ class MemberRoster {
 
   constructor(view: () => StateView) {
     this.#view = view
-    for (const record of view().list('node')) this.note(contextOf(record).name)
+    for (const record of view().list('node')) this.update(contextOf(record).name)
   }
 
   /** Call when the node's actor changes. Returns true if the node's member changed or was removed. */
-  note(node: string): boolean {
+  update(node: string): boolean {
     const record = this.#view().get(nodeAddress(node))
     const key = record === undefined || isDone(record) ? undefined : contextOf(record).key
     const before = this.#byNode.get(node)

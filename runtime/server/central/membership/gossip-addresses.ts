@@ -67,7 +67,7 @@ async function addressOf(name: string, family: 0 | 4, machine: HostNetwork): Pro
     )
   })
   return isLoopback(address) && !/(^|\.)localhost$/i.test(name)
-    ? outwardAddress(address, family, machine)
+    ? externalAddress(address, family, machine)
     : address
 }
 
@@ -75,6 +75,6 @@ async function addressOf(name: string, family: 0 | 4, machine: HostNetwork): Pro
  * Debian maps the hostname to 127.0.1.1 in `/etc/hosts`, which other machines cannot use. A machine with no other
  * address retains the loopback address, because all its agents must be local.
  */
-function outwardAddress(loopback: string, family: 0 | 4, machine: HostNetwork): string {
+function externalAddress(loopback: string, family: 0 | 4, machine: HostNetwork): string {
   return machine.addresses().find(own => family === 0 || isIP(own) === 4) ?? loopback
 }

@@ -85,10 +85,10 @@ const ISSUED = { issue: { epoch: 2 ** 50, stage: 9 }, keys: groupKeys(SECRET, [2
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 const memberOf = (name: string): string => hex(new SeededRandom(name).bytes(16))
 const [OFFLINE, HOLDER] = [memberOf('away'), memberOf('keeper')]
-const keyOf = (member: string): Uint8Array => new KeyEnvelopes(SECRET, ISSUED, []).postFor(member).key
+const keyOf = (member: string): Uint8Array => new KeyEnvelopes(SECRET, ISSUED, []).envelopesFor(member).key
 
 test('only its node can decrypt a key envelope, and any changed bit invalidates it', t => {
-  const post = new KeyEnvelopes(SECRET, ISSUED, [OFFLINE]).postFor(HOLDER)
+  const post = new KeyEnvelopes(SECRET, ISSUED, [OFFLINE]).envelopesFor(HOLDER)
   const [envelope] = post.parcels
   if (envelope === undefined) return t.fail()
   t.deepEqual(envelope.label, envelopeLabelOf(keyOf(OFFLINE)))
@@ -112,7 +112,7 @@ test('each member stores a share of the envelopes that fits a message, and the s
   envelopes.drop(OFFLINE)
   const kept = new Set<string>()
   for (let n = 0; n < 32; n++) {
-    const post = envelopes.postFor(memberOf(`keeper ${n}`))
+    const post = envelopes.envelopesFor(memberOf(`keeper ${n}`))
     const labels = new Set(post.parcels.map(({ label }) => hex(label)))
     t.is(labels.size, LINK_ENVELOPES_MAX)
     for (const label of labels) kept.add(label)

@@ -1,7 +1,7 @@
 import { hkdfSync } from 'node:crypto'
 import type { KeyringPhase } from '../../../../actors/keyring/statechart.ts'
 import { KEYRING } from '../../../../actors/vocabulary/addresses.ts'
-import { contextOf, valueOf } from '../../../core/kernel/actor-record.ts'
+import { contextOf, stateValueOf } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { MemberId } from '../../../network/gossip/core/messages.ts'
 import { type IssuedKeys, sealKeyEnvelope } from '../../../network/links/key-envelope.ts'
@@ -24,7 +24,7 @@ export function keyStageOf(view: StateView): KeyStage {
   const record = view.get(KEYRING)
   if (record === undefined) return { generation: 1, phase: 'settled', sinceMs: 0, owed: false }
   const { generation, sinceMs, owed } = contextOf(record)
-  return { generation, phase: valueOf(record) as KeyringPhase, sinceMs, owed }
+  return { generation, phase: stateValueOf(record) as KeyringPhase, sinceMs, owed }
 }
 
 /** Returns the key generations to hold. The first is the primary key, used for encryption. */
@@ -91,7 +91,7 @@ export class KeyEnvelopes {
   }
 
   /** Returns the envelopes for one member to store. If there are too many, the member's ID selects its share. */
-  postFor(member: MemberId): EnvelopeDelivery {
+  envelopesFor(member: MemberId): EnvelopeDelivery {
     const offline = [...this.#offline.keys()]
     const first =
       offline.length > LINK_ENVELOPES_MAX ? Number.parseInt(member.slice(0, 8), 16) % offline.length : 0

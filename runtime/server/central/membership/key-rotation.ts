@@ -137,10 +137,10 @@ export class KeyRotation {
       const id = gossip.roster.memberOf(node)
       if (id === undefined) continue
       const member = gossip.member.host.member.get(id)
-      const lives = member !== undefined && isLive(member)
-      if (!lives && !links.has(node) && !countsAsLive(record)) continue
+      const isAlive = member !== undefined && isLive(member)
+      if (!isAlive && !links.has(node) && !countsAsLive(record)) continue
       const link = isSettled && (links.get(node) ?? 0) >= number
-      yield { node, gossip: lives ? this.#heldOnGossip(stage, peers.get(id)) : undefined, link }
+      yield { node, gossip: isAlive ? this.#usesExpectedKeys(stage, peers.get(id)) : undefined, link }
     }
   }
 
@@ -148,7 +148,7 @@ export class KeyRotation {
    * Whether the member's newest packet in this phase uses the expected keys. Undefined until a packet arrives that
    * must reflect the phase.
    */
-  #heldOnGossip({ phase }: KeyStage, peer: PeerKeys | undefined): boolean | undefined {
+  #usesExpectedKeys({ phase }: KeyStage, peer: PeerKeys | undefined): boolean | undefined {
     if (peer === undefined) return undefined
     if (phase === 'using' ? peer.samePrimary : peer.sameKeys) return true
     return peer.lastSeenAtMs >= this.#sinceMs + ROTATION_SETTLE_MS ? false : undefined

@@ -15,7 +15,7 @@ export interface LinkMembership {
   /**
    * Returns the node-specific part of an invitation. The node now receives the keys, so its own envelope is discarded.
    */
-  postFor(node: string): Pick<GossipInvitation, 'post'>
+  envelopesFor(node: string): Pick<GossipInvitation, 'post'>
   /** Creates a key envelope for each node without a link. Call after the keys change. */
   packEnvelopes(isLinked: (node: string) => boolean): void
   /** Stage number of the keys in the invitation. It increases as they rotate. */
@@ -25,7 +25,7 @@ export interface LinkMembership {
    * Reports gossip's view of each node, now and on every change. Undefined means that gossip no longer knows the node.
    * Returns an unsubscribe function.
    */
-  watch(listener: (node: string, sighting: MemberOfNode | undefined) => void): () => void
+  watch(listener: (node: string, memberState: MemberOfNode | undefined) => void): () => void
   /** Whether gossip is receiving messages from a dead node. The recovery of a flapping node is reported late. */
   isReturning(node: string): boolean
   /** Registers a listener that runs after the shared invitation changes. */

@@ -1,11 +1,17 @@
 import { JOB_KINDS } from '../../../../actors/job/context.ts'
 import { rolloutAddress, subscriptionAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { type Metrics, totalCounter } from '../../api/metrics/create-metrics.ts'
-import type { Appended, Folded, Leader } from '../../../core/leader/leader.ts'
+import type { Appended, FoldedRecord, Leader } from '../../../core/leader/leader.ts'
 import { freezeOf } from '../../../core/leader/state-queries.ts'
 import { recoveryModeMessage } from '../../../core/leader/own-history.ts'
 import type { Output } from '../../../core/kernel/input.ts'
-import { type ActorRecord, contextOf, isDone, isIn, valueOf } from '../../../core/kernel/actor-record.ts'
+import {
+  type ActorRecord,
+  contextOf,
+  isDone,
+  isInState,
+  stateValueOf,
+} from '../../../core/kernel/actor-record.ts'
 import type { LinkHost } from '../link-host/agent-links.ts'
 import type { ClusterGossip } from '../membership/cluster-gossip.ts'
 import { countMembers } from '../membership/gossip-control.ts'
@@ -56,7 +62,7 @@ function setGauges(metrics: Metrics, { position, view }: Leader): void {
   metrics.set('konor_leader', {}, recoveryModeMessage(view) === undefined ? 1 : 0)
   metrics.set('konor_frozen', {}, freezeOf(view) === null ? 0 : 1)
   metrics.set('konor_outbox_effects', {}, view.effects().size)
-  metrics.set('konor_locks_held', {}, view.list('lock').filter(record => isIn(record, 'held')).length)
+  metrics.set('konor_locks_held', {}, view.list('lock').filter(record => isInState(record, 'held')).length)
   metrics.resetGauge('konor_groups')
   for (const [state, count] of tally(view.list('group').filter(live).map(groupState)))
     metrics.set('konor_groups', { state }, count)
@@ -90,7 +96,7 @@ function live(record: ActorRecord): boolean {
 }
 
 function groupState(record: ActorRecord): string {
-  const value = valueOf(record)
+  const value = stateValueOf(record)
   return typeof value === 'string' ? value : (Object.keys(value as object)[0] ?? '')
 }
 
@@ -99,17 +105,17 @@ function groupState(record: ActorRecord): string {
  * page.
  */
 function livenessOf(view: Leader['view'], record: ActorRecord<'node'>): string {
-  const { liveness } = valueOf(record) as { readonly liveness: string }
+  const { liveness } = stateValueOf(record) as { readonly liveness: string }
   if (liveness !== 'offline') return liveness
   const { name, groups } = contextOf(record)
   const isCounted = Object.keys(groups).some(group => {
     const subscription = view.get(subscriptionAddress(group, name))
-    return subscription !== undefined && isIn(subscription, 'following')
+    return subscription !== undefined && isInState(subscription, 'following')
   })
   return isCounted ? 'offline' : 'absent'
 }
 
-function countOutputs(metrics: Metrics, leader: Leader, { outputs, wallMs }: Folded): void {
+function countOutputs(metrics: Metrics, leader: Leader, { outputs, wallMs }: FoldedRecord): void {
   for (const output of outputs) {
     const { type, data } = output
     if (type === 'job.ended')
@@ -185,7 +191,7 @@ function setGossipGauges(metrics: Metrics, leader: Leader, links: LinkHost, goss
  * Measures how soon the processes on each node apply a change, and counts the nodes that reject it. Reads only the
  * counters of rollouts that started under this leader, and no subscriptions.
  */
-function rolloutMetrics(metrics: Metrics, leader: Pick<Leader, 'view'>): (folded: Folded) => void {
+function rolloutMetrics(metrics: Metrics, leader: Pick<Leader, 'view'>): (folded: FoldedRecord) => void {
   /** Tracked until undone or superseded, so at most two per group. */
   const watched = new Map<Address, Counted & { isComplete: boolean }>()
   return ({ outputs, changed, wallMs }) => {

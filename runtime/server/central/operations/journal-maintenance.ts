@@ -23,7 +23,7 @@ export interface MaintenanceOptions {
    */
   readonly keepHistoryMs?: number
   /** In a high availability cluster, only the leader maintains the journal. Omitted for a single central. */
-  leads?(): boolean
+  isLeader?(): boolean
 }
 
 export interface Maintenance {
@@ -54,7 +54,7 @@ export function startMaintenance(options: MaintenanceOptions): Maintenance {
   const run = (): Promise<void> => {
     underWay = underWay
       .then(async () => {
-        if (options.leads?.() !== false) sweptSeq = await compactAndSweep(options, sweptSeq, between)
+        if (options.isLeader?.() !== false) sweptSeq = await compactAndSweep(options, sweptSeq, between)
       })
       .catch((err: unknown) => {
         if (!(err instanceof Stopped)) logger.warn({ err }, 'journal maintenance failed; will retry')

@@ -38,14 +38,14 @@ export function logChanges(leader: Pick<Leader, 'view' | 'onFolded'>, logger: Lo
   /** Keyed by open job, so bounded by `JOBS_OPEN_MAX`. */
   const open = new Map<string, LoggedEntry>()
   return leader.onFolded(({ outputs }) => {
-    const accepted = new Set(outputs.filter(isOf('job.accepted')).map(({ data }) => data['job']))
-    for (const { data } of outputs.filter(isOf('audit'))) {
+    const accepted = new Set(outputs.filter(isOfType('job.accepted')).map(({ data }) => data['job']))
+    for (const { data } of outputs.filter(isOfType('audit'))) {
       const entry = data as unknown as LoggedEntry
       const { job } = entry.detail
       if (job !== undefined && accepted.has(job)) open.set(job, entry)
       else if (!LOGGED_ELSEWHERE.test(entry.action)) logEntry(entry, logger)
     }
-    for (const { data } of outputs.filter(isOf('job.ended'))) {
+    for (const { data } of outputs.filter(isOfType('job.ended'))) {
       const { job, state } = data as { readonly job: string; readonly state: string }
       const fields = { ...jobFields(leader.view, job, open.get(job)), outcome: state, job }
       open.delete(job)
@@ -55,7 +55,7 @@ export function logChanges(leader: Pick<Leader, 'view' | 'onFolded'>, logger: Lo
   })
 }
 
-function isOf(wanted: string): (output: Output) => boolean {
+function isOfType(wanted: string): (output: Output) => boolean {
   return ({ type }) => type === wanted
 }
 
@@ -83,10 +83,10 @@ function jobFields(view: StateView, id: string, entry: LoggedEntry | undefined):
   return {
     by: job.by,
     action: entry?.action ?? job.kind,
-    what: named([...new Set(changed)]) ?? entry?.resource,
+    what: formatNames([...new Set(changed)]) ?? entry?.resource,
     why: job.message ?? titleOf(view, request),
     request,
-    groups: named(outcomes.map(one => outcomeText(view, id, one))),
+    groups: formatNames(outcomes.map(one => outcomeText(view, id, one))),
     reason: causeOf(outcomes),
     code: job.error?.code,
     tookMs: finishedAtMs === null ? undefined : Math.max(0, finishedAtMs - createdAtMs),
@@ -110,7 +110,7 @@ function titleOf(view: StateView, request: string | undefined): string | undefin
   return (record && contextOf(record).title) || undefined
 }
 
-function named(names: readonly string[]): string | undefined {
+function formatNames(names: readonly string[]): string | undefined {
   if (names.length === 0) return undefined
   const more = names.length > NAMES_MAX ? `, and ${names.length - NAMES_MAX} more` : ''
   return `${names.slice(0, NAMES_MAX).join(', ')}${more}`

@@ -67,7 +67,7 @@ function watchBackup(options: OperationsOptions, metrics: Metrics): Condition {
   })
   return {
     kind: 'old-backup',
-    whyOver: 'the last known backup is no longer overdue',
+    clearReason: 'the last known backup is no longer overdue',
     evaluate() {
       const atMs = lastBackupMs(dataDir)
       if (atMs === undefined || clock.wallMs() - atMs <= backupAgeMsMax) return []
@@ -97,7 +97,7 @@ function watchCertificate(served: () => Validity, clock: Clock, metrics: Metrics
   })
   return {
     kind: 'expiring-certificate',
-    whyOver: "the leader's TLS certificate is no longer close to expiry",
+    clearReason: "the leader's TLS certificate is no longer close to expiry",
     evaluate() {
       const { fromMs, untilMs } = served()
       const { withinMs, withinShare } = CERTIFICATE_EXPIRY
@@ -120,7 +120,7 @@ function watchDisk(readSpace: () => DiskSpace | undefined, metrics: Metrics): Co
   })
   return {
     kind: 'low-disk',
-    whyOver: 'the leader has enough free disk space',
+    clearReason: 'the leader has enough free disk space',
     evaluate() {
       const space = readSpace()
       if (space === undefined) return undefined

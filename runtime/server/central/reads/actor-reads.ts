@@ -9,7 +9,7 @@ import type { Journal } from '../../../journal/journal.ts'
 import { type ActorRecord, contextOf, isDone, isKind, liveAt } from '../../../core/kernel/actor-record.ts'
 import type { Position, StateView } from '../../../core/kernel/kernel-state.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
-import { actorDetailView, actorState, actorView, shownData } from '../../../core/replay/actor-view.ts'
+import { actorDetailView, actorState, actorView, redactedData } from '../../../core/replay/actor-view.ts'
 import { notFound } from './lookup.ts'
 import { pageOf } from './page-of.ts'
 import type { PastStates } from './past-states.ts'
@@ -95,7 +95,7 @@ function actorAt(record: ActorRecord, position: Position, { timeMs, wallMs }: Ti
 }
 
 function eventView({ id, wallMs, output: { type, address, data } }: FoundOutput): EventView {
-  const shown = shownData(address, data) as EventView['data']
+  const shown = redactedData(address, data) as EventView['data']
   return { id: outputIdText(id), type, at: isoTime(wallMs), address, data: shown }
 }
 

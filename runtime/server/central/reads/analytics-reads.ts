@@ -8,9 +8,9 @@ import type {
   HealthRange,
   VitalsView,
 } from '../../../core/contract/analytics-views.ts'
-import type { Keep } from '../../../core/contract/reads.ts'
+import type { NameFilter } from '../../../core/contract/reads.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
-import { type ActorRecord, contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
+import { type ActorRecord, contextOf, isDone, isInState } from '../../../core/kernel/actor-record.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
 import type { HealthFleet } from '../../../monitoring/health/health-fleet.ts'
@@ -79,7 +79,7 @@ export function createAnalyticsReads(options: AnalyticsReadsOptions): AnalyticsR
         `${numberKey(contextOf(record).raisedSeq)} ${record.address}`
       const items = view
         .list('alert')
-        .filter(record => state === undefined || (state === 'raised') === isIn(record, 'raised'))
+        .filter(record => state === undefined || (state === 'raised') === isInState(record, 'raised'))
         .filter(record => kind === undefined || contextOf(record).kind === kind)
         .filter(record => keep(record.address))
       return pageOf({ items: sorted(items, keyOf, true), keyOf, view: alertView, newestFirst: true }, page)
@@ -143,7 +143,7 @@ function alertsByNode({
 }: AnalyticsReadsOptions): ReadonlyMap<string, readonly ActorRecord<'alert'>[]> {
   const alerts = new Map<string, ActorRecord<'alert'>[]>()
   for (const record of leader.view.list('alert')) {
-    if (!isIn(record, 'raised')) continue
+    if (!isInState(record, 'raised')) continue
     const { subject } = contextOf(record)
     const those = alerts.get(subject)
     if (those === undefined) alerts.set(subject, [record])
@@ -154,7 +154,7 @@ function alertsByNode({
 
 function livingNodes(
   { leader }: AnalyticsReadsOptions,
-  keep: Keep = () => true,
+  keep: NameFilter = () => true,
 ): readonly ActorRecord<'node'>[] {
   return leader.view.list('node').filter(record => !isDone(record) && keep(contextOf(record).name))
 }

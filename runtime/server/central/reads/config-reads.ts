@@ -1,5 +1,5 @@
 import type { ConfigSetContext, VersionEntry } from '../../../../actors/configset/statechart.ts'
-import { configSetAddress, restOf } from '../../../../actors/vocabulary/address.ts'
+import { configSetAddress, pathAfterKind } from '../../../../actors/vocabulary/address.ts'
 import type { Pin } from '../../../../actors/vocabulary/revision.ts'
 import type { Control } from '../../../core/contract/control.ts'
 import type {
@@ -19,14 +19,14 @@ import { type ActorRecord, contextAt, contextOf } from '../../../core/kernel/act
 import { isoTime } from '../../../lib/ports/iso-time.ts'
 import { approvalsIn, namespacesOf } from '../../../core/governance/namespaces.ts'
 import { schemaFor } from '../../../core/governance/schemas.ts'
-import { hasNotes } from '../../../core/manifest/schema-notes.ts'
+import { hasAnnotations } from '../../../core/manifest/schema-notes.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { DecodedBlobs } from './decoded-blobs.ts'
 import { notFound } from './lookup.ts'
 import { numberKey, pageOf } from './page-of.ts'
 import { versionsChanging, withChanges } from './path-changes.ts'
-import { misfitWarnings, type SchemaReading, valueWarnings, type Warnings } from './value-warnings.ts'
-import { effectsOf } from './overridden-versions.ts'
+import { violationWarnings, type SchemaReading, valueWarnings, type Warnings } from './value-warnings.ts'
+import { versionEffectsOf } from './overridden-versions.ts'
 import { requestField } from './published-request.ts'
 
 /** Maximum versions per page of changes. The entries of each version must be read. */
@@ -50,12 +50,12 @@ export function createConfigReads(
       const value = Object.hasOwn(entries, key) ? entries[key] : undefined
       if (value === undefined) throw notFound('key', `${key} in ${path}`, `checked version ${entry.version}`)
       const changedAt = Object.hasOwn(versions, key) ? Number(versions[key]) : entry.version
-      const changed = changeOf(set, changedAt)
+      const changed = lastChangeOf(set, changedAt)
       const atMs = Date.parse(changed.updatedAt)
       const reading = { view: leader.view, evaluator, blobs, seals }
-      const misfits = version === undefined ? await misfitWarnings(reading, path, entries) : {}
+      const violations = version === undefined ? await violationWarnings(reading, path, entries) : {}
       const notes = await valueWarnings(reading, path, entries, () => atMs, wallMs())
-      const { [key]: warning = misfits[key] } = notes
+      const { [key]: warning = violations[key] } = notes
       const warned = warning === undefined ? {} : { warning }
       const view = { path, key, value, version: changedAt, ...changed, ...warned }
       if (version !== undefined) return view
@@ -75,7 +75,7 @@ export function createConfigReads(
       const entries = await blobs.get(entry.digest)
       const reading = { view: leader.view, evaluator, blobs, seals }
       const warnings = {
-        ...(version === undefined ? await misfitWarnings(reading, path, entries) : {}),
+        ...(version === undefined ? await violationWarnings(reading, path, entries) : {}),
         ...(await warningsAt(reading, blobs, set, entry, entries, wallMs())),
       }
       const warned = Object.keys(warnings).length === 0 ? {} : { warnings }
@@ -107,7 +107,7 @@ export function createConfigReads(
         items: await Promise.all(
           detailed.map(async one => ({
             ...one,
-            ...(await effectsOf(reading, one, one.outcome?.groups ?? [], { key })),
+            ...(await versionEffectsOf(reading, one, one.outcome?.groups ?? [], { key })),
           })),
         ),
         next,
@@ -126,10 +126,10 @@ async function warningsAt(
   nowMs: number,
 ): Promise<Warnings> {
   const schema = schemaFor(reading.view, set.path)?.schema
-  if (schema === undefined || !hasNotes(schema)) return {}
+  if (schema === undefined || !hasAnnotations(schema)) return {}
   const versions = await blobs.get(entry.versions)
   const changedAtMs = (key: string): number =>
-    Date.parse(changeOf(set, Number(versions[key] ?? entry.version)).updatedAt)
+    Date.parse(lastChangeOf(set, Number(versions[key] ?? entry.version)).updatedAt)
   return valueWarnings(reading, set.path, entries, changedAtMs, nowMs)
 }
 
@@ -177,7 +177,7 @@ function pathView(set: ConfigSetContext, entry: VersionEntry, entries: PathView[
  * Returns when and by whom a key was set. For a version that is no longer retained, the time is that of the last
  * version of its day, or else the oldest known time. Its author is only in the audit log.
  */
-function changeOf(
+function lastChangeOf(
   { versions, head, times = [] }: ConfigSetContext,
   version: number,
 ): Pick<KeyView, 'updatedAt' | 'by'> {
@@ -215,7 +215,7 @@ function atPath({ view }: PositionedState, path: string): readonly ActorRecord<'
 }
 
 function below({ view }: PositionedState, path: string): readonly ActorRecord<'configset'>[] {
-  return view.listBelow(`configset/${restOf(configSetAddress(path))}/`)
+  return view.listBelow(`configset/${pathAfterKind(configSetAddress(path))}/`)
 }
 
 /** Newest first, tombstones included. */

@@ -23,7 +23,7 @@ import { type HealthCheck, healthView } from './health-view.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
 import { waitForJob } from './job-reads.ts'
 import { JobSummaries } from './job-summaries.ts'
-import { createKeyReads, whoView } from './key-reads.ts'
+import { createKeyReads, whoAmIView } from './key-reads.ts'
 import { nodeView } from './node-view.ts'
 import { pageOf } from './page-of.ts'
 import { PastStates } from './past-states.ts'
@@ -44,7 +44,7 @@ export interface ReadsOptions {
   readonly journal: Pick<Journal, 'read' | 'head' | 'getCheckpoint'>
   readonly clock: Clock
   /** The leader's kernel. Its retained states are the fastest starting point for reads of the past. */
-  readonly kernel?: Pick<Kernel, 'past'>
+  readonly kernel?: Pick<Kernel, 'forkAtOrBefore'>
   readonly clusterId: string
   readonly version: string
   readonly registry: ServerRegistry
@@ -74,7 +74,7 @@ export function createReads(options: ReadsOptions): ControlReads {
     ...present,
     ...createKeyReads(leader, clock),
     readerOf: principal => readerOf(leader.view, principal),
-    whoAmI: caller => whoView(leader.view, caller),
+    whoAmI: caller => whoAmIView(leader.view, caller),
     blocker: (principal, about) => blockerAt(leader, principal, about),
     stepBlockers: (principal, request) => stepBlockers(leader.view, principal, request),
     ...createActorReads(leader, journal, past, async ({ seq, timeMs }) =>
@@ -96,7 +96,7 @@ export function createReads(options: ReadsOptions): ControlReads {
       return { ...reads, readerOf: principal => readerOf(leader.view, principal, view) }
     },
     records: (around, limit) => readRecords(leader, journal, around, limit),
-    moment: atMs => readMoment(leader, journal, atMs ?? clock.wallMs(), clock.wallMs()),
+    recordAtTime: atMs => readMoment(leader, journal, atMs ?? clock.wallMs(), clock.wallMs()),
     record: (seq, signal, actor) => readRecord(journal, past, seq, signal, actor),
     rolloutTimeline: (group, revision, query, signal) => timelines.of(group, revision, query, signal),
     waitForJob: (id, timeoutMs) => waitForJob(leader, waiters, id, timeoutMs),

@@ -1,7 +1,7 @@
 import { joinedVia } from '../../../core/leader/selection.ts'
 import type { GroupContext, GroupRevision } from '../../../../actors/group/context.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import type { Content } from '../../../../actors/vocabulary/group-plan.ts'
+import type { RevisionContent } from '../../../../actors/vocabulary/group-plan.ts'
 import type { Control } from '../../../core/contract/control.ts'
 import { compareText } from '../../../core/planner/compare-text.ts'
 import {
@@ -99,7 +99,9 @@ export function revisionAt(group: GroupContext, revision: number): GroupRevision
 }
 
 /** `from` names only the top layer of a merged map, so access checks need the other layers too. */
-function mergedFrom(contents: readonly (Content | undefined)[]): { readonly mergedFrom?: readonly string[] } {
+function mergedFrom(contents: readonly (RevisionContent | undefined)[]): {
+  readonly mergedFrom?: readonly string[]
+} {
   const paths = new Set(contents.flatMap(one => (one?.layering?.merge === 'deep' ? one.sets : [])))
   return paths.size === 0 ? {} : { mergedFrom: [...paths] }
 }

@@ -3,7 +3,7 @@ import * as fc from 'fast-check'
 import type { Address } from '../../../../actors/vocabulary/address.ts'
 import { isKonorError, KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { emit } from '../../../../actors/vocabulary/instruction.ts'
-import type { Folded } from '../../../core/leader/leader.ts'
+import type { FoldedRecord } from '../../../core/leader/leader.ts'
 import type { EventView, ResetView } from '../../../core/contract/views.ts'
 import { TestCore } from '../../../core/leader/core.test.kit.ts'
 import { MemoryDisk, MemoryJournal } from '../../../journal/memory-journal.ts'
@@ -125,14 +125,14 @@ test('history and live events together yield every event after `since` once and 
 
 test('a gap in the feed is filled from the journal', async t => {
   const leader = new TestLeader()
-  const listeners: ((folded: Folded) => void)[] = []
+  const listeners: ((folded: FoldedRecord) => void)[] = []
   const feed = new FoldedFeed({
     onFolded(listener) {
       listeners.push(listener)
       return () => {}
     },
   })
-  const folds: Folded[] = []
+  const folds: FoldedRecord[] = []
   leader.onFolded(folded => folds.push(folded))
   // This leader reports its last announced position, as a real one does between an append and its announcement.
   const announced = { position: leader.position }

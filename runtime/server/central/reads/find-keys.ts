@@ -63,13 +63,13 @@ export async function findKeys(
 
 function holds(key: string, value: CborValue, words: readonly string[]): boolean {
   if (words.length === 0) return false
-  const text = textOf(value).toLowerCase()
+  const text = searchableText(value).toLowerCase()
   return words.every(word => text.includes(word)) && !isSecret(key, value)
 }
 
 function excerptOf(key: string, value: CborValue, word = ''): Pick<FoundView, 'detail'> {
   if (isSecret(key, value)) return {}
-  const text = textOf(value)
+  const text = searchableText(value)
   const found = text.length <= EXCERPT_LENGTH_MAX ? 0 : text.toLowerCase().indexOf(word)
   const from = Math.max(0, found - EXCERPT_LENGTH_MAX / 4)
   const to = from + EXCERPT_LENGTH_MAX
@@ -80,10 +80,10 @@ function excerptOf(key: string, value: CborValue, word = ''): Pick<FoundView, 'd
 
 /** A value that is too long to scan is treated as secret. */
 function isSecret(key: string, value: CborValue): boolean {
-  const text = textOf(value)
+  const text = searchableText(value)
   return text.length > SCAN_LENGTH_MAX || text.includes(SEALED_KEY) || isLikelySecret(key, value)
 }
 
-function textOf(value: CborValue): string {
+function searchableText(value: CborValue): string {
   return typeof value === 'string' ? value : JSON.stringify(value)
 }

@@ -1,11 +1,11 @@
-import type { Folded, Leader } from '../../../core/leader/leader.ts'
+import type { FoldedRecord, Leader } from '../../../core/leader/leader.ts'
 import type { EventView } from '../../../core/contract/views.ts'
 import type { Output } from '../../../core/kernel/input.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
 import { outputIdText } from './record-index.ts'
 
 /** Receives every folded record and its public events. */
-export type FeedListener = (folded: Folded, events: () => readonly EventView[]) => void
+export type FeedListener = (folded: FoldedRecord, events: () => readonly EventView[]) => void
 
 /** Metadata of the newest folded record. */
 export interface LastFolded {
@@ -38,7 +38,7 @@ export class FoldedFeed {
     }
   }
 
-  #pass(folded: Folded): void {
+  #pass(folded: FoldedRecord): void {
     this.#last = { seq: folded.seq, wallMs: folded.wallMs, outputs: folded.outputs.length }
     let made: readonly EventView[] | undefined
     const events = (): readonly EventView[] => (made ??= eventViews(folded, folded.outputs))

@@ -4,7 +4,7 @@ import { type Cohort, isOffered } from '../../../../actors/vocabulary/cohort.ts'
 import type { Control } from '../../../core/contract/control.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
 import type { GroupNodeView } from '../../../core/contract/views.ts'
-import { type ActorRecord, contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
+import { type ActorRecord, contextOf, isDone, isInState } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { isAwaited, type NodeStatusFacts } from '../../../core/contract/node-status.ts'
 import { groupView, revisionView } from './group-view.ts'
@@ -15,7 +15,7 @@ import { numberKey, pageOf } from './page-of.ts'
 import type { TimeReference } from './rollout-view.ts'
 import { rejectionCode } from '../../../core/leader/parse-cause.ts'
 
-export type GroupReads = Pick<Control, 'group' | 'groups' | 'groupRevisions' | 'groupNodes' | 'oddNodes'>
+export type GroupReads = Pick<Control, 'group' | 'groups' | 'groupRevisions' | 'groupNodes' | 'divergedNodes'>
 
 /** Reads groups. `now` maps journal time to wall clock time, for deadlines. */
 export function createGroupReads(leader: PositionedState, now: () => TimeReference): GroupReads {
@@ -40,14 +40,14 @@ export function createGroupReads(leader: PositionedState, now: () => TimeReferen
         },
         page,
       ),
-    oddNodes(name) {
+    divergedNodes(name) {
       const { candidate, committed } = contextOf(groupRecord(leader, name))
-      const isOdd = (record: ActorRecord<'sub'>): boolean => {
+      const isDiverged = (record: ActorRecord<'sub'>): boolean => {
         const { progress, fallback, offline, active } = contextOf(record)
         const isBehind = candidate === null && !offline && active !== committed?.revision
         return !isDone(record) && (progress?.phase === 'rejected' || fallback !== null || isBehind)
       }
-      const odd = leader.view.listBelow(`sub/${name}/`).filter(isOdd)
+      const odd = leader.view.listBelow(`sub/${name}/`).filter(isDiverged)
       return odd.map(record => groupNodeView(leader.view, record, undefined))
     },
     groupNodes(name, page, { awaited = false } = {}) {
@@ -125,8 +125,8 @@ export function statusFacts(
   return {
     liveness: node === undefined ? 'left' : livenessOf(node),
     active: sub.active,
-    ...(isIn(record, 'absent') ? { absent: true } : {}),
-    ...(isIn(record, 'draining') ? { draining: true } : {}),
+    ...(isInState(record, 'absent') ? { absent: true } : {}),
+    ...(isInState(record, 'draining') ? { draining: true } : {}),
     ...(isOffered(cohort, sub.node) ? {} : { offered: false }),
     ...(progress === null ? {} : { progress: { ...progress } }),
     processes: sub.known ?? [],

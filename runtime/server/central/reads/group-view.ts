@@ -6,9 +6,15 @@ import {
 import { isWaitingToStart } from '../../../core/kinds/group/spread.ts'
 import type { SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
 import type { Revision } from '../../../../actors/vocabulary/revision.ts'
-import { jobDeliveringHead, pathsHeld } from '../../../core/leader/baseline.ts'
+import { jobDeliveringHead, heldPaths } from '../../../core/leader/baseline.ts'
 import type { GroupView, HeldView, RevisionView, RolledBackView } from '../../../core/contract/views.ts'
-import { type ActorRecord, contextAt, contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
+import {
+  type ActorRecord,
+  contextAt,
+  contextOf,
+  isDone,
+  isInState,
+} from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { jobAddress, rolloutAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
@@ -77,7 +83,7 @@ function reasonOf(
   if (tracked === null || cause?.code !== 'committed-rejected') return { reason, ...causeField(cause) }
   const rejecting = view
     .listBelow(`sub/${name}/`)
-    .filter(record => isIn(record, 'following'))
+    .filter(record => isInState(record, 'following'))
     .map(record => contextOf(record))
     .filter(({ progress }) => progress?.revision === tracked && progress.phase === 'rejected')
   if (rejecting.length === 0) return { reason, cause }
@@ -118,8 +124,8 @@ function countNodes(view: StateView, { name, nodes, offline, committed }: GroupC
   let programs = 0
   let absent = 0
   for (const record of view.listBelow(`sub/${name}/`)) {
-    if (isIn(record, 'absent')) absent++
-    else if (isIn(record, 'following')) {
+    if (isInState(record, 'absent')) absent++
+    else if (isInState(record, 'following')) {
       const sub = contextOf(record)
       if (programsAt(sub) !== 'none') programs++
       if (committed === null || sub.active !== committed.revision) continue
@@ -142,7 +148,7 @@ function hasApplied(sub: SubscriptionContext, revision: Revision): boolean {
 
 /** Computed on read, so that it never contradicts the heads. */
 function heldSets(view: StateView, group: GroupContext): readonly HeldView[] {
-  return pathsHeld(view, group).map(held => {
+  return heldPaths(view, group).map(held => {
     const job = jobDeliveringHead(view, held.path, group.name)
     return job === undefined ? held : { ...held, job }
   })

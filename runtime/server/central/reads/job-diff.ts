@@ -12,7 +12,7 @@ import { diffVariants, type LayerStack } from '../../../core/planner/resolve-var
 import { DECODED_BYTES_MAX } from './decoded-blobs.ts'
 import { pathMatcher } from './job-filter.ts'
 import { groupsOfJob } from './job-view.ts'
-import { effectsOf } from './overridden-versions.ts'
+import { versionEffectsOf } from './overridden-versions.ts'
 import { CHANGES_LISTED_MAX, versionChanges, versionOutcomes } from './path-changes.ts'
 import { committedBefore, layerBytes, type LayerReading, layersOf, mayRead } from './revision-layers.ts'
 
@@ -33,7 +33,7 @@ export async function jobDiff(
   const job = contextAt(view, jobAddress(id))
   if (job === undefined) return undefined
   let room = CHARACTERS_MAX
-  const takeRoom = (change: EntryDiff): boolean => {
+  const reserveSpace = (change: EntryDiff): boolean => {
     const { length } = JSON.stringify(change)
     if (length > room) return false
     room -= length
@@ -56,15 +56,15 @@ export async function jobDiff(
       ...(base && { base: base.version }),
       among: edit && new Set([...edit.set, ...edit.remove]),
     })
-    const changes = all?.filter(takeRoom)
+    const changes = all?.filter(reserveSpace)
     const effects =
       hasEffects &&
-      (await effectsOf(reading, { path, version }, versionOutcomes(view, path, version, []), { work }))
+      (await versionEffectsOf(reading, { path, version }, versionOutcomes(view, path, version, []), { work }))
     sets.push({ path, ...(changes && { changes, moreKeys: changed - changes.length }), ...effects })
   }
   let incomplete = sets.length < Math.min(written.length, SETS_MAX)
   const groups: NonNullable<JobDiff['groups']>[number][] = []
-  const stackOf = async (content: GroupRevision): Promise<LayerStack> => ({
+  const layerStackOf = async (content: GroupRevision): Promise<LayerStack> => ({
     layers: await layersOf(blobs, content),
     layering: content.layering,
     seals,
@@ -73,8 +73,8 @@ export async function jobDiff(
     incomplete ||= at >= GROUPS_MAX || work.bytes >= COMPARED_BYTES_MAX
     if (incomplete) break
     work.bytes += layerBytes(view, before) + layerBytes(view, after)
-    for (const one of diffVariants(...(await Promise.all([stackOf(before), stackOf(after)])))) {
-      const changes = one.changes.slice(0, CHANGES_LISTED_MAX).filter(takeRoom)
+    for (const one of diffVariants(...(await Promise.all([layerStackOf(before), layerStackOf(after)])))) {
+      const changes = one.changes.slice(0, CHANGES_LISTED_MAX).filter(reserveSpace)
       if (one.changes.length > 0)
         groups.push({ group, ...one, changes, moreKeys: one.changes.length - changes.length })
     }

@@ -4,7 +4,7 @@ import {
   jobAddress,
   groupAddress,
   policyAddress,
-  stackAddress,
+  deploymentStateAddress,
 } from '../../../../actors/vocabulary/addresses.ts'
 import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { Journal } from '../../../journal/journal.ts'
@@ -22,7 +22,7 @@ import {
   addressNamed,
   configSetAddress,
   kindOf,
-  restOf,
+  pathAfterKind,
 } from '../../../../actors/vocabulary/address.ts'
 
 /** Maximum changes named in a summary. The rest are counted. */
@@ -156,7 +156,7 @@ async function changesOfJob(sources: JobSources, job: JobContext): Promise<reado
   const { touched, relayered, edits = [], stacks = [], documents = [] } = job
   // A document with a group's address records a new selector.
   const selected = documents.filter(({ address }) => kindOf(address) === 'group')
-  const groups = new Set([...relayered, ...selected.map(({ address }) => restOf(address))])
+  const groups = new Set([...relayered, ...selected.map(({ address }) => pathAfterKind(address))])
   const changes = [
     ...groupChanges([...groups], group => groupText(view, job, group)),
     ...[...new Set([...touched, ...edits.map(({ path }) => path)])].map(path => ({
@@ -224,7 +224,7 @@ function keysText({ set, removed }: KeyChanges): string {
 }
 
 async function deploymentText(sources: JobSources, job: JobContext, path: string): Promise<string> {
-  const stack = contextAt(sources.view, stackAddress(path))
+  const stack = contextAt(sources.view, deploymentStateAddress(path))
   // Job IDs increase with time. A deployment that was created later at the same path may use another offer.
   const isSame = stack !== undefined && stack.born <= job.id
   const subject = isSame ? `${stack.declared.spec.uses} at ${path}` : path
@@ -253,7 +253,10 @@ function documentChange({ address, version, digest }: JobDocument): JobChange {
 
 function resourceChange(verb: string, address: Address): JobChange {
   const kind = kindOf(address)
-  return { address, text: () => `${verb} ${kind} ${KINDS_AT_PATHS.has(kind) ? '/' : ''}${restOf(address)}` }
+  return {
+    address,
+    text: () => `${verb} ${kind} ${KINDS_AT_PATHS.has(kind) ? '/' : ''}${pathAfterKind(address)}`,
+  }
 }
 
 /** A job does not store the policies that it declares, the documents that it deletes, or a change of `after`. */

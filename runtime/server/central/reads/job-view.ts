@@ -1,4 +1,4 @@
-import { orderIn } from '../../../../actors/job/order.ts'
+import { orderOfGroup } from '../../../../actors/job/order.ts'
 import { type JobContext, type JobOutcome, outcomeIn, plannedGroups } from '../../../../actors/job/context.ts'
 import {
   groupAddress,
@@ -9,13 +9,19 @@ import {
 import type { GroupOutcome, JobState, JobView, StepView } from '../../../core/contract/views.ts'
 import { awaitsUser } from '../../../core/leader/awaits-user.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
-import { type ActorRecord, contextAt, contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
+import {
+  type ActorRecord,
+  contextAt,
+  contextOf,
+  isDone,
+  isInState,
+} from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
 import { stateText } from './lookup.ts'
-import { holderOf, queueWait } from './queue-wait.ts'
+import { lockHolderOf, queueWait } from './queue-wait.ts'
 import { indexText } from './record-index.ts'
-import { frozenJob, waitsFor } from './waits-for.ts'
+import { frozenJob, explainRolloutWait } from './waits-for.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
 import type { ModuleStep } from '../../../core/leader/module.ts'
 import { holderBefore, waitReason, waitRecordOf } from './wait-view.ts'
@@ -47,13 +53,13 @@ const FROZEN: Cause = { code: 'frozen' }
 export function jobView(at: PositionedState, record: ActorRecord<'job'>): JobView {
   const { view } = at
   const job = contextOf(record)
-  if (isIn(record, 'following')) return followerView(at, job)
+  if (isInState(record, 'following')) return followerView(at, job)
   const state = jobStateOf(at, record)
   const frozen = state === 'paused' ? undefined : frozenJob(view, job)
   const wait = queueWait(view, record)
   const reason = frozen ?? ownReason(at, record, job) ?? wait?.reason
   const cause = frozen === undefined ? (wait?.cause ?? ownCause(record, job)) : FROZEN
-  const needsAction = needsPerson(at, record)
+  const needsAction = needsManualAction(at, record)
   const orders = moduleSteps(at, job)
   return {
     id: job.id,
@@ -135,9 +141,9 @@ function supersededBy({
 
 /** A rolling job is paused if any of its groups is paused. */
 export function jobStateOf(at: PositionedState, record: ActorRecord<'job'>): JobState {
-  if (isIn(record, 'rolling'))
+  if (isInState(record, 'rolling'))
     return haltedGroups(at.view, contextOf(record)).some(({ isPaused }) => isPaused) ? 'paused' : 'running'
-  if (isIn(record, 'deploying')) return areOrdersHeld(at, contextOf(record)) ? 'paused' : 'running'
+  if (isInState(record, 'deploying')) return areOrdersHeld(at, contextOf(record)) ? 'paused' : 'running'
   const text = stateText(record)
   const state = STATES[text]
   if (state === undefined) throw new TypeError(`a job in the state ${text} has no view`)
@@ -145,16 +151,16 @@ export function jobStateOf(at: PositionedState, record: ActorRecord<'job'>): Job
 }
 
 function ownReason(at: PositionedState, record: ActorRecord, job: JobContext): string | undefined {
-  if (isIn(record, 'deploying')) return ordersText(at, job)
+  if (isInState(record, 'deploying')) return ordersText(at, job)
   // A job that ends at the freeze barrier keeps the reason for which it waited there.
   if (isDone(record) && parseCause(job.reason)?.code === 'frozen') return undefined
-  if (!isIn(record, 'rolling')) return job.reason ?? undefined
+  if (!isInState(record, 'rolling')) return job.reason ?? undefined
   return haltText(job, haltedGroups(at.view, job)) ?? waitingText(at.view, job) ?? windowText(at.view, job)
 }
 
 /** The reason of a job in progress describes its groups or deployments, which have their own causes. */
 function ownCause(record: ActorRecord, { reason }: JobContext): Cause | undefined {
-  return isIn(record, 'rolling') || isIn(record, 'deploying') ? undefined : parseCause(reason)
+  return isInState(record, 'rolling') || isInState(record, 'deploying') ? undefined : parseCause(reason)
 }
 
 /** Describes the first rollout that waits for its window. */
@@ -164,7 +170,7 @@ function windowText(view: StateView, { outcomes }: JobContext): string | undefin
       outcome === 'pending' && revision !== null ? view.get(policyRunAddress(group, revision)) : undefined
     const text =
       run && !isDone(run) && contextOf(run).calendar?.open === false
-        ? waitsFor(view, run, 0)?.text
+        ? explainRolloutWait(view, run, 0)?.text
         : undefined
     if (text !== undefined) return `${group}: ${text}`
   }
@@ -177,26 +183,26 @@ function waitingText(view: StateView, { id, outcomes }: JobContext): string | un
     const wait = outcome === 'pending' && revision === null ? waitRecordOf(view, id, group) : undefined
     return (
       wait !== undefined &&
-      (isIn(wait, 'soaking') || isIn(wait, 'stalled') || holderBefore(view, wait) !== undefined)
+      (isInState(wait, 'soaking') || isInState(wait, 'stalled') || holderBefore(view, wait) !== undefined)
     )
   })
   return first && `${first.group} is next: the change is ${waitReason(view, id, first.group)}`
 }
 
 /** Whether a job needs manual action to progress, because all its rollouts are halted or the job ahead of it is. */
-function needsPerson(at: PositionedState, record: ActorRecord<'job'>): boolean {
+function needsManualAction(at: PositionedState, record: ActorRecord<'job'>): boolean {
   const { view } = at
   const job = contextOf(record)
   if (isDone(record)) return false
-  if (isIn(record, 'deploying')) return areOrdersHeld(at, job)
+  if (isInState(record, 'deploying')) return areOrdersHeld(at, job)
   if (frozenJob(view, job) !== undefined) return true
-  if (isIn(record, 'rolling')) {
+  if (isInState(record, 'rolling')) {
     // A group that waits for an upstream rollout cannot progress on its own either.
     const open = job.outcomes.filter(({ group, outcome }) => {
       const wait = waitRecordOf(view, job.id, group)
       return (
         outcome === 'pending' &&
-        (wait === undefined || !isIn(wait, 'waiting') || holderBefore(view, wait) !== undefined)
+        (wait === undefined || !isInState(wait, 'waiting') || holderBefore(view, wait) !== undefined)
       )
     })
     const behindHalted = open.filter(({ group }) => {
@@ -206,9 +212,9 @@ function needsPerson(at: PositionedState, record: ActorRecord<'job'>): boolean {
     })
     return open.length > 0 && haltedGroups(view, job).length + behindHalted.length === open.length
   }
-  const ahead = isIn(record, 'locking') ? holderOf(view, job) : undefined
+  const ahead = isInState(record, 'locking') ? lockHolderOf(view, job) : undefined
   const holder = ahead === undefined ? undefined : view.get(jobAddress(ahead))
-  return holder !== undefined && holder !== record && needsPerson(at, holder)
+  return holder !== undefined && holder !== record && needsManualAction(at, holder)
 }
 
 /** Returns the groups that a job concerns, including those that it never rolled out. */
@@ -272,7 +278,7 @@ function outcomesOf(view: StateView, job: JobContext, state: JobState): readonly
 }
 
 function untestedField(job: JobContext, group: string): Pick<GroupOutcome, 'untested'> {
-  const untested = orderIn(job, group)?.untested
+  const untested = orderOfGroup(job, group)?.untested
   return untested === undefined ? {} : { untested }
 }
 
@@ -288,7 +294,7 @@ function stepViews(view: StateView, job: JobContext, state: JobState): readonly 
     const outcome = outcomeIn(job.outcomes, group)
     const stepState = stateOf(job, state, paused.has(group), outcome)
     const error = errorOf(job, stepState, outcome)
-    const order = orderIn(job, group)
+    const order = orderOfGroup(job, group)
     return {
       id: `rollout-${group}`,
       kind: 'rollout',
@@ -364,14 +370,14 @@ function haltedGroup(view: StateView, job: string, name: string): HaltedGroup | 
   if (wait !== undefined && isWaitPaused(wait))
     return { group: name, isPaused: true, reason: waitReason(view, job, name) }
   const record = view.get(groupAddress(name))
-  if (record === undefined || !isIn(record, 'rolling')) return undefined
+  if (record === undefined || !isInState(record, 'rolling')) return undefined
   const { holder, candidate, reason } = contextOf(record)
   if (holder !== job || candidate === null) return undefined
   if (stateText(record) === 'rolling.paused')
     return { group: name, isPaused: true, reason: reason ?? undefined }
   const run = view.get(policyRunAddress(name, candidate.revision))
   if (run === undefined || !awaitsUser(run)) return undefined
-  return { group: name, isPaused: false, reason: waitsFor(view, run, 0)?.text }
+  return { group: name, isPaused: false, reason: explainRolloutWait(view, run, 0)?.text }
 }
 
 /** Describes why a job waits, per group if it has several. */
@@ -460,7 +466,7 @@ function laggingNote(view: StateView, { outcomes }: JobContext): string | undefi
       .filter(record => isUndone(contextOf(record).active))
       .map(record => {
         const { node, offline } = contextOf(record)
-        return isIn(record, 'draining') ? `${node} (draining)` : offline ? `${node} (offline)` : node
+        return isInState(record, 'draining') ? `${node} (draining)` : offline ? `${node} (offline)` : node
       })
   })
   return lagging.length === 0

@@ -1,6 +1,6 @@
 import { timingSafeEqual } from 'node:crypto'
 import type { ClusterContext } from '../../../../actors/cluster/statechart.ts'
-import { CLUSTER, personAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { CLUSTER, userAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { Digest } from '../../../../actors/vocabulary/canonical/digest.ts'
 import type { AuthenticatedCaller, Caller, CredentialHolder } from '../../../core/contract/caller.ts'
@@ -8,19 +8,13 @@ import type { Control } from '../../../core/contract/control.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import { apiKeyDigest, type ApiKeyView } from '../../../core/contract/access-views.ts'
 import { MISSING_CLAIMS_GRACE_MS } from '../../../core/governance/claim-rules.ts'
-import {
-  currentRecord,
-  EVERYONE,
-  isLockedOut,
-  personOf,
-  resolveUser,
-} from '../../../core/governance/person.ts'
+import { currentRecord, EVERYONE, isLockedOut, userOf, resolveUser } from '../../../core/governance/person.ts'
 import type { VerifiedUser } from '../../../core/identity/identity-provider.ts'
-import { contextAt, contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
+import { contextAt, contextOf, isDone, isInState } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
-import { type Address, kindOf, restOf } from '../../../../actors/vocabulary/address.ts'
+import { type Address, kindOf, pathAfterKind } from '../../../../actors/vocabulary/address.ts'
 import type { WhoView } from '../../../core/contract/request-views.ts'
 import { rolesOf } from '../../../core/governance/reader.ts'
 import { pageOf } from './page-of.ts'
@@ -52,9 +46,7 @@ function principalOf(
   wallMs: number,
 ): AuthenticatedCaller | undefined {
   const found =
-    'person' in holder
-      ? principalOfPerson(view, holder.person)
-      : principalOfKey(view, holder.keyDigest, wallMs)
+    'person' in holder ? principalOfUser(view, holder.person) : principalOfKey(view, holder.keyDigest, wallMs)
   const isSignedOut = holder.locks !== undefined && holder.locks !== (found?.locks ?? 0)
   return isSignedOut ? undefined : found
 }
@@ -69,8 +61,8 @@ function principalOfKey(view: StateView, keyDigest: Digest, wallMs: number): Aut
   const compare = (digest: string, name: string, scopes: readonly string[], person?: string): void => {
     const known = Buffer.from(digest, 'hex')
     if (known.length !== given.length || !timingSafeEqual(known, given)) return
-    const isOut = person !== undefined && isLockedOut(view, person)
-    found = isOut ? undefined : { principal: `key/${name}`, scopes, ...locksOf(view, person) }
+    const isLocked = person !== undefined && isLockedOut(view, person)
+    found = isLocked ? undefined : { principal: `key/${name}`, scopes, ...locksOf(view, person) }
   }
   for (const { id, digest, scopes } of rootKeys(view)) compare(digest, id, scopes)
   for (const record of view.list('key')) {
@@ -82,9 +74,9 @@ function principalOfKey(view: StateView, keyDigest: Digest, wallMs: number): Aut
 }
 
 /** Returns the principal of a signed-in user, or undefined if the user belongs to no team. */
-function principalOfPerson(view: StateView, name: string): AuthenticatedCaller | undefined {
-  const principal = personAddress(name)
-  if (personOf(view, principal).teams.size === 0) return undefined
+function principalOfUser(view: StateView, name: string): AuthenticatedCaller | undefined {
+  const principal = userAddress(name)
+  if (userOf(view, principal).teams.size === 0) return undefined
   const warning = warningFor(view, name)
   return {
     principal,
@@ -103,10 +95,13 @@ function warningFor(view: StateView, name: string): string | undefined {
   return `The identity provider no longer includes your groups in its tokens. Your team memberships date from ${day(toldAtMs)} and expire on ${day(toldAtMs + MISSING_CLAIMS_GRACE_MS)}. Its administrator can configure it to send only the groups that are assigned to the application, or use app roles.`
 }
 
-/** Like `principalOfPerson`, for a user identified by a token. Throws if the user is locked out. */
-export function principalOfVouched(view: StateView, vouched: VerifiedUser): AuthenticatedCaller | undefined {
-  const { name, record } = resolveUser(view, vouched)
-  if (record === undefined || !isIn(record, 'locked')) return principalOfPerson(view, name)
+/** Like `principalOfUser`, for a user identified by a token. Throws if the user is locked out. */
+export function principalOfVerifiedUser(
+  view: StateView,
+  verified: VerifiedUser,
+): AuthenticatedCaller | undefined {
+  const { name, record } = resolveUser(view, verified)
+  if (record === undefined || !isInState(record, 'locked')) return principalOfUser(view, name)
   const message = `${record.address} is locked out. An admin can restore access with: konor key allow ${record.address}`
   throw new KonorError('KONOR_API_LOCKED_OUT', message)
 }
@@ -140,11 +135,11 @@ function keyViews(view: StateView, wallMs: number): readonly ApiKeyView[] {
   })
   const lockedOut = view
     .list('person')
-    .filter(record => isIn(record, 'locked'))
+    .filter(record => isInState(record, 'locked'))
     .map((record): ApiKeyView => {
       const { name, lockedBy = '', lockedAtMs = 0 } = contextOf(record)
       const since = { by: lockedBy, createdAt: isoTime(lockedAtMs) }
-      return { id: personAddress(name), state: 'revoked', readOnly: false, teams: [], person: name, ...since }
+      return { id: userAddress(name), state: 'revoked', readOnly: false, teams: [], person: name, ...since }
     })
   return [...first, ...others, ...lockedOut].sort((a, b) => (a.id < b.id ? -1 : 1))
 }
@@ -157,16 +152,18 @@ function isExpired(expiresAtMs: number | null, wallMs: number): boolean {
   return expiresAtMs !== null && wallMs >= expiresAtMs
 }
 
-export function whoView(
+export function whoAmIView(
   view: StateView,
   { principal, scopes }: Pick<Caller, 'principal' | 'scopes'>,
 ): WhoView {
-  const { teams, isOperator } = personOf(view, principal)
+  const { teams, isOperator } = userOf(view, principal)
   const isReader = !scopes.includes('admin')
   const warning =
-    kindOf(principal as Address) === 'person' ? warningFor(view, restOf(principal as Address)) : undefined
+    kindOf(principal as Address) === 'person'
+      ? warningFor(view, pathAfterKind(principal as Address))
+      : undefined
   return {
-    name: restOf(principal as Address),
+    name: pathAfterKind(principal as Address),
     kind: kindOf(principal as Address),
     teams: [...teams].filter(team => team !== EVERYONE).sort(),
     roles: rolesOf(view, principal, isReader),

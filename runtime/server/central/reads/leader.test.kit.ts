@@ -6,7 +6,7 @@ import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-val
 import type { Digest } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { Instruction, InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
-import type { Folded, Leader, Recorded } from '../../../core/leader/leader.ts'
+import type { FoldedRecord, Leader, RecordedInput } from '../../../core/leader/leader.ts'
 import { type Blob, type Journal, RECORD_ID_CHARS_MAX } from '../../../journal/journal.ts'
 import { MemoryDisk, MemoryJournal } from '../../../journal/memory-journal.ts'
 import { createStatechartRegistry } from '../../../core/kernel/machine.ts'
@@ -17,7 +17,7 @@ import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'
 import { evaluateInline } from '../../../core/manifest/evaluation.ts'
 import { REGISTRY } from '../../../modules.ts'
 import type { Prepare } from '../../../core/leader/preparation.ts'
-import { runAtOnce, sliced } from '../../../core/kernel/slices.ts'
+import { runAtOnce, asSliced } from '../../../core/kernel/slices.ts'
 
 /** The body of a `do` command. It holds raw instructions, so that a test can send any event to any actor. */
 export interface DoCommandBody {
@@ -51,7 +51,7 @@ export class TestLeader implements Leader {
     do: doCommand,
     timer: timerDueCommand,
   })
-  readonly #listeners = new Set<(folded: Folded) => void>()
+  readonly #listeners = new Set<(folded: FoldedRecord) => void>()
   #turn: Promise<unknown> = Promise.resolve()
 
   constructor(disk = new MemoryDisk(), journal: Journal = new MemoryJournal({ disk })) {
@@ -69,7 +69,7 @@ export class TestLeader implements Leader {
     return { ...this.#kernel.position, timeline: this.disk.head().timeline }
   }
 
-  do(request: DoCommandBody): Promise<Recorded> {
+  do(request: DoCommandBody): Promise<RecordedInput> {
     const { by = 'key/admin', trace, blobs = [], audit, instructions = [], refuse } = request
     const body = {
       instructions,
@@ -80,17 +80,17 @@ export class TestLeader implements Leader {
     return this.submit(() => ({ input: trace === undefined ? input : { ...input, trace }, blobs }))
   }
 
-  submit(prepare: Prepare): Promise<Recorded> {
+  submit(prepare: Prepare): Promise<RecordedInput> {
     const done = this.#turn.then(() => this.#record(prepare))
     this.#turn = done.catch(() => undefined)
     return done
   }
 
-  submitFact(input: Input): Promise<Recorded> {
+  submitFact(input: Input): Promise<RecordedInput> {
     return this.submit(() => ({ input }))
   }
 
-  onFolded(listener: (folded: Folded) => void): () => void {
+  onFolded(listener: (folded: FoldedRecord) => void): () => void {
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)
   }
@@ -99,11 +99,11 @@ export class TestLeader implements Leader {
     return this.journal.getBlob(digest)
   }
 
-  async #record(prepare: Prepare): Promise<Recorded> {
+  async #record(prepare: Prepare): Promise<RecordedInput> {
     const before = this.position
     const wallMs = this.clock.wallMs()
     const { input, blobs = [] } = runAtOnce(
-      sliced(
+      asSliced(
         prepare({
           registry: REGISTRY,
           view: this.view,

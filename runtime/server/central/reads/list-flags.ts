@@ -62,7 +62,8 @@ export async function listFlags(reading: LayerReading, below: string): Promise<F
       ),
     )
     .filter(
-      group => reader?.sees(groupAddress(group.name)) && [...pathsOf(group)].some(path => flagged.has(path)),
+      group =>
+        reader?.mayList(groupAddress(group.name)) && [...pathsOf(group)].some(path => flagged.has(path)),
     )
     .map(({ name }) => name)
   return {

@@ -1,5 +1,5 @@
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import { type ActorRecord, valueOf } from '../../../core/kernel/actor-record.ts'
+import { type ActorRecord, stateValueOf } from '../../../core/kernel/actor-record.ts'
 import type { Liveness } from '../../../core/contract/views.ts'
 
 /** Creates a not-found error. `why` explains what happened to the resource, if known. */
@@ -11,7 +11,7 @@ export function notFound(what: string, name: string, why?: string): KonorError {
 /** Formats an actor's state as a dotted path, such as `rolling.paused`. */
 export function stateText(record: ActorRecord): string {
   const names: string[] = []
-  let value = valueOf(record)
+  let value = stateValueOf(record)
   while (value !== null && typeof value === 'object' && !Array.isArray(value)) {
     const [name, inner] = Object.entries(value)[0] ?? []
     if (name === undefined || inner === undefined) break
@@ -24,6 +24,6 @@ export function stateText(record: ActorRecord): string {
 
 /** Returns the journaled liveness. A removed node counts as `left`. */
 export function livenessOf(record: ActorRecord): Liveness {
-  const { liveness } = valueOf(record) as { readonly liveness: Liveness | 'gone' }
+  const { liveness } = stateValueOf(record) as { readonly liveness: Liveness | 'gone' }
   return liveness === 'gone' ? 'left' : liveness
 }

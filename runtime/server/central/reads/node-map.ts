@@ -5,7 +5,7 @@ import type { PositionedState } from '../../../core/leader/leader.ts'
 import { type ActorRecord, contextAt, contextOf, isDone } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import {
-  isTrouble,
+  isUnhealthyStatus,
   type NodeRolloutStatus,
   nodeStatusOf,
   urgencyOf,
@@ -25,7 +25,7 @@ const CHOICES_MAX = 100
 const FEW_NODES = 12
 
 /** One node in one group, or in none. */
-interface Placed {
+interface NodeCell {
   readonly node: NodeContext
   readonly group: string | undefined
   readonly is: NodeRolloutStatus
@@ -42,8 +42,8 @@ export function nodeMap(
     group === undefined
       ? view.list('group').filter(one => !isDone(one) && keep(one.address))
       : [groupRecord(positioned, group)]
-  const inGroups = groups.flatMap(record => placedIn(view, record))
-  const worst = new Map<string, Placed>()
+  const inGroups = groups.flatMap(record => cellsOfGroup(view, record))
+  const worst = new Map<string, NodeCell>()
   for (const one of inGroups) {
     const before = worst.get(one.node.name)
     if (before === undefined || urgencyOf(one.is) < urgencyOf(before.is)) worst.set(one.node.name, one)
@@ -51,12 +51,12 @@ export function nodeMap(
   const ungrouped = (group === undefined ? view.list('node') : [])
     .filter(record => !isDone(record) && !worst.has(contextOf(record).name) && keep(record.address))
     .map(record => ({ node: contextOf(record), group: undefined, is: livenessOf(record) }))
-  const nodes: readonly Placed[] = [...worst.values(), ...ungrouped]
+  const nodes: readonly NodeCell[] = [...worst.values(), ...ungrouped]
   const labels = new Set(nodes.flatMap(({ node }) => Object.keys(node.labels)))
   const by =
     requested ??
     (labels.has('zone') && nodes.length > FEW_NODES ? 'zone' : group === undefined ? 'group' : 'nothing')
-  const titleOf = ({ node, group: own }: Placed): string => {
+  const titleOf = ({ node, group: own }: NodeCell): string => {
     if (by === 'group') return own ?? 'no group'
     // A node label takes precedence over a built-in grouping of the same name.
     if (labels.has(by)) return Object.hasOwn(node.labels, by) ? (node.labels[by] ?? '') : `no ${by}`
@@ -77,12 +77,12 @@ export function nodeMap(
     choices: [...new Set([...own, ...[...labels].sort().slice(0, CHOICES_MAX), by, 'nothing'])],
     ...(revision === undefined ? {} : { revision }),
     counts,
-    parts: partsOf(cells.slice(0, NAMES_MAX), titleOf),
+    parts: splitIntoParts(cells.slice(0, NAMES_MAX), titleOf),
     ...(cells.length > NAMES_MAX ? { leftOut: cells.length - NAMES_MAX } : {}),
   }
 }
 
-function placedIn(view: StateView, record: ActorRecord<'group'>): readonly Placed[] {
+function cellsOfGroup(view: StateView, record: ActorRecord<'group'>): readonly NodeCell[] {
   const group = contextOf(record)
   const cohort = cohortOf(view, group)
   const revision = revisionOf(record)
@@ -91,14 +91,21 @@ function placedIn(view: StateView, record: ActorRecord<'group'>): readonly Place
     if (isDone(sub) || node === undefined) return []
     const facts = statusFacts(view, sub, cohort)
     const is = nodeStatusOf(facts, revision)
-    return { node, group: group.name, is: facts.liveness === 'suspect' && !isTrouble(is) ? 'suspect' : is }
+    return {
+      node,
+      group: group.name,
+      is: facts.liveness === 'suspect' && !isUnhealthyStatus(is) ? 'suspect' : is,
+    }
   })
 }
 
 const BY_NAME = new Intl.Collator('en', { numeric: true })
 
 /** Cells are sorted by urgency, so values with troubled nodes get their own parts first. */
-function partsOf(cells: readonly Placed[], titleOf: (cell: Placed) => string): readonly NodeMapPart[] {
+function splitIntoParts(
+  cells: readonly NodeCell[],
+  titleOf: (cell: NodeCell) => string,
+): readonly NodeMapPart[] {
   const parts = new Map<string, Map<NodeRolloutStatus, string[]>>()
   const others = new Map<NodeRolloutStatus, string[]>()
   for (const cell of cells) {

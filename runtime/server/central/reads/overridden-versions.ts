@@ -13,7 +13,7 @@ import { committedBefore, layerBytes, type LayerReading, layersOf, mayRead } fro
 const EXAMINED_BYTES_MAX = DECODED_BYTES_MAX / 16
 
 /** Finds the groups that committed a version, but in which later layers hid its changes, or its change of `key`. */
-export async function effectsOf(
+export async function versionEffectsOf(
   reading: LayerReading,
   { path, version }: Pick<HistoryView, 'path' | 'version'>,
   outcomes: readonly GroupOutcome[],
@@ -22,7 +22,7 @@ export async function effectsOf(
   const { view, blobs, seals } = reading
   const overridden: NonNullable<HistoryView['overridden']>[number][] = []
   const unchecked: string[] = []
-  const narrowed = (entries: Entries): Entries =>
+  const narrowToKey = (entries: Entries): Entries =>
     key === undefined ? entries : Object.hasOwn(entries, key) ? { [key]: entries[key] ?? null } : {}
   const bytesMax = work.bytes + EXAMINED_BYTES_MAX
   for (const { group: name, outcome } of outcomes) {
@@ -41,21 +41,21 @@ export async function effectsOf(
     }
     const without = { ...content, pins: { ...content.pins, [path]: previous.pins[path] } }
     work.bytes += Math.max(layerBytes(view, content), layerBytes(view, without))
-    const stackOf = async (one: typeof content): Promise<LayerStack> => ({
+    const layerStackOf = async (one: typeof content): Promise<LayerStack> => ({
       layers: (await layersOf(blobs, one)).map(layer =>
-        layer.path === path ? { path, entries: narrowed(layer.entries) } : layer,
+        layer.path === path ? { path, entries: narrowToKey(layer.entries) } : layer,
       ),
       layering: content.layering,
       seals,
     })
-    const by = overridingAll(...(await Promise.all([stackOf(without), stackOf(content)])))
+    const by = pathsHidingChange(...(await Promise.all([layerStackOf(without), layerStackOf(content)])))
     if (by.length > 0) overridden.push({ group: name, by })
   }
   return { ...(overridden.length > 0 && { overridden }), ...(unchecked.length > 0 && { unchecked }) }
 }
 
 /** Returns no path if the values of any variant differ. */
-function overridingAll(before: LayerStack, after: LayerStack): readonly string[] {
+function pathsHidingChange(before: LayerStack, after: LayerStack): readonly string[] {
   const pairs = [...variantsOf(after.layering).values()].map(
     labels => [layersFor(before, labels), layersFor(after, labels)] as const,
   )

@@ -1,7 +1,7 @@
 import test, { type ExecutionContext } from 'ava'
 import { declare, TestCore } from '../../../core/leader/core.test.kit.ts'
 import { throwsCode } from '../../../journal/throws-code.test.kit.ts'
-import { Kernel, Trail } from '../../../core/kernel/kernel.ts'
+import { Kernel, StateHistory } from '../../../core/kernel/kernel.ts'
 import { encodeState } from '../../../core/kernel/state-codec.ts'
 import { stateAt } from '../../../core/replay/open-replay.ts'
 import type { ReplayedJournal } from '../../../core/replay/replay.ts'
@@ -10,7 +10,7 @@ import { REGISTRY } from '../../../modules.ts'
 
 /** Replays the journal like central, but retains a state every few records. */
 async function follow(journal: ReplayedJournal): Promise<Kernel> {
-  const kernel = REGISTRY.createKernel(new Trail(40, 400))
+  const kernel = REGISTRY.createKernel(new StateHistory(40, 400))
   for await (const record of journal.read(1, (await journal.head()).seq)) kernel.replay(record)
   return kernel
 }
@@ -74,7 +74,7 @@ test('the first read of the past starts from a state that the kernel retained an
   const { state } = await past.at(seq)
   t.true((starts[0] ?? 0) > seq - 40, `it began to read at ${starts[0]}`)
   t.deepEqual(encodeState(state), encodeState((await stateAt(REGISTRY, journal, seq)).state))
-  t.is(kernel.past(1), undefined, 'the history has a bounded length')
+  t.is(kernel.forkAtOrBefore(1), undefined, 'the history has a bounded length')
   t.is(kernel.position.seq, last)
   await past.at(1)
   t.is(starts.at(-1), 1)

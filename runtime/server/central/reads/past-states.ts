@@ -1,7 +1,7 @@
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import type { Kernel } from '../../../core/kernel/kernel.ts'
-import { type Pace, Replay, type ReplayedJournal } from '../../../core/replay/replay.ts'
+import { type AfterRecord, Replay, type ReplayedJournal } from '../../../core/replay/replay.ts'
 import { openReplay, refuseBeyondHead } from '../../../core/replay/open-replay.ts'
 import type { Registry } from '../../../core/leader/module.ts'
 import { setNewest } from '../../../lib/ports/bounded-map.ts'
@@ -34,10 +34,15 @@ export class PastStates {
   #running = 0
 
   readonly #journal: ReplayedJournal
-  readonly #present: Pick<Kernel, 'past'> | undefined
+  readonly #present: Pick<Kernel, 'forkAtOrBefore'> | undefined
 
   /** `present` is the live kernel, which retains some of its earlier states. */
-  constructor(registry: Registry, journal: ReplayedJournal, clock: Clock, present?: Pick<Kernel, 'past'>) {
+  constructor(
+    registry: Registry,
+    journal: ReplayedJournal,
+    clock: Clock,
+    present?: Pick<Kernel, 'forkAtOrBefore'>,
+  ) {
     this.#journal = journal
     this.#present = present
     this.#pool = new ReplayPool(registry, journal, clock)
@@ -118,7 +123,7 @@ export class PastStates {
   /** Returns the nearest available state before `seq`, if one is close enough. */
   #nearest(seq: number): Replay | undefined {
     const kept = this.#nearestKept(seq)
-    const past = this.#present?.past(seq)
+    const past = this.#present?.forkAtOrBefore(seq)
     return past === undefined || (kept !== undefined && kept.position.seq >= past.position.seq)
       ? kept
       : new Replay(past, this.#journal)
@@ -185,7 +190,7 @@ export class ReplayPool {
     this.#underWay++
     try {
       await refuseBeyondHead(this.#journal, seq)
-      const pace = slicedPace(this.#clock, signal)
+      const pace = createReplayThrottle(this.#clock, signal)
       const replay =
         from?.fork(pace) ??
         (await openReplay(this.#registry, this.#journal, seq, { recordsMax: REPLAY_RECORDS_MAX, pace }))
@@ -198,14 +203,14 @@ export class ReplayPool {
 }
 
 /** Alternates `SLICE_MS` of folding with an equal pause. Stops the replay when the signal aborts. */
-export function slicedPace(clock: Clock, signal?: AbortSignal): Pace {
+export function createReplayThrottle(clock: Clock, signal?: AbortSignal): AfterRecord {
   let since = clock.monotonicMs()
-  const rest = async (): Promise<void> => {
+  const pause = async (): Promise<void> => {
     await new Promise<void>(resolve => void clock.startTimer(SLICE_MS, resolve))
     since = clock.monotonicMs()
   }
   return () => {
     if (signal?.aborted === true) throw new KonorError('KONOR_REPLAY_STOPPED', 'the replay was interrupted')
-    return clock.monotonicMs() - since < SLICE_MS ? undefined : rest()
+    return clock.monotonicMs() - since < SLICE_MS ? undefined : pause()
   }
 }

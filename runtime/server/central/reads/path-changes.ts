@@ -57,7 +57,7 @@ export async function versionChanges(
     .filter(one => key === undefined || one.key === key)
     .slice(0, CHANGES_LISTED_MAX)
     .map(withoutOrigin)
-  return { changes: await withSeals(blobs, after, base, reported), changed: changes.length }
+  return { changes: await markReencrypted(blobs, after, base, reported), changed: changes.length }
 }
 
 /**
@@ -98,7 +98,7 @@ async function valueSince(
  * Distinguishes re-encrypted values from changed ones without decrypting them. An entry's version increases only when
  * its value changes.
  */
-async function withSeals(
+async function markReencrypted(
   blobs: DecodedBlobs,
   { versions }: VersionEntry,
   base: number,

@@ -26,7 +26,7 @@ export async function pathUsage(
   key?: string,
 ): Promise<Page<UsageView>> {
   const { view, blobs, reader } = reading
-  const groups = groupsLayering(view, path).filter(({ name }) => reader?.sees(groupAddress(name)) ?? true)
+  const groups = groupsLayering(view, path).filter(({ name }) => reader?.mayList(groupAddress(name)) ?? true)
   const found = pageOf(
     { items: groups, keyOf: ({ name }) => name, view: group => group },
     { ...page, limit: Math.min(page.limit, PAGE_GROUPS_MAX) },

@@ -7,7 +7,7 @@ import {
 } from '../../../../actors/vocabulary/addresses.ts'
 import type { JobBlocker } from '../../../core/contract/views.ts'
 import { awaitsUser } from '../../../core/leader/awaits-user.ts'
-import { type ActorRecord, contextAt, contextOf, isIn } from '../../../core/kernel/actor-record.ts'
+import { type ActorRecord, contextAt, contextOf, isInState } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { stateText } from './lookup.ts'
 import { frozenJob } from './waits-for.ts'
@@ -24,7 +24,7 @@ interface QueueWait {
 }
 
 /** Returns the job that holds the next lock that this job needs. */
-export function holderOf(view: StateView, { locks, held, lost }: JobContext): string | undefined {
+export function lockHolderOf(view: StateView, { locks, held, lost }: JobContext): string | undefined {
   const resource = lost?.[0] ?? locks[held]
   return resource === undefined ? undefined : (contextAt(view, lockAddress(resource))?.holder ?? undefined)
 }
@@ -70,8 +70,8 @@ interface LockWait {
 function lockAwaited(view: StateView, record: ActorRecord<'job'>): LockWait | undefined {
   const job = contextOf(record)
   const resource = job.lost?.[0] ?? job.locks[job.held]
-  if (!isIn(record, 'locking') || resource === undefined) return undefined
-  const holder = holderOf(view, job)
+  if (!isInState(record, 'locking') || resource === undefined) return undefined
+  const holder = lockHolderOf(view, job)
   return { resource, holder: holder === undefined ? undefined : view.get(jobAddress(holder)) }
 }
 
@@ -82,13 +82,13 @@ function activityOf(
   name: string,
 ): { readonly activity: string; readonly command?: string } {
   const { id } = contextOf(holder)
-  if (isIn(holder, 'locking')) return { activity: 'is queued', command: `konor job cancel ${id}` }
-  if (!isIn(holder, 'rolling')) return { activity: 'is starting' }
+  if (isInState(holder, 'locking')) return { activity: 'is queued', command: `konor job cancel ${id}` }
+  if (!isInState(holder, 'rolling')) return { activity: 'is starting' }
   const wait = waitReason(view, id, name)
   if (wait !== undefined) return { activity: `is ${wait}`, command: `konor rollout skip-wait ${name}` }
   const group = view.get(groupAddress(name))
-  if (group !== undefined && isIn(group, 'restoring')) return { activity: 'is rolling back' }
-  if (group === undefined || !isIn(group, 'rolling'))
+  if (group !== undefined && isInState(group, 'restoring')) return { activity: 'is rolling back' }
+  if (group === undefined || !isInState(group, 'rolling'))
     return { activity: 'is rolling out to other groups', command: `konor job cancel ${id} --abort` }
   const command = `konor rollout abort ${name}`
   if (stateText(group) === 'rolling.paused') return { activity: 'is paused', command }

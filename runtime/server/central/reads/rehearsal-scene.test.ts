@@ -2,7 +2,7 @@ import test from 'ava'
 import { TestCore } from '../../../core/leader/core.test.kit.ts'
 import { parseManifests } from '../../../core/manifest/parse-manifests.ts'
 import { previewDiff } from '../writes/preview.ts'
-import { rehearsalScene } from './rehearsal-scene.ts'
+import { rehearsalSetup } from './rehearsal-scene.ts'
 import { KINDS } from '../../../kinds.ts'
 
 const set = (path: string, value: string): string => `---
@@ -26,7 +26,7 @@ spec: { uses: strong, with: { stageTimeout: 3m } }
 
 async function sceneOf(core: TestCore, text: string) {
   const documents = parseManifests([{ file: 'change.yaml', text }], KINDS)
-  return rehearsalScene(core.leader.view, documents, await previewDiff(core.leader, documents))
+  return rehearsalSetup(core.leader.view, documents, await previewDiff(core.leader, documents))
 }
 
 async function startCluster(): Promise<TestCore> {

@@ -3,17 +3,17 @@ import { policyAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { DiffView } from '../../../core/contract/views.ts'
 import { freezeOf, groupNamed } from '../../../core/leader/state-queries.ts'
-import { contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
+import { contextOf, isDone, isInState } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
 import {
   type NodeShape,
   type PolicyShape,
   policyShape,
-  shapesOf,
-  orderedAmong,
+  rehearsalChangeOf,
+  restrictGroupOrder,
 } from '../../../core/rehearsals/rehearsal-spec.ts'
-import type { RehearsalScene } from '../../../core/rehearsals/rehearsals.ts'
+import type { RehearsalSetup } from '../../../core/rehearsals/rehearsals.ts'
 import { referencedPolicies } from '../../../../policies/resolve-policy.ts'
 import { livenessOf } from './lookup.ts'
 
@@ -22,16 +22,16 @@ import { livenessOf } from './lookup.ts'
  * and their journaled nodes. `diff` must be the diff of `documents`. Throws `KONOR_REHEARSAL_NOTHING` if no node is
  * affected.
  */
-export function rehearsalScene(
+export function rehearsalSetup(
   view: StateView,
   documents: readonly ManifestDocument[],
   diff: DiffView,
-): RehearsalScene {
+): RehearsalSetup {
   const moved = new Set(diff.groups.flatMap(({ group, changes }) => (changes.length > 0 ? [group] : [])))
   const contexts = view
     .list('group')
     .filter(record => !isDone(record))
-    .map(record => ({ context: contextOf(record), isRolling: isIn(record, 'rolling') }))
+    .map(record => ({ context: contextOf(record), isRolling: isInState(record, 'rolling') }))
     .filter(({ context }) => moved.has(context.name))
   const before = (name: string): readonly string[] => groupNamed(view, name)?.after?.groups ?? []
   const shapes = contexts.map(({ context: { name, sets, policy, after } }) => ({
@@ -40,15 +40,15 @@ export function rehearsalScene(
     policy,
     ...(after && { after }),
   }))
-  const groups = orderedAmong(shapes, new Set(shapes.map(({ name }) => name)), before)
+  const groups = restrictGroupOrder(shapes, new Set(shapes.map(({ name }) => name)), before)
   const nodes = nodesOf(view, new Set(groups.map(({ name }) => name)))
   if (nodes.length === 0)
     throw new KonorError('KONOR_REHEARSAL_NOTHING', 'the manifests do not change any group that has nodes')
-  const declared = shapesOf(documents)
+  const declared = rehearsalChangeOf(documents)
   const layered = new Set(groups.flatMap(({ sets }) => sets))
   const changed = diff.sets.flatMap(({ path, changes }) => (changes.length > 0 ? [path] : []))
   const redeclared = new Map(declared.groups.map(group => [group.name, group.after?.groups ?? []]))
-  const regrouped = orderedAmong(
+  const regrouped = restrictGroupOrder(
     declared.groups.filter(({ name }) => moved.has(name)),
     moved,
     name => redeclared.get(name) ?? before(name),
@@ -88,7 +88,7 @@ function nodesOf(view: StateView, groups: ReadonlySet<string>): readonly NodeSha
   const missing = new Map<string, readonly string[]>()
   for (const group of groups) {
     for (const record of view.listBelow(`sub/${group}/`)) {
-      if (!isIn(record, 'following')) continue
+      if (!isInState(record, 'following')) continue
       const { node, processes: count, programs } = contextOf(record)
       const known = processes.get(node) ?? {}
       known[group] = count

@@ -1,4 +1,4 @@
-import { type Address, restOf } from '../../../../actors/vocabulary/address.ts'
+import { type Address, pathAfterKind } from '../../../../actors/vocabulary/address.ts'
 import { requestAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { Control } from '../../../core/contract/control.ts'
 import type { RequestContent } from '../../../core/contract/writes.ts'
@@ -72,5 +72,5 @@ async function requestView(record: ActorRecord<'proposal'>, blobs: DecodedBlobs)
 
 /** Names a ConfigSet by its path and any other resource by its address. */
 function nameIn(address: string): string {
-  return address.startsWith('configset/') ? `/${restOf(address as Address)}` : address
+  return address.startsWith('configset/') ? `/${pathAfterKind(address as Address)}` : address
 }

@@ -1,7 +1,7 @@
 import type { GroupContext, GroupRevision } from '../../../../actors/group/context.ts'
 import { configSetAddress } from '../../../../actors/vocabulary/address.ts'
 import { groupAddress } from '../../../../actors/vocabulary/addresses.ts'
-import type { Content } from '../../../../actors/vocabulary/group-plan.ts'
+import type { RevisionContent } from '../../../../actors/vocabulary/group-plan.ts'
 import type { Layering } from '../../../../actors/vocabulary/layering.ts'
 import { labelsText } from '../../../../actors/vocabulary/node-labels.ts'
 import type { ValueReader } from '../../../core/contract/reads.ts'
@@ -21,10 +21,14 @@ export interface LayerReading {
 }
 
 /** A revision may have layers that its group no longer lists, so each of them is checked. */
-export function mayRead({ reader }: LayerReading, group: string, { sets }: Pick<Content, 'sets'>): boolean {
+export function mayRead(
+  { reader }: LayerReading,
+  group: string,
+  { sets }: Pick<RevisionContent, 'sets'>,
+): boolean {
   return (
     reader === undefined ||
-    (reader.reads(groupAddress(group)) && sets.every(path => reader.may('viewer', path)))
+    (reader.mayReadText(groupAddress(group)) && sets.every(path => reader.may('viewer', path)))
   )
 }
 
@@ -37,7 +41,10 @@ export function whereField(layering: Layering | undefined, path: string): { read
 }
 
 /** Loads all layers of a revision, including its overrides. */
-export async function layersOf(blobs: DecodedBlobs, content: Content | undefined): Promise<readonly Layer[]> {
+export async function layersOf(
+  blobs: DecodedBlobs,
+  content: RevisionContent | undefined,
+): Promise<readonly Layer[]> {
   if (content === undefined) return []
   if (content.adopted !== undefined)
     return [{ path: ADOPTED_LAYER, entries: await blobs.get(content.digest) }]
@@ -60,7 +67,7 @@ export function committedBefore(
 }
 
 /** Estimates the bytes that `layersOf` loads. Layers that hide each other are larger than their bundle. */
-export function layerBytes(view: StateView, { sets, pins, sizeBytes }: Content): number {
+export function layerBytes(view: StateView, { sets, pins, sizeBytes }: RevisionContent): number {
   const sizes = sets.map(path => {
     const versions = contextAt(view, configSetAddress(path))?.versions
     return versions?.find(one => one.version === pins[path]?.version)?.sizeBytes ?? 0

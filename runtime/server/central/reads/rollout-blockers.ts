@@ -4,7 +4,7 @@ import { isOffered } from '../../../../actors/vocabulary/cohort.ts'
 import { phaseFor } from '../../../../actors/vocabulary/counts.ts'
 import type { ProcessReport } from '../../../../actors/vocabulary/report.ts'
 import type { Revision } from '../../../../actors/vocabulary/revision.ts'
-import { contextOf, isIn } from '../../../core/kernel/actor-record.ts'
+import { contextOf, isInState } from '../../../core/kernel/actor-record.ts'
 import { stopCommand } from '../../../core/contract/stop-command.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
@@ -44,7 +44,7 @@ export function rolloutBlockers(
 ): Explanation | undefined {
   const blockers = view
     .listBelow(`sub/${rollout.group}/`)
-    .filter(record => isIn(record, 'following'))
+    .filter(record => isInState(record, 'following'))
     .map(record => contextOf(record))
     .flatMap(
       sub =>

@@ -8,7 +8,7 @@ import type {
   NodeTimeline,
 } from '../../../core/contract/timeline-views.ts'
 import type { FoldedStep, Leader, PositionedState } from '../../../core/leader/leader.ts'
-import { contextAt, contextOf, isIn, isKind } from '../../../core/kernel/actor-record.ts'
+import { contextAt, contextOf, isInState, isKind } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
@@ -16,9 +16,9 @@ import type { Replay } from '../../../core/replay/replay.ts'
 import { TimelineTrace, type TracedStep, type TracedWave } from './timeline-trace.ts'
 import { groupRecord } from './group-reads.ts'
 import { notFound } from './lookup.ts'
-import { type PastStates, slicedPace } from './past-states.ts'
+import { type PastStates, createReplayThrottle } from './past-states.ts'
 import { setNewest } from '../../../lib/ports/bounded-map.ts'
-import { isTrouble, type NodeRolloutStatus } from '../../../core/contract/node-status.ts'
+import { isUnhealthyStatus, type NodeRolloutStatus } from '../../../core/contract/node-status.ts'
 
 /** Maximum cached traces. An unfinished replay also holds a copy of the cluster state. */
 const TIMELINES_CACHED_MAX = 8
@@ -47,7 +47,7 @@ export interface TimelineSources {
 
 /** Waves up to the first limit list every node. Larger waves list only troubled nodes, up to the second limit. */
 const NODES_LISTED_MAX = 12
-const TROUBLED_MAX = 6
+const UNHEALTHY_NODES_MAX = 6
 /** Maximum samples of a wave's node counts. */
 const COUNTS_MAX = 80
 
@@ -65,7 +65,7 @@ export class RolloutTimelines {
   /** In least recently used order. */
   readonly #kept = new Map<string, CachedTrace>()
   /** Serializes replays, so that all requests together use no more CPU than one. */
-  #turn: Promise<unknown> = Promise.resolve()
+  #replayQueue: Promise<unknown> = Promise.resolve()
 
   constructor(sources: TimelineSources) {
     this.#sources = sources
@@ -92,7 +92,7 @@ export class RolloutTimelines {
     const toSeq = Math.min(wantedSeq, firstSeq + TIMELINE_RECORDS_MAX)
     try {
       const reading = await this.#reading(group, revision, firstSeq, signal)
-      await this.#readOn(reading, toSeq, signal)
+      await this.#continueReplay(reading, toSeq, signal)
       const { last, isOver } = reading.trace
       if (last === undefined && isOver) return nothing(NO_START)
       const isBehind = !isOver && (last?.seq ?? 0) < wantedSeq
@@ -127,7 +127,7 @@ export class RolloutTimelines {
       })
     }
     for (const { trace, liveToSeq = 0 } of this.#kept.values())
-      if (seq <= liveToSeq && !trace.isOver) trace.note(step, view)
+      if (seq <= liveToSeq && !trace.isOver) trace.recordStep(step, view)
   }
 
   async #reading(
@@ -141,7 +141,7 @@ export class RolloutTimelines {
     const before = this.#kept.has(key) ? undefined : await past.at(firstSeq - 1, signal)
     const reading = this.#kept.get(key) ?? {
       trace: new TimelineTrace(group, revision),
-      replay: before?.fork(slicedPace(clock)),
+      replay: before?.fork(createReplayThrottle(clock)),
     }
     this.#keep(key, reading)
     return reading
@@ -151,7 +151,7 @@ export class RolloutTimelines {
     setNewest(this.#kept, key, reading, TIMELINES_CACHED_MAX)
   }
 
-  async #readOn(reading: CachedTrace, toSeq: number, signal?: AbortSignal): Promise<void> {
+  async #continueReplay(reading: CachedTrace, toSeq: number, signal?: AbortSignal): Promise<void> {
     const { clock } = this.#sources
     const isRead = (): boolean => (reading.replay?.position.seq ?? toSeq) >= toSeq
     if (isRead()) return
@@ -161,14 +161,14 @@ export class RolloutTimelines {
       const { replay, trace } = reading
       if (replay === undefined || isRead() || signal?.aborted === true) return
       for await (const step of replay.steps(toSeq)) {
-        trace.note(step, replay.state)
+        trace.recordStep(step, replay.state)
         if (trace.isOver) reading.replay = undefined
         if (trace.isOver || clock.monotonicMs() >= endMs) return
       }
     }
-    const turn = this.#turn.then(read)
+    const turn = this.#replayQueue.then(read)
     // Only the request that ran the replay receives the error.
-    this.#turn = turn.catch(() => undefined)
+    this.#replayQueue = turn.catch(() => undefined)
     await turn
   }
 }
@@ -186,7 +186,7 @@ function firstSeqOf(view: StateView, group: string, listed: GroupRevision): numb
   if (listed.kind !== 'restore') return listed.decidedSeq
   // A rollback starts in the record that undoes the preceding rollout.
   const undone = view.get(rolloutAddress(group, listed.revision - 1))
-  return undone !== undefined && isIn(undone, 'undone') ? undone.changedSeq : undefined
+  return undone !== undefined && isInState(undone, 'undone') ? undone.changedSeq : undefined
 }
 
 /** Returns the timeline as of record `atSeq`. Its size does not grow with the number of nodes. */
@@ -219,20 +219,21 @@ function waveView(wave: TracedWave, until: (steps: readonly TracedStep[]) => Tra
   const nodeSteps = [...wave.nodes]
     .map(([node, steps]): NodeSteps => [node, until(steps)])
     .filter(([, steps]) => steps.length > 0)
-  const troubled = nodeSteps.filter(([, steps]) => steps.some(({ is }) => isTrouble(is)))
+  const unhealthy = nodeSteps.filter(([, steps]) => steps.some(({ is }) => isUnhealthyStatus(is)))
   // Nodes that are still in trouble come before those that recovered.
-  const weightOf = ([, steps]: NodeSteps): number => Number(!isTrouble(steps.at(-1)?.is ?? 'offered'))
+  const sortRankOf = ([, steps]: NodeSteps): number =>
+    Number(!isUnhealthyStatus(steps.at(-1)?.is ?? 'offered'))
   const single =
     nodeSteps.length <= NODES_LISTED_MAX
       ? nodeSteps
-      : troubled.toSorted((a, b) => weightOf(a) - weightOf(b)).slice(0, TROUBLED_MAX)
+      : unhealthy.toSorted((a, b) => sortRankOf(a) - sortRankOf(b)).slice(0, UNHEALTHY_NODES_MAX)
   return {
     target: wave.target,
     offeredAt: isoTime(wave.wallMs),
     nodes: nodeSteps.length,
     counts: countsOf(nodeSteps),
     ways: single.map(nodeStepsView),
-    troubled: troubled.length,
+    troubled: unhealthy.length,
   }
 }
 

@@ -1,7 +1,7 @@
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import type { RolloutContext } from '../../../../actors/rollout/context.ts'
 import { policyAddress, policyRunAddress, rolloutAddress } from '../../../../actors/vocabulary/addresses.ts'
-import type { Cohort, Reach } from '../../../../actors/vocabulary/cohort.ts'
+import type { Cohort, WaveSize } from '../../../../actors/vocabulary/cohort.ts'
 import { appliedOf, type Counts, failedOf, NO_COUNTS } from '../../../../actors/vocabulary/counts.ts'
 import { customStatechartName } from '../../../../policies/kit/policy-statechart.ts'
 import { decidingCounts } from '../../../../policies/vocabulary/guards.ts'
@@ -10,7 +10,7 @@ import { freezeOf } from '../../../core/leader/state-queries.ts'
 import type { RolloutView, WaveView } from '../../../core/contract/views.ts'
 import { type ActorRecord, contextAt, contextOf, isDone } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
-import { frozenGroup, waitsFor } from './waits-for.ts'
+import { frozenGroup, explainRolloutWait } from './waits-for.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
 import { stateText } from './lookup.ts'
 import { type Cause, causeField } from '../../../core/contract/cause.ts'
@@ -43,7 +43,7 @@ export function rolloutView(
   const running = run === undefined || isDone(run) ? undefined : run
   const waiting =
     frozen === undefined
-      ? running && waitsFor(view, running, absent)
+      ? running && explainRolloutWait(view, running, absent)
       : { text: frozen, cause: { code: 'frozen' } as const }
   // While the cluster is frozen, the end of the rollout cannot be estimated.
   const dueMs =
@@ -61,7 +61,7 @@ export function rolloutView(
       ...rollout.counts,
       // This counter starts at 0 in `counts`, so it is right only in `programs`.
       ...(rollout.counts.known !== undefined && { known: rollout.programs?.known ?? 0 }),
-      has: servedOf(rollout.counts),
+      has: countServingNodes(rollout.counts),
       applied: decidingCounts(rollout).applied,
       programs: rollout.programs?.known ?? 0,
     },
@@ -108,19 +108,19 @@ function waveView(rollout: RolloutContext, cohort: Cohort): WaveView {
     of,
     target: reachText(to),
     nodes: offered.nodes,
-    has: servedOf(offered),
+    has: countServingNodes(offered),
     applied: appliedOf(deciding ?? offered),
     failed: failedOf(offered),
   }
 }
 
 /** Counts the online nodes whose agents serve the revision. */
-function servedOf({ activated, activatedOffline, applied, appliedOffline }: Counts): number {
+function countServingNodes({ activated, activatedOffline, applied, appliedOffline }: Counts): number {
   return activated - activatedOffline + applied - appliedOffline
 }
 
 /** Formats a wave target, such as `3 nodes`, `10%`, `zone=eu-1` or `1 node for each zone`. */
-export function reachText(to: Reach, noun = 'node'): string {
+export function reachText(to: WaveSize, noun = 'node'): string {
   if (typeof to === 'number') return to === 1 ? `1 ${noun}` : `${to} ${noun}s`
   if (typeof to === 'string') return to
   if (!('where' in to)) return `${reachText(to.count, noun)} for each ${to.perLabel}`

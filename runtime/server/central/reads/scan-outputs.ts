@@ -43,7 +43,7 @@ export async function scanOutputs(
   const floorSeq = Math.max(0, before.seq - SCAN_RECORDS_MAX)
   const found: FoundOutput[] = []
   let oldestSeq = 1
-  while (found.length <= limit && before.seq > floorSeq && !isBeginning(before, oldestSeq)) {
+  while (found.length <= limit && before.seq > floorSeq && !isAtOldestOutput(before, oldestSeq)) {
     const search = { before, wanted, count: limit + 1 - found.length }
     const window = await readWindow(journal, search, floorSeq, position.seq)
     oldestSeq = window.oldestSeq
@@ -53,11 +53,11 @@ export async function scanOutputs(
   const items = found.slice(0, limit)
   const last = items.at(-1)
   if (found.length > limit) return { items, next: last === undefined ? null : outputIdText(last.id) }
-  return { items, next: isBeginning(before, oldestSeq) ? null : outputIdText(before) }
+  return { items, next: isAtOldestOutput(before, oldestSeq) ? null : outputIdText(before) }
 }
 
 /** Whether the ID is at or before the first output of the oldest retained record. */
-function isBeginning({ seq, k }: OutputId, oldestSeq: number): boolean {
+function isAtOldestOutput({ seq, k }: OutputId, oldestSeq: number): boolean {
   return seq < oldestSeq || (seq === oldestSeq && k === 0)
 }
 

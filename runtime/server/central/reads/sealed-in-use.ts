@@ -1,8 +1,8 @@
-import { type Address, kindOf, restOf } from '../../../../actors/vocabulary/address.ts'
+import { type Address, kindOf, pathAfterKind } from '../../../../actors/vocabulary/address.ts'
 import type { Digest } from '../../../../actors/vocabulary/canonical/digest.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
-import { notifyIn } from '../../../core/governance/notify.ts'
-import { contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
+import { webhooksOf } from '../../../core/governance/notify.ts'
+import { contextOf, isDone, isInState } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
 import { lostKeyAdvice } from '../../../lib/sealing/key-ring.ts'
@@ -62,8 +62,8 @@ export async function sealedInUse(
 function addressesIn(view: StateView): readonly string[] {
   return view
     .list('namespace')
-    .filter(record => !isIn(record, 'deleted'))
-    .flatMap(record => notifyIn('namespace', contextOf(record).spec))
+    .filter(record => !isInState(record, 'deleted'))
+    .flatMap(record => webhooksOf('namespace', contextOf(record).spec))
     .map(({ url }) => url)
     .filter(isSealedAddress)
 }
@@ -102,7 +102,7 @@ function blobsInUse(view: StateView): ReadonlyMap<Digest, BlobInUse> {
     const sets = Object.keys(base).filter(address => kindOf(address as Address) === 'configset')
     use(
       content,
-      sets.map(address => `/${restOf(address as Address)}`),
+      sets.map(address => `/${pathAfterKind(address as Address)}`),
       id,
     )
   }

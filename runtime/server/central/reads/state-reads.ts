@@ -13,7 +13,7 @@ import { declaredDocument } from '../../../core/leader/documents-to-changes.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
 import { specDigestOf } from '../../../core/leader/declared-spec.ts'
 import { sourceField } from '../../../core/governance/synced.ts'
-import { contextAt, contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
+import { contextAt, contextOf, isDone, isInState } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
 import { listActors } from './actor-reads.ts'
@@ -32,7 +32,7 @@ import { ownerField } from '../../../core/governance/access.ts'
 import type { Evaluator } from '../../../core/manifest/evaluation.ts'
 import type { Seals } from '../../../lib/sealing/seals.ts'
 import { type ServerRegistry, type ReadContext } from '../module.ts'
-import { mergeParts } from '../merge-parts.ts'
+import { mergeControlParts } from '../merge-parts.ts'
 import { explainValues } from './explain-values.ts'
 import { listFlags } from './list-flags.ts'
 import { pathUsage } from './path-usage.ts'
@@ -67,7 +67,7 @@ export function createStateReads(sources: StateSources): StateReads {
     ...nodeReads(positioned, version),
     ...policyReads(positioned),
     ...createDocumentReads(positioned),
-    ...mergeParts<ModuleReads>(registry.modules.map(module => module.reads?.(sources))),
+    ...mergeControlParts<ModuleReads>(registry.modules.map(module => module.reads?.(sources))),
     ...createRequestReads(positioned, blobs),
     findKeys: (words, limit, keep = () => true) => findKeys(positioned.view, blobs, { words, limit, keep }),
     actors: (page, filter) => listActors(positioned, page, filter),
@@ -148,7 +148,7 @@ function createDocumentReads(leader: PositionedState): Pick<Control, 'document' 
         {
           items: leader.view
             .list(documentKind(kind))
-            .filter(record => !isIn(record, 'deleted') && keep(contextOf(record).name)),
+            .filter(record => !isInState(record, 'deleted') && keep(contextOf(record).name)),
           keyOf: record => contextOf(record).name,
           view: record => documentView(leader.view, contextOf(record)),
         },

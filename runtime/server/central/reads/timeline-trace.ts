@@ -7,7 +7,7 @@ import {
   policyRunAddress,
   rolloutAddress,
 } from '../../../../actors/vocabulary/addresses.ts'
-import { isOffered, type Reach } from '../../../../actors/vocabulary/cohort.ts'
+import { isOffered, type WaveSize } from '../../../../actors/vocabulary/cohort.ts'
 import type { TimelineCheck, TimelineDecision, TimelinePhase } from '../../../core/contract/timeline-views.ts'
 import { awaitsUser } from '../../../core/leader/awaits-user.ts'
 import { freezeOf } from '../../../core/leader/state-queries.ts'
@@ -17,7 +17,7 @@ import {
   contextAt,
   contextOf,
   isDone,
-  isIn,
+  isInState,
   isKind,
 } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
@@ -38,17 +38,17 @@ const MARKS_MAX = 500
 const LATE_RECORDS_MAX = 10_000
 const REASON_LENGTH_MAX = 500
 
-export interface Moment {
+export interface RecordTime {
   readonly seq: number
   readonly wallMs: number
 }
 
-export interface TracedStep extends Moment {
+export interface TracedStep extends RecordTime {
   readonly is: NodeRolloutStatus
   readonly reason?: string
 }
 
-export interface TracedWave extends Moment {
+export interface TracedWave extends RecordTime {
   /** The policy's offer number. Undefined if the revision went to all remaining nodes. */
   readonly offer: number | undefined
   readonly target: string
@@ -67,8 +67,8 @@ export class TimelineTrace {
   readonly decisions: TimelineDecision[] = []
   leftOut = 0
   /** The last processed record, and the record in which the rollout ended. */
-  last: Moment | undefined
-  ended: (Moment & { readonly isUndone: boolean }) | undefined
+  last: RecordTime | undefined
+  ended: (RecordTime & { readonly isUndone: boolean }) | undefined
   /** True once later records can add nothing. */
   isOver = false
   readonly group: string
@@ -84,7 +84,7 @@ export class TimelineTrace {
   }
 
   /** `view` is the state after the step. */
-  note(step: FoldedStep, view: StateView): void {
+  recordStep(step: FoldedStep, view: StateView): void {
     const { record, changes } = step
     const actor = view.get(rolloutAddress(this.group, this.revision))
     if (actor === undefined) {
@@ -97,24 +97,25 @@ export class TimelineTrace {
       after !== undefined && isKind(after, 'sub') && contextOf(after).group === this.group ? [after] : [],
     )
     const wavesBefore = this.waves.length
-    if (this.ended === undefined) this.#noteOffers(now, view, rollout, subs)
-    for (const sub of subs) this.#noteNode(now, view, sub)
+    if (this.ended === undefined) this.#recordOffers(now, view, rollout, subs)
+    for (const sub of subs) this.#recordNode(now, view, sub)
     if (this.ended === undefined) {
-      this.#noteChecks(record)
-      this.#noteDecisions(step, view, actor, this.waves.slice(wavesBefore))
-      this.#notePhase(record, view, rollout)
-      if (isDone(actor) || isIn(actor, 'tracked')) this.ended = { ...now, isUndone: isIn(actor, 'undone') }
+      this.#recordChecks(record)
+      this.#recordDecisions(step, view, actor, this.waves.slice(wavesBefore))
+      this.#recordPhase(record, view, rollout)
+      if (isDone(actor) || isInState(actor, 'tracked'))
+        this.ended = { ...now, isUndone: isInState(actor, 'undone') }
     }
     this.#rollout = rollout
     this.last = now
     const { nodes, applied, rejected } = rollout.counts
-    const isLateOver = now.seq - (this.ended?.seq ?? now.seq) >= LATE_RECORDS_MAX
+    const isPastLateRecords = now.seq - (this.ended?.seq ?? now.seq) >= LATE_RECORDS_MAX
     const hasNext = (contextAt(view, groupAddress(this.group))?.lastRevision ?? 0) > this.revision
-    this.isOver = this.ended !== undefined && (hasNext || isLateOver || applied + rejected >= nodes)
+    this.isOver = this.ended !== undefined && (hasNext || isPastLateRecords || applied + rejected >= nodes)
   }
 
-  #noteOffers(
-    now: Moment,
+  #recordOffers(
+    now: RecordTime,
     view: StateView,
     rollout: RolloutContext,
     changed: readonly ActorRecord<'sub'>[],
@@ -126,21 +127,21 @@ export class TimelineTrace {
     const isFurther = before === undefined || !isReleased(before) || cohort?.members !== membersBefore
     for (const sub of isFurther ? view.listBelow(`sub/${this.group}/`) : changed) {
       const { node } = contextOf(sub)
-      if (this.#stepsByNode.has(node) || !isIn(sub, 'following') || !isOffered(cohort, node)) continue
+      if (this.#stepsByNode.has(node) || !isInState(sub, 'following') || !isOffered(cohort, node)) continue
       const steps: TracedStep[] = [{ ...now, is: 'offered' }]
       this.#stepsByNode.set(node, steps)
       this.#waveOf(now, rollout).nodes.set(node, steps)
-      this.#noteNode(now, view, sub)
+      this.#recordNode(now, view, sub)
     }
     // A wave may add no node, such as 10% of a small group.
     if (cohort !== undefined && cohort.counts !== null) this.#waveOf(now, rollout)
   }
 
-  #waveOf(now: Moment, { cohort: chosen, committed, policy }: RolloutContext): TracedWave {
+  #waveOf(now: RecordTime, { cohort: chosen, committed, policy }: RolloutContext): TracedWave {
     const cohort = committed ? undefined : chosen
     const last = this.waves.at(-1)
     if (last !== undefined && last.offer === cohort?.offer) return last
-    const planned = policy?.options['waves'] as readonly Reach[] | undefined
+    const planned = policy?.options['waves'] as readonly WaveSize[] | undefined
     const isPlanned = cohort !== undefined && Array.isArray(planned) && planned.length === cohort.of
     const wave = {
       ...now,
@@ -153,7 +154,7 @@ export class TimelineTrace {
     return wave
   }
 
-  #noteNode(now: Moment, view: StateView, sub: ActorRecord<'sub'>): void {
+  #recordNode(now: RecordTime, view: StateView, sub: ActorRecord<'sub'>): void {
     const { node, progress, known = [] } = contextOf(sub)
     const steps = this.#stepsByNode.get(node)
     // Reports from a node that is on a later revision do not concern this one.
@@ -167,7 +168,7 @@ export class TimelineTrace {
   }
 
   /** Reads verdicts from the input, because a policy may discard a verdict in the same record that delivers it. */
-  #noteChecks({ seq, wallMs, payload }: FoldedStep['record']): void {
+  #recordChecks({ seq, wallMs, payload }: FoldedStep['record']): void {
     if (!this.#isChecking) return
     const prefix = `${policyRunAddress(this.group, this.revision)}#check.`
     for (const { route, body } of decodeInputs(payload)) {
@@ -181,7 +182,7 @@ export class TimelineTrace {
     }
   }
 
-  #noteDecisions(
+  #recordDecisions(
     step: FoldedStep,
     view: StateView,
     actor: ActorRecord<'rollout'>,
@@ -208,7 +209,7 @@ export class TimelineTrace {
     if (paused && before?.paused !== true) decide({ action: 'pause', by, ...why })
     // A policy that failed the rollout has a finished actor. An overridden policy is stopped and has none.
     const isOwn = view.get(policyRunAddress(this.group, this.revision)) !== undefined
-    if (isIn(actor, 'undone')) decide({ action: 'roll-back', ...(isOwn && { by }), ...why })
+    if (isInState(actor, 'undone')) decide({ action: 'roll-back', ...(isOwn && { by }), ...why })
   }
 
   /** Returns the user actions on this rollout, from the record's audit entries. */
@@ -233,7 +234,7 @@ export class TimelineTrace {
     })
   }
 
-  #notePhase(
+  #recordPhase(
     { seq, wallMs, timeMs }: FoldedStep['record'],
     view: StateView,
     { committed }: RolloutContext,

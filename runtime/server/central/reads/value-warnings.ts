@@ -2,15 +2,15 @@ import { type SchemaAt, schemaFor } from '../../../core/governance/schemas.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { Evaluator, Task, TaskKind, TaskOutput } from '../../../core/manifest/evaluation.ts'
 import type { Entries } from '../../../core/manifest/manifest-document.ts'
-import { hasNotes } from '../../../core/manifest/schema-notes.ts'
+import { hasAnnotations } from '../../../core/manifest/schema-notes.ts'
 import { entryOf } from '../../../core/manifest/value-schema.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import { configSetAddress } from '../../../../actors/vocabulary/address.ts'
 import {
   completingGroups,
-  completionsOf,
-  unsolved,
-  variantsLayering,
+  completedEntriesByVariant,
+  unresolvedProblems,
+  variantsWithLayer,
   withinLimits,
 } from '../../../core/governance/merged-values.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
@@ -39,8 +39,8 @@ type Cache<Kind extends TaskKind> = WeakMap<
   { readonly schema: SchemaAt['schema']; readonly output: Promise<TaskOutput<Kind>> }
 >
 
-const cachedNotes: Cache<'notes'> = new WeakMap()
-const cachedMisfits: Cache<'misfits'> = new WeakMap()
+const cachedAnnotations: Cache<'notes'> = new WeakMap()
+const cachedViolations: Cache<'misfits'> = new WeakMap()
 
 /** Warns about entries that are overdue for rotation, or stored as plaintext although the schema requires sealing. */
 export async function valueWarnings(
@@ -51,9 +51,9 @@ export async function valueWarnings(
   nowMs: number,
 ): Promise<Warnings> {
   const schema = schemaFor(view, path)?.schema
-  if (schema === undefined || !hasNotes(schema)) return {}
+  if (schema === undefined || !hasAnnotations(schema)) return {}
   const task = { kind: 'notes', input: { schema, keys: Object.keys(entries) } } as const
-  const notes = await evaluateOnce(evaluator, cachedNotes, { path, entries }, task)
+  const notes = await evaluateOnce(evaluator, cachedAnnotations, { path, entries }, task)
   if ('exceeded' in notes) return {}
   const found = Object.entries(entries).flatMap(([key, value], index) => {
     const { isEncrypted, rotationDays } = notes[index] ?? {}
@@ -77,7 +77,7 @@ export async function valueWarnings(
  * Warns about entries that violate a schema that became stricter after they were declared. Missing entries are
  * reported under the schema's path.
  */
-export async function misfitWarnings(
+export async function violationWarnings(
   reading: SchemaReading,
   path: string,
   entries: Entries,
@@ -86,11 +86,11 @@ export async function misfitWarnings(
   const found = schemaFor(view, path)
   if (found === undefined) return {}
   const task = { kind: 'misfits', input: { schema: found.schema, entries, before: entries } } as const
-  const own = await evaluateOnce(evaluator, cachedMisfits, { path, entries }, task)
-  const misfits =
-    own.length === 0 ? own : unsolved(own, await completedMisfits(reading, found, path, entries))
+  const own = await evaluateOnce(evaluator, cachedViolations, { path, entries }, task)
+  const violations =
+    own.length === 0 ? own : unresolvedProblems(own, await violationsByVariant(reading, found, path, entries))
   return Object.fromEntries(
-    misfits.map(({ pointer, message }) =>
+    violations.map(({ pointer, message }) =>
       pointer === ''
         ? [found.at, message]
         : [entryOf(pointer), `does not match schema ${found.at}: ${message}`],
@@ -99,13 +99,13 @@ export async function misfitWarnings(
 }
 
 /** Validates the entries together with the heads of the other layers, once per variant. */
-async function completedMisfits(
+async function violationsByVariant(
   { view, evaluator, blobs, seals }: SchemaReading,
   { at, schema }: SchemaAt,
   path: string,
   entries: Entries,
 ): Promise<readonly (readonly Problem[])[]> {
-  const variants = variantsLayering(completingGroups(view, groupsLayering(view, path), path), path)
+  const variants = variantsWithLayer(completingGroups(view, groupsLayering(view, path), path), path)
   if (variants.some(({ paths }) => paths.length === 1)) return []
   const heads = await Promise.all(
     [...new Set(variants.flatMap(({ paths }) => paths))].map(async one => {
@@ -123,7 +123,7 @@ async function completedMisfits(
       : storedAt(one)
   const evaluate = evaluator.forRequest(ownerOf(path))
   const found: (readonly Problem[])[] = []
-  for (const one of completionsOf(withinLimits(variants, storedAt), entries, entriesAt))
+  for (const one of completedEntriesByVariant(withinLimits(variants, storedAt), entries, entriesAt))
     found.push(await evaluate({ kind: 'misfits', input: { schema, entries: one, before: one } }))
   return found
 }

@@ -6,7 +6,7 @@ import { lockOf } from '../../../../actors/job/locks.ts'
 import { waitOf } from '../../../core/leader/commands/waits.ts'
 import { lockAddress, waitAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { isoTime } from '../../../lib/ports/iso-time.ts'
-import { contextAt, contextOf, type ActorRecord, isIn } from '../../../core/kernel/actor-record.ts'
+import { contextAt, contextOf, type ActorRecord, isInState } from '../../../core/kernel/actor-record.ts'
 import { isWaitPaused, missingEvidence, pausedWaitText } from '../../../core/leader/stalled-waits.ts'
 import { keysText } from '../../../core/leader/committed-values.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
@@ -15,7 +15,7 @@ import { groupNamed } from '../../../core/leader/state-queries.ts'
 export function waitView(view: StateView, group: string, now: TimeReference): WaitView | undefined {
   const record = waitRecordOf(view, waitOf(view, group)?.job, group)
   if (record === undefined) return undefined
-  const [deadline] = isIn(record, 'soaking') ? Object.values(record.deadlines) : []
+  const [deadline] = isInState(record, 'soaking') ? Object.values(record.deadlines) : []
   const wait = contextOf(record)
   const laterSlicesMs = wait.soakMs - wait.soakedMs - sliceMs(wait)
   const until = deadline && isoTime(now.wallMs + deadline.dueMs - now.timeMs + laterSlicesMs)
@@ -49,7 +49,7 @@ export function holderBefore(
 ): { readonly job: string; readonly group: string } | undefined {
   const { job, group, finished, ready } = contextOf(record)
   const busy = finished.map(([name]) => name).filter(name => !ready.includes(name))
-  const groups = isIn(record, 'due') ? [group] : isIn(record, 'waiting') ? busy : []
+  const groups = isInState(record, 'due') ? [group] : isInState(record, 'waiting') ? busy : []
   return groups
     .map(name => ({ job: contextAt(view, lockAddress(lockOf(name)))?.holder ?? job, group: name }))
     .find(holder => holder.job !== job)
@@ -58,13 +58,13 @@ export function holderBefore(
 function waitText(view: StateView, record: ActorRecord<'wait'>): string {
   const { group, upstream, ready, untested } = contextOf(record)
   if (isWaitPaused(record)) return pausedWaitText(view, record)
-  if (isIn(record, 'stalled')) return `not soaking because ${missingEvidence(record)}`
+  if (isInState(record, 'stalled')) return `not soaking because ${missingEvidence(record)}`
   const holder = holderBefore(view, record)
   if (holder !== undefined) return `waiting for job ${holder.job} to finish in ${holder.group}`
-  if (isIn(record, 'due')) return 'waiting for the freeze to end'
-  if (isIn(record, 'planning')) return 'starting'
+  if (isInState(record, 'due')) return 'waiting for the freeze to end'
+  if (isInState(record, 'planning')) return 'starting'
   const all = upstream.map(one => one.group)
-  if (isIn(record, 'waiting'))
+  if (isInState(record, 'waiting'))
     return `waiting for ${all.filter(name => !ready.includes(name)).join(', ')} to run the change`
   const { groups = [], soak } = groupNamed(view, group)?.after ?? {}
   const direct = all.filter(name => groups.includes(name))

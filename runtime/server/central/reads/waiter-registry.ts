@@ -1,6 +1,6 @@
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
-import type { Folded, Leader } from '../../../core/leader/leader.ts'
+import type { FoldedRecord, Leader } from '../../../core/leader/leader.ts'
 import type { FoldedFeed } from './folded-feed.ts'
 import { indexText, parseIndex } from './record-index.ts'
 
@@ -9,7 +9,7 @@ const WAITERS_MAX = 10_000
 
 export interface Wait<Result> {
   /** Whether a record may satisfy the wait. Must be cheap, because it runs for every waiter on every record. */
-  concerns(folded: Folded): boolean
+  concerns(folded: FoldedRecord): boolean
   /** Returns the result, or undefined to keep waiting. Throwing ends the wait. */
   check(): Result | undefined
   /** Returns the result after `timeoutMs` expires. */

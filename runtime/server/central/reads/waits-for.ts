@@ -18,7 +18,7 @@ import { type Explanation, rolloutBlockers } from './rollout-blockers.ts'
  * state, or else that state's description, so it works for every policy.
  * @param absent Number of the group's absent nodes, which no counter includes.
  */
-export function waitsFor(
+export function explainRolloutWait(
   view: StateView,
   run: ActorRecord<'policy-run'>,
   absent: number,

@@ -2,7 +2,7 @@ import type { RolloutContext } from '../../../../actors/rollout/context.ts'
 import type { SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
 import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
 import { phaseFor } from '../../../../actors/vocabulary/counts.ts'
-import { type ActorRecord, contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
+import { type ActorRecord, contextOf, isDone, isInState } from '../../../core/kernel/actor-record.ts'
 import { reportedBy, type SpanEvent, type SpanSink } from '../../../lib/tracing/tracer.ts'
 
 /** Maximum node spans per rollout in each category: first to respond, last to respond, rejecting and silent. */
@@ -19,7 +19,7 @@ export function idOf(kind: 'trace' | 'span', ...names: readonly (string | number
 
 /** Whether the rollout's policy has made its final decision. */
 export function hasEnded(record: ActorRecord<'rollout'>): boolean {
-  return isDone(record) || isIn(record, 'tracked')
+  return isDone(record) || isInState(record, 'tracked')
 }
 
 /** A node's last report on this rollout, and its earlier phases. */
@@ -43,9 +43,9 @@ export class RolloutSpans {
   /** At most one entry for each node of the group, as in `#answered`. */
   readonly #underWay = new Map<string, NodeProgress>()
   /** The slowest nodes so far. Their spans are emitted once no later node can follow. */
-  readonly #last: NodeProgress[] = []
+  readonly #slowest: NodeProgress[] = []
   readonly #emitted = { first: 0, rejected: 0 }
-  #leftOut = 0
+  #omitted = 0
   #before: Pick<RolloutContext, 'committed' | 'paused'>
   #isEmitted = false
 
@@ -83,34 +83,34 @@ export class RolloutSpans {
     this.#answered.add(answer)
     const share = phase === 'rejected' ? 'rejected' : 'first'
     if (this.#emitted[share]++ < NODE_SPANS_MAX) return this.#emitNode({ sub, events })
-    if (share === 'first' && this.#last.push({ sub: sub, events }) <= NODE_SPANS_MAX) return
-    if (share === 'first') this.#last.shift()
-    this.#leftOut++
+    if (share === 'first' && this.#slowest.push({ sub: sub, events }) <= NODE_SPANS_MAX) return
+    if (share === 'first') this.#slowest.shift()
+    this.#omitted++
   }
 
   /** Returns `over` when the rollout will emit no more spans. */
   rolloutChanged(record: ActorRecord<'rollout'>, wallMs: number): 'over' | 'open' {
     const now = contextOf(record)
-    if (now.committed && !this.#before.committed) this.#note('committed', wallMs)
-    if (now.paused !== this.#before.paused) this.#note(now.paused ? 'paused' : 'resumed', wallMs)
+    if (now.committed && !this.#before.committed) this.#addEvent('committed', wallMs)
+    if (now.paused !== this.#before.paused) this.#addEvent(now.paused ? 'paused' : 'resumed', wallMs)
     this.#before = now
     if (!hasEnded(record)) return 'open'
     const { nodes, applied, rejected } = now.counts
     const isOver = isDone(record) || applied + rejected >= nodes
-    if (!this.#isEmitted || isOver) for (const progress of this.#last.splice(0)) this.#emitNode(progress)
+    if (!this.#isEmitted || isOver) for (const progress of this.#slowest.splice(0)) this.#emitNode(progress)
     if (this.#isEmitted) return isOver ? 'over' : 'open'
     this.#isEmitted = true
-    const isUndone = isIn(record, 'undone')
+    const isUndone = isInState(record, 'undone')
     if (isUndone) {
       const silent = [...this.#underWay.values()]
       for (const progress of silent.slice(0, NODE_SPANS_MAX)) this.#emitNode(progress, wallMs)
-      this.#leftOut += Math.max(0, silent.length - NODE_SPANS_MAX)
+      this.#omitted += Math.max(0, silent.length - NODE_SPANS_MAX)
     }
     this.#emitRollout(now, isUndone, wallMs)
     return isOver ? 'over' : 'open'
   }
 
-  #note(name: string, atMs: number): void {
+  #addEvent(name: string, atMs: number): void {
     if (this.#events.length < EVENTS_MAX) this.#events.push({ name, atMs })
   }
 
@@ -135,7 +135,7 @@ export class RolloutSpans {
         'konor.nodes.has': programs && counts.applied - programs.applied,
         'konor.nodes.rejected': counts.rejected,
         'konor.nodes.offline': counts.offline,
-        'konor.nodes.left_out': this.#leftOut,
+        'konor.nodes.left_out': this.#omitted,
         ...SEEN_BY_CENTRAL,
       },
       events: this.#events,

@@ -1,17 +1,17 @@
 import type { Address } from '../../../../actors/vocabulary/address.ts'
 import { jobAddress, rolloutAddress } from '../../../../actors/vocabulary/addresses.ts'
-import type { Folded, Leader } from '../../../core/leader/leader.ts'
+import type { FoldedRecord, Leader } from '../../../core/leader/leader.ts'
 import { type ActorRecord, contextOf, isDone } from '../../../core/kernel/actor-record.ts'
 import type { Output } from '../../../core/kernel/input.ts'
 import type { RequestSpan, Tracer } from '../../../lib/tracing/tracer.ts'
 import { hasEnded, idOf, RolloutSpans, SEEN_BY_CENTRAL } from './rollout-spans.ts'
 
-type Folding = Pick<Leader, 'view' | 'position' | 'onFolded'>
+type FoldSource = Pick<Leader, 'view' | 'position' | 'onFolded'>
 
 /** Emits spans for jobs, rollouts, nodes and processes from folded records. Returns an unsubscribe function. */
-export function traceChanges(leader: Folding, tracer: Tracer): () => void {
+export function traceChanges(leader: FoldSource, tracer: Tracer): () => void {
   const spans = new ChangeSpans(leader, tracer)
-  let batch: Folded[] = []
+  let batch: FoldedRecord[] = []
   return leader.onFolded(folded => {
     batch.push(folded)
     // Records become durable in batches (group commit), and the readable state reflects the whole batch.
@@ -23,7 +23,7 @@ export function traceChanges(leader: Folding, tracer: Tracer): () => void {
 }
 
 class ChangeSpans {
-  readonly #leader: Folding
+  readonly #leader: FoldSource
   readonly #tracer: Tracer
   /** For each open job, the requests that were open in its trace when it was accepted. */
   readonly #requestsByJob = new Map<string, readonly RequestSpan[]>()
@@ -32,7 +32,7 @@ class ChangeSpans {
   /** The newest revision seen per group. Older rollouts also change, for example when a node reconnects. */
   readonly #newest = new Map<string, number>()
 
-  constructor(leader: Folding, tracer: Tracer) {
+  constructor(leader: FoldSource, tracer: Tracer) {
     this.#leader = leader
     this.#tracer = tracer
     const rollouts = leader.view.list('rollout')
@@ -42,7 +42,7 @@ class ChangeSpans {
     for (const record of leader.view.list('sub')) this.#rolloutAt(record)?.skipIfAnswered(contextOf(record))
   }
 
-  take(batch: readonly Folded[], wallMs: number): void {
+  take(batch: readonly FoldedRecord[], wallMs: number): void {
     const { view } = this.#leader
     const changed = [...new Set(batch.flatMap(folded => [...folded.changed]))]
     const recordsOf = <Kind extends 'rollout' | 'sub'>(kind: Kind) =>

@@ -13,21 +13,21 @@ import {
   prepareEntriesSliced,
 } from '../../../core/leader/prepare-apply.ts'
 import { type DeclareBody, ROLLBACK_ACTION } from '../../../core/leader/commands/declare-body.ts'
-import { idleSelectors, departureWarningsOf, movesOf } from '../../../core/leader/selection.ts'
+import { unmatchedSelectorWarnings, departureWarningsOf, movesOf } from '../../../core/leader/selection.ts'
 import { likelyMistakes } from '../../../core/governance/likely-mistakes.ts'
-import { hiddenFrom } from '../../../core/governance/reader.ts'
+import { firstHiddenSet } from '../../../core/governance/reader.ts'
 import { parseManifests, type ReadManifests } from '../../../core/manifest/parse-manifests.ts'
 import { checkDocuments } from '../../../core/model-checker/check-documents.ts'
 import { layerWarnings } from './layer-warnings.ts'
-import { refuseInvalidEntries, refuseUsed } from './refusals.ts'
+import { refuseInvalidEntries, refuseInUse } from './refusals.ts'
 import { yieldToEventLoop, policiesAmong, policyWarnings, refuseRefuted } from './refuse-refuted.ts'
 import { versionBefore } from './version-before.ts'
 import {
-  plainSecretsLeft,
+  remainingPlainSecrets,
   rulesChanged,
   existingValueWarnings,
   moduleWarnings,
-  repeatWarnings,
+  undeliveredPathWarnings,
   withWarnings,
 } from './warnings.ts'
 import { jobRequest, submitJob, type WritesContext } from './writes-context.ts'
@@ -56,7 +56,7 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
   const { leader } = context
   const documentsOf: ReadManifests =
     context.readManifests ?? (async sources => parseManifests(sources, leader.registry.kinds))
-  const checked: CheckSources = async (sources, { scopes }) => {
+  const checkSources: CheckSources = async (sources, { scopes }) => {
     const documents = withAttachedFiles(leader.registry, await documentsOf(sources), sources)
     // Skip model checking for a caller without write access. The fold rejects that caller.
     if (!scopes.includes('admin')) return documents
@@ -64,9 +64,9 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
     return refuseRefuted(documents)
   }
   return {
-    ...previewWrites(context, checked),
+    ...previewWrites(context, checkSources),
     async apply(sources, options, caller) {
-      const documents = await checked(sources, caller)
+      const documents = await checkSources(sources, caller)
       const submission = jobRequest(context, caller, 'apply', options)
       const rules = rulesChanged(leader.view, documents)
       let losses: readonly string[] = []
@@ -83,16 +83,16 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
         ...(prepared?.from?.removed ?? []).map(path => `prune deletes ConfigSet ${path}`),
         ...mistakes,
         ...losses,
-        ...repeatWarnings(
+        ...undeliveredPathWarnings(
           leader.view,
           job,
           sets.map(({ path }) => path),
         ),
         ...layerWarnings(prepared?.from, leader, caller.principal),
-        ...idleSelectors(leader.view, documents),
+        ...unmatchedSelectorWarnings(leader.view, documents),
         ...moduleWarnings(leader, caller.principal, documents),
         ...broken,
-        ...(await plainSecretsLeft(leader, sets)),
+        ...(await remainingPlainSecrets(leader, sets)),
       ])
     },
     checkPolicies: async sources =>
@@ -110,9 +110,9 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
       })
       return withWarnings(job, [
         ...stoppedWarnings(prepared),
-        ...repeatWarnings(leader.view, job, [change.path]),
+        ...undeliveredPathWarnings(leader.view, job, [change.path]),
         ...layerWarnings(prepared?.from, leader, caller.principal),
-        ...(await plainSecretsLeft(leader, [{ path: change.path, entries: change.set }])),
+        ...(await remainingPlainSecrets(leader, [{ path: change.path, entries: change.set }])),
       ])
     },
     importEntries: (changes, caller) => importEntries(context, changes, caller),
@@ -161,20 +161,20 @@ async function importEntries(
   let prepared: PreparedApply | undefined
   const job = await submitJob(context, submission, function* (preparation) {
     // Authorize first, because an error about the running versions would reveal a hidden path.
-    if (hiddenFrom(preparation.view, caller.principal, named) !== undefined)
+    if (firstHiddenSet(preparation.view, caller.principal, named) !== undefined)
       return prepareApply(preparation, submission, named)
     const edited = changes.map(change => editedSet(preparation, change))
     prepared = yield* prepareApplySliced(preparation, submission, edited, changes.map(pathRequestOf))
     return prepared
   })
   return withWarnings(job, [
-    ...repeatWarnings(
+    ...undeliveredPathWarnings(
       context.leader.view,
       job,
       changes.map(({ path }) => path),
     ),
     ...layerWarnings(prepared?.from, context.leader, caller.principal),
-    ...(await plainSecretsLeft(context.leader, named)),
+    ...(await remainingPlainSecrets(context.leader, named)),
   ])
 }
 
@@ -192,7 +192,7 @@ export function prepareRemoval(
   ]
   const prepare = deletionOf(submission, kind, name, ifVersion, force)
   return preparation => {
-    refuseUsed(preparation.view, addressNamed(kind, name), registry.kinds, submission.caller.principal)
+    refuseInUse(preparation.view, addressNamed(kind, name), registry.kinds, submission.caller.principal)
     return own === undefined ? prepare(preparation) : own(preparation, submission, name, ifVersion)
   }
 }

@@ -10,7 +10,7 @@ import { isMergeable, type Layer, layerEntries, sameValue } from '../../../core/
 import { layersFor } from '../../../core/planner/resolve-variants.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import type { Seals } from '../../../lib/sealing/seals.ts'
-import { named } from './named.ts'
+import { formatNames } from './named.ts'
 import { whereField } from '../reads/revision-layers.ts'
 
 const WARNINGS_MAX = 20
@@ -32,7 +32,7 @@ interface Change {
 export function hiddenChangeWarnings(
   explanations: readonly GroupExplanation[],
   seals: Seals,
-  reader: Pick<Reader, 'may' | 'sees'>,
+  reader: Pick<Reader, 'may' | 'mayList'>,
 ): readonly string[] {
   // Keyed by the text, so that groups with the same layers share one warning.
   const groups = new Map<string, Set<string>>()
@@ -44,10 +44,10 @@ export function hiddenChangeWarnings(
       return layers.flatMap(({ path }, index) => {
         const own = reader.may('viewer', path) ? (changes.get(path) ?? []) : []
         examined += own.length
-        return [...hiddenBy(seals, layers.slice(index), own)].flatMap(([hider, keys]) => {
-          if (!reader.may('viewer', hider)) return []
-          const { where: nodes = '' } = whereField(layering, hider)
-          return `${hider} hides the change of ${named(keys, NAMED_MAX)} in ${path}${nodes && ` on the nodes with ${nodes}`}`
+        return [...hiddenBy(seals, layers.slice(index), own)].flatMap(([hidingPath, keys]) => {
+          if (!reader.may('viewer', hidingPath)) return []
+          const { where: nodes = '' } = whereField(layering, hidingPath)
+          return `${hidingPath} hides the change of ${formatNames(keys, NAMED_MAX)} in ${path}${nodes && ` on the nodes with ${nodes}`}`
         })
       })
     })
@@ -56,14 +56,16 @@ export function hiddenChangeWarnings(
   for (const explanation of explanations) {
     const { group, after, diff } = explanation
     if (examined > KEYS_EXAMINED_MAX) break
-    if (after.length < 2 || !reader.sees(groupAddress(group))) continue
+    if (after.length < 2 || !reader.mayList(groupAddress(group))) continue
     const texts = known.get(diff) ?? textsOf(explanation)
     known.set(diff, texts)
     for (const text of texts) groups.set(text, (groups.get(text) ?? new Set<string>()).add(group))
   }
   const shown = [...groups]
     .slice(0, WARNINGS_MAX)
-    .map(([text, names]) => `${text} in group${names.size > 1 ? 's' : ''} ${named([...names], NAMED_MAX)}`)
+    .map(
+      ([text, names]) => `${text} in group${names.size > 1 ? 's' : ''} ${formatNames([...names], NAMED_MAX)}`,
+    )
   const isCut = groups.size > WARNINGS_MAX || examined > KEYS_EXAMINED_MAX
   return isCut ? [...shown, 'later layers may hide more changes than these warnings name'] : shown
 }
@@ -73,7 +75,7 @@ function changesIn(seals: Seals, earlier: readonly Layer[], { path, entries }: L
   const old = earlier.find(layer => layer.path === path)?.entries
   if (old === undefined) return []
   return [...changedKeys(old, entries)].flatMap(key => {
-    const [before, after] = [opened(seals, path, old, key), opened(seals, path, entries, key)]
+    const [before, after] = [decryptedValue(seals, path, old, key), decryptedValue(seals, path, entries, key)]
     const isSecret = isSealed(valueIn(old, key)) || isSealed(valueIn(entries, key))
     return isSame(before, after) ? [] : { key, before, after, isSecret }
   })
@@ -92,19 +94,19 @@ function hiddenBy(
     const setting = layers.filter(({ entries }, at) => at === 0 || Object.hasOwn(entries, key))
     if (setting.length === 1) continue
     const plain = setting.map(({ path, entries }) => {
-      const value = opened(seals, path, entries, key)
+      const value = decryptedValue(seals, path, entries, key)
       return { path, isDeep, entries: value === undefined ? {} : { [key]: value } }
     })
     const effective = layerEntries(plain).get(key)?.value
     const hasSecret = isSecret || setting.some(({ entries }) => isSealed(entries[key]))
     for (const steps of isDeep ? changedParts(change.before, change.after) : [[]]) {
-      const hider = plain.slice(1).findLast(({ entries }) => covers(entries[key], steps))?.path
+      const hidingPath = plain.slice(1).findLast(({ entries }) => covers(entries[key], steps))?.path
       // The warning must not reveal whether a value equals a secret.
       const isDelivered = !hasSecret && isSame(partOf(effective, steps), partOf(change.after, steps))
       const isMerged = isDeep && [effective, change.after].every(one => isMergeable(partOf(one, steps)))
-      if (hider === undefined || isDelivered || isMerged) continue
+      if (hidingPath === undefined || isDelivered || isMerged) continue
       const name = hasSecret ? key : [key, ...steps].join('.')
-      hidden.set(hider, (hidden.get(hider) ?? new Set<string>()).add(name))
+      hidden.set(hidingPath, (hidden.get(hidingPath) ?? new Set<string>()).add(name))
     }
   }
   return new Map([...hidden].map(([path, keys]) => [path, [...keys]]))
@@ -130,7 +132,7 @@ function partOf(value: Value, steps: readonly string[]): Value {
   return steps.reduce<Value>((one, step) => (isMergeable(one) ? valueIn(one, step) : undefined), value)
 }
 
-function opened(seals: Seals, path: string, entries: Entries, key: string): Value {
+function decryptedValue(seals: Seals, path: string, entries: Entries, key: string): Value {
   const value = valueIn(entries, key)
   return value === undefined ? undefined : seals.openLayered([path], key, value)
 }

@@ -1,6 +1,6 @@
 import { keyAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { isKonorError, KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import { isName, isPersonName } from '../../../../actors/vocabulary/names.ts'
+import { isName, isUserName } from '../../../../actors/vocabulary/names.ts'
 import { idempotencyOf } from '../../../core/leader/input-of.ts'
 import { currentRecord, isLockedOut } from '../../../core/governance/person.ts'
 import { contextOf, isDone } from '../../../core/kernel/actor-record.ts'
@@ -18,7 +18,7 @@ const TEAMS_MAX = 100
 /** Manages the API keys of users and services. */
 export function keyWrites(
   context: WritesContext,
-): Pick<ControlWrites, 'createApiKey' | 'revokeApiKey' | 'allowPerson' | 'rotateRootKey'> {
+): Pick<ControlWrites, 'createApiKey' | 'revokeApiKey' | 'allowUser' | 'rotateRootKey'> {
   const { leader, clock, random, tokens } = context
   return {
     async createApiKey({ name, readOnly = false, teams = [], person, expiresInMs }, caller) {
@@ -30,10 +30,10 @@ export function keyWrites(
         )
       if (teams.length > TEAMS_MAX)
         throw new KonorError('KONOR_ENGINE_INVALID', `a key can belong to at most ${TEAMS_MAX} teams`)
-      if (person !== undefined && !isPersonName(person))
+      if (person !== undefined && !isUserName(person))
         throw new KonorError(
           'KONOR_ENGINE_INVALID',
-          `${JSON.stringify(person)} is not a valid user name: ${PERSON_RULE}`,
+          `${JSON.stringify(person)} is not a valid user name: ${USER_NAME_RULE}`,
         )
       if (isAuthorized(context, caller, 'create-key', {})) await revokeExpiredKeys(context, name)
       const fresh = newId(clock, random)
@@ -80,11 +80,11 @@ export function keyWrites(
   }
 }
 
-function revocationWrites(context: WritesContext): Pick<ControlWrites, 'revokeApiKey' | 'allowPerson'> {
+function revocationWrites(context: WritesContext): Pick<ControlWrites, 'revokeApiKey' | 'allowUser'> {
   const { leader } = context
   return {
     async revokeApiKey(id, caller) {
-      const name = nameOfPerson(id)
+      const name = userNameOf(id)
       const record = name === undefined ? leader.view.get(keyAddress(id)) : undefined
       // Revoking is idempotent. A repeat writes no record and does not fail.
       const isRevoked =
@@ -98,8 +98,8 @@ function revocationWrites(context: WritesContext): Pick<ControlWrites, 'revokeAp
         )
       await submitPlain(context, caller, 'revoke-key', { name: id })
     },
-    async allowPerson(id, caller) {
-      const name = nameOfPerson(id)
+    async allowUser(id, caller) {
+      const name = userNameOf(id)
       if (name === undefined)
         throw new KonorError(
           'KONOR_ENGINE_INVALID',
@@ -111,17 +111,17 @@ function revocationWrites(context: WritesContext): Pick<ControlWrites, 'revokeAp
 }
 
 /** Returns the name in `person/NAME`, or undefined for a key name. */
-function nameOfPerson(id: string): string | undefined {
+function userNameOf(id: string): string | undefined {
   if (!id.startsWith('person/')) return undefined
   const name = id.slice('person/'.length)
-  if (isPersonName(name)) return name
+  if (isUserName(name)) return name
   throw new KonorError(
     'KONOR_ENGINE_INVALID',
-    `${JSON.stringify(name)} is not a valid user name: ${PERSON_RULE}`,
+    `${JSON.stringify(name)} is not a valid user name: ${USER_NAME_RULE}`,
   )
 }
 
-const PERSON_RULE =
+const USER_NAME_RULE =
   "use the name from the identity provider or from the user's other keys, without spaces or slashes"
 const NAME_RULE = 'use at most 128 lower-case letters, digits, -, . and _'
 

@@ -5,7 +5,7 @@ import { isSecretReference } from '../../../core/manifest/secret-reference.ts'
 import type { GroupExplanation } from '../../../core/planner/planning.ts'
 import { isMergeable, type Layer, sameValue, changedInLayers } from '../../../core/planner/resolve-bundle.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
-import { named } from './named.ts'
+import { formatNames } from './named.ts'
 import { variantsOf } from '../../../../actors/vocabulary/layering.ts'
 import { layersFor } from '../../../core/planner/resolve-variants.ts'
 import { readerOf } from '../../../core/governance/reader.ts'
@@ -22,7 +22,7 @@ const KEYS_NAMED_MAX = 10
 /** Maximum entries examined per change, across all its groups. */
 const ENTRIES_EXAMINED_MAX = 200_000
 
-type Stack = Pick<GroupExplanation, 'before' | 'after'> & { readonly group?: string }
+type GroupLayers = Pick<GroupExplanation, 'before' | 'after'> & { readonly group?: string }
 
 /** One key in one layer. */
 interface Entry {
@@ -72,7 +72,7 @@ function mapWarnings(from: From, seals: Seals, reader: Reader): readonly string[
   for (const stack of stacksOf(from)) {
     if (examined > ENTRIES_EXAMINED_MAX || warnings.size > WARNINGS_MAX) break
     const layers = stack.after.filter(({ path }) => reader.may('viewer', path))
-    const keys = keysAround(changedInLayers(stack.before, stack.after), layers)
+    const keys = conflictingKeys(changedInLayers(stack.before, stack.after), layers)
     const entries = layers.flatMap(layer => entriesIn(layer, keys))
     examined += entries.length
     const effective = new Map(entries.map(entry => [entry.key, entry]))
@@ -98,7 +98,7 @@ function mapWarnings(from: From, seals: Seals, reader: Reader): readonly string[
 }
 
 /** The layers of each group in the plan, and each changed ConfigSet that none of those groups layers. */
-function stacksOf({ declared, compiled }: From): readonly Stack[] {
+function stacksOf({ declared, compiled }: From): readonly GroupLayers[] {
   const unlayered = new Set(compiled.plan.heads.map(({ path }) => path))
   for (const { after } of compiled.explanations) for (const { path } of after) unlayered.delete(path)
   const sets = declared
@@ -117,7 +117,7 @@ function stacksOf({ declared, compiled }: From): readonly Stack[] {
 }
 
 /** Returns the keys that can conflict with the changed ones: the same keys, their prefixes, and keys below a map. */
-function keysAround(
+function conflictingKeys(
   changed: ReadonlySet<string> | undefined,
   layers: readonly Layer[],
 ): readonly string[] | undefined {
@@ -142,7 +142,7 @@ function entriesIn({ path, entries }: Layer, keys: readonly string[] = Object.ke
 }
 
 /** An entry has changed if it is new, if it has another value, or if the layers were reordered. */
-function changeTest({ before, after }: Stack): (entry: Entry) => boolean {
+function changeTest({ before, after }: GroupLayers): (entry: Entry) => boolean {
   const old = new Map(before.map(({ path, entries }) => [path, entries]))
   const order = after.map(({ path }) => path).filter(path => old.has(path))
   const isReordered = before
@@ -169,7 +169,7 @@ function lostKeysText(
   const lost = lostKeys(below, above, earlier.key, isDeep)
   if (lost.length === 0) return undefined
   const isSecret = isSealed(earlier.value) || isSealed(later.value)
-  const loss = `so group ${group} does not receive ${isSecret ? 'some of its keys' : named(lost, KEYS_NAMED_MAX)}`
+  const loss = `so group ${group} does not receive ${isSecret ? 'some of its keys' : formatNames(lost, KEYS_NAMED_MAX)}`
   const start = `${later.key} in ${later.path} replaces`
   if (isDeep || !isMergeable(above))
     return `${start} a map from ${earlier.path} with a value that is not a map, ${loss}. To keep them, remove that value from ${later.path}`

@@ -2,7 +2,7 @@ import { nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import { parseLinkAddress } from '../../../network/links/link.ts'
-import { contextOf, isDone, valueOf } from '../../../core/kernel/actor-record.ts'
+import { contextOf, isDone, stateValueOf } from '../../../core/kernel/actor-record.ts'
 import type { ControlWrites } from '../../../core/contract/writes.ts'
 import { submitPlain, type WritesContext, isAuthorized } from './writes-context.ts'
 
@@ -76,5 +76,7 @@ function refuseUnreachable(address: string): void {
 
 function lifecycleOf({ leader }: WritesContext, name: string): string | undefined {
   const record = leader.view.get(nodeAddress(name))
-  return record === undefined ? undefined : (valueOf(record) as { readonly lifecycle?: string }).lifecycle
+  return record === undefined
+    ? undefined
+    : (stateValueOf(record) as { readonly lifecycle?: string }).lifecycle
 }

@@ -6,11 +6,11 @@ import type { DiffView, DryRunView } from '../../../core/contract/views.ts'
 import type { SealingLeader } from '../../../core/leader/leader.ts'
 import { type PreparedApply, prepareApply } from '../../../core/leader/prepare-apply.ts'
 import type { DeclareBody } from '../../../core/leader/commands/declare-body.ts'
-import { syncedOf } from '../../../core/governance/synced.ts'
-import { hiddenFrom, viewDenied, readerOf } from '../../../core/governance/reader.ts'
+import { syncStateOf } from '../../../core/governance/synced.ts'
+import { firstHiddenSet, viewDenied, readerOf } from '../../../core/governance/reader.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { ManifestDocument, ManifestSource } from '../../../core/manifest/manifest-document.ts'
-import { firstOf } from '../../../lib/ports/first-of.ts'
+import { findMap } from '../../../lib/ports/first-of.ts'
 import { layerWarnings } from './layer-warnings.ts'
 import { jobDiffOf, previewOf, withBlobs } from './preview.ts'
 import { policyWarnings } from './refuse-refuted.ts'
@@ -98,7 +98,7 @@ async function readOnlyPreview(
     refuseUnreadable(preparation.view, principal, documents)
     const made = prepare(preparation)
     const body = made.input.body as unknown as DeclareBody
-    const refusal = firstOf(leader.registry.foldHooks, hook =>
+    const refusal = findMap(leader.registry.foldHooks, hook =>
       hook.admit?.(preparation.view, principal, body),
     )
     if (refusal === undefined) return made
@@ -113,15 +113,15 @@ async function readOnlyPreview(
 
 /** Rejects before any comparison, because even "no change" would confirm a guess about a hidden document. */
 function refuseUnreadable(view: StateView, principal: string, documents: readonly ManifestDocument[]): void {
-  const hidden = hiddenFrom(view, principal, documents)
+  const hidden = firstHiddenSet(view, principal, documents)
   if (hidden !== undefined) throw viewDenied(hidden.path)
   const reader = readerOf(view, principal)
   for (const document of documents) {
     if (document.kind === 'ConfigSet') continue
     const { name } = document
     const kind = document.kind === 'Plain' ? document.of : document.kind.toLowerCase()
-    const synced = kind === 'source' ? Object.keys(syncedOf(view, name).documents) : []
-    if (!reader.sees(addressNamed(kind, name)) || reader.mentionsHidden(synced))
+    const synced = kind === 'source' ? Object.keys(syncStateOf(view, name).documents) : []
+    if (!reader.mayList(addressNamed(kind, name)) || reader.mentionsHidden(synced))
       throw viewDenied(name.startsWith('/') ? name : `${kind}/${name}`)
   }
 }

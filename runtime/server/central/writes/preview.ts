@@ -6,7 +6,7 @@ import type { DiffView, DryRunView } from '../../../core/contract/views.ts'
 import { NeededBlobs } from '../../../core/leader/blobs.ts'
 import { compileJob } from '../../../core/leader/compile-job.ts'
 import {
-  changeOf,
+  prepareSetChange,
   declaredDocument,
   declaredGroups,
   declaredSet,
@@ -17,13 +17,13 @@ import {
 import { BlobsNeeded, type SealingLeader } from '../../../core/leader/leader.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 import type { PreparedApply } from '../../../core/leader/prepare-apply.ts'
-import { idleSelectors, movesOf } from '../../../core/leader/selection.ts'
+import { unmatchedSelectorWarnings, movesOf } from '../../../core/leader/selection.ts'
 import { likelyMistakes } from '../../../core/governance/likely-mistakes.ts'
-import { notifyIn } from '../../../core/governance/notify.ts'
+import { webhooksOf } from '../../../core/governance/notify.ts'
 import {
   type Entries,
   type ManifestDocument,
-  plainOf,
+  plainDocumentsOfKind,
   type PlainDocument,
 } from '../../../core/manifest/manifest-document.ts'
 import { pinnedEntries } from '../../../core/leader/committed-values.ts'
@@ -90,14 +90,14 @@ export function jobDiffOf(preparation: Preparation, from: NonNullable<PreparedAp
       { layers: one.after, layering: one.layering, seals: preparation.seals },
     )
     const listed = new Set(one.diff.map(({ key }) => key))
-    const withOwn = (changes: typeof one.diff) => [
+    const withDeclaredChanges = (changes: typeof one.diff) => [
       ...one.diff,
       ...changes.filter(({ key }) => declared.has(key) && !listed.has(key)),
     ]
     return {
       ...one,
-      diff: withOwn(common.changes),
-      variants: variants.map(variant => ({ ...variant, changes: withOwn(variant.changes) })),
+      diff: withDeclaredChanges(common.changes),
+      variants: variants.map(variant => ({ ...variant, changes: withDeclaredChanges(variant.changes) })),
     }
   })
   return diffOf(preparation, [], { ...from, compiled: { ...from.compiled, explanations } })
@@ -130,7 +130,10 @@ function diffOf(
     [...sets, ...groups].some(({ changes }) => changes.length > 0) ||
     compiled.plan.groups.length + compiled.plan.heads.length + documents.length > 0
   const nodes = movesOf(preparation.view, declaredGroups(declared))
-  const warnings = [...likelyMistakes(preparation.view, given), ...idleSelectors(preparation.view, given)]
+  const warnings = [
+    ...likelyMistakes(preparation.view, given),
+    ...unmatchedSelectorWarnings(preparation.view, given),
+  ]
   return {
     changed,
     groups,
@@ -168,9 +171,9 @@ function changedFiles(
   kind: string,
   name: string,
 ) {
-  const after = plainOf(declared, kind).find(one => one.name === name)?.files
+  const after = plainDocumentsOfKind(declared, kind).find(one => one.name === name)?.files
   if (after === undefined) return []
-  const marks = (files: PlainDocument['files'] = {}): Entries =>
+  const fileSummaries = (files: PlainDocument['files'] = {}): Entries =>
     Object.fromEntries(
       Object.entries(files).map(([path, bytes]) => [
         `file ${path}`,
@@ -179,7 +182,7 @@ function changedFiles(
     )
   const head = declaredDocument(view, kind, name)?.head
   const before = head && (decodeCanonical(blob(head.digest)) as Pick<PlainDocument, 'files'>)
-  return changesIn(addressNamed(kind, name), marks(before?.files), marks(after))
+  return changesIn(addressNamed(kind, name), fileSummaries(before?.files), fileSummaries(after))
 }
 
 /**
@@ -197,7 +200,7 @@ function compileDocuments(preparation: Preparation, documents: readonly Manifest
   const moving = documents.filter(document => {
     if (document.kind !== 'ConfigSet') return true
     const head = declaredSet(preparation, document.path)
-    return changeOf(document.path, head, document.entries, document.labels) !== undefined
+    return prepareSetChange(document.path, head, document.entries, document.labels) !== undefined
   })
   const planned = plannedDocuments(preparation.view, documentChanges(preparation.view, documents), documents)
   const request = { documents: moving, touched: [], removed: [], relayered: [], planned }
@@ -206,7 +209,7 @@ function compileDocuments(preparation: Preparation, documents: readonly Manifest
 
 /** Documents stored before webhook URLs were sealed contain them in plaintext. */
 function shownSpec(kind: string, spec: Entries): Entries {
-  const notify = notifyIn(kind, spec).map(one => ({ ...one, url: shownAddress(one.url) }))
+  const notify = webhooksOf(kind, spec).map(one => ({ ...one, url: shownAddress(one.url) }))
   return notify.length === 0 ? spec : { ...spec, notify: notify as unknown as CborValue }
 }
 

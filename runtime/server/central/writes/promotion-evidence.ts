@@ -30,10 +30,10 @@ import {
   trustedLabels,
 } from '../../../../actors/vocabulary/layering.ts'
 import type { GroupRevision } from '../../../../actors/group/context.ts'
-import { ranMsAtWall } from '../../../../actors/group/run-time.ts'
+import { runTimeMsAtWallTime } from '../../../../actors/group/run-time.ts'
 import type { Seals } from '../../../lib/sealing/seals.ts'
 import { declaredSet } from '../../../core/leader/documents-to-changes.ts'
-import { comesFrom } from '../../../core/leader/promoted-value.ts'
+import { isFromSourceOrTarget } from '../../../core/leader/promoted-value.ts'
 import { durationMs } from '../../../../actors/vocabulary/duration.ts'
 import type { Reader } from '../../../core/governance/vocabulary.ts'
 import { groupsLayering } from '../../../core/leader/state-queries.ts'
@@ -80,7 +80,7 @@ export async function collectEvidence(
   const nowMs = clock.wallMs()
   const reader = readerOf(view, principal)
   // The evidence depends on all layers of a group.
-  const readable = plan.sources.filter(({ group }) => reader.reads(groupAddress(group.name)))
+  const readable = plan.sources.filter(({ group }) => reader.mayReadText(groupAddress(group.name)))
   // Read the state before the first await, so that all groups are described at the same record.
   const sources = readable.slice(0, GROUPS_MAX).map(source => [source, acknowledgedIn(view, source)] as const)
   const keys = Object.keys(plan.values)
@@ -139,7 +139,9 @@ async function runsIn(
       }
       // A revision from before fold version 16 has no run time, so the time since its commit counts.
       const measuredMs =
-        first.ranBeforeMs === undefined ? Infinity : ranMsAtWall(group, lookup.nowMs) - first.ranBeforeMs
+        first.ranBeforeMs === undefined
+          ? Infinity
+          : runTimeMsAtWallTime(group, lookup.nowMs) - first.ranBeforeMs
       const ms = Math.min(measuredMs, lookup.nowMs - first.atMs)
       runs.set(key, { view, ranMs: Math.min(ms, before?.ranMs ?? Infinity) })
     }
@@ -236,7 +238,7 @@ export function outdatedEvidenceWarnings(
     const current = seals.openKnown(change.path, declaredSet(preparation, change.path).entries)
     const isRunning = (entries: Entries, key: string): boolean => {
       const [source, value, old] = [entries, promoted, current].map(one => valueIn(one, key))
-      return isSame(key, source, value) || comesFrom(value, source, old)
+      return isSame(key, source, value) || isFromSourceOrTarget(value, source, old)
     }
     const outdated = [...Object.keys(promoted), ...change.remove].filter(
       key => !running.every(entries => isRunning(entries, key)),
@@ -265,7 +267,7 @@ function soakWarnings(
   ranMsByKey: ReadonlyMap<string, number>,
 ): readonly string[] {
   const [longest] = groupsLayering(view, change.path)
-    .filter(({ name }) => reader.reads(groupAddress(name)))
+    .filter(({ name }) => reader.mayReadText(groupAddress(name)))
     .flatMap(({ name, after }) => (after?.soak === undefined ? [] : [{ name, soak: after.soak }]))
     .sort((a, b) => durationMs(b.soak) - durationMs(a.soak))
   if (longest === undefined) return []

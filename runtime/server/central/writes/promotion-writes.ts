@@ -38,7 +38,7 @@ export function promotionWrites(
   return {
     compare: async sides => compareSides(leader.seals, sides),
     async previewPromotion(promotion, caller) {
-      const { plan, needsRequest } = await rehearse(context, promotion, caller)
+      const { plan, needsRequest } = await dryRunPromotion(context, promotion, caller)
       const { evidence, warnings: ofEvidence } = await collectEvidence(context, caller.principal, plan)
       const { changes, unchanged, digest } = plan
       const warnings = [...plan.warnings, ...ofEvidence]
@@ -57,7 +57,8 @@ export function promotionWrites(
       const earlier = earlierResult(leader.view, caller)
       if (earlier !== undefined && 'request' in earlier)
         return { request: await createRequest({ changes: [], sources: [] }, caller) }
-      const { plan, needsRequest } = earlier === undefined ? await rehearse(context, promotion, caller) : {}
+      const { plan, needsRequest } =
+        earlier === undefined ? await dryRunPromotion(context, promotion, caller) : {}
       // The caller may be able to read a secret at the target, so the audit log treats the copy as a reveal.
       if (plan !== undefined) await auditReveal(context, caller, promotion.from, plan.values)
       const { evidence, warnings: ofEvidence = [] } =
@@ -104,7 +105,7 @@ function preparePromotion(
 }
 
 /** Folds the promotion as a job without recording it. The fold decides whether it needs approvals. */
-async function rehearse(
+async function dryRunPromotion(
   context: WritesContext,
   promotion: Promotion,
   { principal, scopes }: Caller,

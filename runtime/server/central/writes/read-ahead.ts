@@ -12,21 +12,21 @@ export type ReadSources = (sources: readonly ManifestSource[]) => readonly Manif
  * Parses manifests before their input is prepared, because preparation blocks all other writes and large manifests
  * take seconds. The returned function replays the result for the same texts and parses any other text synchronously.
  */
-export async function readAhead(
+export async function parseAhead(
   { leader: { registry }, readManifests }: Pick<WritesContext, 'leader' | 'readManifests'>,
   sources: readonly ManifestSource[],
 ): Promise<ReadSources> {
-  const readNow: ReadSources = given =>
+  const parseNow: ReadSources = given =>
     withAttachedFiles(registry, parseManifests(given, registry.kinds, { deferChecks: true }), given)
-  if (sources.length === 0) return readNow
+  if (sources.length === 0) return parseNow
   const outcome = await outcomeOf(async () =>
     refuseRefuted(
       readManifests === undefined
-        ? readNow(sources)
+        ? parseNow(sources)
         : withAttachedFiles(registry, await readManifests(sources), sources),
     ),
   )
-  return given => (isSame(given, sources) ? outcome() : readNow(given))
+  return given => (isSame(given, sources) ? outcome() : parseNow(given))
 }
 
 /** Defers a parse error until the documents are requested, because a draft may be invalid. */

@@ -36,7 +36,7 @@ export function refuseInvalidEntries(
  * Throws `KONOR_ENGINE_IN_USE` if a plain document references the address, or if a policy names it as a policy or
  * Check. Deleted documents do not count. The error names only what `by` may see.
  */
-export function refuseUsed(view: StateView, address: Address, kinds: readonly Kind[], by: string): void {
+export function refuseInUse(view: StateView, address: Address, kinds: readonly Kind[], by: string): void {
   const documents = kinds.flatMap(({ singular, references = [] }) =>
     references.length === 0
       ? []

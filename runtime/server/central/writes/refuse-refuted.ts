@@ -24,7 +24,9 @@ export function policyWarnings(view: StateView, documents: readonly ManifestDocu
   return [...new Set([...declared.map(({ name }) => name), ...used])].flatMap(name => {
     const document = declared.find(one => one.name === name)
     const { bounded } = document ?? contextAt(view, policyAddress(name)) ?? {}
-    const remarks = (document?.remarks ?? []).map(remark => `policy ${name}: ${remark}`)
-    return bounded === undefined ? remarks : [`policy ${name} is not fully verified: ${bounded}`, ...remarks]
+    const warningTexts = (document?.remarks ?? []).map(warningText => `policy ${name}: ${warningText}`)
+    return bounded === undefined
+      ? warningTexts
+      : [`policy ${name} is not fully verified: ${bounded}`, ...warningTexts]
   })
 }

@@ -1,4 +1,4 @@
-import type { DraftProblem, Wording } from '../../../../actors/request/statechart.ts'
+import type { DraftProblem, RequestDraft } from '../../../../actors/request/statechart.ts'
 import { addressNamed, configSetAddress } from '../../../../actors/vocabulary/address.ts'
 import { groupAddress, policyAddress, requestAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
@@ -77,9 +77,9 @@ export function compileDraft(
   read: ReadSources,
   caller: Caller,
   given: RequestContent,
-): { readonly wording: Omit<Wording, 'needed'> } & Pick<Prepared, 'blobs'> {
+): { readonly wording: Omit<RequestDraft, 'needed'> } & Pick<Prepared, 'blobs'> {
   const content = sealedContent(preparation, read, given)
-  const { digest, bytes } = formOf(content)
+  const { digest, bytes } = canonicalDraft(content)
   const blobs = [{ digest, bytes }]
   try {
     const { job, ...declared } = compiled(preparation, read, caller, content)
@@ -101,7 +101,7 @@ export function compileDraft(
  * A draft may be invalid, but content without a canonical form cannot be stored. The error points to the entry, as for
  * a direct change.
  */
-function formOf(content: RequestContent): ReturnType<typeof canonicalForm> {
+function canonicalDraft(content: RequestContent): ReturnType<typeof canonicalForm> {
   try {
     return canonicalForm(content as unknown as Readonly<Record<string, CborValue>>)
   } catch (thrown) {
@@ -112,7 +112,7 @@ function formOf(content: RequestContent): ReturnType<typeof canonicalForm> {
 }
 
 /** Throws `KONOR_ENGINE_PLAN_MOVED` if the request's plan has changed since it was submitted. */
-export function refuseMovedRequest(
+export function refuseChangedRequestPlan(
   preparation: Preparation,
   read: ReadSources,
   request: ActorRecord<'proposal'>,
@@ -289,12 +289,12 @@ function readableDocuments(
   try {
     return read(sources)
   } catch (thrown) {
-    if (sealsSomewhere(preparation.view) || namesSealed(preparation, sources)) throw thrown
+    if (anySchemaSeals(preparation.view) || mentionsSealedPath(preparation, sources)) throw thrown
     return []
   }
 }
 
-function sealsSomewhere(view: StateView): boolean {
+function anySchemaSeals(view: StateView): boolean {
   return view
     .list('schema')
     .map(record => contextOf(record))
@@ -302,7 +302,7 @@ function sealsSomewhere(view: StateView): boolean {
 }
 
 /** Whether the manifests mention a path that has sealed values. */
-function namesSealed(preparation: Preparation, sources: readonly ManifestSource[]): boolean {
+function mentionsSealedPath(preparation: Preparation, sources: readonly ManifestSource[]): boolean {
   return preparation.view.list('configset').some(record => {
     const { path } = contextOf(record)
     return (

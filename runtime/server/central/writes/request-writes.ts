@@ -9,10 +9,10 @@ import { inputOf } from '../../../core/leader/input-of.ts'
 import { pathRequestOf } from '../../../core/leader/edited-set.ts'
 import { prepareApply } from '../../../core/leader/prepare-apply.ts'
 import type { DeclareBody } from '../../../core/leader/commands/declare-body.ts'
-import { type RequestStepBody, whyNotPublishAs } from '../../../core/leader/commands/requests.ts'
+import { type RequestStepBody, whyPublisherRefused } from '../../../core/leader/commands/requests.ts'
 import type { DiffView } from '../../../core/contract/views.ts'
 import type { RequestView } from '../../../core/contract/request-views.ts'
-import { type ActorRecord, contextOf, isDone, isIn } from '../../../core/kernel/actor-record.ts'
+import { type ActorRecord, contextOf, isDone, isInState } from '../../../core/kernel/actor-record.ts'
 import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
 import type { RequestContent, ControlWrites } from '../../../core/contract/writes.ts'
 import {
@@ -24,11 +24,17 @@ import {
   submitPlain,
   type WritesContext,
 } from './writes-context.ts'
-import { personOf } from '../../../core/governance/person.ts'
+import { userOf } from '../../../core/governance/person.ts'
 import { plainSecrets, withPlainSecrets, withWarnings } from './warnings.ts'
 import { previewDiff, withBlobs } from './preview.ts'
-import { contentOf, documentsOf, refuseMovedRequest, requestNamed, compileDraft } from './request-content.ts'
-import { readAhead, type ReadSources } from './read-ahead.ts'
+import {
+  contentOf,
+  documentsOf,
+  refuseChangedRequestPlan,
+  requestNamed,
+  compileDraft,
+} from './request-content.ts'
+import { parseAhead, type ReadSources } from './read-ahead.ts'
 import type { Preparation, Prepared, JobRequest } from '../../../core/leader/preparation.ts'
 import { outdatedEvidenceWarnings } from './promotion-evidence.ts'
 
@@ -45,7 +51,7 @@ export function requestWrites(context: WritesContext): RequestWrites {
   return {
     async createRequest({ title = '', ifSpec, ...content }, caller) {
       const create = { step: 'create', id: newId(clock, random), title } as const
-      const read = await readAhead(context, content.sources)
+      const read = await parseAhead(context, content.sources)
       return withSecretWarnings(
         await propose(context, caller, preparation => {
           if (ifSpec !== undefined)
@@ -55,7 +61,7 @@ export function requestWrites(context: WritesContext): RequestWrites {
       )
     },
     async editRequest(id, { title, ...content }, caller) {
-      const read = await readAhead(context, content.sources)
+      const read = await parseAhead(context, content.sources)
       const edit = { step: 'edit', id, ...(title === undefined ? {} : { title }) } as const
       return withSecretWarnings(
         await propose(context, caller, preparation => ({
@@ -66,10 +72,10 @@ export function requestWrites(context: WritesContext): RequestWrites {
     },
     async stepRequest(id, step, stepFields, caller) {
       const isCompiled = step === 'submit' || step === 'approve'
-      const read = await (isCompiled ? readStored(context, id) : readAhead(context, []))
+      const read = await (isCompiled ? readStored(context, id) : parseAhead(context, []))
       const proposed = propose(context, caller, preparation => {
         const found = requestNamed(preparation, id)
-        if (step === 'approve') refuseMoved(preparation, read, found, caller)
+        if (step === 'approve') refuseOutdatedApproval(preparation, read, found, caller)
         // The fold rejects a caller that may not submit the request. Do not reveal its problems here.
         const isDenied = stepBlockers(preparation.view, caller.principal, id).submit !== undefined
         if (step !== 'submit' || isDone(found) || isDenied) return { step, id, ...stepFields }
@@ -126,7 +132,7 @@ async function previewRequest(
 ): Promise<DiffView> {
   const { leader, clock, random } = context
   const caller = { principal, scopes }
-  const read = await readAhead(context, content.sources)
+  const read = await parseAhead(context, content.sources)
   const create = { step: 'create', id: newId(clock, random), title: '' }
   // This call throws the denial.
   if (!scopes.includes('admin')) await leader.dryRun(() => ({ input: inputOf(caller, 'propose', create) }))
@@ -153,17 +159,17 @@ async function withSecretWarnings(draft: RequestView): Promise<RequestView> {
 }
 
 /** Rejects the approval of a request that can no longer be published because one of its groups changed. */
-function refuseMoved(
+function refuseOutdatedApproval(
   preparation: Preparation,
   read: ReadSources,
   found: ActorRecord<'proposal'>,
   { principal }: Caller,
 ): void {
   const { id } = contextOf(found)
-  const isReviewed = isIn(found, 'pending-review') || isIn(found, 'approved')
+  const isReviewed = isInState(found, 'pending-review') || isInState(found, 'approved')
   // The fold reports any other blocker.
   if (!isReviewed || stepBlockers(preparation.view, principal, id).approve !== undefined) return
-  compileOrStale(found, SINCE_SUBMITTED, () => refuseMovedRequest(preparation, read, found))
+  compileOrStale(found, SINCE_SUBMITTED, () => refuseChangedRequestPlan(preparation, read, found))
 }
 
 const SINCE_SUBMITTED = 'its plan has changed since it was submitted'
@@ -198,9 +204,9 @@ async function markStale(context: WritesContext, caller: Caller, thrown: unknown
 /** Parses the manifests of a stored request. Errors are reported later, during preparation. */
 async function readStored(context: WritesContext, id: string): Promise<ReadSources> {
   const found = context.leader.view.get(requestAddress(id))
-  if (found === undefined) return readAhead(context, [])
+  if (found === undefined) return parseAhead(context, [])
   const { sources } = await withBlobs(context.leader, preparation => contentOf(preparation, found))
-  return readAhead(context, sources)
+  return parseAhead(context, sources)
 }
 
 async function propose(
@@ -233,9 +239,9 @@ function preparePublish(
   const { principal } = submission.caller
   const context = contextOf(found)
   const needed = isForced ? 'admin' : 'publisher'
-  const isDenied = whyNotPublishAs(preparation.view, personOf(preparation.view, principal), context, needed)
+  const isDenied = whyPublisherRefused(preparation.view, userOf(preparation.view, principal), context, needed)
   // The fold reports the blocker.
-  if (isDenied || isDone(found) || !(isForced || isIn(found, 'approved')))
+  if (isDenied || isDone(found) || !(isForced || isInState(found, 'approved')))
     return {
       input: inputOf(submission.caller, 'declare', { ...NOTHING, job: { id: submission.id }, request }),
     }

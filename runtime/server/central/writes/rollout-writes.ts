@@ -10,7 +10,7 @@ import { policyNamed } from '../../../core/leader/compile-job.ts'
 import { settleField } from '../../../core/leader/immediate-jobs.ts'
 import { prepareUndo, undoOf } from '../../../core/leader/prepare-undo.ts'
 import { previewingCaller, previewJob } from './preview-writes.ts'
-import { named } from './named.ts'
+import { formatNames } from './named.ts'
 import { withWarnings } from './warnings.ts'
 import { contextAt, contextOf, isDone } from '../../../core/kernel/actor-record.ts'
 import { earlyDelivery } from '../../../core/leader/job-scope.ts'
@@ -142,15 +142,15 @@ async function cancelJob(
   const stored = contextAt(view, jobAddress(id))
   const { groups = [] } = stored === undefined ? {} : earlyDelivery(view, stored)
   if (groups.length > 0) {
-    const warning = `job ${id} was cancelled, but an earlier job's rollout includes its changes for ${named(groups, 20)}. To remove them, run konor job undo ${id}`
+    const warning = `job ${id} was cancelled, but an earlier job's rollout includes its changes for ${formatNames(groups, 20)}. To remove them, run konor job undo ${id}`
     return { ...job, warnings: [warning] }
   }
   if (mode === 'abort-and-observe' || job.finishedAt !== undefined) return job
   // Only groups that waited for others were stopped.
-  const fate = job.groups.some(({ cause }) => cause?.code === 'cancelled')
+  const outcomeText = job.groups.some(({ cause }) => cause?.code === 'cancelled')
     ? 'was cancelled only where it had not started'
     : 'was not cancelled'
-  const warning = `job ${id} is already ${job.deployments ? 'being applied' : 'rolling out'} and ${fate}. To roll back its uncommitted changes, use the mode abort-and-observe (konor job cancel ${id} --abort)`
+  const warning = `job ${id} is already ${job.deployments ? 'being applied' : 'rolling out'} and ${outcomeText}. To roll back its uncommitted changes, use the mode abort-and-observe (konor job cancel ${id} --abort)`
   return { ...job, warnings: [warning] }
 }
 

@@ -1,7 +1,7 @@
 import { isKonorError, KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { declaredDocument, declaredSet, sealedDocuments } from '../../../core/leader/documents-to-changes.ts'
 import { isGoverned } from '../../../core/governance/access.ts'
-import { personOf } from '../../../core/governance/person.ts'
+import { userOf } from '../../../core/governance/person.ts'
 import { viewDenied } from '../../../core/governance/reader.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import { editedSet, withSealed } from '../../../core/leader/edited-set.ts'
@@ -31,7 +31,7 @@ const RENEWED_AT_ONCE_MAX = 500
 export function sealWrites(context: WritesContext): SealWrites {
   const { leader } = context
   const { seals } = leader
-  const once = createOnce()
+  const once = createRunOnce()
   return {
     async reveal(path, entries, caller) {
       // The audit record must be durable before any value is revealed.
@@ -67,7 +67,7 @@ export function sealWrites(context: WritesContext): SealWrites {
       // Authorize here, because without a job the fold never does, and the response names paths and requests of every
       // team.
       const { view } = leader
-      if (isGoverned(view) && !personOf(view, caller.principal).isOperator)
+      if (isGoverned(view) && !userOf(view, caller.principal).isOperator)
         throw viewDenied('the sealed values of all teams')
       const behind = await renewalTargets(context)
       const next = behind.slice(0, RENEWED_AT_ONCE_MAX)
@@ -84,7 +84,7 @@ export function sealWrites(context: WritesContext): SealWrites {
       const reasons = [...skipped].map(([path, reason]) => ({ path, reason }))
       const left = behind.length - next.length
       if (job !== null) return { job, skipped: reasons, left }
-      return { job, skipped: reasons, left, requests: await requestsBehind(context) }
+      return { job, skipped: reasons, left, requests: await requestsWithOldSeals(context) }
     },
   }
 }
@@ -104,7 +104,7 @@ export async function auditReveal(
 /**
  * Returns the open requests with values sealed by an older key. A request is never rewritten, so renewal skips them.
  */
-async function requestsBehind({ leader }: WritesContext): Promise<readonly string[]> {
+async function requestsWithOldSeals({ leader }: WritesContext): Promise<readonly string[]> {
   const { seals } = leader
   const newest = seals.ring.secrets().at(-1)?.id
   const { requests } = await sealedInUse(leader, seals)
@@ -147,7 +147,7 @@ interface RenewalTarget {
 
 /** Returns the documents that a renewal would change. */
 async function renewalTargets(context: WritesContext): Promise<readonly RenewalTarget[]> {
-  const [namespaces, sets] = [await namespacesBehind(context), await pathsBehind(context)]
+  const [namespaces, sets] = [await namespacesNeedingRenewal(context), await pathsNeedingRenewal(context)]
   return [
     ...namespaces.map(path => ({ path, find: namespaceAt })),
     ...sets.map(path => ({ path, find: runningSet })),
@@ -158,7 +158,7 @@ async function renewalTargets(context: WritesContext): Promise<readonly RenewalT
  * Returns the ConfigSets with values that an older key sealed, or that were stored as plaintext before their schema
  * required sealing.
  */
-async function pathsBehind({ leader }: WritesContext): Promise<readonly string[]> {
+async function pathsNeedingRenewal({ leader }: WritesContext): Promise<readonly string[]> {
   const heads = leader.view
     .list('configset')
     .map(record => contextOf(record))
@@ -190,7 +190,7 @@ function isRenewed(preparation: Preparation, document: ManifestDocument, otherwi
  * Returns the Namespaces with webhook URLs that an older key sealed, or that were stored as plaintext before URLs were
  * sealed.
  */
-async function namespacesBehind({ leader }: WritesContext): Promise<readonly string[]> {
+async function namespacesNeedingRenewal({ leader }: WritesContext): Promise<readonly string[]> {
   const paths = leader.view.list('namespace').map(record => contextOf(record).name)
   return withBlobs(leader, preparation =>
     paths.filter(path =>
@@ -246,13 +246,13 @@ function ringMutator<Name extends 'add' | 'remove'>(ring: KeyRing, name: Name): 
 const KEPT_MAX = 100
 
 /** Runs an action, or returns its earlier result if the request is a retry. */
-export type Once = <Answer>(caller: Caller, act: () => Promise<Answer>) => Promise<Answer>
+export type RunOnce = <Answer>(caller: Caller, act: () => Promise<Answer>) => Promise<Answer>
 
 /**
  * Runs an action once per idempotency key. For actions with effects outside the journal, which the journal cannot
  * deduplicate. Results are in memory and do not survive a failover. A failed action may be retried.
  */
-function createOnce(): Once {
+function createRunOnce(): RunOnce {
   const kept = new Map<string, Promise<unknown>>()
   return <Answer>(caller: Caller, act: () => Promise<Answer>): Promise<Answer> => {
     const idempotency = idempotencyOf(caller)

@@ -4,7 +4,7 @@ import { digestOfBytes } from '../../../../actors/vocabulary/canonical/digest.ts
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { decodeToken } from '../../../../actors/vocabulary/token.ts'
 import { idempotencyOf } from '../../../core/leader/input-of.ts'
-import { contextOf, isIn } from '../../../core/kernel/actor-record.ts'
+import { contextOf, isInState } from '../../../core/kernel/actor-record.ts'
 import { newId, submitPlain, type WritesContext, isAuthorized } from './writes-context.ts'
 import type { ControlWrites } from '../../../core/contract/writes.ts'
 
@@ -54,7 +54,7 @@ export function tokenWrites(context: WritesContext): Pick<ControlWrites, 'create
     async revokeToken(id, caller) {
       const record = leader.view.get(tokenAddress(id))
       // Revoking is idempotent. A repeat writes no record and does not fail.
-      const isRevoked = record !== undefined && isIn(record, 'revoked')
+      const isRevoked = record !== undefined && isInState(record, 'revoked')
       if (isRevoked && isAuthorized(context, caller, 'revoke-token', { id })) return
       await submitPlain(context, caller, 'revoke-token', { id })
     },

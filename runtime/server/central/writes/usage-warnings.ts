@@ -2,10 +2,10 @@ import { groupAddress } from '../../../../actors/vocabulary/addresses.ts'
 import type { Reader } from '../../../core/governance/vocabulary.ts'
 import { contextOf } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
-import { widthOf } from '../../../core/leader/state-queries.ts'
+import { planWidthOf } from '../../../core/leader/state-queries.ts'
 import { editDistance } from '../../../core/manifest/nearest-name.ts'
 import type { GroupExplanation } from '../../../core/planner/planning.ts'
-import { named } from './named.ts'
+import { formatNames } from './named.ts'
 
 const WARNINGS_MAX = 20
 const NAMED_MAX = 10
@@ -31,7 +31,7 @@ export function removalWarnings(
   }
   const shown = [...grouped.values()].slice(0, WARNINGS_MAX).map(({ keys, places, isCertain }) => {
     const [verb, pronoun] = keys.length === 1 ? ['disappears', 'it'] : ['disappear', 'them']
-    const [what, where] = [named(keys, NAMED_MAX), named(places, NAMED_MAX)]
+    const [what, where] = [formatNames(keys, NAMED_MAX), formatNames(places, NAMED_MAX)]
     return isCertain
       ? `${what} ${verb} from ${where}: no other layer sets ${pronoun}`
       : `${what} may disappear from ${where}: no other layer that you may read sets ${pronoun} for all nodes`
@@ -47,9 +47,9 @@ interface Removal {
 
 function removalsIn(explanation: GroupExplanation, reader: Reader): readonly Removal[] {
   const { group, diff, variants, before, after } = explanation
-  if (!reader.sees(groupAddress(group))) return []
+  if (!reader.mayList(groupAddress(group))) return []
   if (
-    !reader.reads(groupAddress(group)) ||
+    !reader.mayReadText(groupAddress(group)) ||
     ![...before, ...after].every(({ path }) => reader.may('viewer', path))
   )
     return [{ place: group, keys: removedFromReadable(explanation, reader), isCertain: false }]
@@ -84,7 +84,7 @@ function removedFromReadable(
 
 /** For a path that no group uses, suggests the most similar path that a group does use. */
 export function nearMatchWarnings(view: StateView, path: string, reader: Reader): readonly string[] {
-  const isUsed = (one: string): boolean => widthOf(view, one).count > 0
+  const isUsed = (one: string): boolean => planWidthOf(view, one).count > 0
   // Any two short paths are similar.
   const typosMax = Math.min(TYPOS_MAX, Math.floor(path.length / 4))
   if (isUsed(path)) return []

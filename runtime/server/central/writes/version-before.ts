@@ -4,7 +4,7 @@ import { configSetAddress } from '../../../../actors/vocabulary/address.ts'
 import { jobAddress } from '../../../../actors/vocabulary/addresses.ts'
 import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
 import { groupsThatLayered } from '../../../core/leader/state-queries.ts'
-import { contextAt, contextOf, isIn } from '../../../core/kernel/actor-record.ts'
+import { contextAt, contextOf, isInState } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { stoppedJob } from '../../../core/leader/stopped-changes.ts'
 
@@ -96,7 +96,7 @@ function rolledBackTest(
   return ({ version, job }) => {
     if (undone.some(({ from, until }) => version >= from && version < until)) return true
     const record = view.get(jobAddress(job))
-    const isCancelled = record !== undefined && isIn(record, 'cancelled')
+    const isCancelled = record !== undefined && isInState(record, 'cancelled')
     if (isStopped(version, job)) return true
     return left.get(version) ?? (isCancelled || newestOf.get(job) !== version)
   }

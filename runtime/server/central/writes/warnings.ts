@@ -14,7 +14,7 @@ import type { Entries, ManifestDocument, PlainDocument } from '../../../core/man
 import { entryOf } from '../../../core/manifest/value-schema.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
-import { named } from './named.ts'
+import { formatNames } from './named.ts'
 import { withBlobs } from './preview.ts'
 import { yieldToEventLoop } from './refuse-refuted.ts'
 import { SchemaCheck } from '../../../core/leader/schema-check.ts'
@@ -30,7 +30,11 @@ interface SetOf {
 }
 
 /** A job does not wait for a path that it leaves unchanged, even if an earlier job has not yet delivered that path. */
-export function repeatWarnings(view: StateView, job: JobView, paths: readonly string[]): readonly string[] {
+export function undeliveredPathWarnings(
+  view: StateView,
+  job: JobView,
+  paths: readonly string[],
+): readonly string[] {
   return paths
     .flatMap(path => {
       const open = jobsChanging(view, path)
@@ -60,7 +64,7 @@ export async function plainSecrets(sets: readonly SetOf[]): Promise<readonly str
 }
 
 /** Like `plainSecrets`, for entries that were just written. Skips those that ended up sealed. */
-export async function plainSecretsLeft(
+export async function remainingPlainSecrets(
   leader: SealingLeader,
   written: readonly SetOf[],
 ): Promise<readonly string[]> {
@@ -87,7 +91,7 @@ export async function withPlainSecrets(diff: DiffView): Promise<DiffView> {
 
 function warningOf(path: string, keys: readonly string[]): string {
   const phrase = keys.length === 1 ? 'looks like a secret' : 'look like secrets'
-  const names = named(keys, NAMED_MAX)
+  const names = formatNames(keys, NAMED_MAX)
   return `${names} in ${path} ${phrase} but ${keys.length === 1 ? 'is' : 'are'} not sealed: use konor config set ${path} KEY=VALUE --seal`
 }
 
@@ -172,7 +176,7 @@ async function scanExistingValues(
       const keys = new Set(
         problems.map(({ pointer, message }) => (pointer === '' ? message : entryOf(pointer))),
       )
-      const text = `${where} (${named([...keys], KEYS_NAMED_MAX)})`
+      const text = `${where} (${formatNames([...keys], KEYS_NAMED_MAX)})`
       if (keys.size > 0) found.set(schema.at, (found.get(schema.at) ?? new Set<string>()).add(text))
     }
     await yieldToEventLoop()
@@ -187,7 +191,7 @@ function concerns({ of, name }: PlainDocument, path: string, schema: string): bo
 function texts(found: ReadonlyMap<string, ReadonlySet<string>>): readonly string[] {
   return [...found].map(
     ([schema, sets]) =>
-      `existing values do not match schema ${schema}: ${named([...sets], SETS_NAMED_MAX)}. ` +
+      `existing values do not match schema ${schema}: ${formatNames([...sets], SETS_NAMED_MAX)}. ` +
       'They remain in use until you change them',
   )
 }

@@ -2,7 +2,7 @@ import type { Caller } from '../../../core/contract/caller.ts'
 import type { Control } from '../../../core/contract/control.ts'
 import type { DiffView, JobView } from '../../../core/contract/views.ts'
 import { idempotencyOf, inputOf } from '../../../core/leader/input-of.ts'
-import type { Recorded, SealingLeader } from '../../../core/leader/leader.ts'
+import type { RecordedInput, SealingLeader } from '../../../core/leader/leader.ts'
 import { type Idempotency, receiptOf } from '../../../core/leader/commands/idempotency.ts'
 import { contextOf } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
@@ -81,7 +81,7 @@ export async function submitJob(
 ): Promise<JobView> {
   const denied = deniedJob(submission)
   const { body } = await leader.submit(
-    preparation => denied ?? repeated(preparation, submission) ?? prepare(preparation),
+    preparation => denied ?? prepareIfRepeated(preparation, submission) ?? prepare(preparation),
     ['rollout.rollback', ROLLBACK_ACTION, UNDO_ACTION].includes(submission.action),
   )
   const { job } = body as { readonly job: string }
@@ -113,7 +113,10 @@ function deniedJob({ caller, action }: JobRequest): Prepared | undefined {
  * Skips preparation for a known idempotency key. The first attempt already advanced the version that the request
  * names, so preparing it again would fail. The fold returns the stored result.
  */
-function repeated(preparation: Preparation, { id, caller, action }: JobRequest): Prepared | undefined {
+function prepareIfRepeated(
+  preparation: Preparation,
+  { id, caller, action }: JobRequest,
+): Prepared | undefined {
   if (!isRepeated(preparation, caller)) return undefined
   const idempotency = storedIdempotencyOf(preparation.view, caller)
   const body = { job: { id }, sets: [], groups: [], policies: [], retry: [], idempotency, action }
@@ -141,7 +144,7 @@ export function submitPlain<Name extends string = CommandName>(
   caller: Caller,
   route: NoInfer<Name>,
   body: object,
-): Promise<Recorded> {
+): Promise<RecordedInput> {
   const command = leader.registry.commands.get(route)
   const isControl = command?.scope === 'admin' && command.isControl === true
   return leader.submit(() => ({ input: inputOf<Name>(caller, route, body) }), isControl)
@@ -177,6 +180,6 @@ function untestedWarnings(view: StateView, { groups }: JobView, { principal }: C
   return groups
     .flatMap(({ group, untested }) => (untested ? [{ group, untested }] : []))
     .slice(0, WARNINGS_MAX)
-    .filter(({ group }) => readerOf(view, principal).reads(groupAddress(group)))
+    .filter(({ group }) => readerOf(view, principal).mayReadText(groupAddress(group)))
     .map(({ group, untested }) => `untested in ${group}: no upstream process can run ${keysText(untested)}`)
 }
