@@ -10,7 +10,7 @@ import { pollUntil } from '../simulations/kit/poll-until.test.kit.ts'
 import { tempDir } from '../simulations/kit/temp-dir.test.kit.ts'
 import { type RunningAgent, startAgent } from './agent.ts'
 import type { GroupEvent, Registration } from './groups/group-service.ts'
-import { type CrashTiming, CrashingDisk } from './dying-disk.test.kit.ts'
+import { type CrashTiming, CrashingDisk } from './crashing-disk.test.kit.ts'
 import { TestCentral } from './test-central.test.kit.ts'
 
 /** A process that prepares and applies every event, and records what each activation referred to. */

@@ -5,7 +5,7 @@ import type { ListenLocal } from '../runtime/lib/ports/local-stream.ts'
 import { type ReleaseDirectory, claimDirectory } from '../runtime/lib/ports/node/claim-directory.ts'
 import { platformFacts } from '../runtime/lib/ports/node/platform-facts.ts'
 import type { StartGossipHost } from './membership/gossip-host.ts'
-import type { ResourceSampler } from './vitals/vitals.ts'
+import type { ResourceSampler } from './statistics/node-statistics.ts'
 
 /** The machine facilities that an agent needs in addition to clock, disk and network. */
 export interface AgentHost {

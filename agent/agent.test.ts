@@ -14,7 +14,7 @@ import { tempDir } from '../simulations/kit/temp-dir.test.kit.ts'
 import { type AgentOptions, type RunningAgent, startAgent } from './agent.ts'
 import { SEQS_PER_BOOT } from './central-link/central-link.ts'
 import { connect } from './sdk/connect.ts'
-import { CrashingDisk } from './dying-disk.test.kit.ts'
+import { CrashingDisk } from './crashing-disk.test.kit.ts'
 import { INLINED_BUNDLE_BYTES_MAX } from './store/generations.ts'
 import { TestCentral } from './test-central.test.kit.ts'
 

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { digestOf } from '../actors/vocabulary/canonical/digest.ts'
+import { digestOf } from '../actors/domain/canonical/digest.ts'
 import { earlierPolicies } from './earlier-versions.ts'
 
 /** Earlier versions derive from the current ones, so editing a current version could change how old journals fold. */

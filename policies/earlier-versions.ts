@@ -1,4 +1,4 @@
-import type { StateConfig } from '../actors/vocabulary/statechart.ts'
+import type { StateConfig } from '../actors/domain/statechart.ts'
 import { canary } from './canary.ts'
 import { eventual } from './eventual.ts'
 import { gradual } from './gradual.ts'

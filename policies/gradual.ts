@@ -1,5 +1,5 @@
-import type { CborValue } from '../actors/vocabulary/canonical/cbor-value.ts'
-import type { WaveSize } from '../actors/vocabulary/cohort.ts'
+import type { CborValue } from '../actors/domain/canonical/cbor-value.ts'
+import type { WaveSize } from '../actors/domain/cohort.ts'
 import { MAX_RESTARTS_DEFAULT, maxRestarts } from './kit/bake-options.ts'
 import { calendarProblems, freezes, windows } from './kit/calendar-options.ts'
 import { CHECK_DEFAULTS, checkOptions } from './kit/check-options.ts'

@@ -1,8 +1,8 @@
-import { pathAfterKind } from '../vocabulary/address.ts'
-import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
-import { defineStatechart, type On, type Stamped } from '../vocabulary/statechart.ts'
-import { SINCE } from '../vocabulary/fold-version.ts'
-import { emit, type Instruction } from '../vocabulary/instruction.ts'
+import { pathAfterKind } from '../domain/address.ts'
+import type { CborValue } from '../domain/canonical/cbor-value.ts'
+import { defineStatechart, type On, type Stamped } from '../domain/statechart.ts'
+import { SINCE } from '../domain/fold-version.ts'
+import { emit, type Instruction } from '../domain/instruction.ts'
 
 /** Maximum number of cleared alerts that stay readable. Older ones remain only in the journal. */
 const ALERTS_KEPT_MAX = 1_000
@@ -63,7 +63,7 @@ export interface Delivery extends AlertContent {
 
 type DeliveryEnded = On<AlertEvent, 'DELIVERED'> | On<AlertEvent, 'UNDELIVERED'>
 
-declare module '../vocabulary/instruction.ts' {
+declare module '../domain/instruction.ts' {
   interface Events {
     readonly alert: AlertEvent
   }

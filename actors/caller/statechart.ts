@@ -1,6 +1,6 @@
-import type { Instruction } from '../vocabulary/instruction.ts'
-import { defineStatechart } from '../vocabulary/statechart.ts'
-import { receiptPrefixOf } from '../vocabulary/addresses.ts'
+import type { Instruction } from '../domain/instruction.ts'
+import { defineStatechart } from '../domain/statechart.ts'
+import { receiptPrefixOf } from '../domain/addresses.ts'
 
 /** Maximum number of idempotency keys retained per caller. At least the newest half is always retained. */
 export const RECEIPTS_PER_CALLER_MAX = 10_000
@@ -23,7 +23,7 @@ const nextGeneration = {
   actions: ['startGeneration', 'evictOldReceipts'],
 } as const
 
-declare module '../vocabulary/instruction.ts' {
+declare module '../domain/instruction.ts' {
   interface Events {
     readonly caller: { readonly type: 'REMEMBERED' }
   }

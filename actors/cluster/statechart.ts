@@ -1,8 +1,8 @@
-import { defineStatechart, type On } from '../vocabulary/statechart.ts'
-import { jobAddress } from '../vocabulary/addresses.ts'
-import { SINCE } from '../vocabulary/fold-version.ts'
-import { type Claim, CLAIMS_KEPT_MAX, type RecoveryReason } from '../vocabulary/history.ts'
-import { emit, send } from '../vocabulary/instruction.ts'
+import { defineStatechart, type On } from '../domain/statechart.ts'
+import { jobAddress } from '../domain/addresses.ts'
+import { SINCE } from '../domain/fold-version.ts'
+import { type Claim, CLAIMS_KEPT_MAX, type RecoveryReason } from '../domain/history.ts'
+import { emit, send } from '../domain/instruction.ts'
 
 /** An API key. Central stores only its digest. */
 export interface ApiKey {
@@ -65,7 +65,7 @@ type ClusterEvent =
   | { readonly type: 'ENTER'; readonly job: string }
   | { readonly type: 'WITHDRAW'; readonly job: string }
 
-declare module '../vocabulary/instruction.ts' {
+declare module '../domain/instruction.ts' {
   interface Events {
     readonly cluster: ClusterEvent
   }

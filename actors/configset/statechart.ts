@@ -1,8 +1,8 @@
-import type { Digest } from '../vocabulary/canonical/digest.ts'
-import { defineStatechart, type On } from '../vocabulary/statechart.ts'
-import { SINCE } from '../vocabulary/fold-version.ts'
-import { emit, type Stamp } from '../vocabulary/instruction.ts'
-import type { Pin } from '../vocabulary/revision.ts'
+import type { Digest } from '../domain/canonical/digest.ts'
+import { defineStatechart, type On } from '../domain/statechart.ts'
+import { SINCE } from '../domain/fold-version.ts'
+import { emit, type Stamp } from '../domain/instruction.ts'
+import type { Pin } from '../domain/revision.ts'
 
 /** Maximum number of versions per path that the API can read. Older ones remain only in the journal. */
 export const VERSIONS_KEPT_MAX = 200
@@ -62,7 +62,7 @@ type ConfigSetEvent =
   | ({ readonly type: 'DECLARE' } & Declared)
   | ({ readonly type: 'DELETE' } & Pick<Declared, 'by' | 'job' | 'message'>)
 
-declare module '../vocabulary/instruction.ts' {
+declare module '../domain/instruction.ts' {
   interface Events {
     readonly configset: ConfigSetEvent
   }

@@ -1,8 +1,8 @@
-import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
-import type { Digest } from '../vocabulary/canonical/digest.ts'
-import { defineStatechart, type On } from '../vocabulary/statechart.ts'
-import { createdSeqField, SINCE } from '../vocabulary/fold-version.ts'
-import { emit, type Stamp } from '../vocabulary/instruction.ts'
+import type { CborValue } from '../domain/canonical/cbor-value.ts'
+import type { Digest } from '../domain/canonical/digest.ts'
+import { defineStatechart, type On } from '../domain/statechart.ts'
+import { createdSeqField, SINCE } from '../domain/fold-version.ts'
+import { emit, type Stamp } from '../domain/instruction.ts'
 
 /** The statechart for plain documents of every kind. A document's address contains its own kind, not this name. */
 export const DOCUMENT_STATECHART = 'document@1'
@@ -48,7 +48,7 @@ type DocumentEvent =
   | ({ readonly type: 'DECLARE' } & Declared)
   | ({ readonly type: 'DELETE' } & Pick<Declared, 'by' | 'job'>)
 
-declare module '../vocabulary/instruction.ts' {
+declare module '../domain/instruction.ts' {
   interface Events {
     readonly document: DocumentEvent
   }

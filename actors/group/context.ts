@@ -1,9 +1,9 @@
-import type { NodeLabels } from '../vocabulary/node-labels.ts'
-import type { CountedNode } from '../vocabulary/counts.ts'
-import type { RevisionContent, GroupPlan, GroupOutcome, RestoredContent } from '../vocabulary/group-plan.ts'
-import type { Revision } from '../vocabulary/revision.ts'
-import type { Layering } from '../vocabulary/layering.ts'
-import type { AfterSpec } from '../vocabulary/group-order.ts'
+import type { NodeLabels } from '../domain/node-labels.ts'
+import type { CountedNode } from '../domain/counts.ts'
+import type { RevisionContent, GroupPlan, GroupOutcome, RestoredContent } from '../domain/group-plan.ts'
+import type { Revision } from '../domain/revision.ts'
+import type { Layering } from '../domain/layering.ts'
+import type { AfterSpec } from '../domain/group-order.ts'
 
 /**
  * Default time after which an offline node counts as absent. It exceeds a reboot or a deployment, but does not stall
@@ -254,7 +254,7 @@ export type GroupEvent =
 
 export type GroupInput = GroupSpec & Pick<GroupContext, 'name' | 'lastRevision' | 'createdSeq'>
 
-declare module '../vocabulary/instruction.ts' {
+declare module '../domain/instruction.ts' {
   interface Events {
     readonly group: GroupEvent
   }

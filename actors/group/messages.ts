@@ -1,13 +1,13 @@
 // Builds the messages that a group sends to its rollouts and jobs.
-import type { GroupOutcome } from '../vocabulary/group-plan.ts'
-import type { On, Stamped } from '../vocabulary/statechart.ts'
-import { SINCE } from '../vocabulary/fold-version.ts'
-import { storedText } from '../vocabulary/stored-text.ts'
+import type { GroupOutcome } from '../domain/group-plan.ts'
+import type { On, Stamped } from '../domain/statechart.ts'
+import { SINCE } from '../domain/fold-version.ts'
+import { storedText } from '../domain/stored-text.ts'
 import type { GroupContext, GroupEvent } from './context.ts'
-import type { Digest } from '../vocabulary/canonical/digest.ts'
-import { bundleDigests } from '../vocabulary/layering.ts'
-import { type EventOf, type Instruction, send, spawn } from '../vocabulary/instruction.ts'
-import { groupAddress, policyRunAddress, rolloutAddress, jobAddress } from '../vocabulary/addresses.ts'
+import type { Digest } from '../domain/canonical/digest.ts'
+import { bundleDigests } from '../domain/layering.ts'
+import { type EventOf, type Instruction, send, spawn } from '../domain/instruction.ts'
+import { groupAddress, policyRunAddress, rolloutAddress, jobAddress } from '../domain/addresses.ts'
 
 /** Rolls back the holder's rollout: the candidate's before the commit, the committed revision's after it. */
 export function undoRollout({ name, candidate, committed }: GroupContext, reason: string): Instruction {

@@ -3,12 +3,12 @@
  * would all receive it at once. The first node that returns therefore makes the group restore what the nodes ran, and
  * start a job that rolls the change out under the group's policy.
  */
-import { groupAddress, jobAddress } from '../vocabulary/addresses.ts'
-import { digestOf } from '../vocabulary/canonical/digest.ts'
-import { emit, type Instruction, type Stamp, spawn } from '../vocabulary/instruction.ts'
-import { isSameLayering } from '../vocabulary/layering.ts'
-import { timeOfId } from '../vocabulary/sortable-id.ts'
-import type { On } from '../vocabulary/statechart.ts'
+import { groupAddress, jobAddress } from '../domain/addresses.ts'
+import { digestOf } from '../domain/canonical/digest.ts'
+import { emit, type Instruction, type Stamp, spawn } from '../domain/instruction.ts'
+import { isSameLayering } from '../domain/layering.ts'
+import { timeOfId } from '../domain/sortable-id.ts'
+import type { On } from '../domain/statechart.ts'
 import type { GroupContext, GroupEvent, GroupRevision } from './context.ts'
 
 type SubscriptionChanged = On<GroupEvent, 'SUB_CHANGED'>

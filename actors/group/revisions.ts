@@ -1,12 +1,12 @@
-import type { On } from '../vocabulary/statechart.ts'
-import { SINCE } from '../vocabulary/fold-version.ts'
+import type { On } from '../domain/statechart.ts'
+import { SINCE } from '../domain/fold-version.ts'
 import { clearedLastRun, lastRunAfter } from './returning-nodes.ts'
 import { ranBeforeField, withRunTime } from './run-time.ts'
 import { outcomeOf } from './messages.ts'
-import type { RevisionContent } from '../vocabulary/group-plan.ts'
-import type { Stamp } from '../vocabulary/instruction.ts'
+import type { RevisionContent } from '../domain/group-plan.ts'
+import type { Stamp } from '../domain/instruction.ts'
 import type { GroupContext, GroupEvent, GroupRevision, RevisionKind } from './context.ts'
-import { variantFields } from '../vocabulary/layering.ts'
+import { variantFields } from '../domain/layering.ts'
 
 /** Maximum number of revisions that stay listed as rollback targets. Older ones remain only in the journal. */
 export const REVISIONS_KEPT_MAX = 100

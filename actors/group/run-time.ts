@@ -1,8 +1,8 @@
 // Measures how long a group's values have run. `runningRevision` defines when they run on one node.
 
-import type { CountedNode } from '../vocabulary/counts.ts'
-import { SINCE } from '../vocabulary/fold-version.ts'
-import type { Stamp } from '../vocabulary/instruction.ts'
+import type { CountedNode } from '../domain/counts.ts'
+import { SINCE } from '../domain/fold-version.ts'
+import type { Stamp } from '../domain/instruction.ts'
 import type { GroupContext, GroupRevision } from './context.ts'
 
 /** Returns the group's total run time at a journal time. */

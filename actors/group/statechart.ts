@@ -9,10 +9,10 @@ import {
   undoRollout,
   withdrawRollout,
 } from './messages.ts'
-import { jobAddress, policyRunAddress, rolloutAddress } from '../vocabulary/addresses.ts'
-import { defineStatechart, type On } from '../vocabulary/statechart.ts'
-import { SINCE } from '../vocabulary/fold-version.ts'
-import { emit, send } from '../vocabulary/instruction.ts'
+import { jobAddress, policyRunAddress, rolloutAddress } from '../domain/addresses.ts'
+import { defineStatechart, type On } from '../domain/statechart.ts'
+import { SINCE } from '../domain/fold-version.ts'
+import { emit, send } from '../domain/instruction.ts'
 import {
   type GroupContext,
   type GroupEvent,
@@ -30,7 +30,7 @@ import {
   isPlausiblyAhead,
   withdrawCandidate,
 } from './revisions.ts'
-import { storedText } from '../vocabulary/stored-text.ts'
+import { storedText } from '../domain/stored-text.ts'
 import {
   prepareRestoreOfLastRun,
   isNodeReturningToUntestedChange,

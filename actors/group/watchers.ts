@@ -1,12 +1,12 @@
 // A wait watches its upstream groups and its own group. The group reports its status to it after every relevant change.
 
-import { waitAddress } from '../vocabulary/addresses.ts'
-import { SINCE } from '../vocabulary/fold-version.ts'
-import type { GroupStatus } from '../vocabulary/group-order.ts'
-import { type Instruction, send } from '../vocabulary/instruction.ts'
-import { layersDigest } from '../vocabulary/layering.ts'
+import { waitAddress } from '../domain/addresses.ts'
+import { SINCE } from '../domain/fold-version.ts'
+import type { GroupStatus } from '../domain/group-order.ts'
+import { type Instruction, send } from '../domain/instruction.ts'
+import { layersDigest } from '../domain/layering.ts'
 import { isRunning } from './run-time.ts'
-import type { On, Stamped } from '../vocabulary/statechart.ts'
+import type { On, Stamped } from '../domain/statechart.ts'
 import type { GroupContext, GroupEvent } from './context.ts'
 
 type Watch = On<GroupEvent, 'WATCH'>

@@ -1,11 +1,11 @@
-import { defineStatechart } from '../vocabulary/statechart.ts'
+import { defineStatechart } from '../domain/statechart.ts'
 
 export interface IdentityContext {
   readonly key: string
   readonly node: string
 }
 
-declare module '../vocabulary/instruction.ts' {
+declare module '../domain/instruction.ts' {
   interface Events {
     readonly identity: never
   }

@@ -1,9 +1,9 @@
-import type { InputOf } from '../vocabulary/instruction.ts'
-import type { Address } from '../vocabulary/address.ts'
-import type { Digest } from '../vocabulary/canonical/digest.ts'
-import type { GroupPlan, GroupOutcome, RestoredContent } from '../vocabulary/group-plan.ts'
-import type { Revision } from '../vocabulary/revision.ts'
-import type { GroupOrder } from '../vocabulary/group-order.ts'
+import type { InputOf } from '../domain/instruction.ts'
+import type { Address } from '../domain/address.ts'
+import type { Digest } from '../domain/canonical/digest.ts'
+import type { GroupPlan, GroupOutcome, RestoredContent } from '../domain/group-plan.ts'
+import type { Revision } from '../domain/revision.ts'
+import type { GroupOrder } from '../domain/group-order.ts'
 
 /**
  * A plan with at least this many groups is wide. Its record stores it packed, and the finished job retains only the
@@ -276,7 +276,7 @@ export interface JobInput extends Pick<
   readonly needsNewPlan?: true
 }
 
-declare module '../vocabulary/instruction.ts' {
+declare module '../domain/instruction.ts' {
   interface Events {
     readonly job: JobEvent
   }

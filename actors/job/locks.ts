@@ -1,8 +1,8 @@
 // The job's side of group locks and of the freeze barrier.
-import { CLUSTER, jobAddress, lockAddress } from '../vocabulary/addresses.ts'
-import { SINCE } from '../vocabulary/fold-version.ts'
-import { type Instruction, type Stamp, send } from '../vocabulary/instruction.ts'
-import type { On } from '../vocabulary/statechart.ts'
+import { CLUSTER, jobAddress, lockAddress } from '../domain/addresses.ts'
+import { SINCE } from '../domain/fold-version.ts'
+import { type Instruction, type Stamp, send } from '../domain/instruction.ts'
+import type { On } from '../domain/statechart.ts'
 import { type JobContext, type JobEvent, tallyOf } from './context.ts'
 
 type LockGranted = On<JobEvent, 'LOCK_GRANTED'>

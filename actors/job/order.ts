@@ -1,13 +1,13 @@
 // Starts a job's groups. A `wait` actor holds back each group that comes after others, or that needs a new plan.
 
-import { CLUSTER, jobAddress, waitAddress } from '../vocabulary/addresses.ts'
-import { SINCE } from '../vocabulary/fold-version.ts'
-import type { GroupOrder } from '../vocabulary/group-order.ts'
-import type { GroupPlan } from '../vocabulary/group-plan.ts'
-import { type Instruction, send, spawn } from '../vocabulary/instruction.ts'
-import type { On, Stamped } from '../vocabulary/statechart.ts'
-import { storedText } from '../vocabulary/stored-text.ts'
-import { type StartOptions, startGroup } from '../vocabulary/start-group.ts'
+import { CLUSTER, jobAddress, waitAddress } from '../domain/addresses.ts'
+import { SINCE } from '../domain/fold-version.ts'
+import type { GroupOrder } from '../domain/group-order.ts'
+import type { GroupPlan } from '../domain/group-plan.ts'
+import { type Instruction, send, spawn } from '../domain/instruction.ts'
+import type { On, Stamped } from '../domain/statechart.ts'
+import { storedText } from '../domain/stored-text.ts'
+import { type StartOptions, startGroup } from '../domain/start-group.ts'
 import { type JobContext, type JobEvent, type JobOutcome, outcomeIn, withOutcome } from './context.ts'
 import { acquire, requestFreezeCheck, groupOfLock, lockOf, locksAtStart } from './locks.ts'
 

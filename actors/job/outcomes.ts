@@ -1,9 +1,9 @@
 // Derives a job's outcomes, plan and failure text.
 import { type JobContext, WIDE_PLAN_GROUPS, plannedGroups, type JobPlan, type JobOutcome } from './context.ts'
-import { type Stamp, type Instruction, send } from '../vocabulary/instruction.ts'
-import { SINCE } from '../vocabulary/fold-version.ts'
-import type { StoredText } from '../vocabulary/stored-text.ts'
-import { groupAddress } from '../vocabulary/addresses.ts'
+import { type Stamp, type Instruction, send } from '../domain/instruction.ts'
+import { SINCE } from '../domain/fold-version.ts'
+import type { StoredText } from '../domain/stored-text.ts'
+import { groupAddress } from '../domain/addresses.ts'
 
 export function unfinishedDeployments({ stacks = [], stackOutcomes = [] }: JobContext): readonly string[] {
   const closed = new Set(stackOutcomes.map(({ path }) => path))

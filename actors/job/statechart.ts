@@ -1,8 +1,8 @@
-import { configSetAddress } from '../vocabulary/address.ts'
-import { groupAddress, deploymentStateAddress } from '../vocabulary/addresses.ts'
-import { defineStatechart, type On, type Stamped } from '../vocabulary/statechart.ts'
-import { SINCE } from '../vocabulary/fold-version.ts'
-import { emit, type Instruction, type Stamp, send } from '../vocabulary/instruction.ts'
+import { configSetAddress } from '../domain/address.ts'
+import { groupAddress, deploymentStateAddress } from '../domain/addresses.ts'
+import { defineStatechart, type On, type Stamped } from '../domain/statechart.ts'
+import { SINCE } from '../domain/fold-version.ts'
+import { emit, type Instruction, type Stamp, send } from '../domain/instruction.ts'
 import {
   isFailure,
   type JobContext,
@@ -31,8 +31,8 @@ import {
   withoutGroups,
 } from './outcomes.ts'
 import { lockGuards, lockInstructions, lockUpdates } from './locks.ts'
-import { supersedingGuards, supersedingInstructions, supersedingUpdates } from './yielding.ts'
-import { storedText } from '../vocabulary/stored-text.ts'
+import { supersedingGuards, supersedingInstructions, supersedingUpdates } from './superseding.ts'
+import { storedText } from '../domain/stored-text.ts'
 
 /** Maximum number of finished jobs that stay readable. Older ones remain only in the journal. */
 export const JOBS_KEPT_MAX = 2_000

@@ -1,5 +1,5 @@
-import { defineStatechart } from '../vocabulary/statechart.ts'
-import { emit } from '../vocabulary/instruction.ts'
+import { defineStatechart } from '../domain/statechart.ts'
+import { emit } from '../domain/instruction.ts'
 
 /** Maximum number of revoked keys whose names are retained for readers of the audit log. */
 const KEYS_KEPT_MAX = 1_000
@@ -21,7 +21,7 @@ export interface KeyContext {
   readonly by: string
 }
 
-declare module '../vocabulary/instruction.ts' {
+declare module '../domain/instruction.ts' {
   interface Events {
     readonly key: { readonly type: 'REVOKE' }
   }

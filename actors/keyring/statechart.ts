@@ -1,5 +1,5 @@
-import { defineStatechart, type On } from '../vocabulary/statechart.ts'
-import { emit } from '../vocabulary/instruction.ts'
+import { defineStatechart, type On } from '../domain/statechart.ts'
+import { emit } from '../domain/instruction.ts'
 
 /** The progress of gossip key rotation. It stores no key material. Keys are derived from a secret outside the state. */
 export interface KeyringContext {
@@ -28,7 +28,7 @@ type KeyringEvent =
 
 type PhaseConfirmed = On<KeyringEvent, 'HELD'>
 
-declare module '../vocabulary/instruction.ts' {
+declare module '../domain/instruction.ts' {
   interface Events {
     readonly keyring: KeyringEvent
   }

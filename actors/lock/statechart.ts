@@ -1,7 +1,7 @@
-import { jobAddress } from '../vocabulary/addresses.ts'
-import { SINCE } from '../vocabulary/fold-version.ts'
-import { defineStatechart, type On } from '../vocabulary/statechart.ts'
-import { send } from '../vocabulary/instruction.ts'
+import { jobAddress } from '../domain/addresses.ts'
+import { SINCE } from '../domain/fold-version.ts'
+import { defineStatechart, type On } from '../domain/statechart.ts'
+import { send } from '../domain/instruction.ts'
 
 export interface LockContext {
   readonly resource: string
@@ -23,7 +23,7 @@ type LockEvent =
 type Acquire = On<LockEvent, 'ACQUIRE'>
 type ByJob = On<LockEvent, 'ACQUIRE' | 'RELEASE'>
 
-declare module '../vocabulary/instruction.ts' {
+declare module '../domain/instruction.ts' {
   interface Events {
     readonly lock: LockEvent
   }

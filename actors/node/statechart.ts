@@ -1,9 +1,9 @@
-import type { NodeLabels } from '../vocabulary/node-labels.ts'
-import { identityAddress, subscriptionAddress } from '../vocabulary/addresses.ts'
-import { defineStatechart, type On } from '../vocabulary/statechart.ts'
-import { emit, type EventOf, type Instruction, spawn, send } from '../vocabulary/instruction.ts'
-import type { NodeReport } from '../vocabulary/report.ts'
-import { createdSeqField } from '../vocabulary/fold-version.ts'
+import type { NodeLabels } from '../domain/node-labels.ts'
+import { identityAddress, subscriptionAddress } from '../domain/addresses.ts'
+import { defineStatechart, type On } from '../domain/statechart.ts'
+import { emit, type EventOf, type Instruction, spawn, send } from '../domain/instruction.ts'
+import type { NodeReport } from '../domain/report.ts'
+import { createdSeqField } from '../domain/fold-version.ts'
 
 export type LivenessState = 'alive' | 'suspect' | 'offline' | 'left'
 
@@ -81,7 +81,7 @@ function groupsOf({ groups }: NodeContext): string[] {
 
 const BUSY = new Set(['staging', 'staged', 'activated'])
 
-declare module '../vocabulary/instruction.ts' {
+declare module '../domain/instruction.ts' {
   interface Events {
     readonly node: NodeEvent
   }

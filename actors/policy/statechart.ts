@@ -1,7 +1,7 @@
-import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
-import { defineStatechart, type On, type StateConfig } from '../vocabulary/statechart.ts'
-import { emit } from '../vocabulary/instruction.ts'
-import { createdSeqField } from '../vocabulary/fold-version.ts'
+import type { CborValue } from '../domain/canonical/cbor-value.ts'
+import { defineStatechart, type On, type StateConfig } from '../domain/statechart.ts'
+import { emit } from '../domain/instruction.ts'
+import { createdSeqField } from '../domain/fold-version.ts'
 
 export interface DeclaredPolicyContext {
   readonly name: string
@@ -27,7 +27,7 @@ type Declared = Omit<DeclaredPolicyContext, 'atMs' | 'createdSeq'>
 
 type DeclaredPolicyEvent = ({ readonly type: 'DECLARE' } & Declared) | { readonly type: 'DELETE' }
 
-declare module '../vocabulary/instruction.ts' {
+declare module '../domain/instruction.ts' {
   interface Events {
     readonly policy: DeclaredPolicyEvent
   }

@@ -1,5 +1,5 @@
-import { defineStatechart } from '../vocabulary/statechart.ts'
-import { SINCE } from '../vocabulary/fold-version.ts'
+import { defineStatechart } from '../domain/statechart.ts'
+import { SINCE } from '../domain/fold-version.ts'
 
 /** Retention, in journal time, of an idempotency key recorded before fold version 3. */
 const TIMED_RECEIPT_KEPT_MS = 24 * 60 * 60 * 1_000
@@ -19,7 +19,7 @@ const receiptBase = {
   instructions: {},
 } as const
 
-declare module '../vocabulary/instruction.ts' {
+declare module '../domain/instruction.ts' {
   interface Events {
     readonly request: never
   }

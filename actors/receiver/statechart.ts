@@ -1,8 +1,8 @@
-import { pathAfterKind } from '../vocabulary/address.ts'
-import type { CborValue } from '../vocabulary/canonical/cbor-value.ts'
-import { defineStatechart, type On } from '../vocabulary/statechart.ts'
-import { SINCE } from '../vocabulary/fold-version.ts'
-import { emit } from '../vocabulary/instruction.ts'
+import { pathAfterKind } from '../domain/address.ts'
+import type { CborValue } from '../domain/canonical/cbor-value.ts'
+import { defineStatechart, type On } from '../domain/statechart.ts'
+import { SINCE } from '../domain/fold-version.ts'
+import { emit } from '../domain/instruction.ts'
 
 /** Maximum number of open incidents per receiver. Beyond this limit, the oldest is dropped. */
 const INCIDENTS_OPEN_MAX = 1_000
@@ -51,7 +51,7 @@ type ReceiverEvent =
   | { readonly type: 'DELIVERED' }
   | { readonly type: 'UNDELIVERED'; readonly reason: string }
 
-declare module '../vocabulary/instruction.ts' {
+declare module '../domain/instruction.ts' {
   interface Events {
     readonly receiver: ReceiverEvent
   }

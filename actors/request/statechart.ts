@@ -1,8 +1,8 @@
-import { type Address, addressOf } from '../vocabulary/address.ts'
-import type { Digest } from '../vocabulary/canonical/digest.ts'
-import { defineStatechart, type On, type Stamped } from '../vocabulary/statechart.ts'
-import { emit, type InputOf, type Instruction, spawn } from '../vocabulary/instruction.ts'
-import { storedText } from '../vocabulary/stored-text.ts'
+import { type Address, addressOf } from '../domain/address.ts'
+import type { Digest } from '../domain/canonical/digest.ts'
+import { defineStatechart, type On, type Stamped } from '../domain/statechart.ts'
+import { emit, type InputOf, type Instruction, spawn } from '../domain/instruction.ts'
+import { storedText } from '../domain/stored-text.ts'
 
 /** Maximum number of closed change requests that stay readable. Older ones remain only in the journal. */
 const REQUESTS_KEPT_MAX = 2_000
@@ -129,7 +129,7 @@ type RequestEvent = NotifyingEvent &
     | { readonly type: 'REJECT' | 'WITHDRAW' | 'MOVED' }
   )
 
-declare module '../vocabulary/instruction.ts' {
+declare module '../domain/instruction.ts' {
   interface Events {
     readonly proposal: RequestEvent
   }

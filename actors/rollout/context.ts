@@ -1,8 +1,8 @@
-import type { CohortSelection, Cohort, WaveRequest } from '../vocabulary/cohort.ts'
-import type { Digest } from '../vocabulary/canonical/digest.ts'
-import type { Counts, CountedNode } from '../vocabulary/counts.ts'
-import type { ResolvedPolicy } from '../vocabulary/group-plan.ts'
-import type { Revision } from '../vocabulary/revision.ts'
+import type { CohortSelection, Cohort, WaveRequest } from '../domain/cohort.ts'
+import type { Digest } from '../domain/canonical/digest.ts'
+import type { Counts, CountedNode } from '../domain/counts.ts'
+import type { ResolvedPolicy } from '../domain/group-plan.ts'
+import type { Revision } from '../domain/revision.ts'
 
 export interface RolloutContext {
   readonly group: string
@@ -90,7 +90,7 @@ export interface RolloutInput extends Pick<
   readonly programs?: Partial<Counts>
 }
 
-declare module '../vocabulary/instruction.ts' {
+declare module '../domain/instruction.ts' {
   interface Events {
     readonly rollout: RolloutEvent
   }

@@ -1,10 +1,10 @@
-import { groupAddress, policyRunAddress, rolloutAddress } from '../vocabulary/addresses.ts'
-import { defineStatechart, type On } from '../vocabulary/statechart.ts'
-import { type Cohort, isOffered, needsMoreMembers } from '../vocabulary/cohort.ts'
-import { type Counts, NO_COUNTS, phaseFor, recount, recountProcesses } from '../vocabulary/counts.ts'
-import { SINCE } from '../vocabulary/fold-version.ts'
-import { reasonExcerpt } from '../vocabulary/reason-excerpt.ts'
-import { emit, type Instruction, type Stamp, send, spawn } from '../vocabulary/instruction.ts'
+import { groupAddress, policyRunAddress, rolloutAddress } from '../domain/addresses.ts'
+import { defineStatechart, type On } from '../domain/statechart.ts'
+import { type Cohort, isOffered, needsMoreMembers } from '../domain/cohort.ts'
+import { type Counts, NO_COUNTS, phaseFor, recount, recountProcesses } from '../domain/counts.ts'
+import { SINCE } from '../domain/fold-version.ts'
+import { reasonExcerpt } from '../domain/reason-excerpt.ts'
+import { emit, type Instruction, type Stamp, send, spawn } from '../domain/instruction.ts'
 import type { RolloutContext, RolloutEvent } from './context.ts'
 
 /** Maximum time that a job waits for restored content to settle. Slower nodes are counted in the `tracked` state. */

@@ -1,9 +1,9 @@
-import { groupAddress, nodeAddress } from '../vocabulary/addresses.ts'
-import { defineStatechart, type On } from '../vocabulary/statechart.ts'
-import { outstandingOf, processPresence, runningRevision, type CountedNode } from '../vocabulary/counts.ts'
-import { SINCE } from '../vocabulary/fold-version.ts'
-import { emit, type Stamp, send } from '../vocabulary/instruction.ts'
-import type { GroupReport, ProcessReport } from '../vocabulary/report.ts'
+import { groupAddress, nodeAddress } from '../domain/addresses.ts'
+import { defineStatechart, type On } from '../domain/statechart.ts'
+import { outstandingOf, processPresence, runningRevision, type CountedNode } from '../domain/counts.ts'
+import { SINCE } from '../domain/fold-version.ts'
+import { emit, type Stamp, send } from '../domain/instruction.ts'
+import type { GroupReport, ProcessReport } from '../domain/report.ts'
 
 export interface SubscriptionContext extends CountedNode {
   readonly group: string
@@ -58,7 +58,7 @@ const EXITS_KEPT_MAX = 64
 
 const INITIAL_STATUS: CountedNode = { offline: false, active: null, digest: null, progress: null }
 
-declare module '../vocabulary/instruction.ts' {
+declare module '../domain/instruction.ts' {
   interface Events {
     readonly sub: SubscriptionEvent
   }

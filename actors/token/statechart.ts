@@ -1,6 +1,6 @@
-import type { NodeLabels } from '../vocabulary/node-labels.ts'
-import { defineStatechart, type On } from '../vocabulary/statechart.ts'
-import { emit } from '../vocabulary/instruction.ts'
+import type { NodeLabels } from '../domain/node-labels.ts'
+import { defineStatechart, type On } from '../domain/statechart.ts'
+import { emit } from '../domain/instruction.ts'
 
 /** Maximum number of nodes that can join with one token. */
 export const TOKEN_USES_MAX = 10_000
@@ -35,7 +35,7 @@ type TokenEvent =
 
 type Redeem = On<TokenEvent, 'REDEEM'>
 
-declare module '../vocabulary/instruction.ts' {
+declare module '../domain/instruction.ts' {
   interface Events {
     readonly token: TokenEvent
   }

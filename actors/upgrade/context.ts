@@ -1,6 +1,6 @@
-import type { WaveRequest, WaveSize } from '../vocabulary/cohort.ts'
-import type { ResolvedPolicy } from '../vocabulary/group-plan.ts'
-import type { OfferPin } from '../vocabulary/offer-pin.ts'
+import type { WaveRequest, WaveSize } from '../domain/cohort.ts'
+import type { ResolvedPolicy } from '../domain/group-plan.ts'
+import type { OfferPin } from '../domain/offer-pin.ts'
 
 /** The parameters that are fixed when an upgrade starts. */
 export interface UpgradePlan {
@@ -66,7 +66,7 @@ export type UpgradeEvent =
   | { readonly type: 'ROLL_BACK'; readonly reason: string }
   | { readonly type: 'CONTINUE' | 'COMMIT' }
 
-declare module '../vocabulary/instruction.ts' {
+declare module '../domain/instruction.ts' {
   interface Events {
     readonly upgrade: UpgradeEvent
   }

@@ -1,10 +1,10 @@
-import type { Address } from '../vocabulary/address.ts'
-import { policyRunAddress, upgradeAddress } from '../vocabulary/addresses.ts'
-import { defineStatechart, type On } from '../vocabulary/statechart.ts'
-import { NO_COUNTS } from '../vocabulary/counts.ts'
-import { emit, type Instruction, spawn, type Stamp, send } from '../vocabulary/instruction.ts'
+import type { Address } from '../domain/address.ts'
+import { policyRunAddress, upgradeAddress } from '../domain/addresses.ts'
+import { defineStatechart, type On } from '../domain/statechart.ts'
+import { NO_COUNTS } from '../domain/counts.ts'
+import { emit, type Instruction, spawn, type Stamp, send } from '../domain/instruction.ts'
 import type { UpgradeCounts, UpgradeContext, UpgradeEvent, UpgradePlan } from './context.ts'
-import { storedText } from '../vocabulary/stored-text.ts'
+import { storedText } from '../domain/stored-text.ts'
 
 type Context = UpgradeContext
 type Event<Type extends UpgradeEvent['type']> = On<UpgradeEvent, Type>

@@ -1,10 +1,10 @@
-import { groupAddress, jobAddress } from '../vocabulary/addresses.ts'
-import type { GroupOutcome, GroupPlan } from '../vocabulary/group-plan.ts'
-import type { GroupOrder, GroupStatus, Upstream } from '../vocabulary/group-order.ts'
-import { emit, type Instruction, send } from '../vocabulary/instruction.ts'
-import { includesVersion, type Revision } from '../vocabulary/revision.ts'
-import { type StartOptions, startGroup } from '../vocabulary/start-group.ts'
-import { defineStatechart, type On, type Stamped } from '../vocabulary/statechart.ts'
+import { groupAddress, jobAddress } from '../domain/addresses.ts'
+import type { GroupOutcome, GroupPlan } from '../domain/group-plan.ts'
+import type { GroupOrder, GroupStatus, Upstream } from '../domain/group-order.ts'
+import { emit, type Instruction, send } from '../domain/instruction.ts'
+import { includesVersion, type Revision } from '../domain/revision.ts'
+import { type StartOptions, startGroup } from '../domain/start-group.ts'
+import { defineStatechart, type On, type Stamped } from '../domain/statechart.ts'
 
 export interface WaitInput extends GroupOrder, StartOptions {
   /** The name in the wait's address. Absent before fold version 16, when the job kept the group's lock. */
@@ -93,7 +93,7 @@ const DURING_SOAK = {
 /** Maximum number of processes whose crashes a wait counts. The most recent are retained. */
 const CRASHES_KEPT_MAX = 256
 
-declare module '../vocabulary/instruction.ts' {
+declare module '../domain/instruction.ts' {
   interface Events {
     readonly wait: WaitEvent
   }

@@ -1,4 +1,4 @@
-import type { Token } from '../../actors/vocabulary/token.ts'
+import type { Token } from '../../actors/domain/token.ts'
 import type { Refused } from '../../runtime/network/links/protocol.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { HeldToken, NodeState } from '../store/node-state.ts'

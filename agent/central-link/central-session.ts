@@ -1,6 +1,6 @@
-import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
-import { errors } from '../../actors/vocabulary/errors/index.ts'
-import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { Digest } from '../../actors/domain/canonical/digest.ts'
+import { errors } from '../../actors/domain/errors/index.ts'
+import { isKonorError, KonorError } from '../../actors/domain/errors/konor-error.ts'
 import {
   type BlobFetcher,
   type BlobServer,
@@ -29,7 +29,7 @@ import {
 } from '../../runtime/network/links/protocol.ts'
 import type { Admission } from './admission.ts'
 import type { CentralLinkOptions } from './central-link-options.ts'
-import type { JournalPositionTracker } from './followed-history.ts'
+import type { JournalPositionTracker } from './journal-position-tracker.ts'
 import { logIgnoredName, withCentrals, withTokensPending, withTokenSettled } from './joining.ts'
 import type { Reporter } from './reporter.ts'
 import type { ValueKeyRequests } from './value-key-requests.ts'

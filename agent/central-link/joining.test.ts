@@ -1,5 +1,5 @@
 import test from 'ava'
-import type { Token } from '../../actors/vocabulary/token.ts'
+import type { Token } from '../../actors/domain/token.ts'
 import { emptyRecord } from '../store/group-record.ts'
 import { emptyNodeState, withRecord } from '../store/node-state.ts'
 import { createMemoryTransport } from '../../runtime/network/links/memory-link.ts'

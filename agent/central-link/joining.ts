@@ -1,7 +1,7 @@
 // Joining a cluster: tokens, central's addresses, the node name, and why a group is not served yet.
 
-import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { Token } from '../../actors/vocabulary/token.ts'
+import { isKonorError, KonorError } from '../../actors/domain/errors/konor-error.ts'
+import type { Token } from '../../actors/domain/token.ts'
 import type { Logger } from '../../runtime/lib/ports/logger.ts'
 import type { BundleKey, HeldToken, NodeState } from '../store/node-state.ts'
 

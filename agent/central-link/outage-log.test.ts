@@ -1,5 +1,5 @@
 import test from 'ava'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { REMINDERS } from '../../runtime/lib/ports/counting-logger.ts'
 import { type Logger, silentLogger } from '../../runtime/lib/ports/logger.ts'
 import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'

@@ -1,7 +1,7 @@
-import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { countRepeats } from '../../runtime/lib/ports/counting-logger.ts'
-import { isoTime } from '../../runtime/lib/ports/iso-time.ts'
+import { isoTime } from '../../runtime/lib/text/iso-time.ts'
 import type { Logger } from '../../runtime/lib/ports/logger.ts'
 
 /** The failure of a link or of a connection attempt. See `createReconnectingLink`. */

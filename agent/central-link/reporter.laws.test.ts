@@ -1,6 +1,6 @@
 import test from 'ava'
 import fc from 'fast-check'
-import type { GroupReport } from '../../actors/vocabulary/report.ts'
+import type { GroupReport } from '../../actors/domain/report.ts'
 import type { ReportMessage } from '../../runtime/network/links/protocol.ts'
 import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
 import { REPORT_RESEND_MS, Reporter, REPORTS_IN_FLIGHT_MAX } from './reporter.ts'

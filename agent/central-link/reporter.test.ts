@@ -1,5 +1,5 @@
 import test from 'ava'
-import type { GroupReport } from '../../actors/vocabulary/report.ts'
+import type { GroupReport } from '../../actors/domain/report.ts'
 import { encodeAgentMessage } from '../../runtime/network/links/link-codec.ts'
 import { LINK_MESSAGE_BYTES_MAX } from '../../runtime/network/links/link.ts'
 import type { ReportMessage } from '../../runtime/network/links/protocol.ts'

@@ -1,4 +1,4 @@
-import type { GroupReport } from '../../actors/vocabulary/report.ts'
+import type { GroupReport } from '../../actors/domain/report.ts'
 import type { ReportMessage } from '../../runtime/network/links/protocol.ts'
 import { LINK_MESSAGE_BYTES_MAX } from '../../runtime/network/links/link.ts'
 import type { CancelTimer, Clock } from '../../runtime/lib/ports/clock.ts'

@@ -1,5 +1,5 @@
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import type { Delivery } from '../../actors/vocabulary/delivery.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import type { Delivery } from '../../actors/domain/delivery.ts'
 import {
   type Diagnostic,
   diagnosticText,
@@ -7,7 +7,7 @@ import {
   type OperationFlags,
   type PlanNote,
   type ResourceChange,
-} from '../../actors/vocabulary/engine-plan.ts'
+} from '../../actors/domain/engine-plan.ts'
 import type { Target } from '../../runtime/network/links/runner-protocol.ts'
 import type { Program } from './engine-process.ts'
 

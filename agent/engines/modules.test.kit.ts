@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { EngineName } from '../../actors/vocabulary/engine-plan.ts'
+import type { EngineName } from '../../actors/domain/engine-plan.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import type { TeardownContext } from '../../simulations/kit/teardown-context.test.kit.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'

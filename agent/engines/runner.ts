@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type EngineName, TERRAFORM_BINARIES } from '../../actors/vocabulary/engine-plan.ts'
+import { type EngineName, TERRAFORM_BINARIES } from '../../actors/domain/engine-plan.ts'
 import type { LongMessages } from '../../runtime/network/links/long-messages.ts'
 import {
   decodeToRunner,
@@ -13,10 +13,10 @@ import type { Logger } from '../../runtime/lib/ports/logger.ts'
 import { nodeDisk } from '../../runtime/lib/ports/node/node-disk.ts'
 import type { Engine } from './engine.ts'
 import { stopPlanProcesses, SHARED_FOLDER, WorkDir } from './work-dir.ts'
-import { type Report, TaskExecution } from './task-work.ts'
-import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
+import { type Report, TaskExecution } from './task-execution.ts'
+import { digestOf } from '../../actors/domain/canonical/digest.ts'
 import { findOnPath } from './engine-process.ts'
-import { Semaphore } from '../../runtime/lib/ports/semaphore.ts'
+import { Semaphore } from '../../runtime/lib/io/semaphore.ts'
 
 /** Maximum number of concurrent tasks. Each may run Terraform with providers of several hundred megabytes. */
 export const TASKS_AT_ONCE_MAX = 8

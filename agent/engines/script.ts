@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { CHANGE_ACTIONS, type ResourceChange, SCRIPT_PROGRAMS } from '../../actors/vocabulary/engine-plan.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import { CHANGE_ACTIONS, type ResourceChange, SCRIPT_PROGRAMS } from '../../actors/domain/engine-plan.ts'
 import type { Program } from './engine-process.ts'
 import { type Engine, EngineFailure, tailDiagnostic, type Output, type EngineContext } from './engine.ts'
 

@@ -1,5 +1,5 @@
-import type { DesiredState } from '../../actors/vocabulary/desired-state.ts'
-import type { Generation } from '../../actors/vocabulary/revision.ts'
+import type { DesiredState } from '../../actors/domain/desired-state.ts'
+import type { Generation } from '../../actors/domain/revision.ts'
 import {
   type CommittedProof,
   generationsOf,
@@ -22,7 +22,7 @@ import {
   type RoundResult,
   withCount,
   withoutAbsence,
-} from './round.ts'
+} from './ack-round.ts'
 import {
   type BundleProgress,
   candidateOf,

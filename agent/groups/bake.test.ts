@@ -1,10 +1,10 @@
 import test from 'ava'
-import { outstandingOf } from '../../actors/vocabulary/counts.ts'
+import { outstandingOf } from '../../actors/domain/counts.ts'
 import { ONE_OFF_MS, UNHEALTHY_MIN_MS } from './bake.ts'
 import { wakeAtMs } from './group-core.ts'
 import type { Registration } from './group-service.ts'
 import { GONE_AFTER_MS } from './process-table.ts'
-import { RECONNECT_MS, RESTART_MS } from './round.ts'
+import { RECONNECT_MS, RESTART_MS } from './ack-round.ts'
 import { APPLY_TIMEOUT_MS, candidate, generation, GroupDriver, process } from './group-driver.test.kit.ts'
 
 const BAKE_MS = 600_000

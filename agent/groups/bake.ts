@@ -1,11 +1,11 @@
 // Tracks how long each process has run a candidate without interruption, and how often it crashed.
 // A policy waits for this evidence, so a crash loop cannot pass a bake by being up at the right moment.
 
-import type { ProcessReport } from '../../actors/vocabulary/report.ts'
+import type { ProcessReport } from '../../actors/domain/report.ts'
 import type { StoredBake } from '../store/group-record.ts'
 import type { Now } from './group-input.ts'
 import { GONE_AFTER_MS } from './process-table.ts'
-import { RECONNECT_MS, RESTART_MS } from './round.ts'
+import { RECONNECT_MS, RESTART_MS } from './ack-round.ts'
 
 /** A process that starts during the bake and exits cleanly within this time is a one-off command. */
 export const ONE_OFF_MS = 5_000

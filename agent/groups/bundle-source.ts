@@ -5,20 +5,20 @@ import {
   mapOfEntry,
   overlayMaps,
   valueInMap,
-} from '../../actors/vocabulary/canonical/canonical-map.ts'
-import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
-import { type Digest, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
-import { KonorError, isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { Generation } from '../../actors/vocabulary/revision.ts'
+} from '../../actors/domain/canonical/canonical-map.ts'
+import { decodeCbor } from '../../actors/domain/canonical/decode-cbor.ts'
+import { type Digest, digestOfBytes } from '../../actors/domain/canonical/digest.ts'
+import { KonorError, isKonorError } from '../../actors/domain/errors/konor-error.ts'
+import type { Generation } from '../../actors/domain/revision.ts'
 import type { CancelTimer, Clock } from '../../runtime/lib/ports/clock.ts'
 import type { Faults } from '../../runtime/lib/ports/fault-points.ts'
 import type { Logger } from '../../runtime/lib/ports/logger.ts'
 import { originOf, type ReceivedDeltas } from '../../runtime/network/links/bundle-delta.ts'
 import type { AgentStore } from '../store/agent-store.ts'
 import { digestOfBundle } from '../store/sealed-files.ts'
-import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
-import { type Entries, ORDER_KEY, withWrittenOrder } from '../../actors/vocabulary/canonical/written-order.ts'
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import { encodeCanonical } from '../../actors/domain/canonical/encode-canonical.ts'
+import { type Entries, ORDER_KEY, withWrittenOrder } from '../../actors/domain/canonical/written-order.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import {
   isSealed,
   maySeal,

@@ -1,5 +1,5 @@
-import { type CommandOrder, compareOrder } from '../../actors/vocabulary/command-order.ts'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { type CommandOrder, compareOrder } from '../../actors/domain/command-order.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { AgentStore, RetryingWriter } from '../store/agent-store.ts'
 
 /** Runs central's commands serially, and rejects those from an older timeline or epoch. */

@@ -1,7 +1,7 @@
 // Counts the crashes of each process name since the agent started, by the same rule as a bake (`bake.ts`).
 // Central reads the counts during a soak, when the revision is committed and no bake runs.
 
-import type { ProcessReport } from '../../actors/vocabulary/report.ts'
+import type { ProcessReport } from '../../actors/domain/report.ts'
 import type { Now } from './group-input.ts'
 import type { Registration } from './group-service.ts'
 import { GONE_AFTER_MS } from './process-table.ts'

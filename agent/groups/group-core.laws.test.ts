@@ -1,7 +1,7 @@
 import { env } from 'node:process'
 import test from 'ava'
 import fc from 'fast-check'
-import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
+import type { Digest } from '../../actors/domain/canonical/digest.ts'
 import { sameGeneration } from '../store/group-record.ts'
 import type { GroupState } from './group-state.ts'
 import { GroupDriver, candidate, generation, process } from './group-driver.test.kit.ts'

@@ -1,4 +1,4 @@
-import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
+import type { Digest } from '../../actors/domain/canonical/digest.ts'
 import { sameGeneration } from '../store/group-record.ts'
 import {
   type Bake,
@@ -32,7 +32,7 @@ import {
 } from './process-table.ts'
 import { reconcile } from './reconcile.ts'
 import { isDiverged, servedState, revisionReportOf } from './group-views.ts'
-import { dueAtMs } from './round.ts'
+import { dueAtMs } from './ack-round.ts'
 import { applyInput } from './apply-input.ts'
 
 export interface GroupStep {

@@ -7,7 +7,7 @@ import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { openAgentStore } from '../store/agent-store.ts'
 import { emptyRecord } from '../store/group-record.ts'
-import { GROUPS_MAX } from './group-cell.ts'
+import { GROUPS_MAX } from './group-runtime.ts'
 import { GroupHost } from './group-host.ts'
 
 test('a node that has left the maximum number of groups can join new ones up to the limit', async t => {

@@ -1,6 +1,6 @@
-import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
-import type { DesiredState } from '../../actors/vocabulary/desired-state.ts'
-import type { Generation } from '../../actors/vocabulary/revision.ts'
+import type { Digest } from '../../actors/domain/canonical/digest.ts'
+import type { DesiredState } from '../../actors/domain/desired-state.ts'
+import type { Generation } from '../../actors/domain/revision.ts'
 import type { CommittedProof, GroupRecord } from '../store/group-record.ts'
 import type { Acknowledgement, GroupEvent, ProgramStatus, Registration } from './group-service.ts'
 

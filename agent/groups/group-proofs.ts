@@ -1,7 +1,7 @@
 // Verifies signed revisions, and derives a desired state from one that a peer supplies.
 
-import type { DesiredState } from '../../actors/vocabulary/desired-state.ts'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { DesiredState } from '../../actors/domain/desired-state.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { verifyCommitted } from '../../runtime/network/links/committed-proof.ts'
 import {
   type CommittedProof,

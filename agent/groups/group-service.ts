@@ -1,5 +1,5 @@
-import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
-import type { Revision } from '../../actors/vocabulary/revision.ts'
+import type { Digest } from '../../actors/domain/canonical/digest.ts'
+import type { Revision } from '../../actors/domain/revision.ts'
 
 /** A group's state as a process sees it: the socket protocol's STATE without the values. */
 export interface ServedState {

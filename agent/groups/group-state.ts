@@ -1,8 +1,8 @@
 // The state of a group on this node, selectors for its next goal, and the draft that a step modifies.
 
-import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
-import type { DesiredState } from '../../actors/vocabulary/desired-state.ts'
-import type { Generation, Revision } from '../../actors/vocabulary/revision.ts'
+import type { Digest } from '../../actors/domain/canonical/digest.ts'
+import type { DesiredState } from '../../actors/domain/desired-state.ts'
+import type { Generation, Revision } from '../../actors/domain/revision.ts'
 import {
   type ActiveGeneration,
   type CommittedProof,
@@ -13,7 +13,7 @@ import {
   refusalOf,
   sameGeneration,
 } from '../store/group-record.ts'
-import type { Absence, AckRound } from './round.ts'
+import type { Absence, AckRound } from './ack-round.ts'
 import { type Bake, storedBake } from './bake.ts'
 import type { BootLoopGuard } from './boot-loop-guard.ts'
 import type { CrashCounts } from './crash-counts.ts'

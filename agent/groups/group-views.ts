@@ -6,7 +6,7 @@ import {
   type ProcessReport,
   type Progress,
   DRIFTED_FILES_MAX,
-} from '../../actors/vocabulary/report.ts'
+} from '../../actors/domain/report.ts'
 import { clipText } from '../../runtime/network/links/clip-text.ts'
 import { LINK_PROGRAMS_MAX, LINK_REASON_LENGTH_MAX } from '../../runtime/network/links/message-bounds.ts'
 import { type Bake, withBakeStatus } from './bake.ts'

@@ -1,6 +1,6 @@
 import test from 'ava'
 import { PINNED_PROCESSES_MAX } from '../store/group-record.ts'
-import { RECONNECT_MS } from './round.ts'
+import { RECONNECT_MS } from './ack-round.ts'
 import { APPLY_TIMEOUT_MS, GroupDriver, candidate, generation, process } from './group-driver.test.kit.ts'
 
 const [one, two, three] = [generation(1), generation(2), generation(3)]

@@ -1,7 +1,7 @@
 import test from 'ava'
 import { LINK_PROGRAMS_MAX, LINK_REASON_LENGTH_MAX } from '../../runtime/network/links/message-bounds.ts'
 import { wakeAtMs } from './group-core.ts'
-import { RECONNECT_MS } from './round.ts'
+import { RECONNECT_MS } from './ack-round.ts'
 import { BOOT_LOOP_CRASHES } from './boot-loop-guard.ts'
 import { GONE_AFTER_MS, FORGET_PROCESS_AFTER_MS, STARTUP_EXITS_MAX } from './process-table.ts'
 import { APPLY_TIMEOUT_MS, GroupDriver, candidate, generation, process } from './group-driver.test.kit.ts'

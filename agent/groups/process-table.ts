@@ -1,8 +1,8 @@
-import type { ProcessReport } from '../../actors/vocabulary/report.ts'
-import type { Revision } from '../../actors/vocabulary/revision.ts'
+import type { ProcessReport } from '../../actors/domain/report.ts'
+import type { Revision } from '../../actors/domain/revision.ts'
 import type { Now } from './group-input.ts'
 import type { ProgramStatus } from './group-service.ts'
-import { clipReason, RECONNECT_MS } from './round.ts'
+import { clipReason, RECONNECT_MS } from './ack-round.ts'
 
 /** A disconnected process is reported as gone after this time. Most restarts are faster. */
 export const GONE_AFTER_MS = 3_000

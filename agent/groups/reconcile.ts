@@ -8,9 +8,9 @@ import {
   sameProof,
   withRefusal,
 } from '../store/group-record.ts'
-import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
-import type { Generation } from '../../actors/vocabulary/revision.ts'
-import { backoffMs } from '../../runtime/lib/ports/backoff.ts'
+import type { Digest } from '../../actors/domain/canonical/digest.ts'
+import type { Generation } from '../../actors/domain/revision.ts'
+import { backoffMs } from '../../runtime/lib/io/backoff.ts'
 import { bakeFailure } from './bake.ts'
 import { loopingProcess } from './boot-loop-guard.ts'
 import {
@@ -25,7 +25,7 @@ import {
   write,
 } from './group-state.ts'
 import { hasInstance, lastOutputOf, rejectionReason, unhealthyProcesses } from './process-table.ts'
-import { type AckRound, clipReason, reopenRound } from './round.ts'
+import { type AckRound, clipReason, reopenRound } from './ack-round.ts'
 import type { ObtainFailure } from './group-input.ts'
 
 const STEPS = [

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { RECONNECT_MS, RESTART_MS } from './round.ts'
+import { RECONNECT_MS, RESTART_MS } from './ack-round.ts'
 import { BOOT_LOOP_CRASHES } from './boot-loop-guard.ts'
 import { OBTAIN_TRIES_MAX } from './reconcile.ts'
 import { APPLY_TIMEOUT_MS, GroupDriver, candidate, generation, process } from './group-driver.test.kit.ts'

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
-import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { digestOf } from '../../actors/domain/canonical/digest.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { type KubeObject, listText } from '../engines/kubernetes/objects.ts'
 import { entriesAsVariables, reservedKeys, variableText, withoutKeys } from '../run/entries-as-environment.ts'
 import { secretReferenceKeys } from '../run/process-variables.ts'

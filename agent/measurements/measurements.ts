@@ -1,5 +1,5 @@
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { meanOfMeasured } from '../../actors/vocabulary/measurement.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
+import { meanOfMeasured } from '../../actors/domain/measurement.ts'
 import { LINK_MEASURED_MEANS_MAX } from '../../runtime/network/links/message-bounds.ts'
 import type { MeasuredMean, MeasuredMessage } from '../../runtime/network/links/protocol.ts'
 import type { CancelTimer, Clock } from '../../runtime/lib/ports/clock.ts'

@@ -1,7 +1,7 @@
 import type { MemberEvent } from '../../runtime/network/gossip/core/step.ts'
 import type { Member } from '../../runtime/network/gossip/core/member.ts'
 import type { MemberRecord } from '../../runtime/network/gossip/core/member-record.ts'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { UdpHostOptions } from '../../runtime/network/gossip/udp/udp-host.ts'
 import { createRecordSigner } from '../../runtime/network/gossip/wire/member-identity.ts'
 import type { GossipHost } from './gossip-host.ts'

@@ -2,7 +2,7 @@
 
 import { createMember, type Member } from '../../runtime/network/gossip/core/member.ts'
 import type { UdpHost, UdpHostOptions } from '../../runtime/network/gossip/udp/udp-host.ts'
-import { KonorError, isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError, isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import { PRESETS } from '../../runtime/network/gossip/core/config.ts'
 import type { MemberEvent } from '../../runtime/network/gossip/core/step.ts'
 import type { MemberIdentity } from '../../runtime/network/gossip/wire/member-identity.ts'

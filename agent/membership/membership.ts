@@ -1,6 +1,6 @@
-import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { encodeCanonical } from '../../actors/domain/canonical/encode-canonical.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { MemberEvent } from '../../runtime/network/gossip/core/step.ts'
 import type { OwnNetwork } from '../../runtime/network/gossip/udp/own-addresses.ts'
 import { UdpHost } from '../../runtime/network/gossip/udp/udp-host.ts'
@@ -9,7 +9,7 @@ import {
   type MemberIdentity,
 } from '../../runtime/network/gossip/wire/member-identity.ts'
 import type { GossipInvitation, Welcome } from '../../runtime/network/links/protocol.ts'
-import { type Backoff, backoffMs } from '../../runtime/lib/ports/backoff.ts'
+import { type Backoff, backoffMs } from '../../runtime/lib/io/backoff.ts'
 import type { CancelTimer, Clock } from '../../runtime/lib/ports/clock.ts'
 import type { Logger } from '../../runtime/lib/ports/logger.ts'
 import type { Random } from '../../runtime/lib/ports/random.ts'

@@ -1,5 +1,5 @@
 import { Gauge, Registry } from 'prom-client'
-import type { ProcessState } from '../../actors/vocabulary/report.ts'
+import type { ProcessState } from '../../actors/domain/report.ts'
 import type { DiskSpace } from '../../runtime/lib/ports/node/node-disk.ts'
 import type { RunningAgent } from '../agent.ts'
 

@@ -1,7 +1,7 @@
 import type { ErrorCode, EvaluationContext, FlagMetadata, JsonValue } from '@openfeature/core'
 import type { FeatureFlag, Flag } from '@openfeature/flagd-core'
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { withCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import { withCanonical } from '../../actors/domain/canonical/encode-canonical.ts'
 import { evaluateRule, type Operation } from './evaluate-rule.ts'
 import { type Fields, isFields, RuleError, coerceToText } from './rule-values.ts'
 

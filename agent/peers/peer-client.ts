@@ -1,5 +1,5 @@
-import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
-import type { Generation } from '../../actors/vocabulary/revision.ts'
+import { digestOfBytes } from '../../actors/domain/canonical/digest.ts'
+import type { Generation } from '../../actors/domain/revision.ts'
 import type { Random } from '../../runtime/lib/ports/random.ts'
 import type { CommittedProof } from '../store/group-record.ts'
 import { streamFailed } from '../../runtime/network/gossip/wire/stream-seal.ts'

@@ -1,13 +1,13 @@
 // The peer protocol: limits, requests, responses and their encryption.
 
 import { createHmac, hkdfSync, timingSafeEqual } from 'node:crypto'
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { decodeCanonical } from '../../actors/vocabulary/canonical/decode-cbor.ts'
-import { type Digest, isDigest } from '../../actors/vocabulary/canonical/digest.ts'
-import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import { decodeCanonical } from '../../actors/domain/canonical/decode-cbor.ts'
+import { type Digest, isDigest } from '../../actors/domain/canonical/digest.ts'
+import { encodeCanonical } from '../../actors/domain/canonical/encode-canonical.ts'
 import type { Random } from '../../runtime/lib/ports/random.ts'
 import { seal, unseal } from '../store/sealed-files.ts'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { LINK_BLOB_BYTES_MAX, LINK_PROOF_BYTES_MAX } from '../../runtime/network/links/message-bounds.ts'
 import type { CommittedProof } from '../store/group-record.ts'
 

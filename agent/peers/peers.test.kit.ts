@@ -1,8 +1,8 @@
 import type { ExecutionContext } from 'ava'
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { type Digest, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
-import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
-import type { Generation } from '../../actors/vocabulary/revision.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import { type Digest, digestOfBytes } from '../../actors/domain/canonical/digest.ts'
+import { encodeCanonical } from '../../actors/domain/canonical/encode-canonical.ts'
+import type { Generation } from '../../actors/domain/revision.ts'
 import {
   type CommittedStatement,
   createCommittedSigner,
@@ -19,7 +19,7 @@ import { GroupHost } from '../groups/group-host.ts'
 import { type AgentStore, openAgentStore } from '../store/agent-store.ts'
 import { type CommittedProof, emptyRecord } from '../store/group-record.ts'
 import { keyPairOfSeed } from '../store/node-keys.ts'
-import { PeerSync } from './peer-last-good.ts'
+import { PeerSync } from './peer-sync.ts'
 import { PEER_REQUEST } from './peer-messages.ts'
 
 const CENTRAL = keyPairOfSeed(new Uint8Array(32).fill(3))

@@ -1,6 +1,6 @@
 import test from 'ava'
 import fc from 'fast-check'
-import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
+import { digestOfBytes } from '../../actors/domain/canonical/digest.ts'
 import { silentLogger } from '../../runtime/lib/ports/logger.ts'
 import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'

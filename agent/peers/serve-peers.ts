@@ -1,5 +1,5 @@
-import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
-import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { Digest } from '../../actors/domain/canonical/digest.ts'
+import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { Logger } from '../../runtime/lib/ports/logger.ts'
 import type { Random } from '../../runtime/lib/ports/random.ts'

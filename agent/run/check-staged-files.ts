@@ -1,6 +1,6 @@
 import { chmod, chown, mkdir, mkdtemp, rm, stat, utimes, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
-import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import { type HookContext, isHookNotRunnable, runHook } from './hook-command.ts'
 import type { RenderedFile } from './rendered-files.ts'
 import { checkFolderPrefix } from './temporary-copies.ts'

@@ -1,5 +1,5 @@
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 
 /** Linux's limit for one `NAME=value` (MAX_ARG_STRLEN, minus its NUL). */
 const VARIABLE_MAX_BYTES = 128 * 1024 - 1

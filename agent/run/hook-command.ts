@@ -1,4 +1,4 @@
-import { KonorError, isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError, isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { OutputMask } from './output-mask.ts'
 import { RunningCommand } from './running-command.ts'

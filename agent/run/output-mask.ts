@@ -1,4 +1,4 @@
-import { type CborValue, isCborMap } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import { type CborValue, isCborMap } from '../../actors/domain/canonical/cbor-value.ts'
 import { HIDDEN, printableFormsOf } from '../../runtime/lib/masking/without-secrets.ts'
 import { maskSecrets, RecentSecrets } from '../sdk/secret-mask.ts'
 import type { Entries } from './entries-as-environment.ts'

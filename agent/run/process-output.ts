@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { isatty } from 'node:tty'
 import { promisify } from 'node:util'
-import { isErrorLine } from '../../actors/vocabulary/reason-excerpt.ts'
+import { isErrorLine } from '../../actors/domain/reason-excerpt.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 
 const execute = promisify(execFile)

@@ -1,4 +1,4 @@
-import { type CborValue, isCborMap } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import { type CborValue, isCborMap } from '../../actors/domain/canonical/cbor-value.ts'
 import {
   type Entries,
   entriesAsEnvironment,

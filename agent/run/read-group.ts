@@ -1,6 +1,6 @@
-import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
-import { inWrittenOrder } from '../../actors/vocabulary/canonical/written-order.ts'
-import { KonorError, isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { decodeCbor } from '../../actors/domain/canonical/decode-cbor.ts'
+import { inWrittenOrder } from '../../actors/domain/canonical/written-order.ts'
+import { KonorError, isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import {
@@ -10,8 +10,8 @@ import {
   openAgentConnection,
 } from '../sdk/agent-connection.ts'
 import { chosenSocketPath, thisSocketHost } from '../socket/default-socket-path.ts'
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { yamlText } from '../../runtime/lib/ports/yaml-text.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import { yamlText } from '../../runtime/lib/text/yaml-text.ts'
 import { valueText } from './entries-as-environment.ts'
 
 export interface ReadGroupOptions {

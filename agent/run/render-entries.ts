@@ -1,7 +1,7 @@
 import { stringify } from 'smol-toml'
-import { yamlText } from '../../runtime/lib/ports/yaml-text.ts'
-import { type CborValue, isCborMap } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { yamlText } from '../../runtime/lib/text/yaml-text.ts'
+import { type CborValue, isCborMap } from '../../actors/domain/canonical/cbor-value.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import {
   type Entries,
   entriesAsVariables,

@@ -1,5 +1,5 @@
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { type CborValue, isCborMap } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
+import { type CborValue, isCborMap } from '../../actors/domain/canonical/cbor-value.ts'
 import { entriesInUse, listKeys, secretReferenceKeys } from './process-variables.ts'
 import { observeGroup } from './read-group.ts'
 import { TemplateRenderer, type TemplateRendererOptions } from './templates/template-renderer.ts'

@@ -1,4 +1,4 @@
-import { backoffMs } from '../../runtime/lib/ports/backoff.ts'
+import { backoffMs } from '../../runtime/lib/io/backoff.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { Random } from '../../runtime/lib/ports/random.ts'
 

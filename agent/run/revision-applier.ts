@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
-import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
 import {

@@ -1,6 +1,6 @@
 import { constants } from 'node:os'
 import { basename } from 'node:path'
-import { KonorError, isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError, isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../runtime/lib/ports/node/node-random.ts'

@@ -1,5 +1,5 @@
 import { constants } from 'node:os'
-import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
 import { DriftMonitor, type DriftOptions } from './drift-monitor.ts'
 import type { Entries } from './entries-as-environment.ts'

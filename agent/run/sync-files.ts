@@ -1,4 +1,4 @@
-import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import { NO_ACK } from '../sdk/client-core.ts'
 import { connectClient, type SocketClient } from '../sdk/connect.ts'

@@ -1,4 +1,4 @@
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Entries } from './entries-as-environment.ts'
 import { OutputMask } from './output-mask.ts'
 import { printRunNote, type RunCommandOptions } from './run-command-options.ts'

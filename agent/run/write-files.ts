@@ -1,7 +1,7 @@
 import { constants } from 'node:fs'
 import { type FileHandle, lstat, open, readFile, rename, rm, stat, unlink } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { type FileAccess, hasAccess } from './file-access.ts'
 import { withTarget } from './file-target.ts'
 import { newCopyName, readyCopyName } from './temporary-copies.ts'

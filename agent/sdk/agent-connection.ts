@@ -1,13 +1,13 @@
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
-import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
-import { errors, type ErrorCode } from '../../actors/vocabulary/errors/index.ts'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import { decodeCbor } from '../../actors/domain/canonical/decode-cbor.ts'
+import { encodeCanonical } from '../../actors/domain/canonical/encode-canonical.ts'
+import { errors, type ErrorCode } from '../../actors/domain/errors/index.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { DialLocal, LocalStream } from '../../runtime/lib/ports/local-stream.ts'
 import { FrameReader, frameOf } from '../socket/frame.ts'
 import { dialUnixSocket } from '../socket/unix-socket.ts'
-import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
+import { digestOfBytes } from '../../actors/domain/canonical/digest.ts'
 
 /** Maximum number of pending requests per connection. */
 export const REQUESTS_WAITING_MAX = 64

@@ -1,6 +1,6 @@
 import test from 'ava'
 import fc from 'fast-check'
-import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
+import { digestOf } from '../../actors/domain/canonical/digest.ts'
 import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
 import type { Change, Snapshot } from './snapshot.ts'
 import { CHANGES_WAITING_MAX, ClientCore, type ProcessOutcome } from './client-core.ts'

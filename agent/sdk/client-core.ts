@@ -1,4 +1,4 @@
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { REASON_LENGTH_MAX } from '../socket/socket-limits.ts'
 import {

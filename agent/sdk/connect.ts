@@ -1,5 +1,5 @@
 import { basename, extname } from 'node:path'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { type Faults, noFaults } from '../../runtime/lib/ports/fault-points.ts'
 import type { DialLocal } from '../../runtime/lib/ports/local-stream.ts'
@@ -18,7 +18,7 @@ import {
 } from './core-client.ts'
 import { type GroupFeedOptions, GroupFeed } from './group-feed.ts'
 import type { KonorClient, SecretResolver } from './konor-client.ts'
-import { MeasurementBuffer } from './measured-feed.ts'
+import { MeasurementBuffer } from './measurement-buffer.ts'
 import type { ProgramStatus } from './process-status.ts'
 import type { ResolvedSecrets } from './resolved-secrets.ts'
 

@@ -1,6 +1,6 @@
 /** The `konorkestra/sdk` package, which reads a process's configuration from the agent on its node. */
-export type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-export { KonorError, isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+export type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+export { KonorError, isKonorError } from '../../actors/domain/errors/konor-error.ts'
 export type { Change, KeyChange } from './snapshot.ts'
 export { type ConnectOptions, connect } from './connect.ts'
 export type {

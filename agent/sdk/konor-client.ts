@@ -1,5 +1,5 @@
 /// <reference lib="esnext.disposable" preserve="true" />
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import type { Change, Snapshot } from './snapshot.ts'
 
 type Widen<T> = T extends string ? string : T extends number ? number : T extends boolean ? boolean : T

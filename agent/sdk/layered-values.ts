@@ -1,6 +1,6 @@
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { sortKeys } from '../../actors/vocabulary/canonical/encode-canonical.ts'
-import type { Entries } from '../../actors/vocabulary/canonical/written-order.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import { sortKeys } from '../../actors/domain/canonical/encode-canonical.ts'
+import type { Entries } from '../../actors/domain/canonical/written-order.ts'
 
 /** Each change copies the overlay, so a larger one is merged into a new base. */
 const MERGE_AFTER_KEYS = 256

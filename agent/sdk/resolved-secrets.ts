@@ -1,8 +1,8 @@
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { isOutage, type ReadProgress, type ReadOptions, readReferences } from './read-references.ts'
 import { maskSecrets } from './secret-mask.ts'
 import type { Snapshot } from './snapshot.ts'
-import { type CborValue, isCborMap } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import { type CborValue, isCborMap } from '../../actors/domain/canonical/cbor-value.ts'
 
 const CACHED_REVISIONS_MAX = 8
 const RETRY_MIN_MS = 500

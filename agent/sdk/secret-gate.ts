@@ -1,4 +1,4 @@
-import type { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { type ClientCore, truncateReason, type ProcessOutcome } from './client-core.ts'
 import type { ResolvedSecrets } from './resolved-secrets.ts'
 import { withStaleSince, type Snapshot } from './snapshot.ts'

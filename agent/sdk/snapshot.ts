@@ -1,6 +1,6 @@
 import { inspect, isDeepStrictEqual } from 'node:util'
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import { digestOf } from '../../actors/domain/canonical/digest.ts'
 import { LayeredValues } from './layered-values.ts'
 
 /** The entries of a group, untyped or typed by `Config`. Any entry may be missing. */

@@ -1,10 +1,10 @@
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import { digestOf } from '../../actors/domain/canonical/digest.ts'
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import { ClientCore, type ProcessOutcome } from './client-core.ts'
 import { coreMembers, unhealthyReason, warnOfReport, warnOfType } from './core-client.ts'
 import type { KonorClient } from './konor-client.ts'
-import { whyInvalidMeasurement } from './measured-feed.ts'
+import { whyInvalidMeasurement } from './measurement-buffer.ts'
 import type { Snapshot, ValuesOf } from './snapshot.ts'
 
 const GROUP = 'test'

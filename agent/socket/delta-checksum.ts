@@ -1,7 +1,7 @@
 // The checksum with which a client verifies a delta without hashing the whole bundle.
 
 import { hash } from 'node:crypto'
-import type { Delta } from '../../actors/vocabulary/canonical/byte-delta.ts'
+import type { Delta } from '../../actors/domain/canonical/byte-delta.ts'
 
 /** One step of a delta. `skipped` is a view of the base that starts at `offset`. */
 export interface Splice {

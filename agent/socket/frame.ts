@@ -1,4 +1,4 @@
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 
 /** The 4-byte big-endian length before each CBOR map. */
 export const FRAME_HEADER_BYTES = 4

@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import test from 'ava'
-import { errors } from '../../actors/vocabulary/errors/index.ts'
-import { socketErrors } from '../../actors/vocabulary/errors/socket.ts'
+import { errors } from '../../actors/domain/errors/index.ts'
+import { socketErrors } from '../../actors/domain/errors/socket.ts'
 import * as limits from './socket-limits.ts'
 import { goldenFrames, renderGoldenFrames } from './golden-frames.test.kit.ts'
 

@@ -1,7 +1,7 @@
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { type Digest, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
-import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import { type Digest, digestOfBytes } from '../../actors/domain/canonical/digest.ts'
+import { encodeCanonical } from '../../actors/domain/canonical/encode-canonical.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import type {
   Acknowledgement,

@@ -1,7 +1,7 @@
 import { type Socket, connect } from 'node:net'
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
-import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import { decodeCbor } from '../../actors/domain/canonical/decode-cbor.ts'
+import { encodeCanonical } from '../../actors/domain/canonical/encode-canonical.ts'
 import { FrameReader, frameOf } from './frame.ts'
 
 type Fields = Readonly<Record<string, CborValue>>

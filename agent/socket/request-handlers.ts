@@ -1,9 +1,9 @@
 // Responses to `get`, `snapshot` and `report`, and their errors.
 
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { encodeAsWritten, encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { isMetricName } from '../../actors/vocabulary/measurement.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import { encodeAsWritten, encodeCanonical } from '../../actors/domain/canonical/encode-canonical.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
+import { isMetricName } from '../../actors/domain/measurement.ts'
 import { FRAME_BODY_MAX_BYTES } from './frame.ts'
 import type { SessionContext } from './session-context.ts'
 import type { RequestId, SocketRequest } from './socket-messages.ts'

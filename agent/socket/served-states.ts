@@ -1,11 +1,11 @@
 // The generations that are served to processes, and their encoding in frames.
 
-import { type Digest, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
-import { encodeAsWritten, encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
+import { type Digest, digestOfBytes } from '../../actors/domain/canonical/digest.ts'
+import { encodeAsWritten, encodeCanonical } from '../../actors/domain/canonical/encode-canonical.ts'
 import type { GroupEvent, GroupService, ServedState } from '../groups/group-service.ts'
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
-import { type Entries, inWrittenOrder, ORDER_KEY } from '../../actors/vocabulary/canonical/written-order.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import { decodeCbor } from '../../actors/domain/canonical/decode-cbor.ts'
+import { type Entries, inWrittenOrder, ORDER_KEY } from '../../actors/domain/canonical/written-order.ts'
 
 /**
  * Activations per group whose revision and digest are retained: the candidate, the active, the previous and one spare.

@@ -1,6 +1,6 @@
-import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
-import type { ErrorCode } from '../../actors/vocabulary/errors/index.ts'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { encodeCanonical } from '../../actors/domain/canonical/encode-canonical.ts'
+import type { ErrorCode } from '../../actors/domain/errors/index.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { GroupEvent, PendingAck, Registration } from '../groups/group-service.ts'
 import {
   handleGet,

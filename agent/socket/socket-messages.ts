@@ -1,7 +1,7 @@
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { DRIFTED_FILES_MAX, DRIFTED_PATH_LENGTH_MAX } from '../../actors/vocabulary/report.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import { decodeCbor } from '../../actors/domain/canonical/decode-cbor.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
+import { DRIFTED_FILES_MAX, DRIFTED_PATH_LENGTH_MAX } from '../../actors/domain/report.ts'
 import type { ProgramStatus } from '../groups/group-service.ts'
 import { REASON_LENGTH_MAX } from './socket-limits.ts'
 

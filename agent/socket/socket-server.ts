@@ -1,4 +1,4 @@
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { Faults } from '../../runtime/lib/ports/fault-points.ts'
 import type { ListenLocal, LocalStream } from '../../runtime/lib/ports/local-stream.ts'

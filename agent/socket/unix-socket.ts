@@ -1,7 +1,7 @@
 import { chmodSync, chownSync, lstatSync, mkdirSync, renameSync, type Stats, unlinkSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { dirname } from 'node:path'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { DialLocal, ListenLocal } from '../../runtime/lib/ports/local-stream.ts'
 import { defaultSocketPath, thisSocketHost } from './default-socket-path.ts'
 

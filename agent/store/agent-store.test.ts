@@ -3,7 +3,7 @@ import { chmod, mkdtemp, readFile, readdir, rm, stat, writeFile } from 'node:fs/
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
-import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
+import { digestOfBytes } from '../../actors/domain/canonical/digest.ts'
 import type { Disk } from '../../runtime/lib/ports/disk.ts'
 import { nodeDisk } from '../../runtime/lib/ports/node/node-disk.ts'
 import type { Random } from '../../runtime/lib/ports/random.ts'

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
-import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
-import { KonorError, isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { Digest } from '../../actors/domain/canonical/digest.ts'
+import { KonorError, isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { KeyPair } from '../../runtime/network/links/link.ts'
 import type { Disk } from '../../runtime/lib/ports/disk.ts'
 import type { Random } from '../../runtime/lib/ports/random.ts'

@@ -1,4 +1,4 @@
-import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
+import type { Digest } from '../../actors/domain/canonical/digest.ts'
 import type { BundleDelta } from '../../runtime/network/links/bundle-delta.ts'
 
 const DIGEST_BYTES = 32

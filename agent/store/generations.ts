@@ -1,5 +1,5 @@
-import { type Digest, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
-import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { type Digest, digestOfBytes } from '../../actors/domain/canonical/digest.ts'
+import { isKonorError, KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { applySteps, type BundleDelta } from '../../runtime/network/links/bundle-delta.ts'
 import { DeltaLog } from './delta-log.ts'
 import { type Inlined, inlinedBytes } from './node-state.ts'

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
+import { digestOf } from '../../actors/domain/canonical/digest.ts'
 import { emptyRecord, generationsOf, type HeldGeneration } from './group-record.ts'
 
 test('generations needed for a restart or a fallback are retained even if no longer desired', t => {

@@ -1,6 +1,6 @@
-import type { BakeRules } from '../../actors/vocabulary/desired-state.ts'
-import type { ProcessReport } from '../../actors/vocabulary/report.ts'
-import type { Generation, Revision } from '../../actors/vocabulary/revision.ts'
+import type { BakeRules } from '../../actors/domain/desired-state.ts'
+import type { ProcessReport } from '../../actors/domain/report.ts'
+import type { Generation, Revision } from '../../actors/domain/revision.ts'
 
 /**
  * A generation with the timeline that announced it. A restored central starts a new timeline and may reuse a revision

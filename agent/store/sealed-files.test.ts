@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import test from 'ava'
 import fc from 'fast-check'
-import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
+import { digestOfBytes } from '../../actors/domain/canonical/digest.ts'
 import type { Disk } from '../../runtime/lib/ports/disk.ts'
 import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { Random } from '../../runtime/lib/ports/random.ts'

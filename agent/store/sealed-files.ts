@@ -2,10 +2,10 @@
 
 import { join } from 'node:path'
 import { createCipheriv, createDecipheriv, createHash } from 'node:crypto'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Disk } from '../../runtime/lib/ports/disk.ts'
 import type { Random } from '../../runtime/lib/ports/random.ts'
-import { type Digest, digestOfBytes, isDigest } from '../../actors/vocabulary/canonical/digest.ts'
+import { type Digest, digestOfBytes, isDigest } from '../../actors/domain/canonical/digest.ts'
 import { maySeal } from '../../runtime/lib/sealing/sealed-value.ts'
 import {
   type VersionedState,

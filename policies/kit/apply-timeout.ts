@@ -1,5 +1,5 @@
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { durationMs, parseDuration } from '../../actors/vocabulary/duration.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import { durationMs, parseDuration } from '../../actors/domain/duration.ts'
 import { PROCESS_TIMEOUTS } from './option-schemas.ts'
 
 /** The options that limit a policy's wait for a node. The first that is set and not zero applies. */

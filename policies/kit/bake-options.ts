@@ -1,8 +1,8 @@
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { operandsOf, transitionsIn, typeOf } from '../../actors/vocabulary/statechart-parts.ts'
-import type { NamedRef, StateConfig } from '../../actors/vocabulary/statechart.ts'
-import type { BakeRules } from '../../actors/vocabulary/desired-state.ts'
-import { durationMs, isDuration } from '../../actors/vocabulary/duration.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import { operandsOf, transitionsIn, typeOf } from '../../actors/domain/statechart-parts.ts'
+import type { NamedRef, StateConfig } from '../../actors/domain/statechart.ts'
+import type { BakeRules } from '../../actors/domain/desired-state.ts'
+import { durationMs, isDuration } from '../../actors/domain/duration.ts'
 
 /** The options that agents use to evaluate processes during a bake. */
 

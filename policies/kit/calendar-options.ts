@@ -1,4 +1,4 @@
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import type { OptionProblem } from '../vocabulary/policy-definition.ts'
 
 const zone = { type: 'string', description: 'as `Europe/Berlin`' } as const

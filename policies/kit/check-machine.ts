@@ -1,7 +1,7 @@
-import { ROOT_TARGET } from '../../actors/vocabulary/statechart-parts.ts'
-import type { StateConfig } from '../../actors/vocabulary/statechart.ts'
-import { isDuration } from '../../actors/vocabulary/duration.ts'
-import { ACTION_DESCRIPTIONS, GUARD_DESCRIPTIONS, type Description } from '../vocabulary/meanings.ts'
+import { ROOT_TARGET } from '../../actors/domain/statechart-parts.ts'
+import type { StateConfig } from '../../actors/domain/statechart.ts'
+import { isDuration } from '../../actors/domain/duration.ts'
+import { ACTION_DESCRIPTIONS, GUARD_DESCRIPTIONS, type Description } from '../vocabulary/descriptions.ts'
 import { BAKE_TIMEOUT_PARTS, bakeRulesOf, MAX_RESTARTS_DEFAULT, MAX_RESTARTS_MAX } from './bake-options.ts'
 import { type Fields, idsIn, isFields, type Path, plainMachine, writtenPath } from './plain-machine.ts'
 

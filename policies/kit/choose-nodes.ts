@@ -1,6 +1,6 @@
-import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
-import type { Amount, Cohort, WaveSize } from '../../actors/vocabulary/cohort.ts'
-import type { ProcessPresence } from '../../actors/vocabulary/counts.ts'
+import { digestOfBytes } from '../../actors/domain/canonical/digest.ts'
+import type { Amount, Cohort, WaveSize } from '../../actors/domain/cohort.ts'
+import type { ProcessPresence } from '../../actors/domain/counts.ts'
 
 /** The fields of a node that cohort selection uses. */
 export interface EligibleNode {

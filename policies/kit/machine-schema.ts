@@ -1,5 +1,5 @@
-import { DURATION_PATTERN } from '../../actors/vocabulary/duration.ts'
-import { ACTION_DESCRIPTIONS, GUARD_DESCRIPTIONS, type Description } from '../vocabulary/meanings.ts'
+import { DURATION_PATTERN } from '../../actors/domain/duration.ts'
+import { ACTION_DESCRIPTIONS, GUARD_DESCRIPTIONS, type Description } from '../vocabulary/descriptions.ts'
 import { POLICY_EVENTS } from './check-machine.ts'
 import { IGNORED_MACHINE_FIELDS, IGNORED_STATE_FIELDS, IGNORED_TRANSITION_FIELDS } from './plain-machine.ts'
 

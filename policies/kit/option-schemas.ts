@@ -1,4 +1,4 @@
-import { DURATION_PATTERN, ZERO_DURATION_PATTERN } from '../../actors/vocabulary/duration.ts'
+import { DURATION_PATTERN, ZERO_DURATION_PATTERN } from '../../actors/domain/duration.ts'
 
 /** JSON Schemas of options that several policies share. */
 

@@ -1,5 +1,5 @@
-import { childPath, ROOT_TARGET, targetText } from '../../actors/vocabulary/statechart-parts.ts'
-import { durationMs, isDuration } from '../../actors/vocabulary/duration.ts'
+import { childPath, ROOT_TARGET, targetText } from '../../actors/domain/statechart-parts.ts'
+import { durationMs, isDuration } from '../../actors/domain/duration.ts'
 
 export type Fields = Readonly<Record<string, unknown>>
 /** A path from the root of a statechart. */

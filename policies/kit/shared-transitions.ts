@@ -1,9 +1,4 @@
-import type {
-  NamedRef,
-  StateConfig,
-  TransitionConfig,
-  Transitions,
-} from '../../actors/vocabulary/statechart.ts'
+import type { NamedRef, StateConfig, TransitionConfig, Transitions } from '../../actors/domain/statechart.ts'
 import type { ChecksVerdict } from '../vocabulary/context.ts'
 import type { PolicyNames } from '../vocabulary/policy-definition.ts'
 import { ON_TIMEOUT } from './option-schemas.ts'

@@ -1,6 +1,6 @@
-import { operandsOf, ROOT_TARGET, typeOf } from '../../actors/vocabulary/statechart-parts.ts'
-import type { NamedRef, StateConfig, TransitionConfig } from '../../actors/vocabulary/statechart.ts'
-import { durationMs, isDuration } from '../../actors/vocabulary/duration.ts'
+import { operandsOf, ROOT_TARGET, typeOf } from '../../actors/domain/statechart-parts.ts'
+import type { NamedRef, StateConfig, TransitionConfig } from '../../actors/domain/statechart.ts'
+import { durationMs, isDuration } from '../../actors/domain/duration.ts'
 import type { Fields } from './plain-machine.ts'
 
 const WIDTH = 100

@@ -1,7 +1,7 @@
-import type { Address } from '../../actors/vocabulary/address.ts'
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import type { Counts } from '../../actors/vocabulary/counts.ts'
-import type { Revision } from '../../actors/vocabulary/revision.ts'
+import type { Address } from '../../actors/domain/address.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import type { Counts } from '../../actors/domain/counts.ts'
+import type { Revision } from '../../actors/domain/revision.ts'
 
 /** The inputs of a policy's decisions: its options, the latest counts and the results of its requests. */
 export interface PolicyContext {
@@ -66,7 +66,7 @@ export type PolicyEvent =
   | { readonly type: 'PROMOTE' }
   | { readonly type: 'ABORT' }
 
-declare module '../../actors/vocabulary/instruction.ts' {
+declare module '../../actors/domain/instruction.ts' {
   interface Events {
     readonly 'policy-run': PolicyEvent
   }

@@ -1,6 +1,6 @@
 import test from 'ava'
 import fc from 'fast-check'
-import { appliedOf, type Counts, NO_COUNTS } from '../../actors/vocabulary/counts.ts'
+import { appliedOf, type Counts, NO_COUNTS } from '../../actors/domain/counts.ts'
 import type { PolicyContext } from './context.ts'
 import { requiredNodeCount, policyGuards } from './guards.ts'
 

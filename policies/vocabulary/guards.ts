@@ -4,9 +4,9 @@ import {
   denominatorOf,
   failedOf,
   countHavingRevision,
-} from '../../actors/vocabulary/counts.ts'
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import type { NamedRef } from '../../actors/vocabulary/statechart.ts'
+} from '../../actors/domain/counts.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import type { NamedRef } from '../../actors/domain/statechart.ts'
 import type { PolicyContext, ChecksVerdict } from './context.ts'
 
 /** The guards available to policies. They depend only on the options and the latest facts. */

@@ -1,14 +1,8 @@
-import { policyRunAddress, rolloutAddress } from '../../actors/vocabulary/addresses.ts'
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import type { WaveSize } from '../../actors/vocabulary/cohort.ts'
-import { durationMs, isDuration } from '../../actors/vocabulary/duration.ts'
-import {
-  emit,
-  type EventOf,
-  type Instruction,
-  type Stamp,
-  send,
-} from '../../actors/vocabulary/instruction.ts'
+import { policyRunAddress, rolloutAddress } from '../../actors/domain/addresses.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import type { WaveSize } from '../../actors/domain/cohort.ts'
+import { durationMs, isDuration } from '../../actors/domain/duration.ts'
+import { emit, type EventOf, type Instruction, type Stamp, send } from '../../actors/domain/instruction.ts'
 import type { PolicyContext } from './context.ts'
 
 type TriggerEvent = { readonly expectsReply?: boolean; readonly at: Stamp }

@@ -1,5 +1,5 @@
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import type { StateConfig } from '../../actors/vocabulary/statechart.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import type { StateConfig } from '../../actors/domain/statechart.ts'
 import type { PolicyEvent } from './context.ts'
 import type { policyGuards } from './guards.ts'
 import type { policyIntents } from './intents.ts'

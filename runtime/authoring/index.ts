@@ -2,8 +2,8 @@
  * The `konorkestra/policy` package: write policies in TypeScript, then model-check them and run their scenarios in
  * unit tests.
  */
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { TypedMachine } from '../../policies/kit/typed-machine.ts'
 import type { Scenario } from '../../policies/vocabulary/policy-definition.ts'
 import type { PolicyVerdict } from '../core/contract/verdict-views.ts'

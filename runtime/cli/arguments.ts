@@ -1,5 +1,5 @@
-import { KonorError, type KonorErrorOptions } from '../../actors/vocabulary/errors/konor-error.ts'
-import { isPath } from '../../actors/vocabulary/names.ts'
+import { KonorError, type KonorErrorOptions } from '../../actors/domain/errors/konor-error.ts'
+import { isPath } from '../../actors/domain/names.ts'
 
 export function usageError(message: string, options?: KonorErrorOptions): KonorError {
   return new KonorError('KONOR_CLI_USAGE', message, options)

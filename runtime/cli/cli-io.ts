@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import process from 'node:process'
 import { constants } from 'node:os'
-import { printableText } from '../lib/ports/printable-text.ts'
+import { printableText } from '../lib/text/printable-text.ts'
 import type { Settings } from './settings/resolve-settings.ts'
 
 export type Style = 'red' | 'green' | 'yellow' | 'cyan' | 'dim' | 'bold'

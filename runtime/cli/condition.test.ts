@@ -1,5 +1,5 @@
 import test from 'ava'
-import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
+import { digestOfBytes } from '../../actors/domain/canonical/digest.ts'
 import type { GroupView, RevisionView } from '../core/contract/views.ts'
 import { conditionOf } from './condition.ts'
 

@@ -1,6 +1,6 @@
 import type { DeploymentView } from '../core/contract/deployment-views.ts'
 import type { GroupView, JobView, NodeView } from '../core/contract/views.ts'
-import { isFullyRolledOut } from '../core/kinds/group/spread.ts'
+import { isFullyRolledOut } from '../core/kinds/group/revision-progress.ts'
 import type { UpgradeView } from '../core/contract/upgrade-views.ts'
 import { displayName } from '../core/contract/display-name.ts'
 import { DEPLOYMENT_STATES, isInDesiredState } from '../core/contract/deployment-states.ts'

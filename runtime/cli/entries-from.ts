@@ -1,8 +1,8 @@
 // Replaces `spec.entriesFrom` with the entries that it names, so that central receives ordinary manifests.
 import { realpathSync, statSync } from 'node:fs'
 import { basename, dirname, isAbsolute, join } from 'node:path'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { unreadableFile } from '../../actors/vocabulary/errors/unreadable-file.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
+import { unreadableFile } from '../../actors/domain/errors/unreadable-file.ts'
 import { type EntriesSource, entriesFromProblems } from '../core/kinds/configset/entries-from.ts'
 import { checkEntries } from '../core/manifest/check-entries.ts'
 import type { DocumentKind } from '../core/manifest/document-kind.ts'

@@ -1,4 +1,4 @@
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { DeploymentView } from '../core/contract/deployment-views.ts'
 import { isInDesiredState } from '../core/contract/deployment-states.ts'
 import { withInterruptHint } from './cli-io.ts'

@@ -1,6 +1,6 @@
 import test from 'ava'
-import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
-import type { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { digestOfBytes } from '../../actors/domain/canonical/digest.ts'
+import type { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { GroupView, RevisionView } from '../core/contract/views.ts'
 import type { CliIo } from './cli-io.ts'
 import { followRollout } from './follow-rollout.ts'

@@ -1,4 +1,4 @@
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { UpgradeView } from '../core/contract/upgrade-views.ts'
 import type { Column } from '../core/kinds/column.ts'
 import { withInterruptHint } from './cli-io.ts'

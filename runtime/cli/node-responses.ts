@@ -1,4 +1,4 @@
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { GroupNodeView, GroupView, JobView } from '../core/contract/views.ts'
 import { nodeClock } from '../lib/ports/node/node-clock.ts'
 import { type Client, retryingClient } from './client/client.ts'

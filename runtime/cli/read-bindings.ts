@@ -1,5 +1,5 @@
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { isName } from '../../actors/vocabulary/names.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
+import { isName } from '../../actors/domain/names.ts'
 import { type Binding, ORIGINAL_NAME_LENGTH_MAX, originalName } from '../../agent/kube-sync/copies.ts'
 import { didYouMean } from '../core/manifest/nearest-name.ts'
 import { isMap, isNode, isSeq, LineCounter, parseDocument } from 'yaml'

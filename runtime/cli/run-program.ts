@@ -1,7 +1,7 @@
 import process from 'node:process'
 import { type Command, CommanderError } from 'commander'
-import { visibleText } from '../lib/ports/printable-text.ts'
-import { type ErrorDetail, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { visibleText } from '../lib/text/printable-text.ts'
+import { type ErrorDetail, KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { RemoteError } from '../client/remote-error.ts'
 import { singleLine } from './client/free-text.ts'
 

@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { readValues } from './formats/read-values.ts'
 import { readText, readSingleValue } from './text-file.ts'

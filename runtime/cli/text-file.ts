@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer'
 import { readFileSync, statSync } from 'node:fs'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { unreadableFile } from '../../actors/vocabulary/errors/unreadable-file.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
+import { unreadableFile } from '../../actors/domain/errors/unreadable-file.ts'
 import { compressionOf, decodeText, EncodingError } from '../core/manifest/decode-text.ts'
 
 /**

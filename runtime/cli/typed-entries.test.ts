@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import test from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
-import type { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { keysFromFiles, lostNumber, typedEntries, typedValue } from './typed-entries.ts'
 
 test('a value is a number only if it round-trips to the same text', t => {

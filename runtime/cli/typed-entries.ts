@@ -1,4 +1,4 @@
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { inferValue } from '../core/manifest/infer-value.ts'
 import { isFlagEntry } from '../core/manifest/flags/flag.ts'
 import { readText } from './text-file.ts'

@@ -1,5 +1,5 @@
-import type { ErrorCode } from '../../actors/vocabulary/errors/index.ts'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { ErrorCode } from '../../actors/domain/errors/index.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Job, Problem } from './api.generated.ts'
 import { RemoteError } from './remote-error.ts'
 

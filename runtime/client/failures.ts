@@ -1,4 +1,4 @@
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { PROBLEM_MEDIA_TYPE } from '../core/contract/problem.ts'
 import type { Problem } from '../core/contract/problem-views.ts'
 import { RemoteError } from './remote-error.ts'

@@ -1,4 +1,4 @@
-import { parseDuration } from '../../actors/vocabulary/duration.ts'
+import { parseDuration } from '../../actors/domain/duration.ts'
 import { chunksOf, readEventStream, SILENCE_MS_MAX, type StreamedEvent } from './event-stream.ts'
 import type { RequestSpec, Requester } from './requester.ts'
 import { backoffMs, isRetryable, pause } from './retry-rules.ts'

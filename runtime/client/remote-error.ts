@@ -1,5 +1,5 @@
-import { errors } from '../../actors/vocabulary/errors/index.ts'
-import type { ErrorDetail } from '../../actors/vocabulary/errors/konor-error.ts'
+import { errors } from '../../actors/domain/errors/index.ts'
+import type { ErrorDetail } from '../../actors/domain/errors/konor-error.ts'
 import type { Problem } from '../core/contract/problem-views.ts'
 
 /** A problem document from central. Its code may be newer than this client. */

@@ -1,4 +1,4 @@
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { hasEnded, isCausedBy } from '../core/contract/job-end.ts'
 import type { Clock } from '../lib/ports/clock.ts'
 import type { Job, Operations } from './api.generated.ts'

@@ -1,5 +1,5 @@
-import { digestOfBytes, isDigest } from '../../actors/vocabulary/canonical/digest.ts'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { digestOfBytes, isDigest } from '../../actors/domain/canonical/digest.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import {
   APPEND_BYTES_MAX,
   APPEND_RECORDS_MAX,

@@ -1,6 +1,6 @@
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { unlessMissing } from '../lib/ports/system-error.ts'
+import { unlessMissing } from '../lib/io/system-error.ts'
 import type { JournalRecord } from './journal.ts'
 import { LIVE_RECORDS_MIN } from './retention.ts'
 import {

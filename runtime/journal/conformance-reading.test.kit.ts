@@ -1,5 +1,5 @@
 import type { SerialFn, TestFn } from 'ava'
-import { type Digest, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
+import { type Digest, digestOfBytes } from '../../actors/domain/canonical/digest.ts'
 import { CHECKPOINTS_KEPT_MAX } from './journal.ts'
 import type { MakeJournal } from './journal-harness.test.kit.ts'
 import { fillJournal, readAll, sampleBlob, sampleDraft } from './sample-records.test.kit.ts'

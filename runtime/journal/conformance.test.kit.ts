@@ -1,7 +1,7 @@
 import type { ExecutionContext, SerialFn, TestFn } from 'ava'
-import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
-import type { ErrorCode } from '../../actors/vocabulary/errors/index.ts'
-import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { digestOfBytes } from '../../actors/domain/canonical/digest.ts'
+import type { ErrorCode } from '../../actors/domain/errors/index.ts'
+import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import {
   APPEND_BYTES_MAX,
   APPEND_RECORDS_MAX,

@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from 'ava'
-import { digestOfBytes, isDigest } from '../../actors/vocabulary/canonical/digest.ts'
+import { digestOfBytes, isDigest } from '../../actors/domain/canonical/digest.ts'
 import { collectBlobs, sqliteHistory } from './sqlite-history.ts'
 import { type CopyableJournal, copyJournal, type CopySource } from './copy-journal.ts'
 import { appendWithBlobs, checkpointWithBlobs, dropHistory } from './history-conformance.test.kit.ts'

@@ -1,5 +1,5 @@
-import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
-import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { Digest } from '../../actors/domain/canonical/digest.ts'
+import { isKonorError, KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { corruptJournal } from './journal-errors.ts'
 import type { Blob, Checkpoint, Journal, JournalHead, JournalRecord, RecordDraft } from './journal.ts'
 import { anchorMissing, compacted } from './retention.ts'

@@ -1,7 +1,7 @@
 import { writeFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
-import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import { smallDisk, testWithSmallDisk } from '../../simulations/kit/small-disk.test.kit.ts'
 import { throwsCode } from './throws-code.test.kit.ts'
 import { fillJournal, readAll, sampleBlob, sampleDraft } from './sample-records.test.kit.ts'

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
+import { encodeCanonical } from '../../actors/domain/canonical/encode-canonical.ts'
 import { exportJournal } from './export-journal.ts'
 import { MemoryJournal } from './memory-journal.ts'
 import { fillJournal, sampleDraft } from './sample-records.test.kit.ts'

@@ -1,7 +1,7 @@
-import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
-import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { decodeCbor } from '../../actors/domain/canonical/decode-cbor.ts'
+import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Journal, JournalRecord } from './journal.ts'
-import { type Json, toJson } from './json-of.ts'
+import { type Json, toJson } from './to-json.ts'
 
 /**
  * Exports records `fromSeq` to `toSeq` as JSON lines. Each object has the fields of `JournalRecord`, a human-readable

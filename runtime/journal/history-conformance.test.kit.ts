@@ -1,6 +1,6 @@
 import type { ExecutionContext } from 'ava'
-import { type Digest, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
-import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
+import { type Digest, digestOfBytes } from '../../actors/domain/canonical/digest.ts'
+import { encodeCanonical } from '../../actors/domain/canonical/encode-canonical.ts'
 import type { Blob, Journal } from './journal.ts'
 import { cutSeqFor, type History, LIVE_RECORDS_MIN, sweepBlobs } from './retention.ts'
 import { fillJournal, readAll, sampleBlob, sampleDraft, sampleVersions } from './sample-records.test.kit.ts'

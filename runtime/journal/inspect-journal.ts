@@ -1,5 +1,5 @@
-import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import { closeAfter } from '../lib/ports/close-after.ts'
+import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
+import { closeAfter } from '../lib/io/close-after.ts'
 import { journalPaths } from './journal-paths.ts'
 import { SqliteJournal } from './sqlite-journal.ts'
 import { requestSnapshot } from './sqlite/snapshot-socket.ts'

@@ -1,5 +1,5 @@
-import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { Digest } from '../../actors/domain/canonical/digest.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 
 /** Creates the error for stored data that is missing or does not match its hash. */
 export function corruptJournal(

@@ -1,4 +1,4 @@
-import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
+import type { Digest } from '../../actors/domain/canonical/digest.ts'
 
 /**
  * A stored journal record. `payload` is the canonical CBOR of a batch of inputs. `outputs` is the canonical CBOR of

@@ -1,4 +1,4 @@
-import { type Digest, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
+import { type Digest, digestOfBytes } from '../../actors/domain/canonical/digest.ts'
 import { type Faults, noFaults } from '../lib/ports/fault-points.ts'
 import { checkAppend, checkCheckpoint, conflict } from './check-append.ts'
 import { corruptJournal, damagedBlob, closedJournal } from './journal-errors.ts'

@@ -1,4 +1,4 @@
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { closedJournal } from './journal-errors.ts'
 
 /** Maximum number of queued operations. Further ones fail with `KONOR_JOURNAL_BUSY`. */

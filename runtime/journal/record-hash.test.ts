@@ -1,6 +1,6 @@
 import test from 'ava'
 import { assert, constantFrom, integer, nat, property } from 'fast-check'
-import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
+import { encodeCanonical } from '../../actors/domain/canonical/encode-canonical.ts'
 import type { JournalRecord } from './journal.ts'
 import { chainRecords, GENESIS, linkProblem, recordHash } from './record-hash.ts'
 import { sampleDraft, sampleDrafts } from './sample-records.test.kit.ts'

@@ -1,5 +1,5 @@
-import { type Digest, digestOf, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { type Digest, digestOf, digestOfBytes } from '../../actors/domain/canonical/digest.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { damagedJournal } from './journal-errors.ts'
 import type { JournalRecord, RecordDraft, JournalHead } from './journal.ts'
 

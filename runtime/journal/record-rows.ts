@@ -1,5 +1,5 @@
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { isDigest } from '../../actors/vocabulary/canonical/digest.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import { isDigest } from '../../actors/domain/canonical/digest.ts'
 import type { JournalHead, JournalRecord } from './journal.ts'
 
 /** Converts records to the rows of archive files and stream messages, omitting the fields that the chain implies. */

@@ -1,7 +1,7 @@
 import { constants } from 'node:fs'
 import { copyFile, mkdir, readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Clock } from '../lib/ports/clock.ts'
 import type { Random } from '../lib/ports/random.ts'
 import { corruptJournal } from './journal-errors.ts'

@@ -1,7 +1,7 @@
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import { decodeVerified } from '../lib/decode-verified.ts'
-import { type Digest, isDigest } from '../../actors/vocabulary/canonical/digest.ts'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { type Digest, isDigest } from '../../actors/domain/canonical/digest.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { damagedJournal } from './journal-errors.ts'
 import { APPEND_RECORDS_MAX, CHECKPOINTS_KEPT_MAX, type Journal } from './journal.ts'
 

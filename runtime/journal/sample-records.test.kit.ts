@@ -1,5 +1,5 @@
-import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
-import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
+import { encodeCanonical } from '../../actors/domain/canonical/encode-canonical.ts'
+import { digestOfBytes } from '../../actors/domain/canonical/digest.ts'
 import { SeededRandom } from '../lib/ports/seeded-random.ts'
 import type { Blob, Journal, JournalHead, JournalRecord, RecordDraft } from './journal.ts'
 

@@ -1,4 +1,4 @@
-import type { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Journal, JournalRecord } from './journal.ts'
 
 /**

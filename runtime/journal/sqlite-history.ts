@@ -1,4 +1,4 @@
-import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
+import type { Digest } from '../../actors/domain/canonical/digest.ts'
 import { compactJournal } from './compact.ts'
 import type { History, SweepResult } from './retention.ts'
 import type { SqliteJournal } from './sqlite-journal.ts'

@@ -1,6 +1,6 @@
 import { dirname } from 'node:path'
-import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
-import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { Digest } from '../../actors/domain/canonical/digest.ts'
+import { isKonorError, KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { type Faults, noFaults } from '../lib/ports/fault-points.ts'
 import { checkAppend, checkCheckpoint, invalid } from './check-append.ts'
 import { type CopyableJournal, unfinishedCopy } from './copy-journal.ts'

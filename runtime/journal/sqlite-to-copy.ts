@@ -1,4 +1,4 @@
-import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
+import type { Digest } from '../../actors/domain/canonical/digest.ts'
 import type { CopySource } from './copy-journal.ts'
 import { SqliteJournal } from './sqlite-journal.ts'
 import { digestIn, numberIn } from './sqlite/connection.ts'

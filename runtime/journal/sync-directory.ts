@@ -1,5 +1,5 @@
 import { open } from 'node:fs/promises'
-import { closeAfter } from '../lib/ports/close-after.ts'
+import { closeAfter } from '../lib/io/close-after.ts'
 
 /** Makes directory entries durable. A synced file is still lost if its entry is. */
 export function syncDirectory(directory: string): Promise<void> {

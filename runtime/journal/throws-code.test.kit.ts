@@ -1,6 +1,6 @@
 import type { ExecutionContext } from 'ava'
-import type { ErrorCode } from '../../actors/vocabulary/errors/index.ts'
-import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { ErrorCode } from '../../actors/domain/errors/index.ts'
+import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
 
 /** Asserts that the promise rejects with a `KonorError` of this code. */
 export async function throwsCode(

@@ -1,5 +1,5 @@
-import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
-import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import type { Digest } from '../../actors/domain/canonical/digest.ts'
+import { isKonorError, KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { backupPaths, type JournalPaths } from './journal-paths.ts'
 import type { JournalRecord } from './journal.ts'
 import { inspectJournal } from './inspect-journal.ts'

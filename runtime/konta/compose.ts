@@ -1,6 +1,6 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import {
   type CommandOptions,
   type CommandResult,
@@ -33,7 +33,7 @@ import {
   type ObservedContainer,
   foreignContainerProblem,
   withExitCauses,
-} from './seen-containers.ts'
+} from './observed-containers.ts'
 import {
   servicesWithChangedImage,
   type ObtainedImages,

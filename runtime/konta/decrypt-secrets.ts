@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { open, rm, symlink } from 'node:fs/promises'
 import { basename } from 'node:path'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { walk } from './folder-files.ts'
 import { reasonOf, runCommand } from '../lib/ports/node/run-command.ts'
 

@@ -1,5 +1,5 @@
-import { KonorError, isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import { KonorError, isKonorError } from '../../actors/domain/errors/konor-error.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import { contentOf, GitSource } from './git-source.ts'
 import type { WantedApp } from './plan-pass.ts'
 import type { KontaSettings, RepositorySettings } from './settings.ts'

@@ -1,6 +1,6 @@
 import { access, constants, mkdir, readFile, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { FetchedRepository } from './fetch-repositories.ts'
 import { reasonOf, runCommand } from '../lib/ports/node/run-command.ts'
 import type { HookName, KontaSettings, Log } from './settings.ts'

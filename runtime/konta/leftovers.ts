@@ -1,6 +1,6 @@
 import process from 'node:process'
 import { readdir, readFile } from 'node:fs/promises'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 
 /** Environment variable that marks the child processes that change containers with their konta instance. */
 export const PASS_MARK = 'KONTA_INSTANCE'

@@ -11,7 +11,7 @@ import {
   stat,
 } from 'node:fs/promises'
 import { basename, dirname, join, relative } from 'node:path'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { ComposeVolume } from './compose-model.ts'
 import { LIST } from './folder-files.ts'
 

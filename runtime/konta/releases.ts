@@ -11,7 +11,7 @@ import {
   writeFile,
 } from 'node:fs/promises'
 import { join, relative } from 'node:path'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { folderNameOf, type GitSource, treeOf } from './git-source.ts'
 import { layeredEnv } from './env-file.ts'
 import { LIST, setModes, walk, writeOwnFile } from './folder-files.ts'

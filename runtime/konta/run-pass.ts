@@ -1,10 +1,10 @@
 import { realpath } from 'node:fs/promises'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { withQueuedRequests } from './control-app.ts'
 import { storeInstance, readState, StateStore, withClaim } from './state-file.ts'
 import { Compose } from './compose.ts'
-import { recordImages } from './do-step.ts'
-import { runSteps, changesContainers, type StepsResult } from './do-steps.ts'
+import { recordImages } from './run-step.ts'
+import { runSteps, changesContainers, type StepsResult } from './run-steps.ts'
 import { stopLeftovers } from './leftovers.ts'
 import {
   type GroupValues,
@@ -19,7 +19,7 @@ import { newerImages, removeImages } from './images.ts'
 import { primaryReason, sendNotifications, reasonOfStep } from './notifications.ts'
 import { planPass, type Step } from './plan-pass.ts'
 import { Releases } from './releases.ts'
-import { allMounts, type ObservedContainer } from './seen-containers.ts'
+import { allMounts, type ObservedContainer } from './observed-containers.ts'
 import type { KontaSettings, Log } from './settings.ts'
 import { type KontaState, type Release, type RepositoryProblems, updateRepositoryProblems } from './state.ts'
 

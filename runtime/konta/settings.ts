@@ -1,4 +1,4 @@
-import type { RequestNotificationFormat } from '../monitoring/notifications/notice-body.ts'
+import type { RequestNotificationFormat } from '../monitoring/notifications/request-notification-body.ts'
 
 /** The validated contents of `konta.yaml`. */
 export interface KontaSettings {

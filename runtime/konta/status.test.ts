@@ -1,5 +1,5 @@
 import test from 'ava'
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { NEW_APP, updateRepositoryProblems } from './state.ts'
 import { readState, writeState } from './state-file.ts'

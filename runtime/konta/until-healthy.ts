@@ -1,6 +1,6 @@
 import { setTimeout } from 'node:timers/promises'
 import { runCommand } from '../lib/ports/node/run-command.ts'
-import { hasExitedCleanly, isOurService, type ObservedContainer } from './seen-containers.ts'
+import { hasExitedCleanly, isOurService, type ObservedContainer } from './observed-containers.ts'
 import type { Release, Traits } from './state.ts'
 
 const POLL_MS = 500

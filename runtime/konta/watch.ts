@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { createServer, type ServerResponse } from 'node:http'
-import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import { type Delivery, deliveryOf } from '../lib/git/push-hook.ts'
 import { type PassRequest, runPass } from './run-pass.ts'
 import type { KontaSettings } from './settings.ts'

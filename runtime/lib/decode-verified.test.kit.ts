@@ -1,9 +1,9 @@
 import test from 'ava'
 import * as fc from 'fast-check'
 import { deepStrictEqual } from 'node:assert'
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { decodeCanonical } from '../../actors/vocabulary/canonical/decode-cbor.ts'
-import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import { decodeCanonical } from '../../actors/domain/canonical/decode-cbor.ts'
+import { encodeCanonical } from '../../actors/domain/canonical/encode-canonical.ts'
 import { decodeVerified, FAST_BYTES_MIN } from './decode-verified.ts'
 
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 1_000 : 100

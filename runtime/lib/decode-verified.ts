@@ -1,7 +1,7 @@
 import { createRequire } from 'node:module'
 import type * as CborX from 'cbor-x'
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { decodeCanonical } from '../../actors/vocabulary/canonical/decode-cbor.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import { decodeCanonical } from '../../actors/domain/canonical/decode-cbor.ts'
 
 /** Smaller inputs gain too little to be worth loading the package. */
 export const FAST_BYTES_MIN = 16 * 1024

@@ -1,10 +1,10 @@
 // RBAC rules for the platform's documents and commands.
-import type { InputRefusal } from '../../actors/vocabulary/instruction.ts'
+import type { InputRefusal } from '../../actors/domain/instruction.ts'
 import { checkOwnedDocument, checkOffer } from '../core/leader/commands/owner-rights.ts'
 import { checkedByHandler, checkEditor, checkPaths } from '../core/leader/commands/role-checks.ts'
-import { SYNC_KIND } from '../core/governance/synced.ts'
+import { SYNC_KIND } from '../core/governance/sync-state.ts'
 import type { StateView } from '../core/kernel/kernel-state.ts'
-import type { User } from '../core/governance/person.ts'
+import type { User } from '../core/governance/user.ts'
 import type { DeclareBody, DocumentChange, PlacedOrder } from '../core/leader/commands/declare-body.ts'
 import {
   rulesAt,
@@ -15,14 +15,14 @@ import {
   approvalsIn,
 } from '../core/governance/namespaces.ts'
 import { checkAdmin } from '../core/leader/commands/declare-rights.ts'
-import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
-import { findMap } from '../lib/ports/first-of.ts'
+import { digestOf } from '../../actors/domain/canonical/digest.ts'
+import { findMap } from '../lib/collections/find-map.ts'
 import { quotaAt } from './deployments/quotas.ts'
 import { contextAt } from '../core/kernel/actor-record.ts'
-import { addressNamed, documentAddress } from '../../actors/vocabulary/address.ts'
-import { deploymentStateAddress } from '../../actors/vocabulary/addresses.ts'
+import { addressNamed, documentAddress } from '../../actors/domain/address.ts'
+import { deploymentStateAddress } from '../../actors/domain/addresses.ts'
 import { setsOf, checkGroup } from '../core/leader/commands/group-rights.ts'
-import { SINCE } from '../../actors/vocabulary/fold-version.ts'
+import { SINCE } from '../../actors/domain/fold-version.ts'
 import { checkOutputs } from '../core/leader/commands/approvals.ts'
 import { ownerOf } from '../core/governance/access.ts'
 import type { DocumentRule } from '../core/leader/commands/command.ts'

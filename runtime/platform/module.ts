@@ -1,5 +1,5 @@
 // Registers the platform with central. Start reading here.
-import { deploymentStatechart } from '../../actors/stack/statechart.ts'
+import { deploymentStatechart } from '../../actors/deployment/statechart.ts'
 import { upgradeStatechart } from '../../actors/upgrade/statechart.ts'
 import type { ModuleReads } from '../core/contract/reads.ts'
 import type { SourceControl } from '../core/contract/source-views.ts'

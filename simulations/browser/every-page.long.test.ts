@@ -13,7 +13,7 @@ import { spawnKonor } from '../kit/spawn-konor.test.kit.ts'
 import { tempDir } from '../kit/temp-dir.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
 import { InspectorUser, openBrowser } from './browse.ts'
-import { findVisualDefects } from './page-faults.ts'
+import { findVisualDefects } from './visual-defects.ts'
 import { SEALED_TEXT, type Services, startServices } from './services.test.kit.ts'
 
 const testInBrowser = await testWith('chromium')

@@ -8,9 +8,9 @@ import {
   policyRunAddress,
   rolloutAddress,
   waitAddress,
-} from '../../actors/vocabulary/addresses.ts'
-import type { Counts } from '../../actors/vocabulary/counts.ts'
-import { FOLD_VERSION } from '../../actors/vocabulary/fold-version.ts'
+} from '../../actors/domain/addresses.ts'
+import type { Counts } from '../../actors/domain/counts.ts'
+import { FOLD_VERSION } from '../../actors/domain/fold-version.ts'
 import {
   type ActorRecord,
   contextAt,

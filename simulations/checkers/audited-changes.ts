@@ -1,5 +1,5 @@
 import { type Evidence, type ReadRecord, type Violation, asViolations } from './evidence.ts'
-import { tally } from '../../runtime/lib/ports/tally.ts'
+import { tally } from '../../runtime/lib/collections/tally.ts'
 
 /** User commands that request no change. */
 const READ_ONLY_COMMANDS: ReadonlySet<string> = new Set(['barrier'])

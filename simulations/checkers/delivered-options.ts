@@ -1,4 +1,4 @@
-import type { CohortSelection } from '../../actors/vocabulary/cohort.ts'
+import type { CohortSelection } from '../../actors/domain/cohort.ts'
 import { timeOf } from './change-history.ts'
 import { asViolations, type Evidence, type ReadRecord, type Violation } from './evidence.ts'
 import { reachOf } from './policy-terms.ts'

@@ -1,5 +1,5 @@
-import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import { encodeCanonical } from '../../actors/domain/canonical/encode-canonical.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import { chainRecords, GENESIS } from '../../runtime/journal/record-hash.ts'
 import type { Evidence, ReadRecord } from './evidence.ts'
 import type { WireEntry } from './wire-history.ts'

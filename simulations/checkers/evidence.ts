@@ -1,5 +1,5 @@
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import { decodeCbor } from '../../actors/domain/canonical/decode-cbor.ts'
 import type { JobView } from '../../runtime/core/contract/views.ts'
 import type { Checkpoint, JournalRecord } from '../../runtime/journal/journal.ts'
 import type { CentralReply } from '../cluster/central-log.ts'
@@ -15,7 +15,7 @@ import type { Repetition } from '../workload/edge-operations.ts'
 import type { ViewSample } from '../workload/on-call.ts'
 import type { KeyOperation } from '../workload/register-race.ts'
 import type { ProgramLifetime } from '../world/program.ts'
-import type { StateSample } from './same-fold.ts'
+import type { StateSample } from './deterministic-fold.ts'
 import type { WireEntry } from './wire-history.ts'
 
 type Fields = { readonly [key: string]: CborValue }

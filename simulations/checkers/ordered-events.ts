@@ -1,4 +1,4 @@
-import { durationMs } from '../../actors/vocabulary/duration.ts'
+import { durationMs } from '../../actors/domain/duration.ts'
 import { groupsBefore, policyChain } from '../cluster/topology.ts'
 import { type JournalEvent, timeOf } from './change-history.ts'
 import { asViolations, type Evidence, type Violation } from './evidence.ts'

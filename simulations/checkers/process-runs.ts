@@ -1,5 +1,5 @@
 import type { Snapshot } from '../../agent/sdk/snapshot.ts'
-import { groupBy } from '../../runtime/lib/ports/group-by.ts'
+import { groupBy } from '../../runtime/lib/collections/group-by.ts'
 import type { ProgramLifetime } from '../world/program.ts'
 import type { Evidence } from './evidence.ts'
 

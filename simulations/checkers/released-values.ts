@@ -1,4 +1,4 @@
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import { textsIn } from '../cluster/behaviour.ts'
 import type { Observation } from '../cluster/simulated-process.ts'
 import { ownedPath, USERS } from '../cluster/teams.ts'

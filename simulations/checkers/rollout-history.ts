@@ -1,4 +1,4 @@
-import { durationMs } from '../../actors/vocabulary/duration.ts'
+import { durationMs } from '../../actors/domain/duration.ts'
 import type { Behaviour, Reaction } from '../cluster/simulated-process.ts'
 import { type GroupPlan, policyChain, type PolicyPlan } from '../cluster/topology.ts'
 import { ChangeHistory, type JournalEvent } from './change-history.ts'

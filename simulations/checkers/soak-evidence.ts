@@ -1,4 +1,4 @@
-import { groupBy } from '../../runtime/lib/ports/group-by.ts'
+import { groupBy } from '../../runtime/lib/collections/group-by.ts'
 import { type JournalEvent, nameOf, PROMPT_MS, timeOf } from './change-history.ts'
 import { asViolations, type Evidence, type Violation } from './evidence.ts'
 import { coveredMs, type Period, type ProcessRun } from './process-runs.ts'

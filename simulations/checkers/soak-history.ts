@@ -1,4 +1,4 @@
-import { durationMs } from '../../actors/vocabulary/duration.ts'
+import { durationMs } from '../../actors/domain/duration.ts'
 import type { GroupPlan } from '../cluster/topology.ts'
 import { type AcceptedJob, ChangeHistory, type JournalEvent } from './change-history.ts'
 import { declaredJobs } from './declared-jobs.ts'

@@ -1,4 +1,4 @@
-import { durationMs } from '../../actors/vocabulary/duration.ts'
+import { durationMs } from '../../actors/domain/duration.ts'
 import type { Evidence, Violation } from './evidence.ts'
 
 /** Machine clocks drift, so central may measure a soak as slightly longer than it was. */

@@ -1,13 +1,13 @@
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
-import { type Digest, digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import { decodeCbor } from '../../actors/domain/canonical/decode-cbor.ts'
+import { type Digest, digestOfBytes } from '../../actors/domain/canonical/digest.ts'
 import { DeltaLog } from '../../agent/store/delta-log.ts'
 import { openSlot, SLOTS } from '../../agent/store/sealed-files.ts'
 import type { SimulatedFiles } from '../world/simulated-files.ts'
 import { messageKind } from '../world/simulated-link.ts'
 import type { WireMessage, World } from '../world/world.ts'
-import type { GroupReport } from '../../actors/vocabulary/report.ts'
-import type { DesiredState } from '../../actors/vocabulary/desired-state.ts'
+import type { GroupReport } from '../../actors/domain/report.ts'
+import type { DesiredState } from '../../actors/domain/desired-state.ts'
 
 type Fields = { readonly [key: string]: CborValue }
 

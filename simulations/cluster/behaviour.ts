@@ -1,4 +1,4 @@
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import type { Snapshot } from '../../agent/sdk/snapshot.ts'
 import type { Behaviour } from './simulated-process.ts'
 

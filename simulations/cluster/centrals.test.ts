@@ -1,6 +1,6 @@
 import test from 'ava'
-import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
-import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { digestOf } from '../../actors/domain/canonical/digest.ts'
+import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import { cut } from '../faults/paths.ts'
 import { EVENTUAL, webCluster } from '../scenarios/scenario.ts'
 import { World } from '../world/world.ts'

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
+import { digestOf } from '../../actors/domain/canonical/digest.ts'
 import type { Caller } from '../../runtime/core/contract/caller.ts'
 import type { Control } from '../../runtime/core/contract/control.ts'
 import { Machine } from '../world/machine.ts'

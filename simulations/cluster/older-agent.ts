@@ -1,6 +1,6 @@
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
-import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
-import { encodeCanonical } from '../../actors/vocabulary/canonical/encode-canonical.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import { decodeCbor } from '../../actors/domain/canonical/decode-cbor.ts'
+import { encodeCanonical } from '../../actors/domain/canonical/encode-canonical.ts'
 import type { Link, LinkTransport } from '../../runtime/network/links/link.ts'
 import { messageKind } from '../world/simulated-link.ts'
 

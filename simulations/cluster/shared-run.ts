@@ -1,4 +1,4 @@
-import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Caller } from '../../runtime/core/contract/caller.ts'
 import type { Control } from '../../runtime/core/contract/control.ts'
 import type { Centrals, UnsentReason } from '../../runtime/server/api/api-context.ts'

@@ -1,4 +1,4 @@
-import { isKonorError, KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { type ComposedCentral, composeCentral } from '../../runtime/server/central/compose-central.ts'
 import type { Closers, ComposeOptions } from '../../runtime/server/central/compose-options.ts'
 import type { Replica } from '../../runtime/server/central/compose-replica.ts'

@@ -1,8 +1,8 @@
-import type { Override } from '../../actors/vocabulary/layering.ts'
+import type { Override } from '../../actors/domain/layering.ts'
 import type { SharedLogKind } from '../world/simulated-shared-journal.ts'
 import type { PresetName } from '../../runtime/network/gossip/core/config.ts'
-import type { AfterSpec } from '../../actors/vocabulary/group-order.ts'
-import { type NodeLabels, labelsText } from '../../actors/vocabulary/node-labels.ts'
+import type { AfterSpec } from '../../actors/domain/group-order.ts'
+import { type NodeLabels, labelsText } from '../../actors/domain/node-labels.ts'
 
 /** A simulated group and its policy. */
 export interface GroupPlan {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { isDeepStrictEqual } from 'node:util'
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import { SqliteJournal } from '../../runtime/journal/sqlite-journal.ts'
 import { verifyJournal } from '../../runtime/journal/verify-journal.ts'
 import { decodeInputs, decodeOutputs } from '../../runtime/core/kernel/record-codec.ts'

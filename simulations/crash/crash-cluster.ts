@@ -7,7 +7,7 @@ import { spawnKonor } from '../kit/spawn-konor.test.kit.ts'
 import { tempDir } from '../kit/temp-dir.test.kit.ts'
 import { ControlClient } from './control-client.ts'
 import { konorArgs, Member } from './member.ts'
-import { readObservations, type Observation } from './sighting.ts'
+import { readObservations, type Observation } from './observation.ts'
 
 const READER_MAIN = fileURLToPath(new URL('reader-process.js', import.meta.url))
 

@@ -3,7 +3,7 @@ import process from 'node:process'
 import type { Change, Snapshot } from '../../agent/sdk/snapshot.ts'
 import { connectClient } from '../../agent/sdk/connect.ts'
 import { createEnvFaults } from '../../runtime/lib/ports/node/env-faults.ts'
-import type { Observation } from './sighting.ts'
+import type { Observation } from './observation.ts'
 
 /** The key that controls how readers handle a change: `ACTION` for all readers, or `ACTION PROCESS` for one. */
 const BEHAVIOUR_KEY = 'behave'

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { decodeToken } from '../../actors/vocabulary/token.ts'
+import { decodeToken } from '../../actors/domain/token.ts'
 import { keyPairOf, TestAgent } from '../../runtime/server/central/link-host/link-host.test.kit.ts'
 import type { GossipView } from '../../runtime/core/contract/fleet-views.ts'
 import type { NodeView } from '../../runtime/core/contract/views.ts'

@@ -1,5 +1,5 @@
 import { FAULT_POINTS, type FaultPoint } from '../../runtime/lib/ports/fault-points.ts'
-import { type FaultDefinitions, seconds } from './recipe.ts'
+import { type FaultDefinitions, seconds } from './fault-definition.ts'
 
 const FAULT_POINTS_BY_ROLE = {
   central: FAULT_POINTS.filter(point => /^(journal|engine|central)\./.test(point)),

@@ -1,6 +1,6 @@
 import { adminCaller } from '../cluster/simulated-central.ts'
 import { type DatagramConditions, HEALTHY_DATAGRAMS } from '../world/datagrams.ts'
-import { percent, type FaultDefinitions, seconds, type Injection } from './recipe.ts'
+import { percent, type FaultDefinitions, seconds, type Injection } from './fault-definition.ts'
 import type { Draw } from './draw.ts'
 
 export interface Shared {

@@ -1,6 +1,6 @@
 import type { Cluster } from '../cluster/cluster.ts'
 import { describeFault, type Fault, type FaultKind, type FaultSpan, definitionOf } from './fault.ts'
-import { tally } from '../../runtime/lib/ports/tally.ts'
+import { tally } from '../../runtime/lib/collections/tally.ts'
 
 /** Injects the faults of a plan. Each ends after its duration, or at `heal`. */
 export class Injector {

@@ -1,5 +1,5 @@
 import { type JournalConditions, USUAL_APPEND_MS } from '../world/simulated-journal.ts'
-import { percent, type FaultDefinitions, seconds, type Injection } from './recipe.ts'
+import { percent, type FaultDefinitions, seconds, type Injection } from './fault-definition.ts'
 import type { Draw } from './draw.ts'
 
 const GOOD = { isFull: false, ambiguous: 0, appendMs: USUAL_APPEND_MS }

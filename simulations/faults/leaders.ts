@@ -1,9 +1,9 @@
-import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
+import { digestOf } from '../../actors/domain/canonical/digest.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import { handOver } from '../cluster/shared-run.ts'
 import { adminCaller } from '../cluster/simulated-central.ts'
 import { USUAL_APPEND_MS } from '../world/simulated-journal.ts'
-import { type FaultDefinitions, seconds } from './recipe.ts'
+import { type FaultDefinitions, seconds } from './fault-definition.ts'
 import type { Draw } from './draw.ts'
 import { cut, BLOCK_DIRECTIONS, type BlockDirection, BLOCK_DESCRIPTIONS } from './paths.ts'
 

@@ -1,8 +1,8 @@
-import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
+import { decodeCbor } from '../../actors/domain/canonical/decode-cbor.ts'
 import { messageKind } from '../world/simulated-link.ts'
 import { adminCaller } from '../cluster/simulated-central.ts'
 import type { WireMessage } from '../world/world.ts'
-import { type FaultDefinitions, seconds } from './recipe.ts'
+import { type FaultDefinitions, seconds } from './fault-definition.ts'
 
 /** Message types at which a link can be cut. */
 const CUT_AT = [

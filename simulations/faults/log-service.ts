@@ -1,5 +1,5 @@
 import { HEALTHY_LOG, type LogConditions } from '../world/log-service/log-conditions.ts'
-import { percent, type FaultDefinition, type FaultDefinitions, seconds } from './recipe.ts'
+import { percent, type FaultDefinition, type FaultDefinitions, seconds } from './fault-definition.ts'
 import type { Draw } from './draw.ts'
 
 export interface Shared {

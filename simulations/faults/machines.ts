@@ -1,5 +1,5 @@
 import { DISK_STEPS, type DiskStep, HEALTHY_DISK } from '../world/simulated-files.ts'
-import { percent, type FaultDefinitions, seconds, type Injection } from './recipe.ts'
+import { percent, type FaultDefinitions, seconds, type Injection } from './fault-definition.ts'
 
 /** Power, disk and clock faults. */
 export const MACHINE_FAULTS: FaultDefinitions<{

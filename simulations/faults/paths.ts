@@ -1,6 +1,6 @@
 import type { Cluster } from '../cluster/cluster.ts'
 import { HEALTHY_PATH, type PathConditions } from '../world/network.ts'
-import { percent, type FaultDefinitions, seconds, type Injection } from './recipe.ts'
+import { percent, type FaultDefinitions, seconds, type Injection } from './fault-definition.ts'
 
 /** The direction in which a partition blocks traffic. */
 export type BlockDirection = 'both' | 'in' | 'out'

@@ -1,6 +1,6 @@
-import { decodeCbor } from '../../actors/vocabulary/canonical/decode-cbor.ts'
+import { decodeCbor } from '../../actors/domain/canonical/decode-cbor.ts'
 import type { LocalMessage } from '../world/world.ts'
-import type { FaultDefinitions, Injection } from './recipe.ts'
+import type { FaultDefinitions, Injection } from './fault-definition.ts'
 
 /** `refusal` appears twice because rejections are rare and the most harmful to lose. */
 const LOSABLE_MESSAGES = ['hello', 'refusal', 'consent', 'refusal', 'receipt', 'change', 'prepare'] as const

@@ -1,5 +1,5 @@
 import type { ReceiverMode } from '../cluster/simulated-receiver.ts'
-import { type FaultDefinitions, seconds } from './recipe.ts'
+import { type FaultDefinitions, seconds } from './fault-definition.ts'
 
 const MODE_DESCRIPTIONS: Readonly<Record<ReceiverMode, string>> = {
   takes: 'responds slowly',

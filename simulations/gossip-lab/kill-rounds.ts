@@ -1,5 +1,5 @@
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
-import type { LabCluster } from './pack.ts'
+import type { LabCluster } from './lab-cluster.ts'
 
 /** Timings of one kill and one join, in milliseconds. */
 export interface KillRound {

@@ -4,7 +4,7 @@ import { testWithout } from '../kit/test-with.test.kit.ts'
 import { QUICK_CONFIG } from './quick-config.ts'
 import { findHostNetworks, type HostNetwork } from './host-network.ts'
 import { untilAgreed } from './kill-rounds.ts'
-import { OurCluster } from './our-pack.ts'
+import { OurCluster } from './our-cluster.ts'
 
 const IS_FULL = process.env['KONOR_TEST'] === 'full'
 const MEMBERS = 4

@@ -1,6 +1,6 @@
 import test from 'ava'
 import { startMembers, killOnce } from './kill-rounds.ts'
-import { OurCluster } from './our-pack.ts'
+import { OurCluster } from './our-cluster.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { rotateKeys } from './rotate-keys.ts'
 

@@ -1,5 +1,5 @@
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
-import type { QueryResponse, OurCluster } from './our-pack.ts'
+import type { QueryResponse, OurCluster } from './our-cluster.ts'
 import { INITIAL_KEY } from './member-protocol.ts'
 
 /** Long enough for every member to receive a packet from every other: one probe each, plus some slack. */

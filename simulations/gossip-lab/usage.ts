@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { processorMs } from '../kit/resources.test.kit.ts'
-import { nowMs, type LabCluster } from './pack.ts'
+import { nowMs, type LabCluster } from './lab-cluster.ts'
 
 /** Cumulative kernel counters for a pack. Subtract two readings to get the usage between them. */
 export interface Usage {

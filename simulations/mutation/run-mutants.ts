@@ -1,4 +1,4 @@
-import { groupBy } from '../../runtime/lib/ports/group-by.ts'
+import { groupBy } from '../../runtime/lib/collections/group-by.ts'
 import type { Step } from './mutant-process.ts'
 import { instrumented, mutated } from './operators.ts'
 import { type StepResult, type Runner, withRunners } from './runner.ts'

@@ -23,7 +23,7 @@ const AUTHORING_FILES: ReadonlySet<string> = new Set([
   'policies/kit/plain-machine.ts',
   'policies/kit/typed-machine.ts',
   'policies/kit/xstate-code.ts',
-  'policies/vocabulary/meanings.ts',
+  'policies/vocabulary/descriptions.ts',
 ])
 
 const BUILD = new URL('../../', import.meta.url)

@@ -1,6 +1,6 @@
-import type { Digest } from '../../actors/vocabulary/canonical/digest.ts'
+import type { Digest } from '../../actors/domain/canonical/digest.ts'
 import type { Registration, ServedState } from '../../agent/groups/group-service.ts'
-import type { GroupRuntime } from '../../agent/groups/group-cell.ts'
+import type { GroupRuntime } from '../../agent/groups/group-runtime.ts'
 import { ClientCore } from '../../agent/sdk/client-core.ts'
 import { SETTLE_MS } from '../../agent/sdk/connect.ts'
 import { RECONNECTS } from '../../agent/sdk/group-feed.ts'
@@ -8,7 +8,7 @@ import type { Snapshot } from '../../agent/sdk/snapshot.ts'
 import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import { type InjectedFault, isLoop } from '../../runtime/core/rehearsals/rehearsal-spec.ts'
 import type { World } from '../world/world.ts'
-import { type Backoff, backoffMs } from '../../runtime/lib/ports/backoff.ts'
+import { type Backoff, backoffMs } from '../../runtime/lib/io/backoff.ts'
 
 /** The 99th percentile of an exponential distribution, in multiples of its mean. */
 const MEANS_AT_P99 = Math.log(100)

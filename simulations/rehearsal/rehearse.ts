@@ -1,4 +1,4 @@
-import { type Address, hasKind, pathAfterKind } from '../../actors/vocabulary/address.ts'
+import { type Address, hasKind, pathAfterKind } from '../../actors/domain/address.ts'
 import { waveText } from '../../runtime/core/contract/wave-text.ts'
 import { awaitsPromotion } from '../../runtime/core/leader/awaits-user.ts'
 import type { FoldedRecord } from '../../runtime/core/leader/leader.ts'
@@ -10,7 +10,7 @@ import type { RehearsalSpec } from '../../runtime/core/rehearsals/rehearsal-spec
 import { Machine } from '../world/machine.ts'
 import { Program } from '../world/program.ts'
 import { World } from '../world/world.ts'
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import { type BaseCluster, placeholderDocuments } from './base-cluster.ts'
 import { kernelOf, ModelledCentral, slowJournal } from './modelled-central.ts'
 import {
@@ -21,7 +21,7 @@ import {
 } from './rehearsal-faults.ts'
 import { ModelledNode } from './modelled-node.ts'
 import { describeLaggingNodes, RolloutWatch } from './rollout-watch.ts'
-import { durationMs } from '../../actors/vocabulary/duration.ts'
+import { durationMs } from '../../actors/domain/duration.ts'
 
 const JOB = 'rehearsed'
 const ADMIN = { principal: 'key/admin', scopes: ['admin'] }

@@ -1,6 +1,6 @@
 import test from 'ava'
 import { ReceivedDeltas } from '../../runtime/network/links/bundle-delta.ts'
-import { digestOfBytes } from '../../actors/vocabulary/canonical/digest.ts'
+import { digestOfBytes } from '../../actors/domain/canonical/digest.ts'
 import { drawPlan } from './run-plan.ts'
 import { simulate } from './simulate.ts'
 import { optionsOfSeed } from './simulation-options.ts'

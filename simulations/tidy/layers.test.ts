@@ -85,7 +85,7 @@ test("the client loads none of central's code and no package, even transitively"
 
 test('a layer must not import higher layers', t => {
   const refused: readonly (readonly [path: string, specifier: string])[] = [
-    ['actors/vocabulary/a.ts', '../job/machine.ts'],
+    ['actors/domain/a.ts', '../job/machine.ts'],
     ['actors/job/a.ts', '../rollout/machine.ts'],
     ['actors/job/a.ts', '../../runtime/lib/ports/clock.ts'],
     ['actors/job/a.ts', 'xstate'],
@@ -115,7 +115,7 @@ test('a layer must not import higher layers', t => {
 
 test('a layer may import lower layers', t => {
   const allowed: readonly (readonly [path: string, specifier: string])[] = [
-    ['actors/job/a.ts', '../vocabulary/address.ts'],
+    ['actors/job/a.ts', '../domain/address.ts'],
     ['actors/job/a.ts', './machine.ts'],
     ['policies/strong/a.ts', '../vocabulary/guards.ts'],
     ['runtime/core/leader/a.ts', '../../../actors/job/machine.ts'],

@@ -35,27 +35,27 @@ const MODULE_LISTS = ['runtime/kinds.ts', 'runtime/modules.ts']
 
 export const LAYERS: readonly Layer[] = [
   {
-    folder: 'actors/vocabulary',
+    folder: 'actors/domain',
     mayImport: [],
     packages: PURE,
-    why: 'All layers share the vocabulary, so it depends on nothing.',
+    why: 'All layers share the domain types, so they depend on nothing.',
   },
   {
     folder: 'actors',
-    mayImport: ['actors/vocabulary'],
+    mayImport: ['actors/domain'],
     packages: PURE,
     separate: true,
     why: 'An actor is a pure state machine. It refers to other actors by address and event, never by import.',
   },
   {
     folder: 'policies',
-    mayImport: ['actors/vocabulary'],
+    mayImport: ['actors/domain'],
     packages: PURE,
     why: 'A policy is data. It refers to guards and actions by name and imports no runtime code.',
   },
   {
     folder: 'runtime/lib/ports',
-    mayImport: [],
+    mayImport: ['runtime/lib/collections', 'runtime/lib/io', 'runtime/lib/text'],
     why: 'A port is an interface to the outside world. It depends on neither its callers nor the code that composes them.',
   },
   {
@@ -70,7 +70,7 @@ export const LAYERS: readonly Layer[] = [
   },
   {
     folder: 'runtime/client',
-    mayImport: ['actors/vocabulary', 'runtime/core/contract', 'runtime/lib/ports'],
+    mayImport: ['actors/domain', 'runtime/core/contract', 'runtime/lib/ports'],
     packages: PURE,
     why: 'The client runs in user processes. It imports only the API types and no third-party package.',
   },
@@ -88,22 +88,30 @@ export const LAYERS: readonly Layer[] = [
   },
   {
     folder: 'agent/sdk',
-    mayImport: ['actors/vocabulary', 'agent/socket', 'runtime/lib/ports', 'runtime/lib/masking'],
+    mayImport: [
+      'actors/domain',
+      'agent/socket',
+      'runtime/lib/ports',
+      'runtime/lib/io',
+      'runtime/lib/masking',
+    ],
     packages: PURE,
     why: 'The SDK runs in user processes. It imports no third-party package and no server code.',
   },
   {
     folder: 'agent/openfeature',
-    mayImport: ['agent/sdk', 'actors/vocabulary'],
+    mayImport: ['agent/sdk', 'actors/domain'],
     packages: ['@openfeature/server-sdk', '@openfeature/core', '@openfeature/flagd-core'],
     why: 'The provider is a thin SDK wrapper for applications that use OpenFeature.',
   },
   {
     folder: 'agent',
     mayImport: [
-      'actors/vocabulary',
+      'actors/domain',
       'runtime/network/links/statistics-codec.ts',
       'runtime/lib/git',
+      'runtime/lib/io',
+      'runtime/lib/text',
       'runtime/network/gossip',
       'runtime/network/links',
       'runtime/lib/module-files',

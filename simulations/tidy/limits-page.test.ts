@@ -6,8 +6,8 @@ import { VERSIONS_KEPT_MAX } from '../../actors/configset/statechart.ts'
 import { REVISIONS_KEPT_MAX } from '../../actors/group/revisions.ts'
 import { JOBS_KEPT_MAX } from '../../actors/job/statechart.ts'
 import { TOKEN_USES_MAX } from '../../actors/token/statechart.ts'
-import { NAME_LENGTH_MAX, PATH_LENGTH_MAX } from '../../actors/vocabulary/names.ts'
-import { GROUPS_MAX } from '../../agent/groups/group-cell.ts'
+import { NAME_LENGTH_MAX, PATH_LENGTH_MAX } from '../../actors/domain/names.ts'
+import { GROUPS_MAX } from '../../agent/groups/group-runtime.ts'
 import { CONNECTIONS_MAX as PROCESS_CONNECTIONS_MAX } from '../../agent/socket/socket-limits.ts'
 import { RUNNER_LEASE_MS } from '../../runtime/platform/deployments/controllers/dispatcher.ts'
 import { CONNECTIONS_MAX as LINKS_MAX } from '../../runtime/server/central/link-host/link-host-options.ts'
@@ -19,7 +19,7 @@ import { OFFER_BYTES_MAX, OFFER_FILES_MAX } from '../../runtime/platform/offers/
 import { PLAN_TIMEOUT_MS } from '../../runtime/network/links/runner-protocol.ts'
 import * as manifest from '../../runtime/core/manifest/manifest-bounds.ts'
 import { findProjectRoot } from './project-files.ts'
-import { OVERRIDES_MAX, VARIANTS_MAX } from '../../actors/vocabulary/layering.ts'
+import { OVERRIDES_MAX, VARIANTS_MAX } from '../../actors/domain/layering.ts'
 
 const count = (value: number): string => value.toLocaleString('en')
 const mebibytes = (sizeBytes: number): string => `${sizeBytes / 2 ** 20} MiB`

@@ -1,4 +1,4 @@
-import type { CborValue } from '../../actors/vocabulary/canonical/cbor-value.ts'
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import { type Evidence, journalPeriods, type ReadRecord } from '../checkers/evidence.ts'
 import type { GroupPlan } from '../cluster/topology.ts'
 import type { TraceLine } from '../world/trace-log.ts'

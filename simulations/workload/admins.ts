@@ -1,5 +1,5 @@
-import { digestOf } from '../../actors/vocabulary/canonical/digest.ts'
-import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { digestOf } from '../../actors/domain/canonical/digest.ts'
+import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Caller } from '../../runtime/core/contract/caller.ts'
 import type { JobView } from '../../runtime/core/contract/views.ts'
 import type { Cluster } from '../cluster/cluster.ts'

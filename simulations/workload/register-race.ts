@@ -1,4 +1,4 @@
-import { isKonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Operation, RegisterValue } from '../checkers/linearizable.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { RetryingRequest } from './admins.ts'

@@ -1,4 +1,4 @@
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { LinkServer, ListenOptions } from '../../runtime/network/links/link.ts'
 import type { Network } from './network.ts'
 import type { Program } from './program.ts'

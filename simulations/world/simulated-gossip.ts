@@ -1,4 +1,4 @@
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { formatGossipAddress, readGossipAddress } from '../../runtime/network/gossip/udp/gossip-address.ts'
 import type { GossipSockets, StreamHandlers } from '../../runtime/network/gossip/udp/gossip-sockets.ts'
 import { RECEIVE_BUFFER_BYTES } from '../../runtime/network/gossip/udp/udp-limits.ts'

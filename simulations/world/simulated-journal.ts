@@ -1,4 +1,4 @@
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { AppendRequest, Journal, JournalRecord } from '../../runtime/journal/journal.ts'
 import { MemoryDisk, MemoryJournal } from '../../runtime/journal/memory-journal.ts'
 import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'

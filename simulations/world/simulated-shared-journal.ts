@@ -1,4 +1,4 @@
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { AppendRequest, JournalHead, JournalRecord } from '../../runtime/journal/journal.ts'
 import { MemoryJournal } from '../../runtime/journal/memory-journal.ts'
 import type { JournalFollower, SharedJournal } from '../../runtime/journal/shared-journal.ts'

@@ -1,4 +1,4 @@
-import { KonorError } from '../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { DialOptions, Link, LinkTransport, PublicKey } from '../../runtime/network/links/link.ts'
 import { LinkListener } from './link-listener.ts'
 import type { Machine } from './machine.ts'

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
-import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
+import { decodeCanonical } from '../../../actors/domain/canonical/decode-cbor.ts'
 import { needSystemProgram } from '../../../simulations/kit/system-program.test.kit.ts'
 import { testWithout } from '../../../simulations/kit/test-with.test.kit.ts'
 import { engineConformance, failureOf, runnerOf } from '../conformance.test.kit.ts'

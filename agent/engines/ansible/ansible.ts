@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { basename, join, relative } from 'node:path'
-import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
+import { digestOf } from '../../../actors/domain/canonical/digest.ts'
 import { type Program, readIfExists } from '../engine-process.ts'
 import {
   type Engine,

@@ -4,7 +4,7 @@ import type {
   Diagnostic,
   PlanNote,
   ResourceChange,
-} from '../../../actors/vocabulary/engine-plan.ts'
+} from '../../../actors/domain/engine-plan.ts'
 import { type EnginePlan, tailDiagnostic, type LogLine } from '../engine.ts'
 import { type PlannedTask, type CallbackEvent, parseCallbackEvent } from './callback.ts'
 

@@ -1,10 +1,10 @@
 // The Argo CD Application of a deployment, and the meaning of its status.
 
-import type { ArgoOptions, ArgoStatus } from '../../../actors/vocabulary/delivery.ts'
+import type { ArgoOptions, ArgoStatus } from '../../../actors/domain/delivery.ts'
 import { PATH_ANNOTATION } from '../kubernetes/kubernetes.ts'
 import { type KubeObject, listText, type Names } from '../kubernetes/objects.ts'
 import type { Wait } from '../kubernetes/readiness.ts'
-import { type DeliveryLocation, shortCommit } from './work.ts'
+import { type DeliveryLocation, shortCommit } from './saved-delivery.ts'
 
 export const ARGO_NAMESPACE_DEFAULT = 'argocd'
 /** Argo CD removes this annotation after it has refreshed the Application. */

@@ -1,5 +1,5 @@
-import { argoOf, type DeliveryOptions } from '../../../actors/vocabulary/delivery.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { argoOf, type DeliveryOptions } from '../../../actors/domain/delivery.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { failure } from '../kubernetes/objects.ts'
 import { ARGO_NAMESPACE_DEFAULT, OWN_CLUSTER, PROJECT_DEFAULT } from './application.ts'
 

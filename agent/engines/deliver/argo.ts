@@ -1,9 +1,9 @@
-import { isoTime } from '../../../runtime/lib/ports/iso-time.ts'
+import { isoTime } from '../../../runtime/lib/text/iso-time.ts'
 import { type Cluster, commandFailure } from '../kubernetes/cluster.ts'
 import { conflictsOf, type Owner, owns, refuseForeign } from '../kubernetes/compare.ts'
 import { addressOf, failure, type KubeObject, refOf } from '../kubernetes/objects.ts'
 import { conflictsText } from '../kubernetes/api-errors.ts'
-import type { ApplyProgress } from '../kubernetes/waiting.ts'
+import type { ApplyProgress } from '../kubernetes/apply-progress.ts'
 import {
   type Application,
   FINALIZER,
@@ -17,7 +17,7 @@ import {
 } from './application.ts'
 import { type FieldPath, patchWithout } from './foreign-fields.ts'
 import { withHealthDetails } from './health.ts'
-import type { ArgoWork } from './work.ts'
+import type { ArgoWork } from './saved-delivery.ts'
 
 const SYNC_WITHDRAWN_MESSAGE = 'Konorkestra withdrew the sync, which a sync window had blocked'
 

@@ -2,7 +2,7 @@ import { resolve } from 'node:path'
 import process from 'node:process'
 import { applyProcess } from '../kubernetes/apply-process.ts'
 import { DeliveryRun } from './deliver.ts'
-import { mapPaths, type SavedDelivery } from './work.ts'
+import { mapPaths, type SavedDelivery } from './saved-delivery.ts'
 
 // Executes a saved delivery: `node deliver-main.js FILE`. It runs as a separate process, so that it survives an agent
 // crash.

@@ -1,6 +1,6 @@
 import { randomInt } from 'node:crypto'
 import { setTimeout } from 'node:timers/promises'
-import type { Diagnostic } from '../../../actors/vocabulary/engine-plan.ts'
+import type { Diagnostic } from '../../../actors/domain/engine-plan.ts'
 import {
   type Author,
   type BranchFolder,
@@ -13,8 +13,8 @@ import { Cluster } from '../kubernetes/cluster.ts'
 import { owns, refuseForeign } from '../kubernetes/compare.ts'
 import { addressOf, failure } from '../kubernetes/objects.ts'
 import type { Wait } from '../kubernetes/readiness.ts'
-import { ApplyProgress } from '../kubernetes/waiting.ts'
-import { inspectCluster } from '../kubernetes/work.ts'
+import { ApplyProgress } from '../kubernetes/apply-progress.ts'
+import { inspectCluster } from '../kubernetes/saved-apply.ts'
 import {
   type Application,
   deletionText,
@@ -39,7 +39,7 @@ import {
   branchOf,
   conflictAt,
   describeEdit,
-} from './work.ts'
+} from './saved-delivery.ts'
 
 /**
  * How long a failed or stopped delivery waits for its sync to end. The runner kills a stopped delivery after a minute.

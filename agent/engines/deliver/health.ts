@@ -3,7 +3,7 @@ import type { KubeObject } from '../kubernetes/objects.ts'
 import { notReadyReason } from '../kubernetes/readiness.ts'
 import { type Application, isSameResource, type Resource } from './application.ts'
 import { readPermitted } from './preflight.ts'
-import type { HealthBasis } from './work.ts'
+import type { HealthBasis } from './saved-delivery.ts'
 
 const WITHOUT_HEALTH = new Set(['Secret', 'ConfigMap', 'ServiceAccount', 'Role', 'RoleBinding', 'Namespace'])
 

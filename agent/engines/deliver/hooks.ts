@@ -1,7 +1,7 @@
 // The objects that Argo CD runs, recreates or keeps because of their annotations. See `gitops-engine/pkg/sync/hook` and
 // `sync_context.go`.
 
-import type { PlanNote } from '../../../actors/vocabulary/engine-plan.ts'
+import type { PlanNote } from '../../../actors/domain/engine-plan.ts'
 import { addressOf, groupOf, type KubeObject, ttlOf } from '../kubernetes/objects.ts'
 import { SYNC_OPTIONS_ANNOTATION } from './application.ts'
 

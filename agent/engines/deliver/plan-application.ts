@@ -1,11 +1,11 @@
-import type { Diagnostic, PlanNote } from '../../../actors/vocabulary/engine-plan.ts'
+import type { Diagnostic, PlanNote } from '../../../actors/domain/engine-plan.ts'
 import type { ShownChange } from '../kubernetes/cluster-engine.ts'
 import { type Cluster, parseObjects, commandFailure } from '../kubernetes/cluster.ts'
 import { changedFields, conflictsOf, type Owner, owns, refuseForeign } from '../kubernetes/compare.ts'
 import { addressOf, failure, groupOf, type KubeObject } from '../kubernetes/objects.ts'
 import { conflictsText } from '../kubernetes/api-errors.ts'
 import { planNote } from '../kubernetes/plan-steps.ts'
-import { ApplyProgress } from '../kubernetes/waiting.ts'
+import { ApplyProgress } from '../kubernetes/apply-progress.ts'
 import {
   type Application,
   failedComparison,
@@ -15,7 +15,7 @@ import {
 } from './application.ts'
 import { Argo } from './argo.ts'
 import { foreignFieldsOf } from './foreign-fields.ts'
-import type { ArgoWork, HealthBasis } from './work.ts'
+import type { ArgoWork, HealthBasis } from './saved-delivery.ts'
 
 /** A placeholder in dry runs for the commit that does not exist yet. */
 const PLACEHOLDER_COMMIT = '0'.repeat(40)

@@ -1,4 +1,4 @@
-import type { Diagnostic, PlanNote } from '../../../actors/vocabulary/engine-plan.ts'
+import type { Diagnostic, PlanNote } from '../../../actors/domain/engine-plan.ts'
 import { type BranchFolder, type FolderSnapshot, idOfText } from '../../../runtime/lib/git/branch-folder.ts'
 import { deploymentPathInHeader } from '../../../runtime/lib/git/delivered-file.ts'
 import type { ShownChange } from '../kubernetes/cluster-engine.ts'
@@ -23,7 +23,7 @@ import {
   type DeliveryLocation,
   type RecordedFile,
   type DeliveryState,
-} from './work.ts'
+} from './saved-delivery.ts'
 
 export interface FilePlanning {
   readonly location: DeliveryLocation

@@ -1,7 +1,7 @@
 import { join, relative } from 'node:path'
-import { argoOf, type DeliveryOptions } from '../../../actors/vocabulary/delivery.ts'
-import { durationMs } from '../../../actors/vocabulary/duration.ts'
-import type { PlanNote } from '../../../actors/vocabulary/engine-plan.ts'
+import { argoOf, type DeliveryOptions } from '../../../actors/domain/delivery.ts'
+import { durationMs } from '../../../actors/domain/duration.ts'
+import type { PlanNote } from '../../../actors/domain/engine-plan.ts'
 import { pathSegments } from '../../../runtime/lib/git/commit-files.ts'
 import type { Target } from '../../../runtime/network/links/runner-protocol.ts'
 import type { EnginePlan, EngineContext } from '../engine.ts'
@@ -21,7 +21,7 @@ import {
 } from '../kubernetes/objects.ts'
 import { sourcesOf } from '../kubernetes/outputs.ts'
 import { resolveAwaitedObjects } from '../kubernetes/readiness.ts'
-import { inspectCluster } from '../kubernetes/work.ts'
+import { inspectCluster } from '../kubernetes/saved-apply.ts'
 import { type Application, applicationOf, ARGO_NAMESPACE_DEFAULT, observedStatusOf } from './application.ts'
 import { annotatedForArgo, EARLIER_ANNOTATORS } from './argo-annotations.ts'
 import { isSuspended, withHealthDetails } from './health.ts'
@@ -42,7 +42,7 @@ import {
   type SavedDelivery,
   workFileOf,
   writeJson,
-} from './work.ts'
+} from './saved-delivery.ts'
 
 const TIMEOUT_DEFAULT = '10m'
 const COMMIT_CHANGES_MAX = 50

@@ -1,6 +1,6 @@
 // Checks that Argo CD omits: it overwrites an object that no Application tracks, and drops unknown fields.
 
-import type { PlanNote } from '../../../actors/vocabulary/engine-plan.ts'
+import type { PlanNote } from '../../../actors/domain/engine-plan.ts'
 import { unknownFieldsIn } from '../kubernetes/api-errors.ts'
 import { type Cluster, parseObjects, commandFailure } from '../kubernetes/cluster.ts'
 import type { Owner } from '../kubernetes/compare.ts'

@@ -1,4 +1,4 @@
-import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
+import { digestOf } from '../../../actors/domain/canonical/digest.ts'
 import { FOLDER_FILES_MAX } from '../../../runtime/lib/git/branch-folder.ts'
 import { deliveredText } from '../../../runtime/lib/git/delivered-file.ts'
 import type { EngineContext } from '../engine.ts'

@@ -12,7 +12,7 @@ import { addressOf, failure, idOf, type KubeObject, refOf } from './objects.ts'
 import { type AwaitedObject, notReadyReason, type Wait } from './readiness.ts'
 import { type Conflict, conflictsIn, conflictsText } from './api-errors.ts'
 import { expansionPatch } from './volume-claims.ts'
-import { ApplyProgress } from './waiting.ts'
+import { ApplyProgress } from './apply-progress.ts'
 import {
   type HelmWork,
   inspectCluster,
@@ -21,7 +21,7 @@ import {
   stepsOf,
   type SavedApply,
   writeState,
-} from './work.ts'
+} from './saved-apply.ts'
 
 /** Fields of an object that the apply takes from other field managers. */
 interface Takeover {

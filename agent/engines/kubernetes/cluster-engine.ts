@@ -3,8 +3,8 @@ import { writeFile } from 'node:fs/promises'
 import { join, relative } from 'node:path'
 import process from 'node:process'
 import { fileURLToPath } from 'node:url'
-import { durationMs } from '../../../actors/vocabulary/duration.ts'
-import type { Diagnostic, PlanNote, ResourceChange } from '../../../actors/vocabulary/engine-plan.ts'
+import { durationMs } from '../../../actors/domain/duration.ts'
+import type { Diagnostic, PlanNote, ResourceChange } from '../../../actors/domain/engine-plan.ts'
 import { readIfExists } from '../engine-process.ts'
 import { type Engine, EngineFailure, type EnginePlan, tailDiagnostic, type EngineContext } from '../engine.ts'
 import { Secrets } from '../secrets.ts'
@@ -20,7 +20,7 @@ import {
   secretsIn,
 } from './objects.ts'
 import { checkSources, sourcesOf } from './outputs.ts'
-import { inspectCluster, readState, type ClusterState, type SavedApply } from './work.ts'
+import { inspectCluster, readState, type ClusterState, type SavedApply } from './saved-apply.ts'
 
 const APPLY_PROGRAM = fileURLToPath(new URL('./apply-main.js', import.meta.url))
 

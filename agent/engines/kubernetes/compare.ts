@@ -1,4 +1,4 @@
-import type { ChangeAction } from '../../../actors/vocabulary/engine-plan.ts'
+import type { ChangeAction } from '../../../actors/domain/engine-plan.ts'
 import {
   type Cluster,
   type LiveObjects,

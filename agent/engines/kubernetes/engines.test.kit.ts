@@ -1,6 +1,6 @@
 import process from 'node:process'
 import type { ExecutionContext, TestFn } from 'ava'
-import { diagnosticText, type EngineOptions } from '../../../actors/vocabulary/engine-plan.ts'
+import { diagnosticText, type EngineOptions } from '../../../actors/domain/engine-plan.ts'
 import {
   type KubernetesApi,
   missingForKubernetes,
@@ -11,7 +11,7 @@ import { testWithout } from '../../../simulations/kit/test-with.test.kit.ts'
 import { runnerOf } from '../conformance.test.kit.ts'
 import { findOnPath } from '../engine-process.ts'
 import type { Engine, EnginePlan } from '../engine.ts'
-import type { Report } from '../task-work.ts'
+import type { Report } from '../task-execution.ts'
 import { helmEngine } from './helm.ts'
 import { crossplaneEngine, kubernetesEngine } from './kubernetes.ts'
 import { namesOf } from './objects.ts'

@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from 'node:util'
-import type { PlanNote } from '../../../actors/vocabulary/engine-plan.ts'
+import type { PlanNote } from '../../../actors/domain/engine-plan.ts'
 import type { Planning } from './cluster-engine.ts'
 import { hooksOf } from './helm-hooks.ts'
 import { DEPLOYMENT_LABEL, objectsOf, type Release, type Revision } from './helm-release.ts'
 import { failure } from './objects.ts'
 import { planNote } from './plan-steps.ts'
-import { isMap } from '../../../actors/vocabulary/is-map.ts'
+import { isMap } from '../../../actors/domain/is-map.ts'
 
 /** Helm's own naming rule. It also prevents the name from being parsed as a flag or a label selector. */
 const RELEASE_NAME = /^(?=.{1,53}$)[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/

@@ -19,8 +19,8 @@ import {
 } from './helm-release.ts'
 import { addressOf, failure, idOf, type KubeObject, listText, refOf, secretsIn } from './objects.ts'
 import type { AwaitedObject, Wait } from './readiness.ts'
-import { POLL_MS_MAX, POLL_MS_MIN, type ApplyProgress } from './waiting.ts'
-import { type HelmWork, STALE, stepsOf, type SavedApply } from './work.ts'
+import { POLL_MS_MAX, POLL_MS_MIN, type ApplyProgress } from './apply-progress.ts'
+import { type HelmWork, STALE, stepsOf, type SavedApply } from './saved-apply.ts'
 
 /** The parts of the generic apply that `HelmApply` depends on. */
 export interface ApplyContext {

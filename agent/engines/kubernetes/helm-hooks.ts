@@ -1,4 +1,4 @@
-import type { PlanNote } from '../../../actors/vocabulary/engine-plan.ts'
+import type { PlanNote } from '../../../actors/domain/engine-plan.ts'
 import type { Planning } from './cluster-engine.ts'
 import type { Owner } from './compare.ts'
 import { HOOK_ANNOTATION, type Release } from './helm-release.ts'

@@ -1,4 +1,4 @@
-import type { EngineOptions } from '../../../actors/vocabulary/engine-plan.ts'
+import type { EngineOptions } from '../../../actors/domain/engine-plan.ts'
 import type { EngineContext } from '../engine.ts'
 import { parseDocuments, idOf, type KubeObject } from './objects.ts'
 

@@ -1,6 +1,6 @@
 import { relative } from 'node:path'
-import { digestOf, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
-import type { PlanNote, ResourceChange } from '../../../actors/vocabulary/engine-plan.ts'
+import { digestOf, digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
+import type { PlanNote, ResourceChange } from '../../../actors/domain/engine-plan.ts'
 import type { Engine } from '../engine.ts'
 import { clusterEngine, type Planned, type Planning } from './cluster-engine.ts'
 import type { LiveObjects } from './cluster.ts'
@@ -50,7 +50,7 @@ import {
   REQUESTED,
 } from './plan-steps.ts'
 import { resolveAwaitedObjects } from './readiness.ts'
-import type { HelmWork } from './work.ts'
+import type { HelmWork } from './saved-apply.ts'
 
 /** Must fit in a label value of 63 characters. */
 const INPUTS_LENGTH = 40

@@ -1,4 +1,4 @@
-import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
+import { digestOf } from '../../../actors/domain/canonical/digest.ts'
 import type { Engine } from '../engine.ts'
 import { clusterEngine, type Planned, type Planning } from './cluster-engine.ts'
 import { findObsoleteObjects, type Owner, owns, withNamespaceAndOwner, refuseForeign } from './compare.ts'

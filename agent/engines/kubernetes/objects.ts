@@ -1,7 +1,7 @@
 import { basename, dirname } from 'node:path/posix'
 import { parseAllDocuments } from 'yaml'
-import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
-import type { Diagnostic } from '../../../actors/vocabulary/engine-plan.ts'
+import { digestOf } from '../../../actors/domain/canonical/digest.ts'
+import type { Diagnostic } from '../../../actors/domain/engine-plan.ts'
 import { EngineFailure } from '../engine.ts'
 
 /** Maximum length of the path-derived part of a name. Helm allows 53 characters, and charts add their own suffixes. */

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import type { EngineOptions } from '../../../actors/vocabulary/engine-plan.ts'
+import type { EngineOptions } from '../../../actors/domain/engine-plan.ts'
 import type { KubernetesApi } from '../../../simulations/kit/kubernetes-api.test.kit.ts'
 import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import type { TeardownContext } from '../../../simulations/kit/teardown-context.test.kit.ts'

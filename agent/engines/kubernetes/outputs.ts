@@ -1,5 +1,5 @@
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import type { PlanNote } from '../../../actors/vocabulary/engine-plan.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import type { PlanNote } from '../../../actors/domain/engine-plan.ts'
 import type { Output } from '../engine.ts'
 import type { Cluster, LiveObjects } from './cluster.ts'
 import {

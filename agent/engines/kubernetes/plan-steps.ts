@@ -1,4 +1,4 @@
-import type { PlanNote } from '../../../actors/vocabulary/engine-plan.ts'
+import type { PlanNote } from '../../../actors/domain/engine-plan.ts'
 import type { Planning } from './cluster-engine.ts'
 import type { LiveObjects } from './cluster.ts'
 import { dependentsText, destroyStep, type Owner, type Step, diffSteps } from './compare.ts'
@@ -14,7 +14,7 @@ import {
   requestOf,
   templatesOf,
 } from './volume-claims.ts'
-import { POLL_MS_MAX } from './waiting.ts'
+import { POLL_MS_MAX } from './apply-progress.ts'
 
 export const REQUESTED = 'requested with --replace'
 /** Deleting one of these also deletes objects that the plan would not create again. */

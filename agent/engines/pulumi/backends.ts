@@ -1,7 +1,7 @@
 import { mkdir, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { basename, dirname, join, relative } from 'node:path'
-import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
+import { digestOf } from '../../../actors/domain/canonical/digest.ts'
 import { readIfExists } from '../engine-process.ts'
 import { EngineFailure, tryParseJson, type EngineContext } from '../engine.ts'
 import type { Checkpoint } from './checkpoint.ts'

@@ -3,7 +3,7 @@ import type {
   Diagnostic,
   PlanNote,
   ResourceChange,
-} from '../../../actors/vocabulary/engine-plan.ts'
+} from '../../../actors/domain/engine-plan.ts'
 import { type EnginePlan, tryParseJson, tailDiagnostic, type LogLine } from '../engine.ts'
 
 // The types below are the subset of Pulumi's engine events that this file reads. Pulumi masks secrets in events.

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
-import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
+import { decodeCanonical } from '../../../actors/domain/canonical/decode-cbor.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import { findProjectRoot } from '../../../simulations/tidy/project-files.ts'
 import { failureOf, runnerOf } from '../conformance.test.kit.ts'

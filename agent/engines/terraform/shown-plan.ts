@@ -1,6 +1,6 @@
 // Reads a saved plan in Terraform's "JSON output format", as `show -json` prints it.
 
-import type { ChangeAction, PlanNote, ResourceChange } from '../../../actors/vocabulary/engine-plan.ts'
+import type { ChangeAction, PlanNote, ResourceChange } from '../../../actors/domain/engine-plan.ts'
 import type { EnginePlan } from '../engine.ts'
 import { HOOK_ACTIONS } from './ui-lines.ts'
 

@@ -5,7 +5,7 @@ import {
   type Diagnostic,
   diagnosticText,
   type ResourceChange,
-} from '../../../actors/vocabulary/engine-plan.ts'
+} from '../../../actors/domain/engine-plan.ts'
 import { tryParseJson, tailDiagnostic, type LogLine } from '../engine.ts'
 
 interface UiLine {

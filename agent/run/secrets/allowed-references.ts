@@ -1,4 +1,4 @@
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 
 /** A store or a resolver command may normalize these, and so leave the allowed folder. */
 const LEAVES_FOLDER = /(?:\.|%2e){2}|%(?:2f|5c|25)|[\\\p{Cc}]/iu

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer'
 import { spawn } from 'node:child_process'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { SecretResolver } from '../../sdk/konor-client.ts'
 import { SECRET_MAX_BYTES } from '../../sdk/read-references.ts'
 

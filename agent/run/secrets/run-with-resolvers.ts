@@ -1,4 +1,4 @@
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
 import type { CachingResolver } from '../../sdk/read-references.ts'
 import { ResolvedSecrets, type ResolvedSecretsOptions } from '../../sdk/resolved-secrets.ts'

@@ -5,7 +5,7 @@ import { isIP } from 'node:net'
 import { join } from 'node:path'
 import { checkServerIdentity, rootCertificates } from 'node:tls'
 import { jsonMembers } from './json-members.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { LOOPBACK } from '../run-command-options.ts'
 
 /** A response contains all fields of a secret. */

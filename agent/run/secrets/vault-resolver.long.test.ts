@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import { testWith } from '../../../simulations/kit/test-with.test.kit.ts'
 import { startVault } from '../../../simulations/kit/vault.test.kit.ts'

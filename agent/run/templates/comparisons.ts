@@ -1,5 +1,5 @@
 import { type Context, defaultOperators, Drop, toValue, toValueSync } from 'liquidjs'
-import { isMap } from '../../../actors/vocabulary/is-map.ts'
+import { isMap } from '../../../actors/domain/is-map.ts'
 import { TemplateValueError } from './quoting-filters.ts'
 import { describeType, NUMBER, readAs, TEXT } from './value-types.ts'
 

@@ -1,5 +1,5 @@
 import { type Context, type Liquid, type Token, toValueSync, Value } from 'liquidjs'
-import { isMap } from '../../../actors/vocabulary/is-map.ts'
+import { isMap } from '../../../actors/domain/is-map.ts'
 import { ARITHMETIC_FILTERS } from './arithmetic-filters.ts'
 import { isEqual, isTrue, order } from './comparisons.ts'
 import { TemplateValueError } from './quoting-filters.ts'

@@ -11,7 +11,7 @@ import {
   TypeGuards,
   Value,
 } from 'liquidjs'
-import { isMap } from '../../../actors/vocabulary/is-map.ts'
+import { isMap } from '../../../actors/domain/is-map.ts'
 import { isTrue, type Operand, OPERATORS } from './comparisons.ts'
 import { TemplateValueError } from './quoting-filters.ts'
 import { checkedToken, VALUE_LISTS } from './strict-tags.ts'

@@ -12,7 +12,7 @@ import {
   toValueSync,
 } from 'liquidjs'
 import type * as tags from 'liquidjs'
-import { isMap } from '../../../actors/vocabulary/is-map.ts'
+import { isMap } from '../../../actors/domain/is-map.ts'
 import { isEqual, isTrue } from './comparisons.ts'
 import { TemplateValueError } from './quoting-filters.ts'
 import { COUNT, either, LIST, MAP, readAs } from './value-types.ts'

@@ -1,5 +1,5 @@
 import type { LiquidError, Token } from 'liquidjs'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { TemplateValueError } from './quoting-filters.ts'
 import { RENDER_MS_MAX } from './template-limits.ts'
 

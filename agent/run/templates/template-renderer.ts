@@ -1,4 +1,4 @@
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Clock } from '../../../runtime/lib/ports/clock.ts'
 import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
 import { openAgentConnection } from '../../sdk/agent-connection.ts'

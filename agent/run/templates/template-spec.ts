@@ -1,5 +1,5 @@
 import { readFileSync, statSync } from 'node:fs'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { ownValue, type Snapshot } from '../../sdk/snapshot.ts'
 import { TEMPLATE_BYTES_MAX } from './template-limits.ts'
 

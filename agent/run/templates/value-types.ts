@@ -1,5 +1,5 @@
 import { toValue } from 'liquidjs'
-import { isMap } from '../../../actors/vocabulary/is-map.ts'
+import { isMap } from '../../../actors/domain/is-map.ts'
 import { TemplateValueError } from './quoting-filters.ts'
 
 /** A type that a filter, a tag or an operator accepts. `read` converts a value, or returns undefined to refuse it. */

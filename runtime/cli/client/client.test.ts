@@ -1,5 +1,5 @@
 import test from 'ava'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { retryingClient } from './client.ts'
 
 const unreachable = new KonorError('KONOR_CLI_UNREACHABLE', 'no central answers')

@@ -1,5 +1,5 @@
 import type { ClientRequest, IncomingMessage } from 'node:http'
-import { traceIdOf } from '../../../actors/vocabulary/trace-id.ts'
+import { traceIdOf } from '../../../actors/domain/trace-id.ts'
 import type { CentralView } from '../../core/contract/fleet-views.ts'
 import { continueTrace, PAGE_ITEMS_MAX, rootState } from '../../core/contract/rest-terms.ts'
 import type { Page } from '../../core/contract/views.ts'

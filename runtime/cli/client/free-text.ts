@@ -1,4 +1,4 @@
-import { visibleText } from '../../lib/ports/printable-text.ts'
+import { visibleText } from '../../lib/text/printable-text.ts'
 
 /** Response fields that can hold the output of a process, an engine or a check. */
 const TEXT_FIELDS: ReadonlySet<string> = new Set([

@@ -138,7 +138,7 @@ async function servedMetrics(settings: Settings, dataDir: string, ports: { clock
 async function runnerOf(settings: Settings, dataDir: string, logger: Logger) {
   const names = settings.list('engine')
   if (names.length === 0) return undefined
-  const { createEngines } = await import('../../../agent/engines-named.ts')
+  const { createEngines } = await import('../../../agent/create-engines.ts')
   const { Runner } = await import('../../../agent/engines/runner.ts')
   const engines = createEngines(names, settings.list('argocd-allow'))
   return new Runner({ folder: resolve(dataDir, 'engines'), engines, logger })

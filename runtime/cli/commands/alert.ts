@@ -1,4 +1,4 @@
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { AlertTestView } from '../../core/contract/analytics-views.ts'
 import type { CliCommand } from '../cli-command.ts'
 

@@ -1,4 +1,4 @@
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { DiffView, PlanView } from '../../core/contract/views.ts'
 import type { JobView } from '../../core/contract/views.ts'
 import type { Body } from '../client/client.ts'

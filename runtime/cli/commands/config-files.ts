@@ -1,5 +1,5 @@
 import { Option } from 'commander'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { type Entries, variableText, withoutKeys } from '../../../agent/run/entries-as-environment.ts'
 import type { PathView, UsageView } from '../../core/contract/views.ts'
 import { API_VERSION } from '../../core/manifest/schemas.ts'

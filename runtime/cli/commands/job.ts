@@ -1,5 +1,5 @@
-import { visibleText } from '../../lib/ports/printable-text.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { visibleText } from '../../lib/text/printable-text.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { DiffView, JobView } from '../../core/contract/views.ts'
 import { finishWrite, refuseIfSucceeded, isStatusPrinted, printJobStatus, submitJob } from '../follow-job.ts'
 import { watchRetry } from '../node-responses.ts'

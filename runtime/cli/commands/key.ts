@@ -1,4 +1,4 @@
-import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { ApiKeyView, NewApiKey } from '../../core/contract/access-views.ts'
 import { apiKeyColumns } from '../output/columns.ts'
 import { printableList } from '../output/print.ts'

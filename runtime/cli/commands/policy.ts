@@ -1,4 +1,4 @@
-import type { StateConfig } from '../../../actors/vocabulary/statechart.ts'
+import type { StateConfig } from '../../../actors/domain/statechart.ts'
 import type { Options } from '../../core/drawing/statechart-arcs.ts'
 import type { PolicyDocument } from '../../core/manifest/manifest-document.ts'
 import type { PoliciesVerdict, PolicyVerdict } from '../../core/contract/verdict-views.ts'

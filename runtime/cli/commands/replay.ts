@@ -1,5 +1,5 @@
-import type { Address } from '../../../actors/vocabulary/address.ts'
-import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { Address } from '../../../actors/domain/address.ts'
+import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { SqliteJournal } from '../../journal/sqlite-journal.ts'
 import type { Replay } from '../../core/replay/replay.ts'
 import type { TraceRecord } from '../../core/replay/trace-records.ts'

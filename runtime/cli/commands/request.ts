@@ -1,4 +1,4 @@
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { RequestView } from '../../core/contract/request-views.ts'
 import type { DiffView, JobView } from '../../core/contract/views.ts'
 import { requestColumns } from '../output/columns.ts'

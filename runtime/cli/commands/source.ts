@@ -1,4 +1,4 @@
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { SyncView } from '../../core/contract/source-views.ts'
 import { shortCommit } from '../../core/kinds/plain-kind.ts'
 import { summarizeProblems } from '../../platform/sources/kind.ts'

@@ -1,6 +1,6 @@
 import { createReadStream } from 'node:fs'
 import process from 'node:process'
-import { unreadableFile } from '../../../actors/vocabulary/errors/unreadable-file.ts'
+import { unreadableFile } from '../../../actors/domain/errors/unreadable-file.ts'
 import { ENGINE_STATE_BYTES_MAX } from '../../core/contract/rest-terms.ts'
 import { decodeText } from '../../core/manifest/decode-text.ts'
 import type { CliCommand } from '../cli-command.ts'

@@ -1,4 +1,4 @@
-import { labelsText, type NodeLabels } from '../../../actors/vocabulary/node-labels.ts'
+import { labelsText, type NodeLabels } from '../../../actors/domain/node-labels.ts'
 import { isLoopback } from '../../core/contract/rest-terms.ts'
 import type { NewToken, TokenView } from '../../core/contract/views.ts'
 import type { CliIo } from '../cli-io.ts'

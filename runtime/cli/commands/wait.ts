@@ -1,5 +1,5 @@
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { visibleText } from '../../lib/ports/printable-text.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
+import { visibleText } from '../../lib/text/printable-text.ts'
 import { retryingClient } from '../client/client.ts'
 import { unlessMissing } from '../../client/remote-error.ts'
 import { conditionOf, type ConditionState } from '../condition.ts'

@@ -1,4 +1,4 @@
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { GroupView, JobView } from '../../core/contract/views.ts'
 import { deploymentDocument } from '../../core/manifest/documents-in.ts'
 import type { CliIo } from '../cli-io.ts'

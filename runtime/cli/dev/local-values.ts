@@ -1,4 +1,4 @@
-import { pathsFor } from '../../../actors/vocabulary/layering.ts'
+import { pathsFor } from '../../../actors/domain/layering.ts'
 import { layersOf } from '../../core/governance/merged-values.ts'
 import type {
   Entries,

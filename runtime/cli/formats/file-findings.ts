@@ -1,4 +1,4 @@
-import { type ErrorDetail, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { type ErrorDetail, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 
 /** Maximum number of errors reported per file. The rest are only counted. */
 const ERRORS_REPORTED_MAX = 20

@@ -1,4 +1,4 @@
-import { isName } from '../../../actors/vocabulary/names.ts'
+import { isName } from '../../../actors/domain/names.ts'
 import { pointerOf, type Step } from '../../core/manifest/json-pointer.ts'
 import type { FileFindings } from './file-findings.ts'
 import {

@@ -1,4 +1,4 @@
-import { isName } from '../../../actors/vocabulary/names.ts'
+import { isName } from '../../../actors/domain/names.ts'
 import type { FileFindings } from './file-findings.ts'
 import {
   AS_BASE64,

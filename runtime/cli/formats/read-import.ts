@@ -1,5 +1,5 @@
 import { statSync } from 'node:fs'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { DOCUMENTS_MAX, MANIFEST_BYTES_MAX } from '../../core/manifest/manifest-bounds.ts'
 import { normalizeSource } from '../../core/manifest/normalize-source.ts'
 import { readText } from '../text-file.ts'

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { variableName } from '../../../agent/run/entries-as-environment.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import { type FileFormat, readValues, type Values } from './read-values.ts'
-import { isMap } from '../../../actors/vocabulary/is-map.ts'
+import { isMap } from '../../../actors/domain/is-map.ts'
 import { usageError } from '../arguments.ts'
 
 /**

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { chmodSync, copyFileSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 
 /** Exceeds the unit's stop timeout for the agent. */
 const PROGRAM_TIMEOUT_MS = 90_000

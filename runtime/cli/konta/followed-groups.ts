@@ -1,4 +1,4 @@
-import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { renderAppEnv, renderEntries } from '../../../agent/run/render-entries.ts'
 import { connectClient, type SocketClient } from '../../../agent/sdk/connect.ts'
 import type { GroupProblem, GroupReading, GroupValues } from '../../konta/fetch-repositories.ts'

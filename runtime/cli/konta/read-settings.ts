@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import {
   HOOK_NAMES,
   type HookName,
@@ -13,7 +13,7 @@ import {
 import type { Reloads } from '../../lib/ports/reloads.ts'
 import { WEBHOOK_SECRET_LENGTH_MIN, webhookOf, WEBHOOKS_MAX, webhookUrl } from '../../lib/webhook/webhook.ts'
 import { readText } from '../text-file.ts'
-import { durationMs, parseDuration } from '../../../actors/vocabulary/duration.ts'
+import { durationMs, parseDuration } from '../../../actors/domain/duration.ts'
 
 const REPOSITORY = ['name', 'url', 'branch', 'path', 'interval', 'token', 'token_file', 'commit_from']
 const KNOWN = {

@@ -1,5 +1,5 @@
 import { statSync } from 'node:fs'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { OFFER_BYTES_MAX } from '../../platform/offers/kind.ts'
 import type { Schema } from '../../core/manifest/json-schema.ts'
 import { OUTPUT_KEY } from '../../core/manifest/output-references.ts'

@@ -1,5 +1,5 @@
-import { labelsText } from '../../../actors/vocabulary/node-labels.ts'
-import { explainKind } from '../../../actors/vocabulary/address.ts'
+import { labelsText } from '../../../actors/domain/node-labels.ts'
+import { explainKind } from '../../../actors/domain/address.ts'
 import type { ApiKeyView } from '../../core/contract/access-views.ts'
 import type { ActorDetailView, ActorView } from '../../core/contract/actor-views.ts'
 import type { DeploymentOutcome } from '../../core/contract/deployment-views.ts'

@@ -4,7 +4,7 @@ import {
   isDestructive,
   noteText,
   type ResourceChange,
-} from '../../../actors/vocabulary/engine-plan.ts'
+} from '../../../actors/domain/engine-plan.ts'
 import {
   type DeliveryView,
   type DeploymentView,
@@ -13,7 +13,7 @@ import {
   mayChange,
   overriddenText,
 } from '../../core/contract/deployment-views.ts'
-import { visibleText } from '../../lib/ports/printable-text.ts'
+import { visibleText } from '../../lib/text/printable-text.ts'
 import { paragraphs } from './print.ts'
 
 /** Formats an engine's preview with the engine's own text. A deployment without a plan is never shown as unchanged. */

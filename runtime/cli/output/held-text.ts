@@ -1,5 +1,5 @@
 import type { DiffView, GroupView, HeldView, JobView, RolledBackView } from '../../core/contract/views.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Body, Client } from '../client/client.ts'
 import { finishWrite, untilEnded } from '../follow-job.ts'
 import type { Session } from '../session.ts'

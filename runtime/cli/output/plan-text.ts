@@ -7,7 +7,7 @@ import { RemoteError } from '../../client/remote-error.ts'
 import type { Session } from '../session.ts'
 import { linesOf, formatChanges } from './change-text.ts'
 import { previewText } from './deployment-text.ts'
-import { durationText } from '../../../actors/vocabulary/duration.ts'
+import { durationText } from '../../../actors/domain/duration.ts'
 import { groupRoute } from '../client/routes.ts'
 
 /**

@@ -1,7 +1,7 @@
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { type CliIo, outputWidth, wrapLine } from '../cli-io.ts'
 import type { Column } from '../../core/kinds/column.ts'
-import { visibleText } from '../../lib/ports/printable-text.ts'
+import { visibleText } from '../../lib/text/printable-text.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { ageText } from './age.ts'
 import { usageError } from '../arguments.ts'
@@ -53,7 +53,7 @@ export async function print(io: CliIo, format: OutputFormat, printable: Printabl
           .join(''),
       )
     case 'yaml': {
-      const { yamlText } = await import('../../lib/ports/yaml-text.ts')
+      const { yamlText } = await import('../../lib/text/yaml-text.ts')
       return io.out(yamlText(withListEnvelope(data)))
     }
     case 'name':

@@ -1,5 +1,5 @@
 import { stringify } from 'yaml'
-import { explainKind } from '../../../actors/vocabulary/address.ts'
+import { explainKind } from '../../../actors/domain/address.ts'
 import type { ActorDetailView } from '../../core/contract/actor-views.ts'
 import type { Column } from '../../core/kinds/column.ts'
 import { unverifiedRecords } from '../../core/replay/replay.ts'

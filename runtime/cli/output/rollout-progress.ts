@@ -1,5 +1,5 @@
 import type { GroupView, RolloutView, WaveView } from '../../core/contract/views.ts'
-import { countedNodes, revisionProgressOf } from '../../core/kinds/group/spread.ts'
+import { countedNodes, revisionProgressOf } from '../../core/kinds/group/revision-progress.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import type { CliIo } from '../cli-io.ts'
 import type { Client } from '../client/client.ts'

@@ -1,6 +1,6 @@
 import type { GroupNodeView, GroupView, JobView, NodeView } from '../../core/contract/views.ts'
 import { undoCommand } from '../../core/contract/stop-command.ts'
-import { describeUnhealthyProcess } from '../../core/kinds/group/spread.ts'
+import { describeUnhealthyProcess } from '../../core/kinds/group/revision-progress.ts'
 import type { Client } from '../client/client.ts'
 import { groupRoute, nodeRoute } from '../client/routes.ts'
 import type { Cause } from '../../core/contract/cause.ts'

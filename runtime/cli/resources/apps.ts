@@ -1,6 +1,6 @@
 import type { AppView } from '../../core/contract/fleet-views.ts'
 import type { Column } from '../../core/kinds/column.ts'
-import { tableSection } from '../../core/kinds/part.ts'
+import { tableSection } from '../../core/kinds/describe-section.ts'
 import { appColumns } from '../output/columns.ts'
 import { type ResourceType, defineResourceType } from './resource-type.ts'
 import { usageError } from '../arguments.ts'

@@ -1,5 +1,5 @@
 import type { Column } from '../../core/kinds/column.ts'
-import type { DescribeSection } from '../../core/kinds/part.ts'
+import type { DescribeSection } from '../../core/kinds/describe-section.ts'
 import type { Client } from '../client/client.ts'
 import { type Printable, titledTable } from '../output/print.ts'
 

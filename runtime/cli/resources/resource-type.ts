@@ -1,6 +1,6 @@
-import { addressNamed } from '../../../actors/vocabulary/address.ts'
+import { addressNamed } from '../../../actors/domain/address.ts'
 import type { Column } from '../../core/kinds/column.ts'
-import type { DescribeSection } from '../../core/kinds/part.ts'
+import type { DescribeSection } from '../../core/kinds/describe-section.ts'
 import type { Client } from '../client/client.ts'
 import { printableList, type Printable } from '../output/print.ts'
 import { describeView } from './describe-view.ts'

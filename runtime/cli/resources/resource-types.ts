@@ -1,4 +1,4 @@
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { ActorAtView, ActorDetailView, ActorView } from '../../core/contract/actor-views.ts'
 import type { AlertView, VitalsView } from '../../core/contract/analytics-views.ts'
 import type { DeploymentOutcome } from '../../core/contract/deployment-views.ts'
@@ -6,7 +6,7 @@ import type { AuditView, EventView, JobView, NodeView, Page, TokenView } from '.
 import type { Column } from '../../core/kinds/column.ts'
 import { processColumns } from '../../core/kinds/group/columns.ts'
 import type { Kind } from '../../core/kinds/kind.ts'
-import { tableSection } from '../../core/kinds/part.ts'
+import { tableSection } from '../../core/kinds/describe-section.ts'
 import type { Client } from '../client/client.ts'
 import {
   actorColumns,

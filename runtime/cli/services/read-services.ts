@@ -1,7 +1,7 @@
 // Parses the file of `konor run --services`. Its fields are the flags of `konor run`, so a new flag needs no code here.
 import { Command, CommanderError, type Option } from 'commander'
 import { isMap, isNode, isScalar, isSeq, LineCounter, type Pair, parseDocument } from 'yaml'
-import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { didYouMean } from '../../core/manifest/nearest-name.ts'
 import { readText, sizeOf } from '../text-file.ts'
 

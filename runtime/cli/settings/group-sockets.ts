@@ -1,5 +1,5 @@
 import { resolve } from 'node:path'
-import { isName } from '../../../actors/vocabulary/names.ts'
+import { isName } from '../../../actors/domain/names.ts'
 import { gidOf } from './agent-settings.ts'
 import type { Settings } from './resolve-settings.ts'
 import { usageError, invalidValue } from '../arguments.ts'

@@ -1,4 +1,4 @@
-import { ENGINES } from '../../../actors/vocabulary/engine-plan.ts'
+import { ENGINES } from '../../../actors/domain/engine-plan.ts'
 import type { SettingDeclaration } from './setting.ts'
 
 /** Settings for central's storage, and for the keys that centrals on one journal share. */

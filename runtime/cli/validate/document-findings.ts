@@ -1,6 +1,6 @@
 // Checks across the documents of one job. Central runs the same checks, with its state in place of missing documents.
 import { flagProblems } from '../../core/manifest/flags/check-flag.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
 import { resolvePolicy } from '../../../policies/resolve-policy.ts'
 import { isLikelySecret } from '../../core/manifest/detect-secrets.ts'
@@ -20,7 +20,7 @@ import { didYouMean } from '../../core/manifest/nearest-name.ts'
 import { referencesIn } from '../../core/manifest/output-references.ts'
 import { verifiedPolicies } from '../../core/model-checker/verified-policies.ts'
 import { rejectInvalidValues, withDefaults } from '../../platform/offers/form-values.ts'
-import { kindOf } from '../../../actors/vocabulary/address.ts'
+import { kindOf } from '../../../actors/domain/address.ts'
 import { cycleThrough } from '../../core/kinds/group/order.ts'
 import { mergeViolations, type Issue, schemaViolations } from './schema-findings.ts'
 

@@ -1,4 +1,4 @@
-import { type ErrorDetail, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { type ErrorDetail, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { addressOfDocument, type ManifestDocument } from '../../core/manifest/manifest-document.ts'
 import { parseManifests } from '../../core/manifest/parse-manifests.ts'
 import { Problems, refusalOf } from '../../core/manifest/problems.ts'

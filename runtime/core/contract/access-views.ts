@@ -1,4 +1,4 @@
-import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
+import { type Digest, digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
 import {
   array,
   boolean,

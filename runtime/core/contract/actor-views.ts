@@ -1,5 +1,5 @@
-import type { Address } from '../../../actors/vocabulary/address.ts'
-import type { Json } from '../../journal/json-of.ts'
+import type { Address } from '../../../actors/domain/address.ts'
+import type { Json } from '../../journal/to-json.ts'
 import {
   anyValue,
   array,

@@ -1,4 +1,4 @@
-import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
+import type { Digest } from '../../../actors/domain/canonical/digest.ts'
 
 /** The caller of a request, and the fields that distinguish a retry from a new request. */
 export interface Caller {

@@ -1,5 +1,5 @@
 // A change message travels in two headers. An older central knows only the first, and records the first line.
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 
 /** Maximum characters in the first line. */
 export const MESSAGE_LENGTH_MAX = 200

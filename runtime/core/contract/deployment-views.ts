@@ -1,4 +1,4 @@
-import { CHANGE_ACTIONS, ENGINES, NOTE_KINDS } from '../../../actors/vocabulary/engine-plan.ts'
+import { CHANGE_ACTIONS, ENGINES, NOTE_KINDS } from '../../../actors/domain/engine-plan.ts'
 import {
   anyOf,
   anyValue,

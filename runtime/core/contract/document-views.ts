@@ -1,4 +1,4 @@
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { digest, type Infer, object, text } from '../manifest/json-schema.ts'
 
 /** The field `namespace` in the view of a document that has an owner. It comes from `metadata.namespace`. */

@@ -1,4 +1,4 @@
-import { parseDuration } from '../../../actors/vocabulary/duration.ts'
+import { parseDuration } from '../../../actors/domain/duration.ts'
 
 export const TIME_FORMATS = 'a duration such as 1h, or a timestamp such as 2026-01-31T12:00:00Z'
 

@@ -1,6 +1,6 @@
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { type ErrorCode, errors } from '../../../actors/vocabulary/errors/index.ts'
-import type { ErrorSpec } from '../../../actors/vocabulary/errors/error-spec.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
+import { type ErrorCode, errors } from '../../../actors/domain/errors/index.ts'
+import type { ErrorSpec } from '../../../actors/domain/errors/error-spec.ts'
 import type { Problem } from './problem-views.ts'
 
 export const PROBLEM_MEDIA_TYPE = 'application/problem+json'

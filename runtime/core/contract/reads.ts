@@ -1,6 +1,6 @@
 import type { RequestContext } from '../../../actors/request/statechart.ts'
-import type { Address } from '../../../actors/vocabulary/address.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { Address } from '../../../actors/domain/address.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import type { Reader, RoleAt } from '../governance/vocabulary.ts'
 import type { ApiKeyView } from './access-views.ts'
 import type { ActorAtView, ActorView } from './actor-views.ts'

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { traceIdOf } from '../../../actors/vocabulary/trace-id.ts'
+import { traceIdOf } from '../../../actors/domain/trace-id.ts'
 import { nodeRandom } from '../../lib/ports/node/node-random.ts'
 import { continueTrace } from './rest-terms.ts'
 

@@ -1,5 +1,5 @@
 import { MANIFEST_BYTES_MAX } from '../manifest/manifest-bounds.ts'
-import { traceIdOf } from '../../../actors/vocabulary/trace-id.ts'
+import { traceIdOf } from '../../../actors/domain/trace-id.ts'
 import type { Random } from '../../lib/ports/random.ts'
 
 /**

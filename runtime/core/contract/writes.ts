@@ -1,6 +1,6 @@
-import type { NodeLabels } from '../../../actors/vocabulary/node-labels.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
+import type { NodeLabels } from '../../../actors/domain/node-labels.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import type { Digest } from '../../../actors/domain/canonical/digest.ts'
 import type { VerifiedUser } from '../identity/identity-provider.ts'
 import type { Entries, ManifestSource } from '../manifest/manifest-document.ts'
 import type { NewApiKey, SealKeyView, SealRenewalView, SealView } from './access-views.ts'
@@ -12,7 +12,7 @@ import type { ValidationView } from './platform-views.ts'
 import type { RequestView } from './request-views.ts'
 import type { PoliciesVerdict } from './verdict-views.ts'
 import type { DiffView, DryRunView, JobView, NewToken, NodeView } from './views.ts'
-import type { OperationFlags } from '../../../actors/vocabulary/engine-plan.ts'
+import type { OperationFlags } from '../../../actors/domain/engine-plan.ts'
 import type { ComparedKey, PromotionView, EvidenceView } from './promotion-views.ts'
 
 export interface DeclarationWrites {

@@ -1,4 +1,4 @@
-import { tryParseJson } from '../../lib/ports/try-parse-json.ts'
+import { tryParseJson } from '../../lib/text/try-parse-json.ts'
 import { diffText } from './diff-text.ts'
 import { isTree, type MemberChange } from './member-changes.ts'
 import { commonEnds, truncateText, textPair } from './text-pair.ts'

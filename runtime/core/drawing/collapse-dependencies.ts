@@ -1,4 +1,4 @@
-import { groupBy } from '../../lib/ports/group-by.ts'
+import { groupBy } from '../../lib/collections/group-by.ts'
 import type { DependenciesView, DependencyNode } from '../contract/platform-views.ts'
 
 /** A larger graph is unreadable, and its layout would take seconds. */

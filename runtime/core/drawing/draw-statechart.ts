@@ -4,8 +4,8 @@ import {
   refText,
   targetPath,
   transitionsIn,
-} from '../../../actors/vocabulary/statechart-parts.ts'
-import type { NamedRef, StateConfig } from '../../../actors/vocabulary/statechart.ts'
+} from '../../../actors/domain/statechart-parts.ts'
+import type { NamedRef, StateConfig } from '../../../actors/domain/statechart.ts'
 
 /** A transition, or actions that a state runs without leaving. */
 export interface Edge {

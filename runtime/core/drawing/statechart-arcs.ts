@@ -6,8 +6,8 @@ import {
   targetPath,
   transitionsIn,
   typeOf,
-} from '../../../actors/vocabulary/statechart-parts.ts'
-import type { NamedRef, StateConfig, TransitionConfig } from '../../../actors/vocabulary/statechart.ts'
+} from '../../../actors/domain/statechart-parts.ts'
+import type { NamedRef, StateConfig, TransitionConfig } from '../../../actors/domain/statechart.ts'
 import type { PolicyContext } from '../../../policies/vocabulary/context.ts'
 import { guardHolds } from '../../../policies/vocabulary/guards.ts'
 

@@ -1,5 +1,5 @@
-import { childPath } from '../../../actors/vocabulary/statechart-parts.ts'
-import type { StateConfig } from '../../../actors/vocabulary/statechart.ts'
+import { childPath } from '../../../actors/domain/statechart-parts.ts'
+import type { StateConfig } from '../../../actors/domain/statechart.ts'
 import type { Mark } from './statechart-drawing.ts'
 import { flowOf, type Options, RANKS, type Step, type Arc, arcsOf } from './statechart-arcs.ts'
 

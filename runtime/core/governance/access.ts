@@ -2,8 +2,8 @@
 
 import type { AccessMode } from '../../../actors/cluster/statechart.ts'
 import type { DocumentContext } from '../../../actors/document/statechart.ts'
-import { type Address, documentKind } from '../../../actors/vocabulary/address.ts'
-import { CLUSTER, groupAddress } from '../../../actors/vocabulary/addresses.ts'
+import { type Address, documentKind } from '../../../actors/domain/address.ts'
+import { CLUSTER, groupAddress } from '../../../actors/domain/addresses.ts'
 import { contextAt, contextOf, isDone, isInState, liveAt } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 

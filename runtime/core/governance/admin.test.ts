@@ -1,5 +1,5 @@
 import test from 'ava'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { changedValues } from '../../server/api/routes/admin.ts'
 import { manifests, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
 

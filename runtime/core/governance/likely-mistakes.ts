@@ -4,7 +4,7 @@ import { type ManifestDocument, plainDocumentsOfKind } from '../manifest/manifes
 import { didYouMean } from '../manifest/nearest-name.ts'
 import { declaredDocuments } from './access.ts'
 import type { NamespaceSpec } from './vocabulary.ts'
-import { EVERYONE } from './person.ts'
+import { EVERYONE } from './user.ts'
 
 /** Returns a one-sentence warning for each valid but probably mistaken setting in these documents. */
 export function likelyMistakes(view: StateView, documents: readonly ManifestDocument[]): readonly string[] {

@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from 'ava'
-import { decodeToken } from '../../../actors/vocabulary/token.ts'
+import { decodeToken } from '../../../actors/domain/token.ts'
 import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import { decodeCentralMessage, encodeAgentMessage } from '../../network/links/link-codec.ts'
 import { createKeyPair } from '../../network/links/secret-stream.ts'

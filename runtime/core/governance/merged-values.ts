@@ -1,7 +1,7 @@
 // What a schema sees of a node's values. Central and `konor validate` share these functions.
 
-import { type Layered, layersDigest, pathsFor, variantsOf } from '../../../actors/vocabulary/layering.ts'
-import type { NodeLabels } from '../../../actors/vocabulary/node-labels.ts'
+import { type Layered, layersDigest, pathsFor, variantsOf } from '../../../actors/domain/layering.ts'
+import type { NodeLabels } from '../../../actors/domain/node-labels.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { canonicalBytes } from '../manifest/canonical-entries.ts'

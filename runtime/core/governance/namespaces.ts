@@ -1,8 +1,8 @@
-import { addressNamed } from '../../../actors/vocabulary/address.ts'
+import { addressNamed } from '../../../actors/domain/address.ts'
 import { contextOf, isInState } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { isStrict, declaredDocuments } from './access.ts'
-import type { User } from './person.ts'
+import type { User } from './user.ts'
 import { type NamespaceSpec, type Role, ROLES } from './vocabulary.ts'
 
 export interface Namespace {

@@ -1,30 +1,24 @@
 import type { JobContext } from '../../../actors/job/context.ts'
-import type { OfferSpec } from '../../../actors/stack/offer.ts'
-import {
-  type Address,
-  addressNamed,
-  hasKind,
-  kindOf,
-  pathAfterKind,
-} from '../../../actors/vocabulary/address.ts'
+import type { OfferSpec } from '../../../actors/deployment/offer.ts'
+import { type Address, addressNamed, hasKind, kindOf, pathAfterKind } from '../../../actors/domain/address.ts'
 import {
   CLUSTER,
   groupAddress,
   deploymentStateAddress,
   nodeAddress,
   tokenAddress,
-} from '../../../actors/vocabulary/addresses.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { isPath } from '../../../actors/vocabulary/names.ts'
+} from '../../../actors/domain/addresses.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import { isPath } from '../../../actors/domain/names.ts'
 import { contextAt, contextOf } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { ConfigSetDocument, ManifestDocument } from '../manifest/manifest-document.ts'
 import type { RequestDraft } from '../../../actors/request/statechart.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
 import { groupPaths, isStrict, ownerOf } from './access.ts'
 import { isAtLeast, namespacePaths, namespacesOf, roleIn } from './namespaces.ts'
-import { EVERYONE, isUser, type User, userOf } from './person.ts'
+import { EVERYONE, isUser, type User, userOf } from './user.ts'
 import type { Reader, Role, RoleAt, DeploymentVisibility } from './vocabulary.ts'
 
 /** Represents paths in no Namespace, which are open to every caller, or only to operators with strict access. */

@@ -1,6 +1,6 @@
 import type { JobContext } from '../../../actors/job/context.ts'
-import type { Address } from '../../../actors/vocabulary/address.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { Address } from '../../../actors/domain/address.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 
 /** In ascending order. Each role includes the permissions of the previous ones. */
 export const ROLES = ['viewer', 'editor', 'publisher', 'admin'] as const

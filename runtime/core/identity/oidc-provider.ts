@@ -1,11 +1,11 @@
 import { createRemoteJWKSet, customFetch, errors, jwtVerify } from 'jose'
 import * as client from 'openid-client'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Claims } from '../governance/claim-rules.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import { outboundFetch } from '../../lib/ports/node/outbound-fetch.ts'
-import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
-import { isUserName } from '../../../actors/vocabulary/names.ts'
+import { digestOf } from '../../../actors/domain/canonical/digest.ts'
+import { isUserName } from '../../../actors/domain/names.ts'
 import type {
   IdentityProvider,
   OidcSettings,

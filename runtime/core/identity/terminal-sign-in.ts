@@ -1,5 +1,5 @@
 import * as client from 'openid-client'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import { outboundFetch } from '../../lib/ports/node/outbound-fetch.ts'
 import type { TerminalClient } from './identity-provider.ts'

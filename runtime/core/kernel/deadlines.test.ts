@@ -1,6 +1,6 @@
 import test from 'ava'
-import type { Address } from '../../../actors/vocabulary/address.ts'
-import { spawn } from '../../../actors/vocabulary/instruction.ts'
+import type { Address } from '../../../actors/domain/address.ts'
+import { spawn } from '../../../actors/domain/instruction.ts'
 import { TestKernel } from './kernel.test.kit.ts'
 import { encodeState } from './state-codec.ts'
 

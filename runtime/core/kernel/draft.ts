@@ -1,4 +1,4 @@
-import { type Address, type KindIn, kindOf } from '../../../actors/vocabulary/address.ts'
+import { type Address, type KindIn, kindOf } from '../../../actors/domain/address.ts'
 import {
   type ActorIndex,
   type Effect,

@@ -1,6 +1,6 @@
 import test from 'ava'
-import type { Address } from '../../../actors/vocabulary/address.ts'
-import { spawn, send } from '../../../actors/vocabulary/instruction.ts'
+import type { Address } from '../../../actors/domain/address.ts'
+import { spawn, send } from '../../../actors/domain/instruction.ts'
 import { createStatechartRegistry } from './machine.ts'
 import { MESSAGES_MAX } from './fold.ts'
 import { encodeState } from './state-codec.ts'

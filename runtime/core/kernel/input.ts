@@ -1,6 +1,6 @@
-import type { Address } from '../../../actors/vocabulary/address.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import type { Instruction, InputRefusal, Stamp } from '../../../actors/vocabulary/instruction.ts'
+import type { Address } from '../../../actors/domain/address.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import type { Instruction, InputRefusal, Stamp } from '../../../actors/domain/instruction.ts'
 import type { Position, StateView } from './kernel-state.ts'
 
 /**

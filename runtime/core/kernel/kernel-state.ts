@@ -1,6 +1,6 @@
-import { type Address, type KindIn, kindOf } from '../../../actors/vocabulary/address.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { lowerBound } from '../../../actors/vocabulary/lower-bound.ts'
+import { type Address, type KindIn, kindOf } from '../../../actors/domain/address.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import { lowerBound } from '../../../actors/domain/lower-bound.ts'
 import type { ActorRecord } from './actor-record.ts'
 
 /** A side effect in the outbox. It stays there until its result arrives as an input. */

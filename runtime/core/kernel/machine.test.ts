@@ -1,8 +1,8 @@
 import { createMachine, raise } from 'xstate'
 import test from 'ava'
 import * as fc from 'fast-check'
-import type { Address } from '../../../actors/vocabulary/address.ts'
-import { type Statechart, defineStatechart } from '../../../actors/vocabulary/statechart.ts'
+import type { Address } from '../../../actors/domain/address.ts'
+import { type Statechart, defineStatechart } from '../../../actors/domain/statechart.ts'
 import { createMachineOf, toStoredSnapshot } from './machine.ts'
 import type { ActorStep } from './step.ts'
 

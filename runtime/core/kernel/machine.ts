@@ -4,11 +4,11 @@ import type {
   NamedRef,
   StateConfig,
   TransitionConfig,
-} from '../../../actors/vocabulary/statechart.ts'
-import { ROOT_TARGET } from '../../../actors/vocabulary/statechart-parts.ts'
-import type { ActorEvent, Instruction, Stamp } from '../../../actors/vocabulary/instruction.ts'
-import type { Address } from '../../../actors/vocabulary/address.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+} from '../../../actors/domain/statechart.ts'
+import { ROOT_TARGET } from '../../../actors/domain/statechart-parts.ts'
+import type { ActorEvent, Instruction, Stamp } from '../../../actors/domain/instruction.ts'
+import type { Address } from '../../../actors/domain/address.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import {
   EVENTLESS_MAX,
   INSTRUCTION_PREFIX,

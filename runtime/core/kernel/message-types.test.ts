@@ -1,9 +1,9 @@
 // The compiler runs these tests: the build fails if a line after an expected error compiles.
 
 import test from 'ava'
-import { groupAddress, lockAddress } from '../../../actors/vocabulary/addresses.ts'
-import { send, spawn } from '../../../actors/vocabulary/instruction.ts'
-import { defineStatechart } from '../../../actors/vocabulary/statechart.ts'
+import { groupAddress, lockAddress } from '../../../actors/domain/addresses.ts'
+import { send, spawn } from '../../../actors/domain/instruction.ts'
+import { defineStatechart } from '../../../actors/domain/statechart.ts'
 import { allOf } from '../../../policies/kit/shared-transitions.ts'
 import type { PolicyDefinition } from '../../../policies/vocabulary/policy-definition.ts'
 

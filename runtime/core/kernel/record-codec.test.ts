@@ -1,8 +1,8 @@
 import test from 'ava'
-import type { Address } from '../../../actors/vocabulary/address.ts'
-import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
-import { FOLD_VERSION } from '../../../actors/vocabulary/fold-version.ts'
-import { spawn, send } from '../../../actors/vocabulary/instruction.ts'
+import type { Address } from '../../../actors/domain/address.ts'
+import { encodeCanonical } from '../../../actors/domain/canonical/encode-canonical.ts'
+import { FOLD_VERSION } from '../../../actors/domain/fold-version.ts'
+import { spawn, send } from '../../../actors/domain/instruction.ts'
 import { decodeInputs, encodeInputs, encodeOutputs } from './record-codec.ts'
 import { TestKernel } from './kernel.test.kit.ts'
 

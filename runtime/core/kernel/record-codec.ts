@@ -1,7 +1,7 @@
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
-import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
-import { assertFoldVersion, FOLD_VERSION } from '../../../actors/vocabulary/fold-version.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import { decodeCanonical } from '../../../actors/domain/canonical/decode-cbor.ts'
+import { encodeCanonical } from '../../../actors/domain/canonical/encode-canonical.ts'
+import { assertFoldVersion, FOLD_VERSION } from '../../../actors/domain/fold-version.ts'
 import type { Input, Output } from './input.ts'
 
 /** The inputs of one journal record. */

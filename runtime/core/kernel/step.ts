@@ -1,5 +1,5 @@
 import type { AnyMachineSnapshot } from 'xstate'
-import type { ActorEvent, Instruction } from '../../../actors/vocabulary/instruction.ts'
+import type { ActorEvent, Instruction } from '../../../actors/domain/instruction.ts'
 
 /** An XState snapshot. It is opaque to other modules. */
 export type Snapshot = AnyMachineSnapshot

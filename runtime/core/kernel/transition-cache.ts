@@ -1,8 +1,8 @@
 import type { AnyMachineSnapshot, AnyStateMachine } from 'xstate'
-import type { Address } from '../../../actors/vocabulary/address.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import type { AnyStatechart, NamedRef } from '../../../actors/vocabulary/statechart.ts'
-import type { ActorEvent, Instruction, Stamp } from '../../../actors/vocabulary/instruction.ts'
+import type { Address } from '../../../actors/domain/address.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import type { AnyStatechart, NamedRef } from '../../../actors/domain/statechart.ts'
+import type { ActorEvent, Instruction, Stamp } from '../../../actors/domain/instruction.ts'
 import type { Snapshot, ActorStep, TimerChange } from './step.ts'
 
 type StateNode = AnyStateMachine['root']

@@ -4,7 +4,7 @@ import type { DocumentKind } from '../manifest/document-kind.ts'
 import type { Schema } from '../manifest/json-schema.ts'
 import type { ReferenceRule } from '../manifest/references.ts'
 import type { Column } from './column.ts'
-import type { DescribeSection } from './part.ts'
+import type { DescribeSection } from './describe-section.ts'
 
 /**
  * Describes one resource kind: its manifest format, names and display. Manifest parsing, REST routes, the OpenAPI

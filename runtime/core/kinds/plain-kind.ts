@@ -1,4 +1,4 @@
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import type { StateReads } from '../contract/reads.ts'
 import type { DocumentView, FromSource } from '../contract/views.ts'
 import { fromSourceSchema, owningNamespace } from '../contract/document-views.ts'
@@ -11,7 +11,7 @@ import type { Problem } from '../manifest/problems.ts'
 import type { ReferenceRule } from '../manifest/references.ts'
 import type { Column } from './column.ts'
 import { defineKind, type Kind, type KindAction } from './kind.ts'
-import { yamlSection } from './part.ts'
+import { yamlSection } from './describe-section.ts'
 
 /** Defines a kind that has no behavior. `Spec` is the type that its schema describes. */
 export interface PlainKind<Spec> {

@@ -1,6 +1,6 @@
 import test from 'ava'
 import type { GroupContext } from '../../../actors/group/context.ts'
-import { groupAddress, subscriptionAddress } from '../../../actors/vocabulary/addresses.ts'
+import { groupAddress, subscriptionAddress } from '../../../actors/domain/addresses.ts'
 import { contextOf } from '../kernel/actor-record.ts'
 import { declare, SYSTEM, TestCore } from './core.test.kit.ts'
 import { PolicyScenario } from './policies.test.kit.ts'

@@ -1,7 +1,7 @@
 // Returns the references that a job adds. Existing references were authorized when they were added.
 
-import { addressNamed, configSetAddress, kindOf, pathAfterKind } from '../../../actors/vocabulary/address.ts'
-import { policyAddress, groupAddress } from '../../../actors/vocabulary/addresses.ts'
+import { addressNamed, configSetAddress, kindOf, pathAfterKind } from '../../../actors/domain/address.ts'
+import { policyAddress, groupAddress } from '../../../actors/domain/addresses.ts'
 import { checksNamedBy } from '../../../policies/kit/check-options.ts'
 import { referencedPolicies } from '../../../policies/resolve-policy.ts'
 import { isPathHidden, viewDenied } from '../governance/reader.ts'

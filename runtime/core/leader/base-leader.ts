@@ -1,4 +1,4 @@
-import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
+import type { Digest } from '../../../actors/domain/canonical/digest.ts'
 import { Draft } from '../kernel/draft.ts'
 import type { StateView, Position } from '../kernel/kernel-state.ts'
 import { BlobCache } from './blobs.ts'

@@ -1,5 +1,5 @@
-import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { Digest } from '../../../actors/domain/canonical/digest.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { corruptJournal } from '../../journal/journal-errors.ts'
 
 /** Size of the in-memory cache of heads and bundles that the next change is likely to need. */

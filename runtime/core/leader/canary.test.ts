@@ -1,5 +1,5 @@
 import test from 'ava'
-import { jobAddress } from '../../../actors/vocabulary/addresses.ts'
+import { jobAddress } from '../../../actors/domain/addresses.ts'
 import { jobView } from '../../server/central/reads/job-view.ts'
 import { rolloutView } from '../../server/central/reads/rollout-view.ts'
 import { ADMIN } from './core.test.kit.ts'

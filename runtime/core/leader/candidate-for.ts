@@ -1,6 +1,6 @@
 import type { SubscriptionContext } from '../../../actors/subscription/statechart.ts'
-import { type Cohort, isOffered } from '../../../actors/vocabulary/cohort.ts'
-import type { Candidate } from '../../../actors/vocabulary/desired-state.ts'
+import { type Cohort, isOffered } from '../../../actors/domain/cohort.ts'
+import type { Candidate } from '../../../actors/domain/desired-state.ts'
 
 /** The candidate that a group wants its nodes to have. */
 export interface WantedCandidate {

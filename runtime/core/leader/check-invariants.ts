@@ -1,13 +1,8 @@
 import type { LockContext } from '../../../actors/lock/statechart.ts'
 import type { RolloutContext } from '../../../actors/rollout/context.ts'
 import type { SubscriptionContext } from '../../../actors/subscription/statechart.ts'
-import {
-  groupAddress,
-  jobAddress,
-  lockAddress,
-  rolloutAddress,
-} from '../../../actors/vocabulary/addresses.ts'
-import { SINCE } from '../../../actors/vocabulary/fold-version.ts'
+import { groupAddress, jobAddress, lockAddress, rolloutAddress } from '../../../actors/domain/addresses.ts'
+import { SINCE } from '../../../actors/domain/fold-version.ts'
 import { type ActorRecord, contextOf, isDone, isInState } from '../kernel/actor-record.ts'
 import type { Input, Output } from '../kernel/input.ts'
 import type { KernelState } from '../kernel/kernel-state.ts'

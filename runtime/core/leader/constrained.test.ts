@@ -1,5 +1,5 @@
 import test from 'ava'
-import { rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
+import { rolloutAddress } from '../../../actors/domain/addresses.ts'
 import { constrained } from '../../../policies/constrained.ts'
 import { calendarAt } from '../../lib/calendar/calendar-at.ts'
 import { contextOf } from '../kernel/actor-record.ts'

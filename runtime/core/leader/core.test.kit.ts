@@ -1,18 +1,18 @@
 import { derivedRing } from '../../lib/sealing/key-ring.ts'
 import { Seals } from '../../lib/sealing/seals.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
 import type { JobContext } from '../../../actors/job/context.ts'
-import type { Address } from '../../../actors/vocabulary/address.ts'
+import type { Address } from '../../../actors/domain/address.ts'
 import {
   CLUSTER,
   groupAddress,
   jobAddress,
   nodeAddress,
   rolloutAddress,
-} from '../../../actors/vocabulary/addresses.ts'
-import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
-import type { GroupReport, ProcessReport, Progress } from '../../../actors/vocabulary/report.ts'
+} from '../../../actors/domain/addresses.ts'
+import { digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
+import type { GroupReport, ProcessReport, Progress } from '../../../actors/domain/report.ts'
 import { MemoryJournal } from '../../journal/memory-journal.ts'
 import type { Journal } from '../../journal/journal.ts'
 import { contextOf, stateValueOf } from '../kernel/actor-record.ts'

@@ -1,6 +1,6 @@
 import test from 'ava'
 import fc from 'fast-check'
-import type { Address } from '../../../actors/vocabulary/address.ts'
+import type { Address } from '../../../actors/domain/address.ts'
 import type { ActorRecord } from '../kernel/actor-record.ts'
 import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
 import { DEADLINE_RETRY_MS, DeadlineTimer, JournalClock } from './deadline-timer.ts'

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { AppendRequest, JournalHead } from '../../journal/journal.ts'
 import { MemoryJournal } from '../../journal/memory-journal.ts'
 import type { ActorRecord } from '../kernel/actor-record.ts'

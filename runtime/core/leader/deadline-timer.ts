@@ -1,7 +1,7 @@
-import { MinHeap } from '../../lib/ports/min-heap.ts'
+import { MinHeap } from '../../lib/collections/min-heap.ts'
 import type { ActorRecord } from '../kernel/actor-record.ts'
 import type { CancelTimer, Clock } from '../../lib/ports/clock.ts'
-import type { Address } from '../../../actors/vocabulary/address.ts'
+import type { Address } from '../../../actors/domain/address.ts'
 
 /** Retry delay for a due deadline that the journal or the queue rejected. */
 export const DEADLINE_RETRY_MS = 1_000

@@ -1,4 +1,4 @@
-import type { NodeLabels } from '../../../actors/vocabulary/node-labels.ts'
+import type { NodeLabels } from '../../../actors/domain/node-labels.ts'
 import type { DocumentContext } from '../../../actors/document/statechart.ts'
 import type { JobDocument } from '../../../actors/job/context.ts'
 import {
@@ -6,13 +6,13 @@ import {
   addressNamed,
   configSetAddress,
   documentAddress,
-} from '../../../actors/vocabulary/address.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { type Digest, digestOf, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
-import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+} from '../../../actors/domain/address.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import { type Digest, digestOf, digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
+import { encodeCanonical } from '../../../actors/domain/canonical/encode-canonical.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { ownerField } from '../governance/access.ts'
-import { webhooksOf } from '../governance/notify.ts'
+import { webhooksOf } from '../governance/webhooks.ts'
 import { type SealEntriesOptions, sealEntries, sealWebhooks } from '../governance/seal-entries.ts'
 import type { Blob } from '../../journal/journal.ts'
 import { contextOf, isInState, liveAt } from '../kernel/actor-record.ts'
@@ -33,8 +33,8 @@ import { plannedSelectors, selectorOf } from './selection.ts'
 import { liveVersions } from './baseline.ts'
 import type { Preparation } from './preparation.ts'
 import { countKeys, changedKeys, editedBytes } from '../manifest/edit-entries.ts'
-import { valueInMap } from '../../../actors/vocabulary/canonical/canonical-map.ts'
-import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
+import { valueInMap } from '../../../actors/domain/canonical/canonical-map.ts'
+import { decodeCanonical } from '../../../actors/domain/canonical/decode-cbor.ts'
 
 /** The head of a path with its content. It is empty if the path was never declared. */
 export interface DeclaredSet {

@@ -1,5 +1,5 @@
 import type { RestoredVersion, KeyEdit, JobInput } from '../../../actors/job/context.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { ConfigSetDocument, Entries, Labels } from '../manifest/manifest-document.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import type { Seals } from '../../lib/sealing/seals.ts'

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import {
   assumedOutput,
   type Evaluate,

@@ -1,7 +1,7 @@
-import type { Address } from '../../../actors/vocabulary/address.ts'
-import type { CommandOrder } from '../../../actors/vocabulary/command-order.ts'
-import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
-import { FOLD_VERSION } from '../../../actors/vocabulary/fold-version.ts'
+import type { Address } from '../../../actors/domain/address.ts'
+import type { CommandOrder } from '../../../actors/domain/command-order.ts'
+import type { Digest } from '../../../actors/domain/canonical/digest.ts'
+import { FOLD_VERSION } from '../../../actors/domain/fold-version.ts'
 import {
   APPEND_BYTES_MAX,
   type Blob,
@@ -13,7 +13,7 @@ import { Draft } from '../kernel/draft.ts'
 import type { Output, Reply, FoldResult } from '../kernel/input.ts'
 import type { Position } from '../kernel/kernel-state.ts'
 import { encodeInputs, encodeOutputs } from '../kernel/record-codec.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { BlobsNeeded, type FoldedStep, type LeaderOptions, type RecordedInput } from './leader.ts'
 import type { NeededBlobs } from './blobs.ts'
 import { evaluateInline } from '../manifest/evaluation.ts'

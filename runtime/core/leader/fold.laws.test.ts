@@ -1,6 +1,6 @@
 import test from 'ava'
 import fc from 'fast-check'
-import { type Address, kindOf } from '../../../actors/vocabulary/address.ts'
+import { type Address, kindOf } from '../../../actors/domain/address.ts'
 import type { JournalRecord } from '../../journal/journal.ts'
 import { type ActorRecord, isDone } from '../kernel/actor-record.ts'
 import { createStatechartRegistry } from '../kernel/machine.ts'

@@ -1,4 +1,4 @@
-import type { Stamp } from '../../../actors/vocabulary/instruction.ts'
+import type { Stamp } from '../../../actors/domain/instruction.ts'
 import type { Input } from '../kernel/input.ts'
 import { Kernel } from '../kernel/kernel.ts'
 import { decodeInputs } from '../kernel/record-codec.ts'

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { chainRecords } from '../../journal/record-hash.ts'
 import { encodeState } from '../kernel/state-codec.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'

@@ -1,4 +1,4 @@
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { corruptJournal } from '../../journal/journal-errors.ts'
 import type { JournalRecord } from '../../journal/journal.ts'
 import type { SharedJournal } from '../../journal/shared-journal.ts'

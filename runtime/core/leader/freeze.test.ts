@@ -1,5 +1,5 @@
 import test from 'ava'
-import { policyRunAddress } from '../../../actors/vocabulary/addresses.ts'
+import { policyRunAddress } from '../../../actors/domain/addresses.ts'
 import type { Kernel } from '../kernel/kernel.ts'
 import { ADMIN } from './core.test.kit.ts'
 import { foldedAs, foldNext } from './folded-as.test.kit.ts'

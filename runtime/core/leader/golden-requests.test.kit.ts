@@ -1,4 +1,4 @@
-import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
+import { digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
 import type { Caller } from '../contract/caller.ts'
 import { ADMIN, declare, ROOT, SYSTEM, type TestCore } from './core.test.kit.ts'
 import { prepareDeleteDocument, prepareDeleteSet, prepareEntries } from './prepare-apply.ts'

@@ -1,8 +1,8 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
-import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
-import { FOLD_VERSION } from '../../../actors/vocabulary/fold-version.ts'
+import { type Digest, digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
+import { FOLD_VERSION } from '../../../actors/domain/fold-version.ts'
 import { customStatechartNamed } from '../../../policies/kit/policy-statechart.ts'
 import { createStatechartRegistry } from '../kernel/machine.ts'
 import { Kernel } from '../kernel/kernel.ts'
@@ -12,14 +12,14 @@ import type { ManifestDocument } from '../manifest/manifest-document.ts'
 import { ADMIN, declare, SYSTEM, TestCore } from './core.test.kit.ts'
 import { recordApprovals, recordHistory, recordUsers, recordRequests } from './golden-requests.test.kit.ts'
 import { prepareApply, prepareEntries } from './prepare-apply.ts'
-import { runDeliveryScenario } from '../../platform/deployments/controllers/played-deliveries.test.kit.ts'
+import { runDeliveryScenario } from '../../platform/deployments/controllers/delivery-scenario.test.kit.ts'
 import { recordEnvironments, recordLinkFaults, recordStops } from './golden-environments.test.kit.ts'
 import {
   runAdoptionScenario,
   runDriftCheckScenario,
   runReferenceScenario,
-} from '../../platform/deployments/controllers/played-platform.test.kit.ts'
-import { runUpgradeScenario } from '../../platform/deployments/controllers/played-upgrades.test.kit.ts'
+} from '../../platform/deployments/controllers/fake-platform.test.kit.ts'
+import { runUpgradeScenario } from '../../platform/deployments/controllers/fake-upgrades.test.kit.ts'
 import { recordStacks } from './stack-scenario.test.kit.ts'
 import { type ClusterAction, PRELUDE, ScenarioRunner } from './scenario.test.kit.ts'
 import { REGISTRY } from '../../modules.ts'

@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from 'ava'
-import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
+import { digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
 import { resolvePolicy } from '../../../policies/resolve-policy.ts'
 import { rolloutView } from '../../server/central/reads/rollout-view.ts'
 import { ADMIN, NODE } from './core.test.kit.ts'

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
+import { digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
 import { checkRecord, invariantHistoryOf } from './check-invariants.ts'
 import { ADMIN, NODE } from './core.test.kit.ts'
 import { NODES, PolicyScenario } from './policies.test.kit.ts'

@@ -1,21 +1,21 @@
 // Applies `spec.after` while a job is prepared: validates new declarations, and orders the plan.
 
 import type { JobContext } from '../../../actors/job/context.ts'
-import { durationMs } from '../../../actors/vocabulary/duration.ts'
+import { durationMs } from '../../../actors/domain/duration.ts'
 import { EvidencePlanner } from './soak-evidence.ts'
 import {
   upstreamsOfStoppedLayerChanges,
   upstreamsOfStoppedChanges,
   upstreamParts,
 } from './stopped-changes.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { cycleThrough, UPSTREAM_GROUPS_MAX, upstreamOf } from '../kinds/group/order.ts'
 import { type OrderedGroup, orderOf, withOrder } from '../planner/order.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { GroupDocument, ManifestDocument } from '../manifest/manifest-document.ts'
 import { groupNamed } from './state-queries.ts'
 import type { Compiled } from '../planner/planning.ts'
-import type { GroupOrder } from '../../../actors/vocabulary/group-order.ts'
+import type { GroupOrder } from '../../../actors/domain/group-order.ts'
 import { isSameAfter } from './commands/group-changes.ts'
 import { contextOf } from '../kernel/actor-record.ts'
 import { changeOfJob, jobsChanging, jobsRelayering, mayStillDeliver, pathsOfJob } from './job-scope.ts'

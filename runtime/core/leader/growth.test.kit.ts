@@ -1,4 +1,4 @@
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { DOCUMENTS_MAX } from '../manifest/manifest-bounds.ts'
 import type { ApplyOptions } from '../contract/writes.ts'
 import { TestCore } from './core.test.kit.ts'

@@ -1,11 +1,11 @@
 // An undo is immediate, and an urgent change is explicit. This file decides which jobs are immediate, and their pace.
 
 import type { JobContext } from '../../../actors/job/context.ts'
-import { durationMs } from '../../../actors/vocabulary/duration.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { ResolvedPolicy } from '../../../actors/vocabulary/group-plan.ts'
-import { isSameLayering, type Layered } from '../../../actors/vocabulary/layering.ts'
-import { hasSlowProcess } from '../../../actors/vocabulary/report.ts'
+import { durationMs } from '../../../actors/domain/duration.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
+import type { ResolvedPolicy } from '../../../actors/domain/group-plan.ts'
+import { isSameLayering, type Layered } from '../../../actors/domain/layering.ts'
+import { hasSlowProcess } from '../../../actors/domain/report.ts'
 import { applyTimeoutMsOf } from '../../../policies/kit/apply-timeout.ts'
 import { chainOf, resolvePolicy } from '../../../policies/resolve-policy.ts'
 import { contextOf } from '../kernel/actor-record.ts'

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { addressNamed } from '../../../actors/vocabulary/address.ts'
+import { addressNamed } from '../../../actors/domain/address.ts'
 import { isInState } from '../kernel/actor-record.ts'
 import { ADMIN, declare, TestCore } from './core.test.kit.ts'
 import { foldedAs } from './folded-as.test.kit.ts'

@@ -1,7 +1,7 @@
 import { performance } from 'node:perf_hooks'
 import { pathToFileURL } from 'node:url'
-import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
-import { FOLD_VERSION } from '../../../actors/vocabulary/fold-version.ts'
+import { digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
+import { FOLD_VERSION } from '../../../actors/domain/fold-version.ts'
 import {
   type StatechartRegistry,
   createStatechartRegistry,

@@ -1,6 +1,6 @@
 import test, { type ExecutionContext } from 'ava'
-import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { Digest } from '../../../actors/domain/canonical/digest.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { APPEND_BYTES_MAX, type Blob } from '../../journal/journal.ts'
 import { MemoryJournal } from '../../journal/memory-journal.ts'
 import { BLOB_CACHE_BYTES_MAX, NEEDED_BYTES_MAX } from './blobs.ts'

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { groupAddress } from '../../../actors/vocabulary/addresses.ts'
+import { groupAddress } from '../../../actors/domain/addresses.ts'
 import { encodeState } from '../kernel/state-codec.ts'
 import { jobDeliveringHead } from './baseline.ts'
 import { ADMIN, declare, TestCore } from './core.test.kit.ts'

@@ -1,6 +1,6 @@
 // The interface through which a module extends the state machine. `runtime/platform` is one such module.
 import type { JobContext } from '../../../actors/job/context.ts'
-import type { AnyStatechart } from '../../../actors/vocabulary/statechart.ts'
+import type { AnyStatechart } from '../../../actors/domain/statechart.ts'
 import type { DeploymentOutcome } from '../contract/deployment-views.ts'
 import type { StepView } from '../contract/views.ts'
 import type { CommandHandler } from '../kernel/input.ts'

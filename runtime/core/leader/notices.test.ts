@@ -1,6 +1,6 @@
 import test from 'ava'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import { digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
 import { ADMIN, TestCore } from './core.test.kit.ts'
 import { NOTIFICATIONS_WAITING_MAX } from './commands/requests.ts'
 

@@ -1,4 +1,4 @@
-import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
+import { digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
 import { corruptJournal } from '../../journal/journal-errors.ts'
 import type { Checkpoint, Journal } from '../../journal/journal.ts'
 import { type Kernel, StateHistory } from '../kernel/kernel.ts'

@@ -1,21 +1,21 @@
 import type { ClusterContext } from '../../../actors/cluster/statechart.ts'
-import { CLUSTER } from '../../../actors/vocabulary/addresses.ts'
-import type { RevisionRef } from '../../../actors/vocabulary/counts.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { compareOrder } from '../../../actors/vocabulary/command-order.ts'
+import { CLUSTER } from '../../../actors/domain/addresses.ts'
+import type { RevisionRef } from '../../../actors/domain/counts.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
+import { compareOrder } from '../../../actors/domain/command-order.ts'
 import {
   type Claim,
   type HistoryMark,
   containsMark,
   type RecoveryReason,
-} from '../../../actors/vocabulary/history.ts'
+} from '../../../actors/domain/history.ts'
 import type { ManifestDocument } from '../manifest/manifest-document.ts'
 import { groupNamed, groupsLayering } from './state-queries.ts'
 import type { PositionedState } from './leader.ts'
 import { contextOf } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { AgentHello } from '../../network/links/protocol.ts'
-import { bundleDigests } from '../../../actors/vocabulary/layering.ts'
+import { bundleDigests } from '../../../actors/domain/layering.ts'
 
 /** The explanation for each recovery mode reason. */
 const RECOVERY_REASONS: Readonly<Record<RecoveryReason, string>> = {

@@ -1,7 +1,7 @@
 import test from 'ava'
-import { supersededReason } from '../../../actors/job/yielding.ts'
-import { FOLD_VERSION } from '../../../actors/vocabulary/fold-version.ts'
-import { storedText } from '../../../actors/vocabulary/stored-text.ts'
+import { supersededReason } from '../../../actors/job/superseding.ts'
+import { FOLD_VERSION } from '../../../actors/domain/fold-version.ts'
+import { storedText } from '../../../actors/domain/stored-text.ts'
 import { parseCause, processCause, rejectionCode } from './parse-cause.ts'
 
 test('parses the stored sentences of old and new fold versions', t => {

@@ -1,7 +1,7 @@
 // The only parser of stored and reported reasons. Each pattern is anchored at the start, and ends before any text that
 // a process wrote. Journals and older agents keep their wording, so add patterns and never remove one.
 
-import type { ProcessReport } from '../../../actors/vocabulary/report.ts'
+import type { ProcessReport } from '../../../actors/domain/report.ts'
 import { type Cause, type NodeCause, type RejectionCode, STORED_CODES } from '../contract/cause.ts'
 
 /** A process name. The text of a process always follows `: `. */

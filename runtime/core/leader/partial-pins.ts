@@ -9,8 +9,8 @@
  * Production gets a partial pin: its own entries with the keys of job 3. When job 2 arrives, it reaches the head.
  */
 import { type JobContext, outcomeIn } from '../../../actors/job/context.ts'
-import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
-import type { Pin } from '../../../actors/vocabulary/revision.ts'
+import type { Digest } from '../../../actors/domain/canonical/digest.ts'
+import type { Pin } from '../../../actors/domain/revision.ts'
 import type { Blob } from '../../journal/journal.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { canonicalForm } from '../manifest/canonical-entries.ts'

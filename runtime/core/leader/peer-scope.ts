@@ -1,5 +1,5 @@
 import type { GroupContext } from '../../../actors/group/context.ts'
-import { type NodeLabels } from '../../../actors/vocabulary/node-labels.ts'
+import { type NodeLabels } from '../../../actors/domain/node-labels.ts'
 
 const namesByGroup = new WeakMap<GroupContext, readonly string[]>()
 

@@ -1,8 +1,8 @@
 // Plans a new job against the open ones: its own keys, the jobs that it replaces, its pace and its rollouts.
 
 import type { JobContext, JobInput } from '../../../actors/job/context.ts'
-import { jobAddress } from '../../../actors/vocabulary/addresses.ts'
-import { isSameLayering } from '../../../actors/vocabulary/layering.ts'
+import { jobAddress } from '../../../actors/domain/addresses.ts'
+import { isSameLayering } from '../../../actors/domain/layering.ts'
 import { isInState } from '../kernel/actor-record.ts'
 import { canonicalForm } from '../manifest/canonical-entries.ts'
 import { changedKeys } from '../manifest/edit-entries.ts'

@@ -1,6 +1,6 @@
 import type { JobInput } from '../../../actors/job/context.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
-import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { jobDeliveringHead, heldPaths } from './baseline.ts'
 import { type CompiledJob, compileJob, type CompileRequest } from './compile-job.ts'

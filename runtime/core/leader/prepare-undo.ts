@@ -1,10 +1,10 @@
 // Undoes one job: declares the values and layers that groups ran before it, as an immediate job.
 
 import { type JobContext, plannedGroups } from '../../../actors/job/context.ts'
-import { configSetAddress } from '../../../actors/vocabulary/address.ts'
-import { jobAddress } from '../../../actors/vocabulary/addresses.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { isSameLayering } from '../../../actors/vocabulary/layering.ts'
+import { configSetAddress } from '../../../actors/domain/address.ts'
+import { jobAddress } from '../../../actors/domain/addresses.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
+import { isSameLayering } from '../../../actors/domain/layering.ts'
 import { contextAt, contextOf } from '../kernel/actor-record.ts'
 import type { ActorIndex, StateView } from '../kernel/kernel-state.ts'
 import { changedKeys } from '../manifest/edit-entries.ts'

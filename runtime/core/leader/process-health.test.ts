@@ -1,6 +1,6 @@
 import test from 'ava'
-import { groupAddress } from '../../../actors/vocabulary/addresses.ts'
-import type { ProcessReport } from '../../../actors/vocabulary/report.ts'
+import { groupAddress } from '../../../actors/domain/addresses.ts'
+import type { ProcessReport } from '../../../actors/domain/report.ts'
 import { groupView } from '../../server/central/reads/group-view.ts'
 import { ADMIN, type TestCore } from './core.test.kit.ts'
 import { NODES, PolicyScenario } from './policies.test.kit.ts'

@@ -1,7 +1,7 @@
 import test from 'ava'
 import { groupView } from '../../server/central/reads/group-view.ts'
-import { groupAddress } from '../../../actors/vocabulary/addresses.ts'
-import type { ProcessReport } from '../../../actors/vocabulary/report.ts'
+import { groupAddress } from '../../../actors/domain/addresses.ts'
+import type { ProcessReport } from '../../../actors/domain/report.ts'
 import { ADMIN, declare, TestCore } from './core.test.kit.ts'
 import { PolicyScenario } from './policies.test.kit.ts'
 

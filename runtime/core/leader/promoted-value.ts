@@ -1,6 +1,6 @@
 // Promotes a part of a map, and keeps the target's other keys.
 
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
 import { isMergeable, sameValue } from '../planner/resolve-bundle.ts'
 import { valueIn } from './committed-values.ts'

@@ -1,5 +1,5 @@
-import { groupAddress, deploymentStateAddress } from '../../../actors/vocabulary/addresses.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { groupAddress, deploymentStateAddress } from '../../../actors/domain/addresses.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { PruneOptions } from '../contract/writes.ts'
 import { isMassDeletion } from '../governance/mass-deletion.ts'
 import { readerOf } from '../governance/reader.ts'
@@ -11,7 +11,7 @@ import type { ManifestDocument } from '../manifest/manifest-document.ts'
 import type { SetChange } from './commands/declare-body.ts'
 import { formatNames, groupsListing } from './commands/in-use.ts'
 import type { JobRequest } from './preparation.ts'
-import { configSetAddress } from '../../../actors/vocabulary/address.ts'
+import { configSetAddress } from '../../../actors/domain/address.ts'
 
 /**
  * Returns the deletions of an apply with `prune`: the ConfigSets at or below the prefix that the documents do not

@@ -1,11 +1,11 @@
 import { type Calendar, calendarAt } from '../../lib/calendar/calendar-at.ts'
 import type { GroupRevision } from '../../../actors/group/context.ts'
-import { nodeAddress, rolloutAddress, jobAddress } from '../../../actors/vocabulary/addresses.ts'
+import { nodeAddress, rolloutAddress, jobAddress } from '../../../actors/domain/addresses.ts'
 import { contextOf, isDone, isInState, contextAt } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import type { RolloutContext } from '../../../actors/rollout/context.ts'
-import type { CohortSelection } from '../../../actors/vocabulary/cohort.ts'
+import type { CohortSelection } from '../../../actors/domain/cohort.ts'
 import {
   type Counts,
   NO_COUNTS,
@@ -13,15 +13,15 @@ import {
   recount,
   recountProcesses,
   type CountedNode,
-} from '../../../actors/vocabulary/counts.ts'
+} from '../../../actors/domain/counts.ts'
 import { chooseNodes } from '../../../policies/kit/choose-nodes.ts'
 import { groupNamed } from './state-queries.ts'
 import type { StepExecutor } from './step-runner.ts'
-import { bundleFor } from '../../../actors/vocabulary/layering.ts'
+import { bundleFor } from '../../../actors/domain/layering.ts'
 import { hiddenKeysStep } from './soak-evidence.ts'
 import type { JobContext } from '../../../actors/job/context.ts'
 import { locksAtStart } from '../../../actors/job/locks.ts'
-import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { changedKeys } from '../manifest/edit-entries.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
 import { agreedBaseline, baselineOf } from './baseline.ts'

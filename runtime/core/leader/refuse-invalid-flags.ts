@@ -1,4 +1,4 @@
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { FlagBudget, JOB_FLAG_BYTES_MAX } from '../manifest/flags/check-flag.ts'
 import { MANIFEST_ERRORS_MAX } from '../manifest/manifest-bounds.ts'
 import type { ConfigSetDocument, Entries, ManifestDocument } from '../manifest/manifest-document.ts'

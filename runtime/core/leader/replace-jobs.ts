@@ -7,8 +7,8 @@ import {
   outcomeIn,
   type Replan,
 } from '../../../actors/job/context.ts'
-import { groupAddress } from '../../../actors/vocabulary/addresses.ts'
-import { includesVersion } from '../../../actors/vocabulary/revision.ts'
+import { groupAddress } from '../../../actors/domain/addresses.ts'
+import { includesVersion } from '../../../actors/domain/revision.ts'
 import { isInState } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { changedKeys } from '../manifest/edit-entries.ts'

@@ -1,8 +1,8 @@
 // What a plan needs in addition when its job replaces values that nodes already run.
 
-import type { GroupPlan } from '../../../actors/vocabulary/group-plan.ts'
-import { isSameLayering } from '../../../actors/vocabulary/layering.ts'
-import { jobAddress, lockAddress } from '../../../actors/vocabulary/addresses.ts'
+import type { GroupPlan } from '../../../actors/domain/group-plan.ts'
+import { isSameLayering } from '../../../actors/domain/layering.ts'
+import { jobAddress, lockAddress } from '../../../actors/domain/addresses.ts'
 import { lockOf } from '../../../actors/job/locks.ts'
 import { contextAt, contextOf } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'

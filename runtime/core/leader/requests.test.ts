@@ -1,6 +1,6 @@
 import test from 'ava'
-import { requestAddress } from '../../../actors/vocabulary/addresses.ts'
-import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
+import { requestAddress } from '../../../actors/domain/addresses.ts'
+import { digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
 import { contextOf } from '../kernel/actor-record.ts'
 import type { Caller } from '../contract/caller.ts'
 import { ADMIN, declare, TestCore } from './core.test.kit.ts'

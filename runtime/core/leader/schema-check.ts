@@ -1,6 +1,6 @@
-import { configSetAddress } from '../../../actors/vocabulary/address.ts'
-import { groupAddress } from '../../../actors/vocabulary/addresses.ts'
-import { isSameLayering, pathsFor } from '../../../actors/vocabulary/layering.ts'
+import { configSetAddress } from '../../../actors/domain/address.ts'
+import { groupAddress } from '../../../actors/domain/addresses.ts'
+import { isSameLayering, pathsFor } from '../../../actors/domain/layering.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import type { Caller } from '../contract/caller.ts'
 import { mayBeBlockedByLayers } from '../governance/access.ts'
@@ -22,7 +22,7 @@ import {
   withinLimits,
   withUnknownSealed,
 } from '../governance/merged-values.ts'
-import { isUser } from '../governance/person.ts'
+import { isUser } from '../governance/user.ts'
 import { readerOf } from '../governance/reader.ts'
 import {
   isSchemaUnchanged,

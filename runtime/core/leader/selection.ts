@@ -2,19 +2,14 @@
 
 import type { JobDocument } from '../../../actors/job/context.ts'
 import type { NodeContext } from '../../../actors/node/statechart.ts'
-import { groupAddress, subscriptionAddress, nodeAddress } from '../../../actors/vocabulary/addresses.ts'
-import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
-import {
-  isSameSelector,
-  labelsText,
-  type NodeLabels,
-  selects,
-} from '../../../actors/vocabulary/node-labels.ts'
+import { groupAddress, subscriptionAddress, nodeAddress } from '../../../actors/domain/addresses.ts'
+import { digestOf } from '../../../actors/domain/canonical/digest.ts'
+import { isSameSelector, labelsText, type NodeLabels, selects } from '../../../actors/domain/node-labels.ts'
 import { contextAt, contextOf, isDone } from '../kernel/actor-record.ts'
 import type { ActorIndex, StateView } from '../kernel/kernel-state.ts'
 import type { GroupDocument, ManifestDocument } from '../manifest/manifest-document.ts'
 import { groupNamed } from './state-queries.ts'
-import { trustedLabels } from '../../../actors/vocabulary/layering.ts'
+import { trustedLabels } from '../../../actors/domain/layering.ts'
 
 const NODES_BY_LABEL: ActorIndex<'node'> = {
   kind: 'node',

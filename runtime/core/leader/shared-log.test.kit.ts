@@ -1,4 +1,4 @@
-import type { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { AppendRequest, JournalHead } from '../../journal/journal.ts'
 import { MemoryDisk, MemoryJournal } from '../../journal/memory-journal.ts'
 import type { JournalFollower, SharedJournal } from '../../journal/shared-journal.ts'

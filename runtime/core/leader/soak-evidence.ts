@@ -1,12 +1,12 @@
 // What upstream groups can prove about a change: which of them have processes, and which keys those would run.
 
 import { orderOfGroup } from '../../../actors/job/order.ts'
-import { jobAddress, nodeAddress } from '../../../actors/vocabulary/addresses.ts'
-import { durationMs, isDuration } from '../../../actors/vocabulary/duration.ts'
-import type { AfterSpec, GroupOrder, SoakEvidence } from '../../../actors/vocabulary/group-order.ts'
-import type { GroupPlan } from '../../../actors/vocabulary/group-plan.ts'
-import { trustedLabels, variantName } from '../../../actors/vocabulary/layering.ts'
-import type { NodeLabels } from '../../../actors/vocabulary/node-labels.ts'
+import { jobAddress, nodeAddress } from '../../../actors/domain/addresses.ts'
+import { durationMs, isDuration } from '../../../actors/domain/duration.ts'
+import type { AfterSpec, GroupOrder, SoakEvidence } from '../../../actors/domain/group-order.ts'
+import type { GroupPlan } from '../../../actors/domain/group-plan.ts'
+import { trustedLabels, variantName } from '../../../actors/domain/layering.ts'
+import type { NodeLabels } from '../../../actors/domain/node-labels.ts'
 import { chainOf } from '../../../policies/resolve-policy.ts'
 import { MAX_RESTARTS_DEFAULT } from '../../../policies/kit/bake-options.ts'
 import { contextAt, contextOf, isInState } from '../kernel/actor-record.ts'

@@ -1,11 +1,11 @@
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import type { AnyStatechart } from '../../../actors/vocabulary/statechart.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import type { AnyStatechart } from '../../../actors/domain/statechart.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
 import {
   ACTION_DESCRIPTIONS,
   GUARD_DESCRIPTIONS,
   type Description,
-} from '../../../policies/vocabulary/meanings.ts'
+} from '../../../policies/vocabulary/descriptions.ts'
 import type { PolicyDefinition } from '../../../policies/vocabulary/policy-definition.ts'
 import { drawStatechart, tabulateStatechart } from '../drawing/draw-statechart.ts'
 import { REGISTRY } from '../../modules.ts'
@@ -19,6 +19,10 @@ const FOLDERS: Readonly<Record<string, string>> = {
   sub: 'subscription',
   proposal: 'request',
   request: 'receipt',
+  stack: 'deployment',
+  turn: 'upgrade-step',
+  notice: 'request-notification',
+  person: 'user',
 }
 
 /** Returns the generated section of each page: a diagram and a table per statechart. */

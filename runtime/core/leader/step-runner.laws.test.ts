@@ -1,6 +1,6 @@
 import test from 'ava'
 import fc from 'fast-check'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Effect } from '../kernel/kernel-state.ts'
 import { noFaults } from '../../lib/ports/fault-points.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'

@@ -1,6 +1,6 @@
 // A change that was stopped before a group stays declared. Later plans must not deliver it without the upstream groups.
 
-import { isSameLayering, type Layered, layersDigest } from '../../../actors/vocabulary/layering.ts'
+import { isSameLayering, type Layered, layersDigest } from '../../../actors/domain/layering.ts'
 import { isFailure } from '../../../actors/job/context.ts'
 import { isDone } from '../kernel/actor-record.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
@@ -8,17 +8,17 @@ import { orderOfGroup } from '../../../actors/job/order.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { groupNamed } from './state-queries.ts'
 import type { Compiled } from '../planner/planning.ts'
-import type { Upstream } from '../../../actors/vocabulary/group-order.ts'
+import type { Upstream } from '../../../actors/domain/group-order.ts'
 import { contextOf, contextAt } from '../kernel/actor-record.ts'
 import { type JobContext, outcomeIn } from '../../../actors/job/context.ts'
 import type { Preparation } from './preparation.ts'
-import { jobAddress } from '../../../actors/vocabulary/addresses.ts'
-import type { GroupPlan } from '../../../actors/vocabulary/group-plan.ts'
-import { configSetAddress } from '../../../actors/vocabulary/address.ts'
+import { jobAddress } from '../../../actors/domain/addresses.ts'
+import type { GroupPlan } from '../../../actors/domain/group-plan.ts'
+import { configSetAddress } from '../../../actors/domain/address.ts'
 import { entriesAt } from './baseline.ts'
 import { neededVersions } from '../planner/order.ts'
-import { includesVersion } from '../../../actors/vocabulary/revision.ts'
-import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
+import { includesVersion } from '../../../actors/domain/revision.ts'
+import { digestOf } from '../../../actors/domain/canonical/digest.ts'
 
 /** Returns the job that declared this version, if it was stopped before it reached the group. */
 export function stoppedJob(

@@ -1,6 +1,6 @@
 import test from 'ava'
 import fc from 'fast-check'
-import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { manifests } from '../../../simulations/kit/central.test.kit.ts'
 import { checkFinalState } from './check-invariants.ts'
 import { ADMIN } from './core.test.kit.ts'

@@ -1,6 +1,6 @@
 import test, { type ExecutionContext } from 'ava'
-import { tokenAddress } from '../../../actors/vocabulary/addresses.ts'
-import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
+import { tokenAddress } from '../../../actors/domain/addresses.ts'
+import { digestOf } from '../../../actors/domain/canonical/digest.ts'
 import { expiringTokens } from '../../monitoring/health/expiring-tokens.ts'
 import type { Caller } from '../contract/caller.ts'
 import { manifests, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { nodeAddress } from '../../../actors/vocabulary/addresses.ts'
+import { nodeAddress } from '../../../actors/domain/addresses.ts'
 import { contextOf, stateValueOf } from '../kernel/actor-record.ts'
 import { ADMIN, declare, TestCore } from './core.test.kit.ts'
 

@@ -2,9 +2,9 @@
 
 import type { GroupContext, GroupRevision } from '../../../actors/group/context.ts'
 import type { JobContext } from '../../../actors/job/context.ts'
-import { jobAddress } from '../../../actors/vocabulary/addresses.ts'
+import { jobAddress } from '../../../actors/domain/addresses.ts'
 import { contextAt } from '../kernel/actor-record.ts'
-import { includesVersion } from '../../../actors/vocabulary/revision.ts'
+import { includesVersion } from '../../../actors/domain/revision.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
 import { pinnedEntries } from './committed-values.ts'

@@ -1,6 +1,6 @@
 import test from 'ava'
 import fc from 'fast-check'
-import { groupAddress, rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
+import { groupAddress, rolloutAddress } from '../../../actors/domain/addresses.ts'
 import { contextOf } from '../kernel/actor-record.ts'
 import { checkRecord, invariantHistoryOf } from './check-invariants.ts'
 import { ADMIN } from './core.test.kit.ts'

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { groupAddress } from '../../../actors/vocabulary/addresses.ts'
+import { groupAddress } from '../../../actors/domain/addresses.ts'
 import { checkRecord, invariantHistoryOf } from './check-invariants.ts'
 import { foldedAs, foldNext } from './folded-as.test.kit.ts'
 import { NODES, PolicyScenario } from './policies.test.kit.ts'

@@ -1,6 +1,6 @@
 import test from 'ava'
-import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
-import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
+import { digestOf } from '../../../actors/domain/canonical/digest.ts'
+import { encodeCanonical } from '../../../actors/domain/canonical/encode-canonical.ts'
 import { canonicalForm, DECODED_BYTES_MAX, mapInBlob } from './canonical-entries.ts'
 
 test('the canonical form matches the value and is computed once per object', t => {

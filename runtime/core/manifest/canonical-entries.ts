@@ -1,8 +1,8 @@
-import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
+import { type Digest, digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
 import { decodeVerified } from '../../lib/decode-verified.ts'
-import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { inWrittenOrder, withWrittenOrder } from '../../../actors/vocabulary/canonical/written-order.ts'
+import { encodeCanonical } from '../../../actors/domain/canonical/encode-canonical.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import { inWrittenOrder, withWrittenOrder } from '../../../actors/domain/canonical/written-order.ts'
 
 /** Cache limit, in encoded bytes. The decoded maps use a small multiple of this. */
 export const DECODED_BYTES_MAX = 8 * 1024 * 1024

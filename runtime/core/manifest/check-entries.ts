@@ -1,5 +1,5 @@
 import { isSealed, SEALED_KEY } from '../../lib/sealing/sealed-value.ts'
-import { ORDER_KEY } from '../../../actors/vocabulary/canonical/written-order.ts'
+import { ORDER_KEY } from '../../../actors/domain/canonical/written-order.ts'
 import { minEncodedBytes, canonicalForm } from './canonical-entries.ts'
 import { type Step, pointerOf } from './json-pointer.ts'
 import {

@@ -1,5 +1,5 @@
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import type { PlanNote, ResourceChange } from '../../../actors/vocabulary/engine-plan.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import type { PlanNote, ResourceChange } from '../../../actors/domain/engine-plan.ts'
 import type { Step } from './json-pointer.ts'
 import type { Schema } from './json-schema.ts'
 import type { DocumentOrigin, Labels, ManifestDocument } from './manifest-document.ts'

@@ -1,11 +1,11 @@
-import { policyAddress, groupAddress } from '../../../actors/vocabulary/addresses.ts'
+import { policyAddress, groupAddress } from '../../../actors/domain/addresses.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
 import { checksNamedBy } from '../../../policies/kit/check-options.ts'
 import { referencedPolicies } from '../../../policies/resolve-policy.ts'
 import { pointerOf } from './json-pointer.ts'
 import type { GroupDocument, ManifestDocument } from './manifest-document.ts'
 import { referencesOf } from './references.ts'
-import { type Address, addressNamed, configSetAddress } from '../../../actors/vocabulary/address.ts'
+import { type Address, addressNamed, configSetAddress } from '../../../actors/domain/address.ts'
 
 /** A resource that a document needs, with the JSON pointer of the field that names it. */
 export interface NeededResource {

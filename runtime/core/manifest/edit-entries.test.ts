@@ -1,6 +1,6 @@
 import test from 'ava'
 import fc from 'fast-check'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { canonicalBytes } from './canonical-entries.ts'
 import { changedKeys, countKeys, mergedBytes, withEdit } from './edit-entries.ts'
 

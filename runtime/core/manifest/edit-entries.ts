@@ -7,9 +7,9 @@ import {
   sizeOfMap,
   subtractMaps,
   valueInMap,
-} from '../../../actors/vocabulary/canonical/canonical-map.ts'
-import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
-import { ORDER_KEY } from '../../../actors/vocabulary/canonical/written-order.ts'
+} from '../../../actors/domain/canonical/canonical-map.ts'
+import { encodeCanonical } from '../../../actors/domain/canonical/encode-canonical.ts'
+import { ORDER_KEY } from '../../../actors/domain/canonical/written-order.ts'
 import { canonicalBytes, type CanonicalMap, rememberBytes } from './canonical-entries.ts'
 
 const EMPTY = encodeCanonical({})

@@ -1,4 +1,4 @@
-import { totalChanges } from '../../../actors/stack/context.ts'
+import { totalChanges } from '../../../actors/deployment/context.ts'
 import {
   evaluateRules,
   mayRead,

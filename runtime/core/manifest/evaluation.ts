@@ -9,7 +9,7 @@ import type { Entries } from './manifest-document.ts'
 import type { Problem } from './problems.ts'
 import { checkRule } from './rule-examples.ts'
 import type { RuleResult } from './rule-expression.ts'
-import type { EntryAnnotations } from './schema-notes.ts'
+import type { EntryAnnotations } from './schema-annotations.ts'
 import {
   checkValueSchema,
   schemaViolationsOf,

@@ -1,7 +1,7 @@
 import type { Step } from './json-pointer.ts'
 import type { Schema } from './json-schema.ts'
 import { isReference } from './output-references.ts'
-import { referredBy } from './schema-notes.ts'
+import { referredBy } from './schema-annotations.ts'
 import { isSchema } from './schema-parts.ts'
 
 /** A field that its object's schema does not list. */

@@ -1,4 +1,4 @@
-import { tryParseJson } from '../../lib/ports/try-parse-json.ts'
+import { tryParseJson } from '../../lib/text/try-parse-json.ts'
 import { SYNTAX_DEPTH_MAX } from './manifest-bounds.ts'
 import { hasEachKeyOnce, isExact, isTooDeep } from './read-json.ts'
 

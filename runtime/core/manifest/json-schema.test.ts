@@ -1,5 +1,5 @@
 import test from 'ava'
-import type { Address } from '../../../actors/vocabulary/address.ts'
+import type { Address } from '../../../actors/domain/address.ts'
 import {
   array,
   flag,

@@ -1,5 +1,5 @@
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import type { Digest } from '../../../actors/domain/canonical/digest.ts'
 
 /** A JSON Schema whose valid values have the TypeScript type `Type`. */
 export interface Schema<Type = unknown> {

@@ -1,4 +1,4 @@
-import { NAME_LENGTH_MAX } from '../../../actors/vocabulary/names.ts'
+import { NAME_LENGTH_MAX } from '../../../actors/domain/names.ts'
 import { isFields } from '../../../policies/kit/plain-machine.ts'
 import { CODE_LENGTH_MAX } from './manifest-bounds.ts'
 import type { ReadDocument } from './read-document.ts'

@@ -1,4 +1,4 @@
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 
 /** Maximum total size of one job's manifests, in UTF-8 bytes. */
 export const MANIFEST_BYTES_MAX = 20 * 1024 * 1024

@@ -1,12 +1,12 @@
-import { type Address, addressNamed, configSetAddress } from '../../../actors/vocabulary/address.ts'
-import type { StateConfig } from '../../../actors/vocabulary/statechart.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { type Address, addressNamed, configSetAddress } from '../../../actors/domain/address.ts'
+import type { StateConfig } from '../../../actors/domain/statechart.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import type { Scenario } from '../../../policies/vocabulary/policy-definition.ts'
-import { groupAddress, policyAddress } from '../../../actors/vocabulary/addresses.ts'
+import { groupAddress, policyAddress } from '../../../actors/domain/addresses.ts'
 import type { YamlWarning } from './read-document.ts'
 import type { ReferenceRule } from './references.ts'
-import type { Layering } from '../../../actors/vocabulary/layering.ts'
-import type { AfterSpec } from '../../../actors/vocabulary/group-order.ts'
+import type { Layering } from '../../../actors/domain/layering.ts'
+import type { AfterSpec } from '../../../actors/domain/group-order.ts'
 
 /** The entries of one ConfigSet. Values are JSON, and `{ $secret: "…" }` anywhere in a value is an opaque reference. */
 export type Entries = Readonly<Record<string, CborValue>>

@@ -1,6 +1,6 @@
-import type { OutputReference } from '../../../actors/stack/context.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { isPath } from '../../../actors/vocabulary/names.ts'
+import type { OutputReference } from '../../../actors/deployment/context.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import { isPath } from '../../../actors/domain/names.ts'
 import { pointerOf, type Step } from './json-pointer.ts'
 import type { Problem } from './problems.ts'
 

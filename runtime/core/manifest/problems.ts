@@ -1,4 +1,4 @@
-import { type ErrorDetail, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { type ErrorDetail, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { MANIFEST_ERRORS_MAX } from './manifest-bounds.ts'
 
 /** A problem in a document, before its pointer is resolved to a line. */

@@ -1,4 +1,4 @@
-import { tryParseJson } from '../../lib/ports/try-parse-json.ts'
+import { tryParseJson } from '../../lib/text/try-parse-json.ts'
 import { LEXEMES_MAX, SYNTAX_DEPTH_MAX } from './manifest-bounds.ts'
 import type { ReadValue } from './to-json.ts'
 

@@ -1,4 +1,4 @@
-import { type Address, addressNamed } from '../../../actors/vocabulary/address.ts'
+import { type Address, addressNamed } from '../../../actors/domain/address.ts'
 
 /** A location where documents of a kind reference another resource. Plain data, so it can cross threads. */
 export interface ReferenceRule {

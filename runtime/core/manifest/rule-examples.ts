@@ -1,4 +1,4 @@
-import { countChanges, type ResourceChange } from '../../../actors/vocabulary/engine-plan.ts'
+import { countChanges, type ResourceChange } from '../../../actors/domain/engine-plan.ts'
 import type { RuleExample, RuleSpec } from './document-kind.ts'
 import type { Problem } from './problems.ts'
 import { evaluateRules, expressionProblem, mayRead, planFacts, type RuleFacts } from './rule-expression.ts'

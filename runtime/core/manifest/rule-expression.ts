@@ -1,9 +1,9 @@
 import { createRequire } from 'node:module'
 import type * as Cel from '@marcbachmann/cel-js'
-import type { ChangeCounts, ResourceChange } from '../../../actors/vocabulary/engine-plan.ts'
+import type { ChangeCounts, ResourceChange } from '../../../actors/domain/engine-plan.ts'
 import { didYouMean } from './nearest-name.ts'
 import { withinTime } from './value-schema.ts'
-import type { PlanNote } from '../../../actors/vocabulary/engine-plan.ts'
+import type { PlanNote } from '../../../actors/domain/engine-plan.ts'
 
 /** Time limit for all rules on one operation. */
 const RULES_MS_MAX = 500

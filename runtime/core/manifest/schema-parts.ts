@@ -1,6 +1,6 @@
 import type { Step } from './json-pointer.ts'
 import { type Schema, text } from './json-schema.ts'
-import { NAMES } from './schema-notes.ts'
+import { NAMES } from './schema-annotations.ts'
 
 /** Keywords that hold one subschema, a list of subschemas, or a map of them. */
 const ONE = new Set([

@@ -1,5 +1,5 @@
-import { BOUND_LABELS_MAX } from '../../../actors/vocabulary/node-labels.ts'
-import { NAME_LENGTH_MAX, PATH_LENGTH_MAX } from '../../../actors/vocabulary/names.ts'
+import { BOUND_LABELS_MAX } from '../../../actors/domain/node-labels.ts'
+import { NAME_LENGTH_MAX, PATH_LENGTH_MAX } from '../../../actors/domain/names.ts'
 import type { DocumentKind } from './document-kind.ts'
 import { closed, type Schema, text } from './json-schema.ts'
 import { LABELS_MAX, LABEL_LENGTH_MAX } from './manifest-bounds.ts'

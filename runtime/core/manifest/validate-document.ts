@@ -1,5 +1,5 @@
 import { Ajv2020, type ValidateFunction } from 'ajv/dist/2020.js'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { checkEntries, checkJson } from './check-entries.ts'
 import type { Checks, DocumentKind } from './document-kind.ts'
 import { problemsOf } from './schema-messages.ts'

@@ -17,7 +17,7 @@ import {
   PREFIX,
   referredBy,
   ROTATION_DAYS,
-} from './schema-notes.ts'
+} from './schema-annotations.ts'
 import { validatorOf } from './value-validator.ts'
 import { editDistance, didYouMean } from './nearest-name.ts'
 import { eachSchema, isOneResource, isSchema } from './schema-parts.ts'

@@ -1,7 +1,7 @@
 import { _, Ajv2020, type CodeKeywordDefinition, Name, type ValidateFunction } from 'ajv/dist/2020.js'
 import addFormats from 'ajv-formats'
 import type { Schema } from './json-schema.ts'
-import { ALLOWED } from './schema-notes.ts'
+import { ALLOWED } from './schema-annotations.ts'
 import { eachSchema, isOneResource, isSchema, mapParts } from './schema-parts.ts'
 import { VALUE_FORMATS } from './value-formats.ts'
 

@@ -8,7 +8,7 @@ import type {
 import type { PolicyDocument } from '../manifest/manifest-document.ts'
 import { resolvePolicy } from '../../../policies/resolve-policy.ts'
 import type { Scenario } from '../../../policies/vocabulary/policy-definition.ts'
-import { sketchState } from './scene.ts'
+import { sketchState } from './state-sketch.ts'
 import { runScenario, type ScenarioResult } from './run-scenario.ts'
 import { modelCheckPolicy, type ModelCheckOptions } from './model-check-policy.ts'
 import { type YieldControl, runYielding } from '../kernel/slices.ts'

@@ -3,11 +3,11 @@ import type {
   NamedRef,
   StateConfig,
   TransitionConfig,
-} from '../../../actors/vocabulary/statechart.ts'
+} from '../../../actors/domain/statechart.ts'
 import { edgesOf } from '../drawing/draw-statechart.ts'
 import { reachedBy } from '../drawing/statechart-arcs.ts'
 import { createMachineOf, type StatechartMachine } from '../kernel/machine.ts'
-import { childPath, typeOf } from '../../../actors/vocabulary/statechart-parts.ts'
+import { childPath, typeOf } from '../../../actors/domain/statechart-parts.ts'
 
 /** The parts of a statechart that the search did not cover. States are identified by path. */
 export interface CoverageGaps {

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
-import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { Outstanding } from '../../../actors/vocabulary/counts.ts'
-import type { ActorEvent } from '../../../actors/vocabulary/instruction.ts'
+import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
+import type { Outstanding } from '../../../actors/domain/counts.ts'
+import type { ActorEvent } from '../../../actors/domain/instruction.ts'
 import type { ChecksVerdict } from '../../../policies/vocabulary/context.ts'
 import type { StateSketch } from '../contract/verdict-views.ts'
 import type { TestNode } from './test-groups.ts'
@@ -14,7 +14,7 @@ import {
   rolloutOf,
   type RolloutHarness,
 } from './rollout-harness.ts'
-import { sketchState } from './scene.ts'
+import { sketchState } from './state-sketch.ts'
 
 /** A state in the search graph, with a link to the trace that reaches it. */
 export interface SearchNode {

@@ -1,5 +1,5 @@
 import test from 'ava'
-import type { StateConfig } from '../../../actors/vocabulary/statechart.ts'
+import type { StateConfig } from '../../../actors/domain/statechart.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
 import { checkMachine } from '../../../policies/kit/check-machine.ts'
 import { resolvePolicy } from '../../../policies/resolve-policy.ts'

@@ -1,5 +1,5 @@
-import { appliedOf, type Counts, failedOf, countHavingRevision } from '../../../actors/vocabulary/counts.ts'
-import type { ResolvedPolicy } from '../../../actors/vocabulary/group-plan.ts'
+import { appliedOf, type Counts, failedOf, countHavingRevision } from '../../../actors/domain/counts.ts'
+import type { ResolvedPolicy } from '../../../actors/domain/group-plan.ts'
 import { bakeRulesOf } from '../../../policies/kit/bake-options.ts'
 import { machineNamed } from '../../../policies/kit/policy-statechart.ts'
 import {

@@ -1,5 +1,5 @@
 import test from 'ava'
-import type { ResolvedPolicy } from '../../../actors/vocabulary/group-plan.ts'
+import type { ResolvedPolicy } from '../../../actors/domain/group-plan.ts'
 import { resolvePolicy } from '../../../policies/resolve-policy.ts'
 import { runScenario, type ScenarioResult } from './run-scenario.ts'
 import { modelCheckPolicy } from './model-check-policy.ts'

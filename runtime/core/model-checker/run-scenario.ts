@@ -1,7 +1,7 @@
-import type { ResolvedPolicy } from '../../../actors/vocabulary/group-plan.ts'
+import type { ResolvedPolicy } from '../../../actors/domain/group-plan.ts'
 import type { Scenario } from '../../../policies/vocabulary/policy-definition.ts'
-import type { ActorEvent } from '../../../actors/vocabulary/instruction.ts'
-import { durationMs, isDuration } from '../../../actors/vocabulary/duration.ts'
+import type { ActorEvent } from '../../../actors/domain/instruction.ts'
+import { durationMs, isDuration } from '../../../actors/domain/duration.ts'
 import { offerTo, type ModelState, type ModelNode, RolloutHarness } from './rollout-harness.ts'
 
 export interface ScenarioResult {

@@ -1,6 +1,6 @@
 import test from 'ava'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import type { StateConfig, TransitionConfig } from '../../../actors/vocabulary/statechart.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import type { StateConfig, TransitionConfig } from '../../../actors/domain/statechart.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
 import { ABORT } from '../../../policies/kit/shared-transitions.ts'
 import { resolvePolicy } from '../../../policies/resolve-policy.ts'

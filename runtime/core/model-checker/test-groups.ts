@@ -1,4 +1,4 @@
-import type { ProcessPresence } from '../../../actors/vocabulary/counts.ts'
+import type { ProcessPresence } from '../../../actors/domain/counts.ts'
 
 type Labels = Readonly<Record<string, string>>
 

@@ -1,4 +1,4 @@
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { YieldControl } from '../kernel/slices.ts'
 import type { ManifestDocument, PolicyDocument } from '../manifest/manifest-document.ts'
 import { runScenarios, modelCheckDocuments } from './check-documents.ts'

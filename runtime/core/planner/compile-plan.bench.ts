@@ -1,5 +1,5 @@
 import { performance } from 'node:perf_hooks'
-import { type Digest, digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
+import { type Digest, digestOf } from '../../../actors/domain/canonical/digest.ts'
 import { resolvePolicy } from '../../../policies/resolve-policy.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
 import { compilePlan } from './compile-plan.ts'

@@ -1,8 +1,8 @@
-import type { ResolvedPolicy } from '../../../actors/vocabulary/group-plan.ts'
+import type { ResolvedPolicy } from '../../../actors/domain/group-plan.ts'
 import { resolvePolicy } from '../../../policies/resolve-policy.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { didYouMean } from '../manifest/nearest-name.ts'
-import type { Pin } from '../../../actors/vocabulary/revision.ts'
+import type { Pin } from '../../../actors/domain/revision.ts'
 import {
   affectedGroups,
   type DeclaredGroup,
@@ -30,8 +30,8 @@ import {
   type Override,
   layeringField,
   isSameLayering,
-} from '../../../actors/vocabulary/layering.ts'
-import { type Digest, digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
+} from '../../../actors/domain/layering.ts'
+import { type Digest, digestOf } from '../../../actors/domain/canonical/digest.ts'
 import { runAtOnce, type Sliced } from '../kernel/slices.ts'
 
 /**

@@ -1,4 +1,4 @@
-import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
+import type { Digest } from '../../../actors/domain/canonical/digest.ts'
 import { canonicalForm } from '../manifest/canonical-entries.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
 import { compareText } from './compare-text.ts'
@@ -13,7 +13,7 @@ import {
   type PinVector,
 } from './observed.ts'
 import type { PlannedHead } from './plan.ts'
-import { type Layered, isSameLayering } from '../../../actors/vocabulary/layering.ts'
+import { type Layered, isSameLayering } from '../../../actors/domain/layering.ts'
 
 /** The heads after the job's ConfigSets are declared. */
 export interface DeclaredHeads {

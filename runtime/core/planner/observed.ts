@@ -1,10 +1,10 @@
 import type { JobDocument } from '../../../actors/job/context.ts'
-import { type Digest, digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { ResolvedPolicy } from '../../../actors/vocabulary/group-plan.ts'
-import type { Pin, Pins, Revision } from '../../../actors/vocabulary/revision.ts'
+import { type Digest, digestOf } from '../../../actors/domain/canonical/digest.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
+import type { ResolvedPolicy } from '../../../actors/domain/group-plan.ts'
+import type { Pin, Pins, Revision } from '../../../actors/domain/revision.ts'
 import type { Entries, ManifestDocument } from '../manifest/manifest-document.ts'
-import type { Layered, Layering } from '../../../actors/vocabulary/layering.ts'
+import type { Layered, Layering } from '../../../actors/domain/layering.ts'
 import type { Seals } from '../../lib/sealing/seals.ts'
 
 /** The newest declared version of a path: the digest of its entries, or a tombstone. */

@@ -1,8 +1,8 @@
-import type { Layered } from '../../../actors/vocabulary/layering.ts'
-import { durationMs } from '../../../actors/vocabulary/duration.ts'
-import type { AfterSpec, GroupOrder, Upstream } from '../../../actors/vocabulary/group-order.ts'
-import type { GroupPlan } from '../../../actors/vocabulary/group-plan.ts'
-import { includesVersion, type Pin, type Pins } from '../../../actors/vocabulary/revision.ts'
+import type { Layered } from '../../../actors/domain/layering.ts'
+import { durationMs } from '../../../actors/domain/duration.ts'
+import type { AfterSpec, GroupOrder, Upstream } from '../../../actors/domain/group-order.ts'
+import type { GroupPlan } from '../../../actors/domain/group-plan.ts'
+import { includesVersion, type Pin, type Pins } from '../../../actors/domain/revision.ts'
 import { upstreamOf } from '../kinds/group/order.ts'
 import { type Plan, finalizePlan } from './plan.ts'
 

@@ -1,9 +1,9 @@
 import type { JobDocument } from '../../../actors/job/context.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { type Digest, digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
-import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
-import type { Generation, Pins, Revision } from '../../../actors/vocabulary/revision.ts'
-import { type Layering, type Layered, variantsOf } from '../../../actors/vocabulary/layering.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import { type Digest, digestOf } from '../../../actors/domain/canonical/digest.ts'
+import { encodeCanonical } from '../../../actors/domain/canonical/encode-canonical.ts'
+import type { Generation, Pins, Revision } from '../../../actors/domain/revision.ts'
+import { type Layering, type Layered, variantsOf } from '../../../actors/domain/layering.ts'
 
 export const PLAN_VERSION = 1
 

@@ -1,6 +1,6 @@
-import type { GroupPlan, ResolvedPolicy } from '../../../actors/vocabulary/group-plan.ts'
+import type { GroupPlan, ResolvedPolicy } from '../../../actors/domain/group-plan.ts'
 import type { JobDocument } from '../../../actors/job/context.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
 import { compareText } from './compare-text.ts'
 import { ADOPTED_LAYER, type Bundle, type EntryDiff, type Layer } from './resolve-bundle.ts'
@@ -22,7 +22,7 @@ import {
   finalizePlan,
 } from './plan.ts'
 import { type VariantDiff, type ResolvedVariants, resolveVariants, diffVariants } from './resolve-variants.ts'
-import type { Layering } from '../../../actors/vocabulary/layering.ts'
+import type { Layering } from '../../../actors/domain/layering.ts'
 import type { Seals } from '../../lib/sealing/seals.ts'
 import type { Sliced } from '../kernel/slices.ts'
 

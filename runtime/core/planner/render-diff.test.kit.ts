@@ -1,4 +1,4 @@
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { SECRET_KEY, isSecretReference } from '../manifest/secret-reference.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import type { EntryDiff } from './resolve-bundle.ts'

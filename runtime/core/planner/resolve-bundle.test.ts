@@ -1,8 +1,8 @@
 import test from 'ava'
 import * as fc from 'fast-check'
-import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
-import { digestOf, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
-import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { decodeCanonical } from '../../../actors/domain/canonical/decode-cbor.ts'
+import { digestOf, digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
+import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { diffEntries, layerEntries, resolveBundle } from './resolve-bundle.ts'
 import { renderDiff } from './render-diff.test.kit.ts'
 

@@ -1,13 +1,13 @@
-import { type Digest, digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { type Digest, digestOf } from '../../../actors/domain/canonical/digest.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import {
   type Layering,
   pathsFor,
   type Variants,
   VARIANTS_MAX,
   variantsOf,
-} from '../../../actors/vocabulary/layering.ts'
-import type { NodeLabels } from '../../../actors/vocabulary/node-labels.ts'
+} from '../../../actors/domain/layering.ts'
+import type { NodeLabels } from '../../../actors/domain/node-labels.ts'
 import {
   type Bundle,
   type EntryDiff,
@@ -16,7 +16,7 @@ import {
   resolveBundle,
   sameValue,
 } from './resolve-bundle.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import type { Seals } from '../../lib/sealing/seals.ts'
 
 /** Maximum total size of the distinct bundles of one revision. */

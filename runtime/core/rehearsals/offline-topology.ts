@@ -1,5 +1,5 @@
-import type { Amount, WaveSize } from '../../../actors/vocabulary/cohort.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { Amount, WaveSize } from '../../../actors/domain/cohort.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
 import type { ManifestDocument } from '../manifest/manifest-document.ts'
 import {

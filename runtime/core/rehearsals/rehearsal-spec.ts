@@ -1,8 +1,8 @@
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import type { StateConfig } from '../../../actors/vocabulary/statechart.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import type { StateConfig } from '../../../actors/domain/statechart.ts'
 import type { PresetName } from '../../network/gossip/core/config.ts'
 import type { ManifestDocument } from '../manifest/manifest-document.ts'
-import type { AfterSpec } from '../../../actors/vocabulary/group-order.ts'
+import type { AfterSpec } from '../../../actors/domain/group-order.ts'
 import { type GroupsBefore, upstreamOf } from '../kinds/group/order.ts'
 
 /** Maximum nodes and seeds per rehearsal, so that one machine can finish it while a user waits. */

@@ -1,5 +1,5 @@
-import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { isoTime } from '../../lib/ports/iso-time.ts'
+import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
+import { isoTime } from '../../lib/text/iso-time.ts'
 import type { ManifestSource } from '../manifest/manifest-document.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
@@ -14,7 +14,7 @@ import {
   type InjectedFault,
 } from './rehearsal-spec.ts'
 import type { Rehearser } from './rehearsal-outcome.ts'
-import { buildRehearsalReport, assumptionNotes } from './report-of.ts'
+import { buildRehearsalReport, assumptionNotes } from './build-report.ts'
 import {
   defaultFaults,
   processNotes,

@@ -1,4 +1,4 @@
-import { groupBy } from '../../lib/ports/group-by.ts'
+import { groupBy } from '../../lib/collections/group-by.ts'
 import { checkLimits, type RehearsalLimits } from './rehearsal-limits.ts'
 import {
   REHEARSAL_ENDS,

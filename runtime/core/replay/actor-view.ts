@@ -1,7 +1,7 @@
-import { type Address, kindOf } from '../../../actors/vocabulary/address.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { type Address, kindOf } from '../../../actors/domain/address.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import type { ActorDetailView, ActorView, TimerView } from '../contract/actor-views.ts'
-import { type Json, toJson } from '../../journal/json-of.ts'
+import { type Json, toJson } from '../../journal/to-json.ts'
 import { type ActorRecord, isDone, stateValueOf } from '../kernel/actor-record.ts'
 
 /** Returns an actor's summary for a list. */

@@ -1,5 +1,5 @@
-import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { Digest } from '../../../actors/domain/canonical/digest.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { conflict } from '../../journal/check-append.ts'
 import {
   type AppendRequest,

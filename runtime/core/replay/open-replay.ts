@@ -1,5 +1,5 @@
-import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { damagedJournal } from '../../journal/journal-errors.ts'
 import type { Checkpoint } from '../../journal/journal.ts'
 import type { Kernel } from '../kernel/kernel.ts'

@@ -1,4 +1,4 @@
-import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
+import type { Digest } from '../../../actors/domain/canonical/digest.ts'
 import type { Journal, JournalRecord } from '../../journal/journal.ts'
 import { decodeOutputs } from '../kernel/record-codec.ts'
 

@@ -1,5 +1,5 @@
-import { type Address, kindOf } from '../../../actors/vocabulary/address.ts'
-import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
+import { type Address, kindOf } from '../../../actors/domain/address.ts'
+import { type Digest, digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
 import type { TimerView } from '../contract/actor-views.ts'
 import { contextOf, isDone, liveContexts } from '../kernel/actor-record.ts'
 import type { KernelState, Position } from '../kernel/kernel-state.ts'

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { jobAddress, nodeAddress } from '../../../actors/vocabulary/addresses.ts'
+import { jobAddress, nodeAddress } from '../../../actors/domain/addresses.ts'
 import { declare, TestCore } from '../leader/core.test.kit.ts'
 import type { Journal } from '../../journal/journal.ts'
 import { openReplay, stateAt } from './open-replay.ts'

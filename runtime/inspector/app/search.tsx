@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { FoundKind, FoundView, SearchView } from '../../core/contract/overview-views.ts'
 import { getJson, Problem, problemOf } from '../data/api.ts'
-import { usePointInTime } from '../data/moment.ts'
+import { usePointInTime } from '../data/point-in-time.ts'
 import { Status } from '../parts/status.tsx'
 import { addressHref, deploymentHref, offerHref, pathHref } from '../parts/format-text.ts'
 import { withPointInTime, navigate } from './route.ts'

@@ -5,7 +5,7 @@ import { BASE } from './base.ts'
 import { connection, markSeen, reopenStream } from './live.ts'
 import { createStore } from './store.ts'
 import { isStillSignedIn } from './session.ts'
-import { hasUnsavedInput } from './unsent.ts'
+import { hasUnsavedInput } from './unsaved-input.ts'
 import type { TicketView } from '../../core/contract/session-views.ts'
 
 /** A ticket is valid for six times this interval. */

@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { getJson, Problem } from './api.ts'
 import { onEvent } from './live.ts'
-import { usePointInTime } from './moment.ts'
+import { usePointInTime } from './point-in-time.ts'
 
 /** Data fetched from central. The previous data stays during a refetch, to avoid flicker. */
 export interface Resource<Body> {

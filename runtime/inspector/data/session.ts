@@ -5,7 +5,7 @@ import { getJson, setSessionManager, Problem, send, setCsrfToken } from './api.t
 import { BASE } from './base.ts'
 import { connection, reopenStream } from './live.ts'
 import { createStore } from './store.ts'
-import { hasUnsavedInput } from './unsent.ts'
+import { hasUnsavedInput } from './unsaved-input.ts'
 import { useResource } from './resource.ts'
 
 const RETRY_MS = 1_000

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { usePointInTime } from '../data/moment.ts'
+import { usePointInTime } from '../data/point-in-time.ts'
 import { session } from '../data/session.ts'
 import { createStore, type Store, useStore } from '../data/store.ts'
 import { capitalize } from './format-text.ts'

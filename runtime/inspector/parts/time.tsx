@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks'
-import { usePointInTime } from '../data/moment.ts'
+import { usePointInTime } from '../data/point-in-time.ts'
 import { clockTime, formatDateTime, formatSpan } from './format-text.ts'
 
 /** Shows both the time of day and the relative time. */

@@ -2,7 +2,7 @@ import ELK from 'elkjs/lib/elk-api.js'
 import './statechart.css'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
-import type { StateConfig } from '../../../actors/vocabulary/statechart.ts'
+import type { StateConfig } from '../../../actors/domain/statechart.ts'
 import {
   type StatechartDrawing,
   toStatechartDrawing,
@@ -19,7 +19,7 @@ import {
 import { BASE } from '../data/base.ts'
 import { plural } from '../parts/format-text.ts'
 import { StatechartPicture } from './statechart-picture.tsx'
-import { refText } from '../../../actors/vocabulary/statechart-parts.ts'
+import { refText } from '../../../actors/domain/statechart-parts.ts'
 
 interface StatechartProps {
   readonly chart: StateConfig

@@ -1,8 +1,8 @@
 import test from 'ava'
 import { array, assert, nat, property, tuple, uint8Array } from 'fast-check'
-import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
+import { encodeCanonical } from '../../../actors/domain/canonical/encode-canonical.ts'
 import { deltaOf } from './delta.ts'
-import { applyDelta, type Delta } from '../../../actors/vocabulary/canonical/byte-delta.ts'
+import { applyDelta, type Delta } from '../../../actors/domain/canonical/byte-delta.ts'
 
 /** The everyday suite runs a tenth of the inputs, and the full suite all of them. */
 const SCALE = process.env['KONOR_TEST'] === 'full' ? 10 : 1

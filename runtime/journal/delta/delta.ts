@@ -1,4 +1,4 @@
-import type { Delta } from '../../../actors/vocabulary/canonical/byte-delta.ts'
+import type { Delta } from '../../../actors/domain/canonical/byte-delta.ts'
 
 /** Inputs that need more steps count as dissimilar. */
 const STEPS_MAX = 1_024

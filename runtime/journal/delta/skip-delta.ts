@@ -1,6 +1,6 @@
-import { applyDelta, type Delta } from '../../../actors/vocabulary/canonical/byte-delta.ts'
-import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
-import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
+import { applyDelta, type Delta } from '../../../actors/domain/canonical/byte-delta.ts'
+import { decodeCanonical } from '../../../actors/domain/canonical/decode-cbor.ts'
+import { encodeCanonical } from '../../../actors/domain/canonical/encode-canonical.ts'
 import { deltaOf } from './delta.ts'
 import { pack } from './pack.ts'
 

@@ -1,5 +1,5 @@
 import { AuthorizationError, connect, credsAuthenticator, type NatsConnection } from '@nats-io/transport-node'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { unreachable } from '../stream/service-error.ts'
 import type { NatsAddress } from './nats-address.ts'
 import { lastGood, readCaCertificate, readCredentials } from './nats-files.ts'

@@ -1,4 +1,4 @@
-import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { type NatsServer, startNats } from '../../../simulations/kit/nats-servers.test.kit.ts'
 import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import { testWith } from '../../../simulations/kit/test-with.test.kit.ts'

@@ -6,7 +6,7 @@ import {
   type JetStreamManager,
 } from '@nats-io/jetstream'
 import { errors, type Msg, type NatsConnection, type Subscription } from '@nats-io/transport-node'
-import type { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type {
   KeyedValue,
   LogDraft,

@@ -1,8 +1,8 @@
 import { X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { credsAuthenticator } from '@nats-io/transport-node'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { unreadableFile } from '../../../actors/vocabulary/errors/unreadable-file.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
+import { unreadableFile } from '../../../actors/domain/errors/unreadable-file.ts'
 
 /** Reads and validates a credentials file. Throws `KONOR_JOURNAL_DENIED` or `KONOR_CLI_FILE_UNREADABLE`. */
 export function readCredentials(file: string): Buffer {

@@ -1,5 +1,5 @@
 import { errors } from '@nats-io/transport-node'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { LogNames } from './log-names.ts'
 
 /** An entry of a user's `permissions` in NATS. */

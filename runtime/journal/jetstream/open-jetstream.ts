@@ -4,7 +4,7 @@ import {
   type NatsConnection,
   UserAuthenticationExpiredError,
 } from '@nats-io/transport-node'
-import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 import { PAYLOAD_BYTES_MIN } from '../stream/log-service.ts'
 import { retryWhileUnreachable, unreachable } from '../stream/service-error.ts'

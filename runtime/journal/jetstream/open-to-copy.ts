@@ -1,5 +1,5 @@
-import { type Digest, isDigest } from '../../../actors/vocabulary/canonical/digest.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { type Digest, isDigest } from '../../../actors/domain/canonical/digest.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import { type CopySource, unfinishedCopy } from '../copy-journal.ts'
 import { decodeHeartbeat } from '../stream/stream-message.ts'

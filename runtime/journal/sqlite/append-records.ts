@@ -1,10 +1,10 @@
-import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { conflict } from '../check-append.ts'
 import { damagedJournal } from '../journal-errors.ts'
 import type { Blob, JournalHead, JournalRecord } from '../journal.ts'
 import { AppendView, type BlobRow, isBaseMismatch } from './append-view.ts'
 import { type Connection, digestBytes } from './connection.ts'
-import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
+import type { Digest } from '../../../actors/domain/canonical/digest.ts'
 import {
   startDeltaChain,
   extendDeltaChain,

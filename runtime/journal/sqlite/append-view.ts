@@ -1,4 +1,4 @@
-import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { JournalRecord } from '../journal.ts'
 import type { DeltaChain } from './delta-chain.ts'
 import {

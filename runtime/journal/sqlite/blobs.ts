@@ -1,5 +1,5 @@
-import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
-import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { type Digest, digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
+import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { damagedJournal } from '../journal-errors.ts'
 import { type DeltaChain, readDeltaChain } from './delta-chain.ts'
 import { type Connection, digestBytes, digestIn, type SqlRow } from './connection.ts'

@@ -1,4 +1,4 @@
-import { type Digest, digestOf, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
+import { type Digest, digestOf, digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
 import { CHECKPOINT_BYTES_MAX, type Checkpoint } from '../journal.ts'
 import { checkpointsToDelete } from '../retention.ts'
 import {

@@ -1,8 +1,8 @@
 import { pathToFileURL } from 'node:url'
 import * as declared from 'sqlite3'
 import type { Database, Statement } from 'sqlite3'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
+import type { Digest } from '../../../actors/domain/canonical/digest.ts'
 import { damagedJournal } from '../journal-errors.ts'
 import { journalError } from './journal-error.ts'
 

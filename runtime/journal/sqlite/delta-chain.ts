@@ -1,4 +1,4 @@
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { pack, unpack } from '../delta/pack.ts'
 import { applyEncodedDelta, nextDelta, chainPositionOf } from '../delta/skip-delta.ts'
 import { damagedJournal } from '../journal-errors.ts'

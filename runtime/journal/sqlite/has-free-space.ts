@@ -1,6 +1,6 @@
 import { open, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { closeAfter } from '../../lib/ports/close-after.ts'
+import { closeAfter } from '../../lib/io/close-after.ts'
 import { isOutOfSpace } from './journal-error.ts'
 
 /**

@@ -1,7 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import test from 'ava'
-import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
+import { digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
 import { temporaryDirectory } from '../temporary-directory.test.kit.ts'
 import { HeadWitness } from './head-witness.ts'
 

@@ -1,7 +1,7 @@
 import { closeSync, constants, fsyncSync, openSync, readSync, writeSync } from 'node:fs'
-import { type Digest, digestOfBytes, isDigest } from '../../../actors/vocabulary/canonical/digest.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { hasErrorCode } from '../../lib/ports/system-error.ts'
+import { type Digest, digestOfBytes, isDigest } from '../../../actors/domain/canonical/digest.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
+import { hasErrorCode } from '../../lib/io/system-error.ts'
 import { corruptJournal } from '../journal-errors.ts'
 
 /** The head of the journal after an acknowledged append. */

@@ -1,6 +1,6 @@
-import type { ErrorCode } from '../../../actors/vocabulary/errors/index.ts'
-import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { hasErrorCode } from '../../lib/ports/system-error.ts'
+import type { ErrorCode } from '../../../actors/domain/errors/index.ts'
+import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
+import { hasErrorCode } from '../../lib/io/system-error.ts'
 
 const STATEMENT_CHARS_SHOWN = 80
 

@@ -1,5 +1,5 @@
-import { type Digest, digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { type Digest, digestOf } from '../../../actors/domain/canonical/digest.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { damagedJournal } from '../journal-errors.ts'
 import { GENESIS, GENESIS_HASH } from '../record-hash.ts'
 import { type Connection, digestBytes, digestIn, numberIn } from './connection.ts'

@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { unlessMissing } from '../../lib/ports/system-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
+import { unlessMissing } from '../../lib/io/system-error.ts'
 import { corruptJournal, damagedJournal } from '../journal-errors.ts'
 import { Connection, numberIn, type ReadMode, textIn } from './connection.ts'
 import { NEW_META, writeMeta } from './meta.ts'

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import test from 'ava'
-import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
+import { digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../lib/ports/node/node-random.ts'
 import { SeededRandom } from '../../lib/ports/seeded-random.ts'

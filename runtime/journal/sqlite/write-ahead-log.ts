@@ -1,5 +1,5 @@
 import { type FileHandle, open } from 'node:fs/promises'
-import { closeAfter } from '../../lib/ports/close-after.ts'
+import { closeAfter } from '../../lib/io/close-after.ts'
 import type { Connection } from './connection.ts'
 import { isOutOfSpace } from './journal-error.ts'
 import { PAGE_BYTES, WAL_PAGES } from './open-database.ts'

@@ -1,6 +1,6 @@
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
-import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import type { Digest } from '../../../actors/domain/canonical/digest.ts'
+import { encodeCanonical } from '../../../actors/domain/canonical/encode-canonical.ts'
 import { arrayOf } from '../record-rows.ts'
 import type { TreeRef } from './stream-values.ts'
 

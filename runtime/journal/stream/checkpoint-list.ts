@@ -1,6 +1,6 @@
-import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
-import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
-import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
+import { decodeCanonical } from '../../../actors/domain/canonical/decode-cbor.ts'
+import type { Digest } from '../../../actors/domain/canonical/digest.ts'
+import { encodeCanonical } from '../../../actors/domain/canonical/encode-canonical.ts'
 import type { LogService } from './log-service.ts'
 import type { TreeRef } from './stream-values.ts'
 

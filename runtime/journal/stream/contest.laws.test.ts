@@ -1,6 +1,6 @@
 import test from 'ava'
 import fc from 'fast-check'
-import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { SeededRandom } from '../../lib/ports/seeded-random.ts'
 import type { JournalRecord } from '../journal.ts'
 import { readAll, sampleBlob, sampleDraft } from '../sample-records.test.kit.ts'

@@ -1,4 +1,4 @@
-import { isKonorError, type KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, type KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 import { compacted } from '../retention.ts'
 import type { JournalFollower } from '../shared-journal.ts'

@@ -1,4 +1,4 @@
-import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { compacted } from '../retention.ts'
 import { readList, type StreamAnchor } from './checkpoint-list.ts'
 import type { LogMessage, LogService } from './log-service.ts'

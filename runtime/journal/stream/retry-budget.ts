@@ -1,5 +1,5 @@
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { backoffMs } from '../../lib/ports/backoff.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
+import { backoffMs } from '../../lib/io/backoff.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import type { Random } from '../../lib/ports/random.ts'
 

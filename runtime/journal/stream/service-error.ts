@@ -1,4 +1,4 @@
-import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { RetryBudget } from './retry-budget.ts'
 
 /** Creates the error for an unreachable service. It implies nothing about the stored data. */

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { fillJournal, readAll, sampleBlob, sampleDraft } from '../sample-records.test.kit.ts'
 import { throwsCode } from '../throws-code.test.kit.ts'
 import { MemoryLog, MemoryLogService } from './memory-log-service.ts'

@@ -1,5 +1,5 @@
-import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
-import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { Digest } from '../../../actors/domain/canonical/digest.ts'
+import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Random } from '../../lib/ports/random.ts'
 import { CHAIN_BLOBS_MAX, nextDelta } from '../delta/skip-delta.ts'
 import type { Blob } from '../journal.ts'

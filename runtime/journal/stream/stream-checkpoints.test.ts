@@ -1,5 +1,5 @@
 import test from 'ava'
-import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
+import { digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
 import { SeededRandom } from '../../lib/ports/seeded-random.ts'
 import { CHECKPOINTS_KEPT_MAX } from '../journal.ts'
 import { createInstantClock } from './instant-clock.test.kit.ts'

@@ -1,4 +1,4 @@
-import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Checkpoint } from '../journal.ts'
 import { compacted, checkpointsToDelete } from '../retention.ts'
 import {

@@ -1,5 +1,5 @@
 import test from 'ava'
-import type { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import {
   appendWithBlobs,

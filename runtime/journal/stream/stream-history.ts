@@ -1,4 +1,4 @@
-import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
+import type { Digest } from '../../../actors/domain/canonical/digest.ts'
 import type { Journal } from '../journal.ts'
 import type { YieldPoint, History, SweepResult } from '../retention.ts'
 import { CHAIN_PREFIX, chainKey, retireChain } from './chain-mark.ts'

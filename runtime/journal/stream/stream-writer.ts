@@ -1,4 +1,4 @@
-import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Random } from '../../lib/ports/random.ts'
 import { conflict } from '../check-append.ts'
 import type { JournalHead, JournalRecord } from '../journal.ts'

@@ -1,6 +1,6 @@
 import { Temporal } from 'temporal-polyfill'
 import type { CalendarStatus } from '../../../policies/vocabulary/context.ts'
-import { durationMs } from '../../../actors/vocabulary/duration.ts'
+import { durationMs } from '../../../actors/domain/duration.ts'
 
 /** A period in which rollouts may start: a time range on given weekdays, in a time zone. */
 export interface Window {

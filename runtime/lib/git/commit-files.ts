@@ -1,4 +1,4 @@
-import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { GitMirror } from './git-mirror.ts'
 
 export const LINK = '120000'

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { mkdir, readdir, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { type CommandOptions, type CommandResult, reasonOf, runCommand } from '../ports/node/run-command.ts'
 
 /** Idle timeout. A download may be slow, but Git reports progress every second. */

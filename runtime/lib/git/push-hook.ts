@@ -1,8 +1,8 @@
 import { createHmac, timingSafeEqual } from 'node:crypto'
-import { isMap } from '../../../actors/vocabulary/is-map.ts'
-import { tryParseJson } from '../ports/try-parse-json.ts'
+import { isMap } from '../../../actors/domain/is-map.ts'
+import { tryParseJson } from '../text/try-parse-json.ts'
 import { standardSigner } from '../webhook/delivery.ts'
-import { ByteCollector } from '../ports/byte-collector.ts'
+import { ByteCollector } from '../collections/byte-collector.ts'
 
 /** GitHub's maximum payload size. */
 const BODY_BYTES_MAX = 25 * 1024 * 1024

@@ -1,4 +1,4 @@
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { encodedForms } from './encoded-forms.ts'
 import { ESCAPES } from './escapes.ts'
 

@@ -1,6 +1,6 @@
-import { type Backoff, backoffMs } from './backoff.ts'
+import { type Backoff, backoffMs } from '../io/backoff.ts'
 import type { Clock } from './clock.ts'
-import { isoTime } from './iso-time.ts'
+import { isoTime } from '../text/iso-time.ts'
 import type { Logger } from './logger.ts'
 
 /** Backoff for a repeated line: it is written again after a minute, then at doubling intervals, and at least hourly. */

@@ -1,5 +1,5 @@
 import type { CancelTimer, Clock } from './clock.ts'
-import { MinHeap } from './min-heap.ts'
+import { MinHeap } from '../collections/min-heap.ts'
 
 interface Timer {
   readonly deadlineMs: number

@@ -1,4 +1,4 @@
-import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { RingSecret } from './key-ring.ts'
 import { isSealed, SEALED_KEY } from './sealed-value.ts'
 import type { Seals } from './seals.ts'

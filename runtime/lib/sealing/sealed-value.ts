@@ -1,4 +1,4 @@
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 
 /** The only key of a sealed value. It is reserved, so no other value can be mistaken for one. */
 export const SEALED_KEY = '$sealed'

@@ -1,6 +1,6 @@
 import test from 'ava'
 import fc from 'fast-check'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { checkJson } from '../../core/manifest/check-entries.ts'
 import { isSealed, parseSealed, sealedOf } from './sealed-value.ts'
 import { openValue, sealValue, valueKeyOf } from './value-key.ts'

@@ -1,12 +1,12 @@
 import { createCipheriv, createDecipheriv, createHmac, hkdfSync, timingSafeEqual } from 'node:crypto'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
-import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import { decodeCanonical } from '../../../actors/domain/canonical/decode-cbor.ts'
+import { encodeCanonical } from '../../../actors/domain/canonical/encode-canonical.ts'
 import {
   type Entries,
   inWrittenOrder,
   withWrittenOrder,
-} from '../../../actors/vocabulary/canonical/written-order.ts'
+} from '../../../actors/domain/canonical/written-order.ts'
 import { parseSealed, type SealedValue, sealedOf } from './sealed-value.ts'
 
 const HALF_BYTES = 32

@@ -1,5 +1,5 @@
 import type { CancelTimer, Clock } from '../ports/clock.ts'
-import { retryAfterMsOf, readBodyText } from '../ports/http-response.ts'
+import { retryAfterMsOf, readBodyText } from '../io/http-response.ts'
 import type { Logger } from '../ports/logger.ts'
 import { outboundFetch } from '../ports/node/outbound-fetch.ts'
 import { otlpJson } from './otlp-json.ts'

@@ -1,6 +1,6 @@
 import { createHmac } from 'node:crypto'
 import type { Clock } from '../ports/clock.ts'
-import { retryAfterMsOf, readBodyText } from '../ports/http-response.ts'
+import { retryAfterMsOf, readBodyText } from '../io/http-response.ts'
 import { outboundFetch } from '../ports/node/outbound-fetch.ts'
 
 /** Timeout for a receiver's response. */

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { isPlaceholderAddress } from '../sealing/sealed-address.ts'
 
 /** Maximum number of alert webhooks per central. */

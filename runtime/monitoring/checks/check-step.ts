@@ -1,7 +1,7 @@
-import { groupAddress, rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import type { Revision } from '../../../actors/vocabulary/revision.ts'
+import { groupAddress, rolloutAddress } from '../../../actors/domain/addresses.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
+import type { Revision } from '../../../actors/domain/revision.ts'
 import { CHECKS_MAX } from '../../../policies/kit/check-options.ts'
 import type { HealthStore } from '../health/health-store.ts'
 import type { StepExecutor } from '../../core/leader/step-runner.ts'
@@ -16,7 +16,7 @@ import {
   evaluateChecks,
   type CheckResult,
 } from './evaluate-checks.ts'
-import { type MeasurementStore, bucketAt } from './measured-store.ts'
+import { type MeasurementStore, bucketAt } from './measurement-store.ts'
 import { resolveNamedCheck } from './named-checks.ts'
 import type { RunProbe, ProbeResult } from './probes/probe.ts'
 import type { QueryPrometheus, PrometheusResult } from './prometheus/prometheus.ts'

@@ -1,7 +1,7 @@
 import test from 'ava'
 import * as fc from 'fast-check'
 import { compareWithControl, PAIRS_MAX, PAIRS_MIN } from './compare-with-control.ts'
-import { type Bucket, BUCKET_MS } from './measured-store.ts'
+import { type Bucket, BUCKET_MS } from './measurement-store.ts'
 
 /** Creates one sample per bucket. */
 function series(values: readonly number[]): Bucket[] {

@@ -1,4 +1,4 @@
-import { meanOf, type Bucket, BUCKET_MS } from './measured-store.ts'
+import { meanOf, type Bucket, BUCKET_MS } from './measurement-store.ts'
 
 /** Minimum number of pairs for a comparison. */
 export const PAIRS_MIN = 5

@@ -1,8 +1,8 @@
 import test from 'ava'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { type Check, checkOf } from './check.ts'
 import { type ComparedSides, type CheckEvidence, evaluateChecks } from './evaluate-checks.ts'
-import { BUCKET_MS } from './measured-store.ts'
+import { BUCKET_MS } from './measurement-store.ts'
 
 const NOTHING: CheckEvidence = { metrics: {}, heartbeats: {}, prometheus: {} }
 

@@ -4,7 +4,7 @@ import { compareWithControl, PAIRS_MIN } from './compare-with-control.ts'
 import { HEARTBEAT_NAMES, isHeartbeatName } from './heartbeat-evidence.ts'
 import type { ProbeResult } from './probes/probe.ts'
 import type { PrometheusResult } from './prometheus/prometheus.ts'
-import { meanOf, type Bucket } from './measured-store.ts'
+import { meanOf, type Bucket } from './measurement-store.ts'
 
 /** Check verdicts, worst first. `unknown` means that there was no data, which does not count as healthy. */
 const CHECK_VERDICTS = ['failed', 'unknown', 'inconclusive', 'passed'] as const

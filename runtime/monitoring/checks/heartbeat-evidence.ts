@@ -1,7 +1,7 @@
 import type { HealthBucketView, RangeView } from '../../core/contract/analytics-views.ts'
 import type { HealthStore } from '../health/health-store.ts'
 import { bucketView } from '../health/health-views.ts'
-import { type Bucket, bucketAt } from './measured-store.ts'
+import { type Bucket, bucketAt } from './measurement-store.ts'
 
 /** The agent statistics that a check can use, named as in the history of `GET nodes/{name}`. */
 export const HEARTBEAT_NAMES = [

@@ -1,5 +1,5 @@
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { checksNamedBy } from '../../../policies/kit/check-options.ts'
 import { declaredDocument } from '../../core/leader/documents-to-changes.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'

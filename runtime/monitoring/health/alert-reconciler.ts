@@ -3,7 +3,7 @@ import { systemInput } from '../../core/leader/input-of.ts'
 import type { Leader } from '../../core/leader/leader.ts'
 import type { AlertChange } from '../../core/leader/commands/alerts.ts'
 import { contextOf, isInState } from '../../core/kernel/actor-record.ts'
-import { groupBy } from '../../lib/ports/group-by.ts'
+import { groupBy } from '../../lib/collections/group-by.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 import { anomalyKey } from './anomalies/anomaly.ts'
 

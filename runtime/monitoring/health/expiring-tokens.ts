@@ -1,10 +1,10 @@
 import type { TokenContext } from '../../../actors/token/statechart.ts'
-import { groupAddress, tokenAddress } from '../../../actors/vocabulary/addresses.ts'
+import { groupAddress, tokenAddress } from '../../../actors/domain/addresses.ts'
 import { hasItsGroup, whyTokenInvalid } from '../../core/leader/commands/token-validity.ts'
 import { isGoverned } from '../../core/governance/access.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
-import { isoTime } from '../../lib/ports/iso-time.ts'
+import { isoTime } from '../../lib/text/iso-time.ts'
 import type { Condition, Finding } from './watch-conditions.ts'
 import { liveContexts, liveAt } from '../../core/kernel/actor-record.ts'
 

@@ -1,6 +1,6 @@
 import type { AlertView, HealthBucketView, RangeView } from '../../core/contract/analytics-views.ts'
 import { type ActorRecord, contextOf, isInState } from '../../core/kernel/actor-record.ts'
-import { isoTime } from '../../lib/ports/iso-time.ts'
+import { isoTime } from '../../lib/text/iso-time.ts'
 import type { HealthMeasures, HealthRow } from './health-store.ts'
 
 /** Scale factors between stored units and view units. The store holds only integers. */

@@ -1,10 +1,10 @@
 import type { AlertContent } from '../../../actors/alert/statechart.ts'
 import type { NodeContext } from '../../../actors/node/statechart.ts'
-import { groupAddress } from '../../../actors/vocabulary/addresses.ts'
+import { groupAddress } from '../../../actors/domain/addresses.ts'
 import { contextOf, isInState, stateValueOf } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
-import { isoTime } from '../../lib/ports/iso-time.ts'
+import { isoTime } from '../../lib/text/iso-time.ts'
 import type { Condition, Finding } from './watch-conditions.ts'
 
 /** Nodes that fail within this time of the first node belong to the same outage. */

@@ -1,4 +1,4 @@
-import { groupAddress } from '../../../actors/vocabulary/addresses.ts'
+import { groupAddress } from '../../../actors/domain/addresses.ts'
 import type { Anomaly, AnomalyConfig } from './anomalies/anomaly.ts'
 import { detectSilent, type SilentState, startSilent } from './anomalies/silent-group.ts'
 import { detectSkew, type SkewState, startSkew } from './anomalies/skewed-versions.ts'

@@ -1,4 +1,4 @@
-import { nodeAddress } from '../../../actors/vocabulary/addresses.ts'
+import { nodeAddress } from '../../../actors/domain/addresses.ts'
 import type { HealthMeasures, NodeMeasures } from './health-store.ts'
 import type { Anomaly, AnomalyConfig } from './anomalies/anomaly.ts'
 import { detectFlapping, type FlappingState, startFlapping } from './anomalies/flapping.ts'

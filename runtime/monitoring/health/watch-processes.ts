@@ -1,4 +1,4 @@
-import { groupAddress } from '../../../actors/vocabulary/addresses.ts'
+import { groupAddress } from '../../../actors/domain/addresses.ts'
 import { contextOf, isInState, liveContexts } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import type { Anomaly } from './anomalies/anomaly.ts'

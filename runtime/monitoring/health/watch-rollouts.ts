@@ -1,6 +1,6 @@
-import { reasonExcerpt } from '../../../actors/vocabulary/reason-excerpt.ts'
+import { reasonExcerpt } from '../../../actors/domain/reason-excerpt.ts'
 import type { AlertContent } from '../../../actors/alert/statechart.ts'
-import { groupAddress, policyRunAddress, rolloutAddress } from '../../../actors/vocabulary/addresses.ts'
+import { groupAddress, policyRunAddress, rolloutAddress } from '../../../actors/domain/addresses.ts'
 import { stopCommand } from '../../core/contract/stop-command.ts'
 import { awaitsUser } from '../../core/leader/awaits-user.ts'
 import { isWaitPaused, missingEvidence, pausedWaitText } from '../../core/leader/stalled-waits.ts'

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { setMaxListeners } from 'node:events'
-import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { StepExecutor } from '../../core/leader/step-runner.ts'
 import type { Effect } from '../../core/kernel/kernel-state.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
@@ -12,7 +12,7 @@ import {
   withinDeliveryTime,
 } from '../../lib/webhook/delivery.ts'
 import type { Webhook } from '../../lib/webhook/webhook.ts'
-import { Semaphore } from '../../lib/ports/semaphore.ts'
+import { Semaphore } from '../../lib/io/semaphore.ts'
 
 /** Maximum attempts per delivery. With backoff of up to five minutes, retries last about 90 minutes on average. */
 const DELIVERY_ATTEMPTS_MAX = 45

@@ -1,8 +1,8 @@
 import type { Delivery } from '../../../actors/alert/statechart.ts'
-import { decodeCbor } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
-import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { CLUSTER } from '../../../actors/vocabulary/addresses.ts'
+import { decodeCbor } from '../../../actors/domain/canonical/decode-cbor.ts'
+import { encodeCanonical } from '../../../actors/domain/canonical/encode-canonical.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
+import { CLUSTER } from '../../../actors/domain/addresses.ts'
 import type { AlertTestView } from '../../core/contract/analytics-views.ts'
 import {
   createAbortController,

@@ -1,6 +1,6 @@
 import test from 'ava'
 import * as fc from 'fast-check'
-import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
+import { type Digest, digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
 import {
   BLOB_TRANSFERS_MAX,
   BLOB_TRANSFERS_WAITING_MAX,

@@ -1,8 +1,8 @@
 // Chunked blob transfer over a link: first the fetching side, then the serving side.
 
 import { createHash } from 'node:crypto'
-import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
-import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { type Digest, digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
+import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { LINK_CHUNK_BYTES, type Link } from './link.ts'
 import { encodeAgentMessage, encodeCentralMessage } from './link-codec.ts'
 import { LINK_BLOB_BYTES_MAX } from './message-bounds.ts'

@@ -1,8 +1,8 @@
 import test from 'ava'
 import fc from 'fast-check'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
-import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import { digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
+import { encodeCanonical } from '../../../actors/domain/canonical/encode-canonical.ts'
 import { DELTA_CHAIN_MAX, DELTAS_RETAINED_MAX, encodeSteps, ReceivedDeltas } from './bundle-delta.ts'
 
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 3_000 : 100

@@ -1,11 +1,11 @@
 // Bundle deltas on a link: first how central encodes one, then how an agent rebuilds a bundle from them.
-import { applyDelta, type Delta } from '../../../actors/vocabulary/canonical/byte-delta.ts'
-import { mapDelta } from '../../../actors/vocabulary/canonical/canonical-map.ts'
-import { decodeCbor } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
-import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
-import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
+import { applyDelta, type Delta } from '../../../actors/domain/canonical/byte-delta.ts'
+import { mapDelta } from '../../../actors/domain/canonical/canonical-map.ts'
+import { decodeCbor } from '../../../actors/domain/canonical/decode-cbor.ts'
+import type { Digest } from '../../../actors/domain/canonical/digest.ts'
+import { encodeCanonical } from '../../../actors/domain/canonical/encode-canonical.ts'
 import { LINK_DELTA_BYTES_MAX } from './message-bounds.ts'
-import { setNewest } from '../../lib/ports/bounded-map.ts'
+import { setNewest } from '../../lib/collections/bounded-map.ts'
 
 /** Turns the bundle `base` into the bundle `target`. */
 export interface BundleDelta {

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
+import { digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
 import { type CommittedStatement, createCommittedSigner, verifyCommitted } from './committed-proof.ts'
 import { createKeyPair } from './secret-stream.ts'
 

@@ -1,7 +1,7 @@
 import { sign, verify } from 'node:crypto'
-import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
-import { privateKeyOf, publicKeyOf } from '../../../actors/vocabulary/raw-keys.ts'
-import type { Generation } from '../../../actors/vocabulary/revision.ts'
+import { encodeCanonical } from '../../../actors/domain/canonical/encode-canonical.ts'
+import { privateKeyOf, publicKeyOf } from '../../../actors/domain/raw-keys.ts'
+import type { Generation } from '../../../actors/domain/revision.ts'
 
 const STATEMENT_VERSION = 1
 const SEED_BYTES = 32

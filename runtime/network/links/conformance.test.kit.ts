@@ -1,6 +1,6 @@
 import type { ExecutionContext } from 'ava'
 import * as fc from 'fast-check'
-import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import {
   type KeyPair,
   type Link,

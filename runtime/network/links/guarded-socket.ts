@@ -1,5 +1,5 @@
 import type { Duplex } from 'node:stream'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { RawStream } from './secret-stream.ts'
 import { LINK_MESSAGE_BYTES_MAX } from './link.ts'
 

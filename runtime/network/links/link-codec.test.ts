@@ -1,10 +1,10 @@
 import test from 'ava'
 import * as fc from 'fast-check'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { decodeCbor } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
-import { type Digest, digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
-import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
-import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import { decodeCbor } from '../../../actors/domain/canonical/decode-cbor.ts'
+import { type Digest, digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
+import { encodeCanonical } from '../../../actors/domain/canonical/encode-canonical.ts'
+import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import {
   decodeAgentMessage,
   decodeCentralMessage,

@@ -1,4 +1,4 @@
-import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 
 /** Maximum message size on a link. Larger data is sent in chunks of `LINK_CHUNK_BYTES`. */
 export const LINK_MESSAGE_BYTES_MAX = 256 * 1024

@@ -1,4 +1,4 @@
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { LINK_CHUNK_BYTES } from './link.ts'
 import type { PieceMessage, PieceAck } from './protocol.ts'
 

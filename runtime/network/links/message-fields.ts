@@ -1,19 +1,19 @@
 // Bounds-checked decoding of message fields and of the structures nested in messages.
 
-import { type CborValue, isCborMap } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { type Digest, isDigest } from '../../../actors/vocabulary/canonical/digest.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { isName } from '../../../actors/vocabulary/names.ts'
-import type { BakeRules, Candidate, DesiredState } from '../../../actors/vocabulary/desired-state.ts'
-import type { Generation } from '../../../actors/vocabulary/revision.ts'
+import { type CborValue, isCborMap } from '../../../actors/domain/canonical/cbor-value.ts'
+import { type Digest, isDigest } from '../../../actors/domain/canonical/digest.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
+import { isName } from '../../../actors/domain/names.ts'
+import type { BakeRules, Candidate, DesiredState } from '../../../actors/domain/desired-state.ts'
+import type { Generation } from '../../../actors/domain/revision.ts'
 import {
   type GroupReport,
   type ProcessReport,
   type Progress,
   DRIFTED_FILES_MAX,
   DRIFTED_PATH_LENGTH_MAX,
-} from '../../../actors/vocabulary/report.ts'
-import type { Claim, HistoryMark } from '../../../actors/vocabulary/history.ts'
+} from '../../../actors/domain/report.ts'
+import type { Claim, HistoryMark } from '../../../actors/domain/history.ts'
 import {
   LINK_APP_SERVICES_MAX,
   LINK_APPS_MAX,

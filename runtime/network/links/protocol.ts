@@ -1,8 +1,8 @@
-import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
-import type { DesiredState } from '../../../actors/vocabulary/desired-state.ts'
-import type { Claim, HistoryMark } from '../../../actors/vocabulary/history.ts'
-import type { GroupReport } from '../../../actors/vocabulary/report.ts'
-import type { Generation, Revision } from '../../../actors/vocabulary/revision.ts'
+import type { Digest } from '../../../actors/domain/canonical/digest.ts'
+import type { DesiredState } from '../../../actors/domain/desired-state.ts'
+import type { Claim, HistoryMark } from '../../../actors/domain/history.ts'
+import type { GroupReport } from '../../../actors/domain/report.ts'
+import type { Generation, Revision } from '../../../actors/domain/revision.ts'
 import type { ValueKey } from '../../lib/sealing/value-key.ts'
 import type { BundleDelta } from './bundle-delta.ts'
 

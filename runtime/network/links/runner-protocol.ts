@@ -1,7 +1,7 @@
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { decodeCbor } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
-import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
-import type { ArgoStatus, Delivery } from '../../../actors/vocabulary/delivery.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import { decodeCbor } from '../../../actors/domain/canonical/decode-cbor.ts'
+import { encodeCanonical } from '../../../actors/domain/canonical/encode-canonical.ts'
+import type { ArgoStatus, Delivery } from '../../../actors/domain/delivery.ts'
 import {
   CHANGE_ACTIONS,
   type ChangeCounts,
@@ -14,7 +14,7 @@ import {
   type PlanNote,
   type ResourceChange,
   TERRAFORM_BINARIES,
-} from '../../../actors/vocabulary/engine-plan.ts'
+} from '../../../actors/domain/engine-plan.ts'
 import type { ValueKey } from '../../lib/sealing/value-key.ts'
 import { MessageFields } from './message-fields.ts'
 

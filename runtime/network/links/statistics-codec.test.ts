@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import test from 'ava'
 import fc from 'fast-check'
-import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
+import { encodeCanonical } from '../../../actors/domain/canonical/encode-canonical.ts'
 import {
   decodeStatistics,
   encodeStatistics,

@@ -1,6 +1,6 @@
-import { type CborValue, isCborMap } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { decodeCbor } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
-import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
+import { type CborValue, isCborMap } from '../../../actors/domain/canonical/cbor-value.ts'
+import { decodeCbor } from '../../../actors/domain/canonical/decode-cbor.ts'
+import { encodeCanonical } from '../../../actors/domain/canonical/encode-canonical.ts'
 
 /** Maximum encoded size. The statistics must fit in a gossip packet and in a link ping. */
 export const STATISTICS_BYTES_MAX = 192

@@ -1,7 +1,7 @@
 import { notFound } from '../../core/leader/commands/refusals.ts'
 import type { CommandHandler } from '../../core/kernel/input.ts'
-import { addressNamed } from '../../../actors/vocabulary/address.ts'
-import { deploymentStateAddress } from '../../../actors/vocabulary/addresses.ts'
+import { addressNamed } from '../../../actors/domain/address.ts'
+import { deploymentStateAddress } from '../../../actors/domain/addresses.ts'
 
 /** Audits a read of a deployment's engine state, without changing any actor. */
 export const pullStateCommand: CommandHandler = (view, input) => {

@@ -2,9 +2,9 @@ import type {
   OutputReference,
   DeploymentOperation,
   DeploymentContext,
-} from '../../../actors/stack/context.ts'
-import { deploymentStateAddress } from '../../../actors/vocabulary/addresses.ts'
-import { type Digest, digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
+} from '../../../actors/deployment/context.ts'
+import { deploymentStateAddress } from '../../../actors/domain/addresses.ts'
+import { type Digest, digestOf } from '../../../actors/domain/canonical/digest.ts'
 import { contextAt, contextOf } from '../../core/kernel/actor-record.ts'
 import type { ActorIndex, StateView } from '../../core/kernel/kernel-state.ts'
 

@@ -1,8 +1,8 @@
-import type { DeploymentOperation, DeploymentContext } from '../../../actors/stack/context.ts'
-import { isFullyApplied } from '../../../actors/stack/drift-checks.ts'
-import type { OfferSpec } from '../../../actors/stack/offer.ts'
-import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
-import { durationMs } from '../../../actors/vocabulary/duration.ts'
+import type { DeploymentOperation, DeploymentContext } from '../../../actors/deployment/context.ts'
+import { isFullyApplied } from '../../../actors/deployment/drift-checks.ts'
+import type { OfferSpec } from '../../../actors/deployment/offer.ts'
+import { digestOf } from '../../../actors/domain/canonical/digest.ts'
+import { durationMs } from '../../../actors/domain/duration.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { declaredDocument } from '../../core/leader/documents-to-changes.ts'
 

@@ -1,4 +1,4 @@
-import type { DeploymentSpec } from '../../../actors/stack/context.ts'
+import type { DeploymentSpec } from '../../../actors/deployment/context.ts'
 import {
   deploymentSchema,
   deploymentsSchema,

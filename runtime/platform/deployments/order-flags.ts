@@ -1,15 +1,15 @@
 // `--state`, `--adopt`, `--replace`, `--force-conflicts` and `konor state push`.
 
-import type { DeploymentOperation, SealedCopy, DeploymentContext } from '../../../actors/stack/context.ts'
-import { deploymentStateAddress } from '../../../actors/vocabulary/addresses.ts'
-import { digestOfBytes } from '../../../actors/vocabulary/canonical/digest.ts'
-import {
-  CLUSTER_ENGINES,
-  type EngineName,
-  type OperationFlags,
-} from '../../../actors/vocabulary/engine-plan.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { isMap } from '../../../actors/vocabulary/is-map.ts'
+import type {
+  DeploymentOperation,
+  SealedCopy,
+  DeploymentContext,
+} from '../../../actors/deployment/context.ts'
+import { deploymentStateAddress } from '../../../actors/domain/addresses.ts'
+import { digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
+import { CLUSTER_ENGINES, type EngineName, type OperationFlags } from '../../../actors/domain/engine-plan.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
+import { isMap } from '../../../actors/domain/is-map.ts'
 import type { OrderOptions } from '../../core/contract/writes.ts'
 import type { Blob } from '../../journal/journal.ts'
 import { contextAt } from '../../core/kernel/actor-record.ts'

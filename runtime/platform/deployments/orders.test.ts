@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from 'ava'
-import { deploymentStateAddress } from '../../../actors/vocabulary/addresses.ts'
+import { deploymentStateAddress } from '../../../actors/domain/addresses.ts'
 import { sealedInUse } from '../../server/central/reads/sealed-in-use.ts'
 import { deploymentToRetry } from './writes/deployment-writes.ts'
 import { contextAt } from '../../core/kernel/actor-record.ts'

@@ -1,13 +1,17 @@
 import { posix } from 'node:path'
 import type { KeyEdit } from '../../../actors/job/context.ts'
-import type { DeploymentSpec, DeploymentOperation, DeploymentContext } from '../../../actors/stack/context.ts'
-import { engineOf, type OfferSpec, engineOptionsOf } from '../../../actors/stack/offer.ts'
-import { addressNamed } from '../../../actors/vocabulary/address.ts'
-import { deploymentStateAddress, upgradeAddress } from '../../../actors/vocabulary/addresses.ts'
-import { decodeCanonical } from '../../../actors/vocabulary/canonical/decode-cbor.ts'
-import { type Digest, digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
-import { argoOf, type DeliveryOptions } from '../../../actors/vocabulary/delivery.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type {
+  DeploymentSpec,
+  DeploymentOperation,
+  DeploymentContext,
+} from '../../../actors/deployment/context.ts'
+import { engineOf, type OfferSpec, engineOptionsOf } from '../../../actors/deployment/offer.ts'
+import { addressNamed } from '../../../actors/domain/address.ts'
+import { deploymentStateAddress, upgradeAddress } from '../../../actors/domain/addresses.ts'
+import { decodeCanonical } from '../../../actors/domain/canonical/decode-cbor.ts'
+import { type Digest, digestOf } from '../../../actors/domain/canonical/digest.ts'
+import { argoOf, type DeliveryOptions } from '../../../actors/domain/delivery.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { isPathHidden, isOfferedTo, viewDenied } from '../../core/governance/reader.ts'
 import { samePlaintext } from '../../core/governance/seal-entries.ts'
 import { contextAt } from '../../core/kernel/actor-record.ts'

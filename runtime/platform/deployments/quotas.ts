@@ -1,12 +1,12 @@
-import { deploymentStateAddress } from '../../../actors/vocabulary/addresses.ts'
+import { deploymentStateAddress } from '../../../actors/domain/addresses.ts'
 import { readerOf } from '../../core/governance/reader.ts'
 import type { NamespaceSpec } from '../../core/governance/vocabulary.ts'
 import { contextAt, contextOf } from '../../core/kernel/actor-record.ts'
 import type { ActorIndex, StateView } from '../../core/kernel/kernel-state.ts'
-import { addressNamed } from '../../../actors/vocabulary/address.ts'
+import { addressNamed } from '../../../actors/domain/address.ts'
 import type { DeclareBody } from '../../core/leader/commands/declare-body.ts'
 import { USERS_NAMED_MAX } from '../../core/leader/commands/in-use.ts'
-import type { InputRefusal } from '../../../actors/vocabulary/instruction.ts'
+import type { InputRefusal } from '../../../actors/domain/instruction.ts'
 
 // A deployment counts against quotas while its `stack` actor exists, from the record that accepts its operation until
 // its engine reports it deleted. There is no separate counter that a crash could corrupt.

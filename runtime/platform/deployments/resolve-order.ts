@@ -4,11 +4,11 @@ import type {
   Resolution,
   SealedOutput,
   DeploymentContext,
-} from '../../../actors/stack/context.ts'
-import { deploymentStateAddress } from '../../../actors/vocabulary/addresses.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+} from '../../../actors/deployment/context.ts'
+import { deploymentStateAddress } from '../../../actors/domain/addresses.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import { digestOf } from '../../../actors/domain/canonical/digest.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { contextAt } from '../../core/kernel/actor-record.ts'
 import {
   isReference,

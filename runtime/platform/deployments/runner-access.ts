@@ -2,16 +2,16 @@
 // inputs.
 
 import type { NodeContext } from '../../../actors/node/statechart.ts'
-import type { Assignment, DeploymentOperation } from '../../../actors/stack/context.ts'
-import { addressNamed } from '../../../actors/vocabulary/address.ts'
-import { nodeAddress, deploymentStateAddress } from '../../../actors/vocabulary/addresses.ts'
+import type { Assignment, DeploymentOperation } from '../../../actors/deployment/context.ts'
+import { addressNamed } from '../../../actors/domain/address.ts'
+import { nodeAddress, deploymentStateAddress } from '../../../actors/domain/addresses.ts'
 import { groupNamed } from '../../core/leader/state-queries.ts'
 import { isOpenGroup, mayAddNodes } from '../../core/leader/commands/open-groups.ts'
 import { hasItsGroup } from '../../core/leader/commands/token-validity.ts'
 import { joinedVia } from '../../core/leader/selection.ts'
 import { ownerOf } from '../../core/governance/access.ts'
 import { namespacesOf } from '../../core/governance/namespaces.ts'
-import { userOf } from '../../core/governance/person.ts'
+import { userOf } from '../../core/governance/user.ts'
 import { contextAt, contextOf } from '../../core/kernel/actor-record.ts'
 import type { ActorIndex, StateView } from '../../core/kernel/kernel-state.ts'
 

@@ -1,6 +1,6 @@
 import test from 'ava'
 import fc from 'fast-check'
-import { deploymentStateAddress } from '../../../actors/vocabulary/addresses.ts'
+import { deploymentStateAddress } from '../../../actors/domain/addresses.ts'
 import { contextOf, isDone, isInState } from '../../core/kernel/actor-record.ts'
 import { declaredDocument } from '../../core/leader/documents-to-changes.ts'
 import { TestCore } from '../../core/leader/core.test.kit.ts'

@@ -1,5 +1,5 @@
-import { type EngineChoice, engineOf } from '../../../actors/stack/offer.ts'
-import { argoOf } from '../../../actors/vocabulary/delivery.ts'
+import { type EngineChoice, engineOf } from '../../../actors/deployment/offer.ts'
+import { argoOf } from '../../../actors/domain/delivery.ts'
 import { closed, type Schema, text } from '../../core/manifest/json-schema.ts'
 import type { Problem } from '../../core/manifest/problems.ts'
 import { nameSchema } from '../../core/manifest/schemas.ts'

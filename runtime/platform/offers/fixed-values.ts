@@ -1,9 +1,9 @@
 // Applies the `values` of an offer's engine entry. They override the form's defaults, and a deployment cannot change
 // them.
 
-import type { DeploymentOperation } from '../../../actors/stack/context.ts'
-import { type CborValue, isCborMap } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
+import type { DeploymentOperation } from '../../../actors/deployment/context.ts'
+import { type CborValue, isCborMap } from '../../../actors/domain/canonical/cbor-value.ts'
+import { digestOf } from '../../../actors/domain/canonical/digest.ts'
 import type { Entries } from '../../core/manifest/manifest-document.ts'
 import { isReference } from '../../core/manifest/output-references.ts'
 

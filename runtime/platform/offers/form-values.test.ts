@@ -4,8 +4,8 @@ import type { Schema } from '../../core/manifest/json-schema.ts'
 import type { Entries } from '../../core/manifest/manifest-document.ts'
 import { schemaViolationsOf } from '../../core/manifest/value-schema.ts'
 import type { Evaluate } from '../../core/manifest/evaluation.ts'
-import type { DeploymentContext } from '../../../actors/stack/context.ts'
-import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
+import type { DeploymentContext } from '../../../actors/deployment/context.ts'
+import { digestOf } from '../../../actors/domain/canonical/digest.ts'
 import { acceptedValues, rejectInvalidValues } from './form-values.ts'
 
 const SERVER = { properties: { size: {} } }

@@ -2,10 +2,10 @@ import type {
   OutputReference,
   DeploymentOperation,
   DeploymentContext,
-} from '../../../actors/stack/context.ts'
-import { type CborValue, isCborMap } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+} from '../../../actors/deployment/context.ts'
+import { type CborValue, isCborMap } from '../../../actors/domain/canonical/cbor-value.ts'
+import { digestOf } from '../../../actors/domain/canonical/digest.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { isReference } from '../../core/manifest/output-references.ts'
 import { unknownFieldText } from '../../core/manifest/schema-messages.ts'
 import {

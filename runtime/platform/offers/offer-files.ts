@@ -4,12 +4,12 @@ import type {
   ManifestSource,
   PlainDocument,
 } from '../../core/manifest/manifest-document.ts'
-import { type OfferSpec, engineOf } from '../../../actors/stack/offer.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { type OfferSpec, engineOf } from '../../../actors/deployment/offer.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { OFFER_FILES_MAX, OFFER_BYTES_MAX } from './kind.ts'
 import { OFFER_PARENT_DEPTH_MAX } from '../../network/links/runner-protocol.ts'
-import { SCRIPT_PROGRAMS } from '../../../actors/vocabulary/engine-plan.ts'
+import { SCRIPT_PROGRAMS } from '../../../actors/domain/engine-plan.ts'
 
 /** Attaches module files to offers, from the manifest upload or from `spec`. */
 export function withOfferFiles(

@@ -1,4 +1,4 @@
-import { CHANGE_ACTIONS, NOTE_KINDS } from '../../../actors/vocabulary/engine-plan.ts'
+import { CHANGE_ACTIONS, NOTE_KINDS } from '../../../actors/domain/engine-plan.ts'
 import type { RuleSpec } from '../../core/manifest/document-kind.ts'
 import { array, boolean, closed, integer, mapOf, oneOf, text } from '../../core/manifest/json-schema.ts'
 import { plainKind } from '../../core/kinds/plain-kind.ts'

@@ -1,11 +1,7 @@
 import test, { type ExecutionContext } from 'ava'
-import { deploymentStateAddress } from '../../../actors/vocabulary/addresses.ts'
-import { countChanges, type ResourceChange } from '../../../actors/vocabulary/engine-plan.ts'
-import {
-  output,
-  startFakePlatform,
-  deploymentAt,
-} from '../deployments/controllers/played-platform.test.kit.ts'
+import { deploymentStateAddress } from '../../../actors/domain/addresses.ts'
+import { countChanges, type ResourceChange } from '../../../actors/domain/engine-plan.ts'
+import { output, startFakePlatform, deploymentAt } from '../deployments/controllers/fake-platform.test.kit.ts'
 import { prepareRepair } from '../deployments/writes/deployment-writes.ts'
 import { TestCore } from '../../core/leader/core.test.kit.ts'
 import { denialsOf } from './rules.ts'

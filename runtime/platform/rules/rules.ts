@@ -1,6 +1,6 @@
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { rulesAt } from '../../core/governance/namespaces.ts'
-import { userOf } from '../../core/governance/person.ts'
+import { userOf } from '../../core/governance/user.ts'
 import type { NamespaceSpec } from '../../core/governance/vocabulary.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { referencesIn } from '../../core/manifest/output-references.ts'

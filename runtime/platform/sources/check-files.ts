@@ -1,4 +1,4 @@
-import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { SourceProblem } from '../../core/contract/source-views.ts'
 import { DOCUMENTS_MAX } from '../../core/manifest/manifest-bounds.ts'
 import { addressOfDocument, type ManifestDocument } from '../../core/manifest/manifest-document.ts'

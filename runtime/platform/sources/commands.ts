@@ -1,11 +1,11 @@
-import { addressNamed, documentAddress, documentKind } from '../../../actors/vocabulary/address.ts'
-import { policyAddress } from '../../../actors/vocabulary/addresses.ts'
-import type { Instruction, InputRefusal } from '../../../actors/vocabulary/instruction.ts'
-import { userOf } from '../../core/governance/person.ts'
+import { addressNamed, documentAddress, documentKind } from '../../../actors/domain/address.ts'
+import { policyAddress } from '../../../actors/domain/addresses.ts'
+import type { Instruction, InputRefusal } from '../../../actors/domain/instruction.ts'
+import { userOf } from '../../core/governance/user.ts'
 import { contextAt, contextOf } from '../../core/kernel/actor-record.ts'
 import type { Input, CommandHandler } from '../../core/kernel/input.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
-import { owningSource, SYNC_KIND, syncStateOf } from '../../core/governance/synced.ts'
+import { owningSource, SYNC_KIND, syncStateOf } from '../../core/governance/sync-state.ts'
 import {
   type DeclareBody,
   declareDocument,
@@ -13,7 +13,7 @@ import {
   SEAL_ACTION,
   versionOf,
 } from '../../core/leader/commands/declare-body.ts'
-import { findMap } from '../../lib/ports/first-of.ts'
+import { findMap } from '../../lib/collections/find-map.ts'
 import { ownsSourceChange } from '../access-rules.ts'
 
 /** Each source costs a copy on central's disk, and a secret that every webhook call is checked against. */

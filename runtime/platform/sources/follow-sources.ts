@@ -1,5 +1,5 @@
-import { hasKind, pathAfterKind } from '../../../actors/vocabulary/address.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { hasKind, pathAfterKind } from '../../../actors/domain/address.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import {
   BRANCH_DEFAULT,
   type PushHook,
@@ -7,7 +7,7 @@ import {
   type SourceSpec,
 } from '../../core/contract/source-views.ts'
 import { deliveryOf } from '../../lib/git/push-hook.ts'
-import { userOf } from '../../core/governance/person.ts'
+import { userOf } from '../../core/governance/user.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 import { type SourceDisk, createSourceDisk } from './disk/source-disk.ts'
 import { unreadable } from './disk/source-folder.ts'

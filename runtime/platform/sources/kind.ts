@@ -1,4 +1,4 @@
-import { parseDuration } from '../../../actors/vocabulary/duration.ts'
+import { parseDuration } from '../../../actors/domain/duration.ts'
 import {
   INTERVAL_DEFAULT,
   type KeptDocument,
@@ -13,7 +13,7 @@ import {
 import type { Problem } from '../../core/manifest/problems.ts'
 import type { Column } from '../../core/kinds/column.ts'
 import { defineKind } from '../../core/kinds/kind.ts'
-import { yamlSection, tableSection } from '../../core/kinds/part.ts'
+import { yamlSection, tableSection } from '../../core/kinds/describe-section.ts'
 import { namespaceColumn, plainKind, shortCommit } from '../../core/kinds/plain-kind.ts'
 
 const INTERVAL_MS = { min: 1_000, max: 86_400_000 }

@@ -1,12 +1,12 @@
-import { type Address, addressNamed, pathAfterKind } from '../../../actors/vocabulary/address.ts'
+import { type Address, addressNamed, pathAfterKind } from '../../../actors/domain/address.ts'
 import type { SourceProblem } from '../../core/contract/source-views.ts'
-import { type OwnedDocument, owningSource, syncStateOf } from '../../core/governance/synced.ts'
+import { type OwnedDocument, owningSource, syncStateOf } from '../../core/governance/sync-state.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { isDeclared } from '../../core/leader/documents-to-changes.ts'
 import { addressOfDocument, type ManifestDocument } from '../../core/manifest/manifest-document.ts'
 import { type BadFile, type CheckedFiles, type GoodFile, problemAt } from './check-files.ts'
 import { namespacesOf } from '../../core/governance/namespaces.ts'
-import { userOf } from '../../core/governance/person.ts'
+import { userOf } from '../../core/governance/user.ts'
 import { isMassDeletion } from '../../core/governance/mass-deletion.ts'
 
 export interface SyncPlan {

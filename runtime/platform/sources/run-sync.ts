@@ -1,8 +1,8 @@
-import { type Address, addressNamed, documentAddress, kindOf } from '../../../actors/vocabulary/address.ts'
-import { policyAddress } from '../../../actors/vocabulary/addresses.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { digestOf } from '../../../actors/vocabulary/canonical/digest.ts'
-import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { type Address, addressNamed, documentAddress, kindOf } from '../../../actors/domain/address.ts'
+import { policyAddress } from '../../../actors/domain/addresses.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import { digestOf } from '../../../actors/domain/canonical/digest.ts'
+import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { refuseUndeclaredChecks } from '../../monitoring/checks/named-checks.ts'
 import type { Caller } from '../../core/contract/caller.ts'
 import type { SourceProblem, SyncView } from '../../core/contract/source-views.ts'
@@ -16,7 +16,12 @@ import { inputOf } from '../../core/leader/input-of.ts'
 import { prepareApply } from '../../core/leader/prepare-apply.ts'
 import { type DeclareBody, type DocumentChange, versionOf } from '../../core/leader/commands/declare-body.ts'
 import { hasBelow } from '../../core/leader/commands/in-use.ts'
-import { type OwnedDocument, SYNC_KIND, type SyncState, syncStateOf } from '../../core/governance/synced.ts'
+import {
+  type OwnedDocument,
+  SYNC_KIND,
+  type SyncState,
+  syncStateOf,
+} from '../../core/governance/sync-state.ts'
 import { contextAt } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { MANIFEST_ERRORS_MAX } from '../../core/manifest/manifest-bounds.ts'

@@ -1,4 +1,4 @@
-import { addressNamed } from '../../../actors/vocabulary/address.ts'
+import { addressNamed } from '../../../actors/domain/address.ts'
 import type { Condition, Finding } from '../../monitoring/health/watch-conditions.ts'
 import type { SourceControl } from '../../core/contract/source-views.ts'
 import { SOURCES_MAX } from './commands.ts'

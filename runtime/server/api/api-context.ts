@@ -1,4 +1,4 @@
-import type { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Caller } from '../../core/contract/caller.ts'
 import type { Control } from '../../core/contract/control.ts'
 import type { CentralView, HandOverView } from '../../core/contract/fleet-views.ts'

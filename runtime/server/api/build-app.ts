@@ -1,6 +1,6 @@
 import swagger from '@fastify/swagger'
 import Fastify, { type FastifyInstance, type FastifyServerOptions } from 'fastify'
-import { traceIdOf } from '../../../actors/vocabulary/trace-id.ts'
+import { traceIdOf } from '../../../actors/domain/trace-id.ts'
 import {
   BODY_BYTES_MAX,
   CONNECTIONS_MAX,

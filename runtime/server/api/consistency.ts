@@ -1,5 +1,5 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { INDEX_WAIT_MS_MAX } from '../../core/contract/rest-terms.ts'
 import type { AccessReads, StateReads } from '../../core/contract/reads.ts'
 import type { Reader } from '../../core/governance/vocabulary.ts'

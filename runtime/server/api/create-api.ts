@@ -1,6 +1,6 @@
 import { Server } from 'node:tls'
 import type { FastifyInstance } from 'fastify'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { ApiDependencies } from './api-context.ts'
 import { buildApp } from './build-app.ts'
 import { createStreamLimits } from './event-stream.ts'

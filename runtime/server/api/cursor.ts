@@ -1,4 +1,4 @@
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { HistoryRequest, Page, PageRequest } from '../../core/contract/views.ts'
 import { PAGE_ITEMS_DEFAULT } from '../../core/contract/rest-terms.ts'
 

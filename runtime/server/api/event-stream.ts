@@ -1,7 +1,7 @@
 import type { FastifyReply } from 'fastify'
 import { once } from 'node:events'
 import type { ServerResponse } from 'node:http'
-import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { ResetView } from '../../core/contract/views.ts'
 import type { EventView } from '../../core/contract/views.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
@@ -10,7 +10,7 @@ import {
   EVENT_STALL_MS_MAX,
   EVENT_STREAMS_PER_CLIENT_MAX,
 } from '../../core/contract/rest-terms.ts'
-import { DURATION_PATTERN } from '../../../actors/vocabulary/duration.ts'
+import { DURATION_PATTERN } from '../../../actors/domain/duration.ts'
 import type { Schema } from '../../core/manifest/json-schema.ts'
 import type { Metrics } from './metrics/create-metrics.ts'
 

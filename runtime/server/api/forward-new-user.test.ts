@@ -1,5 +1,5 @@
 import test from 'ava'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Control } from '../../core/contract/control.ts'
 import type { IdentityProvider } from '../../core/identity/identity-provider.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'

@@ -45,6 +45,8 @@ async function startFakeLeader(
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
 }
 
+const testWithOpenssl = await testWith('openssl')
+
 test('a write that the leader received but did not answer is undecided, and an unsent one is not', async t => {
   const central = await startTestCentral(t)
   const codeAt = async (leaderUrl: string, method = 'POST', path = '/api/v1/freeze'): Promise<string> => {
@@ -103,8 +105,6 @@ test('a response that a proxy in front of the leader compressed is readable', as
   const { call } = await serveApi(t, await startTestCentral(t), { centrals: fakeCentrals(url) })
   t.deepEqual(await (await call('/api/v1/freeze', { method: 'POST' })).json(), { said: 'yes' })
 })
-
-const testWithOpenssl = await testWith('openssl')
 
 testWithOpenssl(
   'nothing is sent to a leader with an untrusted certificate, and the reason is reported',

@@ -1,4 +1,4 @@
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Control } from '../../core/contract/control.ts'
 import { outcomeUnknownError } from '../../core/contract/problem.ts'
 import { INDEX_WAIT_MS_MAX, PREFER_WAIT_SECONDS_MAX } from '../../core/contract/rest-terms.ts'

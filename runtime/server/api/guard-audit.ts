@@ -1,5 +1,5 @@
-import { groupAddress, policyAddress } from '../../../actors/vocabulary/addresses.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { groupAddress, policyAddress } from '../../../actors/domain/addresses.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import type { AuditFilter, JournalReads } from '../../core/contract/reads.ts'
 import type { AuditView, HistoryRequest, Page } from '../../core/contract/views.ts'
 import type { Reader } from '../../core/governance/vocabulary.ts'

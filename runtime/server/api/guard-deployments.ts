@@ -1,4 +1,4 @@
-import { jobAddress } from '../../../actors/vocabulary/addresses.ts'
+import { jobAddress } from '../../../actors/domain/addresses.ts'
 import type { DeploymentView } from '../../core/contract/deployment-views.ts'
 import type { DeploymentReads, PlatformReads, StateReads } from '../../core/contract/reads.ts'
 import { isInDesiredState } from '../../core/contract/deployment-states.ts'

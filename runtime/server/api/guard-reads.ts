@@ -1,8 +1,8 @@
-import { type Address, addressNamed, kindOf, pathAfterKind } from '../../../actors/vocabulary/address.ts'
-import { groupAddress } from '../../../actors/vocabulary/addresses.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
-import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { isPath } from '../../../actors/vocabulary/names.ts'
+import { type Address, addressNamed, kindOf, pathAfterKind } from '../../../actors/domain/address.ts'
+import { groupAddress } from '../../../actors/domain/addresses.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
+import { isPath } from '../../../actors/domain/names.ts'
 import type { NameFilter, StateReads } from '../../core/contract/reads.ts'
 import type { RequestView } from '../../core/contract/request-views.ts'
 import type {
@@ -14,7 +14,7 @@ import type {
   PlanView,
   RunningView,
 } from '../../core/contract/views.ts'
-import { webhooksOf } from '../../core/governance/notify.ts'
+import { webhooksOf } from '../../core/governance/webhooks.ts'
 import { viewDenied } from '../../core/governance/reader.ts'
 import type { Reader } from '../../core/governance/vocabulary.ts'
 import type { Plan } from '../../core/planner/plan.ts'

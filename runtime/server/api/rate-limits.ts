@@ -1,9 +1,9 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { DENIED_PER_MINUTE_MAX, RATE_LIMIT_PER_SECOND_DEFAULT } from '../../core/contract/rest-terms.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import type { ApiContext } from './api-context.ts'
-import { setNewest } from '../../lib/ports/bounded-map.ts'
+import { setNewest } from '../../lib/collections/bounded-map.ts'
 
 declare module 'fastify' {
   interface FastifyInstance {

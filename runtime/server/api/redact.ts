@@ -1,13 +1,8 @@
 // Redacts views for a caller. Free text (rejection reasons, crash output, check findings, `--message`) can quote
 // values, so it is visible only to readers of the group, node or path that it belongs to.
 
-import {
-  groupAddress,
-  jobAddress,
-  nodeAddress,
-  rolloutAddress,
-} from '../../../actors/vocabulary/addresses.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { groupAddress, jobAddress, nodeAddress, rolloutAddress } from '../../../actors/domain/addresses.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import type { RolloutTimelineView, NodeTimeline } from '../../core/contract/timeline-views.ts'
 import type { ProcessView } from '../../core/contract/process-view.ts'
 import type { ResetView } from '../../core/contract/views.ts'

@@ -1,8 +1,8 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import type { FastifyReply, FastifyRequest } from 'fastify'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { yamlText } from '../../lib/ports/yaml-text.ts'
-import type { CborValue } from '../../../actors/vocabulary/canonical/cbor-value.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
+import { yamlText } from '../../lib/text/yaml-text.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { invalidRequest } from './error-handler.ts'
 
 export const JSON_TYPE = 'application/json'

@@ -1,5 +1,5 @@
 import type { FastifyReply, FastifyRequest } from 'fastify'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { hasEnded } from '../../core/contract/job-end.ts'
 import type { DiffView, JobView } from '../../core/contract/views.ts'
 import { PREFER_WAIT_SECONDS_MAX } from '../../core/contract/rest-terms.ts'

@@ -1,5 +1,5 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
-import { traceIdOf } from '../../../actors/vocabulary/trace-id.ts'
+import { traceIdOf } from '../../../actors/domain/trace-id.ts'
 import { rootState } from '../../core/contract/rest-terms.ts'
 import { reportedBy, type Tracer } from '../../lib/tracing/tracer.ts'
 import type { ApiContext } from './api-context.ts'

@@ -8,7 +8,7 @@ import type { Logger } from '../../lib/ports/logger.ts'
 import { type ClusterKeys, webhookSecret } from './keys/cluster-keys.ts'
 import type { Closers } from './compose-options.ts'
 import type { CentralAnalyticsOptions } from './open-analytics.ts'
-import { tally } from '../../lib/ports/tally.ts'
+import { tally } from '../../lib/collections/tally.ts'
 
 export interface AnalyticsSettings {
   readonly retention?: Retention

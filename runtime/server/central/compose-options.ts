@@ -1,5 +1,5 @@
 import type { AccessMode } from '../../../actors/cluster/statechart.ts'
-import type { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Condition } from '../../monitoring/health/watch-conditions.ts'
 import type { RunProbe } from '../../monitoring/checks/probes/probe.ts'
 import type { QueryPrometheus } from '../../monitoring/checks/prometheus/prometheus.ts'

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import { LEASE_MS } from '../../core/leader/lease.ts'
 import { compacted } from '../../journal/retention.ts'

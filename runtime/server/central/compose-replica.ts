@@ -1,7 +1,7 @@
 import type { Control } from '../../core/contract/control.ts'
 import { Follower } from '../../core/leader/follower.ts'
 import { type OpenedKernel, openKernel } from '../../core/leader/open-kernel.ts'
-import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Leader } from '../../core/leader/leader.ts'
 import { LEASE_MS } from '../../core/leader/lease.ts'
 import type { SharedJournal } from '../../journal/shared-journal.ts'

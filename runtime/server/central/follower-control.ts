@@ -1,6 +1,6 @@
 import { contextAt } from '../../core/kernel/actor-record.ts'
-import { CLUSTER } from '../../../actors/vocabulary/addresses.ts'
-import type { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { CLUSTER } from '../../../actors/domain/addresses.ts'
+import type { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Control } from '../../core/contract/control.ts'
 import type { Leader } from '../../core/leader/leader.ts'
 import type { Kernel } from '../../core/kernel/kernel.ts'
@@ -12,9 +12,9 @@ import { createMemoryHealthStore } from '../../monitoring/health/memory-health-s
 import { HealthFleet } from '../../monitoring/health/health-fleet.ts'
 import { principalOfVerifiedUser } from './reads/key-reads.ts'
 import type { ControlWrites, ModuleWrites } from '../../core/contract/writes.ts'
-import { hasNewClaims } from './writes/person-writes.ts'
+import { hasNewClaims } from './writes/user-writes.ts'
 import type { SourceControl } from '../../core/contract/source-views.ts'
-import { mergeControlParts } from './merge-parts.ts'
+import { mergeControlParts } from './merge-control-parts.ts'
 
 /**
  * Returns a follower's `Control`. Reads use the folded state, which may lag behind the leader. Writes throw the

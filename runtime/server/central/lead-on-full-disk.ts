@@ -1,5 +1,5 @@
-import type { Digest } from '../../../actors/vocabulary/canonical/digest.ts'
-import { isKonorError, KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import type { Digest } from '../../../actors/domain/canonical/digest.ts'
+import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Control } from '../../core/contract/control.ts'
 import type { Leader, RecordedInput } from '../../core/leader/leader.ts'
 import { openKernel } from '../../core/leader/open-kernel.ts'

@@ -11,7 +11,7 @@ import type { Webhook } from '../../lib/webhook/webhook.ts'
 import {
   createRequestNotificationStep,
   type RequestNotificationStepOptions,
-} from '../../monitoring/notifications/notice-step.ts'
+} from '../../monitoring/notifications/request-notification-step.ts'
 import type { WebhookStep } from '../../monitoring/notifications/posting-step.ts'
 import { createWebhookStep, testWebhooks } from '../../monitoring/notifications/webhook-step.ts'
 import {
@@ -19,7 +19,7 @@ import {
   createNotificationStep,
 } from '../../monitoring/notifications/alerts/notification-step.ts'
 import { startNotifier } from '../../monitoring/notifications/alerts/notifier.ts'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Caller } from '../../core/contract/caller.ts'
 import type { Control } from '../../core/contract/control.ts'
 import { inputOf } from '../../core/leader/input-of.ts'

@@ -1,6 +1,6 @@
 import type { HealthStore } from '../../monitoring/health/health-store.ts'
 import { createCheckStep } from '../../monitoring/checks/check-step.ts'
-import { MeasurementStore, type OnMeasured } from '../../monitoring/checks/measured-store.ts'
+import { MeasurementStore, type OnMeasured } from '../../monitoring/checks/measurement-store.ts'
 import { type AllowedProbes, createProbeRunner } from '../../monitoring/checks/probes/probe-runner.ts'
 import { type RunProbe, notAllowed } from '../../monitoring/checks/probes/probe.ts'
 import { queryOverHttp } from '../../monitoring/checks/prometheus/query-over-http.ts'

@@ -15,7 +15,7 @@ import {
 } from '../programs/central.ts'
 import { expectStatus } from '../programs/http-client.ts'
 
-const COVERAGE_PRELOAD = fileURLToPath(new URL('../programs/covered.js', import.meta.url))
+const COVERAGE_PRELOAD = fileURLToPath(new URL('../programs/record-coverage.js', import.meta.url))
 const WATCH_MS = 6_000
 /** Longer than the observation of the change, so that it covers every timer that may fire during the change. */
 const IDLE_MS = 30_000

@@ -1,4 +1,4 @@
-import { type Comparison, compareWithSerf, type ComparisonSide } from '../../gossip-lab/duel.ts'
+import { type Comparison, compareWithSerf, type ComparisonSide } from '../../gossip-lab/compare-with-serf.ts'
 import type { KillRound } from '../../gossip-lab/kill-rounds.ts'
 import type { Rate } from '../../gossip-lab/usage.ts'
 import type { Bench } from '../bench.ts'

@@ -1,7 +1,7 @@
 import { performance } from 'node:perf_hooks'
 import { setTimeout as pause } from 'node:timers/promises'
 import { threadsMs } from '../../kit/resources.test.kit.ts'
-import { valueOf } from '../arrivals.ts'
+import { valueOf } from '../arrival-latch.ts'
 import { type Bench, type BenchContext, withinScope } from '../bench.ts'
 import { type Figure, type Measured, spreadOf } from '../figure.ts'
 import { queryScript } from '../programs/central-script.ts'

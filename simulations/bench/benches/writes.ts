@@ -1,5 +1,5 @@
 import { performance } from 'node:perf_hooks'
-import { valueOf } from '../arrivals.ts'
+import { valueOf } from '../arrival-latch.ts'
 import { processorMs } from '../../kit/resources.test.kit.ts'
 import { pollUntil } from '../../kit/poll-until.test.kit.ts'
 import type { Bench } from '../bench.ts'

@@ -1,7 +1,7 @@
-import type { DeploymentEvent } from '../../../actors/stack/context.ts'
-import { deploymentStateAddress } from '../../../actors/vocabulary/addresses.ts'
-import { encodeCanonical } from '../../../actors/vocabulary/canonical/encode-canonical.ts'
-import { countChanges } from '../../../actors/vocabulary/engine-plan.ts'
+import type { DeploymentEvent } from '../../../actors/deployment/context.ts'
+import { deploymentStateAddress } from '../../../actors/domain/addresses.ts'
+import { encodeCanonical } from '../../../actors/domain/canonical/encode-canonical.ts'
+import { countChanges } from '../../../actors/domain/engine-plan.ts'
 import {
   factsInput,
   recordProgress,

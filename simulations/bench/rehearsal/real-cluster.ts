@@ -21,7 +21,7 @@ export const MEMBERS: ReadonlyMap<string, readonly string[]> = new Map<string, r
   [UPSTREAM, UPSTREAM_NODES],
   [GROUP, NODES],
 ])
-const FAULTY_PROGRAM = fileURLToPath(new URL('moody-program.js', import.meta.url))
+const FAULTY_PROGRAM = fileURLToPath(new URL('faulty-program.js', import.meta.url))
 const PRELOADED_MAIN = { main: fileURLToPath(new URL('load-and-wait.js', import.meta.url)) }
 const START_MS_MAX = 120_000
 /** The startup time is the median of this many recent starts, because machine load varies. */

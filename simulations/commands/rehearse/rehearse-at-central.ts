@@ -1,4 +1,4 @@
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { RehearsalReport } from '../../../runtime/core/rehearsals/rehearsal-report.ts'
 import type { RehearsalView } from '../../../runtime/core/contract/rehearsal-views.ts'
 import { type Client, jsonBody } from '../../../runtime/cli/client/client.ts'

@@ -1,5 +1,5 @@
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { parseDuration } from '../../../actors/vocabulary/duration.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
+import { parseDuration } from '../../../actors/domain/duration.ts'
 import type { RehearsalLimits } from '../../../runtime/core/rehearsals/rehearsal-limits.ts'
 import {
   FAULT_PROFILES,

@@ -4,7 +4,7 @@ import { offlineTopology } from '../../../runtime/core/rehearsals/offline-topolo
 import type { RehearsalOutcome } from '../../../runtime/core/rehearsals/rehearsal-outcome.ts'
 import { REHEARSAL_HORIZON_MS, type RehearsalSpec } from '../../../runtime/core/rehearsals/rehearsal-spec.ts'
 import type { RehearsalReport } from '../../../runtime/core/rehearsals/rehearsal-report.ts'
-import { buildRehearsalReport, assumptionNotes } from '../../../runtime/core/rehearsals/report-of.ts'
+import { buildRehearsalReport, assumptionNotes } from '../../../runtime/core/rehearsals/build-report.ts'
 import {
   processNotes,
   refuseUntargetedFaults,

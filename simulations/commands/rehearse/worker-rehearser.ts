@@ -1,5 +1,5 @@
 import { Worker } from 'node:worker_threads'
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type {
   RehearserRunOptions,
   RehearsalOutcome,

@@ -1,5 +1,5 @@
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
-import { parseDuration } from '../../../actors/vocabulary/duration.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
+import { parseDuration } from '../../../actors/domain/duration.ts'
 import { FAULT_KINDS } from '../../faults/fault.ts'
 import { FEATURES } from '../../run/features.ts'
 import { OPERATION_KINDS } from '../../workload/admin-operation.ts'

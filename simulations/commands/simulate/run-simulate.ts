@@ -1,4 +1,4 @@
-import { KonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { shrink } from '../../run/shrink.ts'
 import { type RunSummary, summaryOf } from '../../run/run-summary.ts'
 import type { SimulationResult } from '../../run/simulate.ts'

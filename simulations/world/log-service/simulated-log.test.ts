@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from 'ava'
-import { isKonorError } from '../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { journalConformance } from '../../../runtime/journal/conformance.test.kit.ts'
 import {
   appendWithBlobs,

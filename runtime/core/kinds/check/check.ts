@@ -1,4 +1,4 @@
-import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
 import { CHECK_FORMS, CHECKS_MAX } from '../../../../policies/kit/check-options.ts'
 import { array, closed } from '../../manifest/json-schema.ts'
 import { plainKind } from '../plain-kind.ts'

@@ -1,9 +1,9 @@
-import { labelsText } from '../../../../actors/vocabulary/node-labels.ts'
+import { labelsText } from '../../../../actors/domain/node-labels.ts'
 import { displayName } from '../../contract/display-name.ts'
 import type { GroupNodeView, GroupView, RevisionView } from '../../contract/views.ts'
 import type { ProcessView } from '../../contract/process-view.ts'
 import type { Column } from '../column.ts'
-import { isUnhealthy, isWaitingToStart, describeUnhealthyProcess } from './spread.ts'
+import { isUnhealthy, isWaitingToStart, describeUnhealthyProcess } from './revision-progress.ts'
 
 export const groupColumns: readonly Column<GroupView>[] = [
   { title: 'NAME', cell: group => group.name },

@@ -14,7 +14,7 @@ import type { GroupDocument } from '../../manifest/manifest-document.ts'
 import type { Problem } from '../../manifest/problems.ts'
 import { nameSchema, nodeLabelsSchema, pathSchema } from '../../manifest/schemas.ts'
 import { defineKind } from '../kind.ts'
-import { listSection, tableSection } from '../part.ts'
+import { listSection, tableSection } from '../describe-section.ts'
 import { namespaceColumn } from '../plain-kind.ts'
 import { groupColumns, groupNodeColumns, heldColumns, revisionColumns } from './columns.ts'
 import {
@@ -23,9 +23,9 @@ import {
   layeringField,
   variantsOf,
   VARIANTS_MAX,
-} from '../../../../actors/vocabulary/layering.ts'
+} from '../../../../actors/domain/layering.ts'
 import { AFTER_GROUPS_MAX } from './order.ts'
-import { labelsText } from '../../../../actors/vocabulary/node-labels.ts'
+import { labelsText } from '../../../../actors/domain/node-labels.ts'
 
 type GroupSpec = Pick<
   GroupDocument,

@@ -5,7 +5,7 @@ import { nameSchema, pathSchema } from '../../manifest/schemas.ts'
 import { isHostOnly, isSealedAddress } from '../../../lib/sealing/sealed-address.ts'
 import { webhookUrl } from '../../../lib/webhook/webhook.ts'
 import { plainKind } from '../plain-kind.ts'
-import { isPath } from '../../../../actors/vocabulary/names.ts'
+import { isPath } from '../../../../actors/domain/names.ts'
 
 /** Maximum number of approvals that a Namespace may require. */
 const APPROVALS_MAX = 10

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { policyView } from '../../../server/central/reads/state-reads.ts'
 import { TestCore } from '../../leader/core.test.kit.ts'
 import { parseManifests } from '../../manifest/parse-manifests.ts'

@@ -14,7 +14,7 @@ import { didYouMean } from '../../manifest/nearest-name.ts'
 import type { Problem } from '../../manifest/problems.ts'
 import { nameSchema } from '../../manifest/schemas.ts'
 import { defineKind, type Kind } from '../kind.ts'
-import { yamlSection } from '../part.ts'
+import { yamlSection } from '../describe-section.ts'
 import { namespaceColumn, sourceColumn } from '../plain-kind.ts'
 
 const sentences = { anyOf: [{ type: 'string' }, array(text())] }

@@ -1,7 +1,7 @@
 import { compileFunction } from 'node:vm'
 import test from 'ava'
 import * as xstate from 'xstate'
-import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { builtInPolicies } from '../../../../policies/built-in.ts'
 import { xstateCode } from '../../../../policies/kit/xstate-code.ts'
 import { policyGuards } from '../../../../policies/vocabulary/guards.ts'

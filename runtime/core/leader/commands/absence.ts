@@ -4,10 +4,10 @@ import {
   nodeAddress,
   rolloutAddress,
   subscriptionAddress,
-} from '../../../../actors/vocabulary/addresses.ts'
-import { phaseFor } from '../../../../actors/vocabulary/counts.ts'
-import { FOLD_VERSION, SINCE } from '../../../../actors/vocabulary/fold-version.ts'
-import { send } from '../../../../actors/vocabulary/instruction.ts'
+} from '../../../../actors/domain/addresses.ts'
+import { phaseFor } from '../../../../actors/domain/counts.ts'
+import { FOLD_VERSION, SINCE } from '../../../../actors/domain/fold-version.ts'
+import { send } from '../../../../actors/domain/instruction.ts'
 import { type ActorRecord, contextOf, isInState } from '../../kernel/actor-record.ts'
 import type { CommandHandler } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'

@@ -1,15 +1,15 @@
 import type { ReportedRevision } from '../../../../actors/group/context.ts'
 import type { JobInput } from '../../../../actors/job/context.ts'
-import { CLUSTER, groupAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { send } from '../../../../actors/vocabulary/instruction.ts'
-import type { Generation, Revision } from '../../../../actors/vocabulary/revision.ts'
+import { CLUSTER, groupAddress } from '../../../../actors/domain/addresses.ts'
+import { send } from '../../../../actors/domain/instruction.ts'
+import type { Generation, Revision } from '../../../../actors/domain/revision.ts'
 import { contextOf } from '../../kernel/actor-record.ts'
 import type { CommandHandler } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { groupNamed } from '../state-queries.ts'
 import { lacksRevision } from '../own-history.ts'
 import { acceptJob } from './declare.ts'
-import { bundleFor, bundleDigests } from '../../../../actors/vocabulary/layering.ts'
+import { bundleFor, bundleDigests } from '../../../../actors/domain/layering.ts'
 
 /** A generation that a central of this cluster signed as committed. */
 export interface SignedGeneration extends Generation {

@@ -1,13 +1,13 @@
-import { alertAddress, CLUSTER, receiverAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
-import { emit, type Instruction, spawn, send } from '../../../../actors/vocabulary/instruction.ts'
+import { alertAddress, CLUSTER, receiverAddress } from '../../../../actors/domain/addresses.ts'
+import { SINCE } from '../../../../actors/domain/fold-version.ts'
+import { emit, type Instruction, spawn, send } from '../../../../actors/domain/instruction.ts'
 import type { AlertContent, Delivery } from '../../../../actors/alert/statechart.ts'
 import type { AlertNotification } from '../../../../actors/receiver/statechart.ts'
 import { isDone, isInState } from '../../kernel/actor-record.ts'
 import type { Audit, CommandHandler, CommandResult } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { refuse } from './refusals.ts'
-import { storedText } from '../../../../actors/vocabulary/stored-text.ts'
+import { storedText } from '../../../../actors/domain/stored-text.ts'
 
 /** Maximum number of open alerts of one kind. Allows one per node or group in the largest fleet. */
 const ALERTS_OF_KIND_MAX = 20_000

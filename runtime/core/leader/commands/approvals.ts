@@ -1,14 +1,10 @@
 // Approvals cover a group's values, selector and policy, regardless of which document is edited.
 
-import { type Address, addressNamed, kindOf, pathAfterKind } from '../../../../actors/vocabulary/address.ts'
-import {
-  groupAddress,
-  policyAddress,
-  deploymentStateAddress,
-} from '../../../../actors/vocabulary/addresses.ts'
-import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
+import { type Address, addressNamed, kindOf, pathAfterKind } from '../../../../actors/domain/address.ts'
+import { groupAddress, policyAddress, deploymentStateAddress } from '../../../../actors/domain/addresses.ts'
+import type { InputRefusal } from '../../../../actors/domain/instruction.ts'
 import { checksNamedBy } from '../../../../policies/kit/check-options.ts'
-import { findMap } from '../../../lib/ports/first-of.ts'
+import { findMap } from '../../../lib/collections/find-map.ts'
 import { hasOwnership, ownerOf } from '../../governance/access.ts'
 import {
   approvalsIn,
@@ -16,7 +12,7 @@ import {
   namespacesOf,
   rollbackNeedsApproval,
 } from '../../governance/namespaces.ts'
-import type { User } from '../../governance/person.ts'
+import type { User } from '../../governance/user.ts'
 import type { NamespaceSpec } from '../../governance/vocabulary.ts'
 import { contextAt, liveContexts } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'

@@ -1,6 +1,6 @@
-import { CLUSTER, nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { CLUSTER, nodeAddress } from '../../../../actors/domain/addresses.ts'
 import type { CommandHandler } from '../../kernel/input.ts'
-import { configSetAddress } from '../../../../actors/vocabulary/address.ts'
+import { configSetAddress } from '../../../../actors/domain/address.ts'
 import { notFound } from './refusals.ts'
 import { liveAt } from '../../kernel/actor-record.ts'
 

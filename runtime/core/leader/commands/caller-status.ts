@@ -1,5 +1,5 @@
-import { type Address, kindOf, pathAfterKind } from '../../../../actors/vocabulary/address.ts'
-import { isLockedOut, userOf } from '../../governance/person.ts'
+import { type Address, kindOf, pathAfterKind } from '../../../../actors/domain/address.ts'
+import { isLockedOut, userOf } from '../../governance/user.ts'
 import { contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 

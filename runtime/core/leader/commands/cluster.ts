@@ -1,15 +1,15 @@
 import type { AccessMode, ClaimRole } from '../../../../actors/cluster/statechart.ts'
-import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
-import { CLUSTER } from '../../../../actors/vocabulary/addresses.ts'
-import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
-import { emit, type InputOf, spawn, send } from '../../../../actors/vocabulary/instruction.ts'
+import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
+import { CLUSTER } from '../../../../actors/domain/addresses.ts'
+import { SINCE } from '../../../../actors/domain/fold-version.ts'
+import { emit, type InputOf, spawn, send } from '../../../../actors/domain/instruction.ts'
 import {
   type Address,
   addressOf,
   configSetAddress,
   kindOf,
   pathAfterKind,
-} from '../../../../actors/vocabulary/address.ts'
+} from '../../../../actors/domain/address.ts'
 import { accessOf } from '../../governance/access.ts'
 import { effectDoneCommand, timerDueCommand } from '../../kernel/fold.ts'
 import type { Audit, Input, CommandHandler } from '../../kernel/input.ts'

@@ -1,9 +1,9 @@
 // The types of commands, and of the hooks through which a module takes part in them.
 import type { Input, CommandHandler } from '../../kernel/input.ts'
-import type { User } from '../../governance/person.ts'
+import type { User } from '../../governance/user.ts'
 import type { AccessRule } from './role-checks.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import type { InputRefusal, Instruction } from '../../../../actors/vocabulary/instruction.ts'
+import type { InputRefusal, Instruction } from '../../../../actors/domain/instruction.ts'
 import type { DeclareBody, DocumentChange } from './declare-body.ts'
 
 /** `scope` defines who may send the command: a user with write access, an agent, or the leader. */

@@ -1,9 +1,9 @@
 // Access rules for commands that act on existing rollouts, jobs, nodes, tokens and deployments.
 
-import { jobAddress, nodeAddress, tokenAddress } from '../../../../actors/vocabulary/addresses.ts'
-import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
+import { jobAddress, nodeAddress, tokenAddress } from '../../../../actors/domain/addresses.ts'
+import type { InputRefusal } from '../../../../actors/domain/instruction.ts'
 import type { TokenContext } from '../../../../actors/token/statechart.ts'
-import type { User } from '../../governance/person.ts'
+import type { User } from '../../governance/user.ts'
 import { contextAt, contextOf } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { checkGroup, checkNewMachines } from './group-rights.ts'
@@ -12,7 +12,7 @@ import { checkEditor, checkPaths, operatorsOnly } from './role-checks.ts'
 
 import { checkDeletionApproved } from './approvals.ts'
 import { isStrict } from '../../governance/access.ts'
-import { findMap } from '../../../lib/ports/first-of.ts'
+import { findMap } from '../../../lib/collections/find-map.ts'
 
 type MaybeRefusal = InputRefusal | undefined
 

@@ -1,4 +1,4 @@
-import type { NodeLabels } from '../../../../actors/vocabulary/node-labels.ts'
+import type { NodeLabels } from '../../../../actors/domain/node-labels.ts'
 import { DOCUMENT_STATECHART } from '../../../../actors/document/statechart.ts'
 import {
   type JobContext,
@@ -7,15 +7,15 @@ import {
   type Replan,
   WIDE_PLAN_GROUPS,
 } from '../../../../actors/job/context.ts'
-import type { DeploymentOperation } from '../../../../actors/stack/context.ts'
-import { type Address, documentAddress } from '../../../../actors/vocabulary/address.ts'
-import { groupAddress } from '../../../../actors/vocabulary/addresses.ts'
-import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
-import type { Digest } from '../../../../actors/vocabulary/canonical/digest.ts'
-import type { StateConfig } from '../../../../actors/vocabulary/statechart.ts'
-import type { GroupPlan, ResolvedPolicy } from '../../../../actors/vocabulary/group-plan.ts'
-import { type Instruction, spawn, send } from '../../../../actors/vocabulary/instruction.ts'
-import type { Pin, Revision } from '../../../../actors/vocabulary/revision.ts'
+import type { DeploymentOperation } from '../../../../actors/deployment/context.ts'
+import { type Address, documentAddress } from '../../../../actors/domain/address.ts'
+import { groupAddress } from '../../../../actors/domain/addresses.ts'
+import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
+import type { Digest } from '../../../../actors/domain/canonical/digest.ts'
+import type { StateConfig } from '../../../../actors/domain/statechart.ts'
+import type { GroupPlan, ResolvedPolicy } from '../../../../actors/domain/group-plan.ts'
+import { type Instruction, spawn, send } from '../../../../actors/domain/instruction.ts'
+import type { Pin, Revision } from '../../../../actors/domain/revision.ts'
 import { hasOwnership } from '../../governance/access.ts'
 import { type ActorRecord, contextOf, isDone, isInState, contextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -23,8 +23,8 @@ import type { Reference } from '../../manifest/references.ts'
 import { declaredPolicy } from '../state-queries.ts'
 import type { Idempotency } from './idempotency.ts'
 import type { Origin } from '../../../../actors/configset/statechart.ts'
-import { type Layering, variantFields } from '../../../../actors/vocabulary/layering.ts'
-import type { AfterSpec, GroupOrder } from '../../../../actors/vocabulary/group-order.ts'
+import { type Layering, variantFields } from '../../../../actors/domain/layering.ts'
+import type { AfterSpec, GroupOrder } from '../../../../actors/domain/group-order.ts'
 
 /**
  * A new version of one path, as the dispatcher prepared it. `base` is the head that it was derived from, or 0 for a

@@ -1,13 +1,13 @@
 // Access rules for commands that change the declared state.
 
-import { jobAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
-import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
-import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
-import { isSameSelector } from '../../../../actors/vocabulary/node-labels.ts'
-import { findMap } from '../../../lib/ports/first-of.ts'
+import { jobAddress } from '../../../../actors/domain/addresses.ts'
+import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
+import { SINCE } from '../../../../actors/domain/fold-version.ts'
+import type { InputRefusal } from '../../../../actors/domain/instruction.ts'
+import { isSameSelector } from '../../../../actors/domain/node-labels.ts'
+import { findMap } from '../../../lib/collections/find-map.ts'
 import { namespacesOf, rollbackNeedsApproval } from '../../governance/namespaces.ts'
-import { type User, userOf } from '../../governance/person.ts'
+import { type User, userOf } from '../../governance/user.ts'
 import { contextOf, contextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import {
@@ -29,7 +29,7 @@ import { changesWhatRuns, hasSameLayers, wasPublished } from './group-changes.ts
 import { checkNewOwner, checkPolicy, checkOwnedDocument } from './owner-rights.ts'
 import type { FoldHooks } from './command.ts'
 import { jobsInGroup } from './waits.ts'
-import { type Address, kindOf, pathAfterKind } from '../../../../actors/vocabulary/address.ts'
+import { type Address, kindOf, pathAfterKind } from '../../../../actors/domain/address.ts'
 import { groupPaths, ownerOf } from '../../governance/access.ts'
 
 const NAMED_BY_PATH = new Set(['configset', 'rule', 'schema'])

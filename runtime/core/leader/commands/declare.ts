@@ -1,15 +1,10 @@
 import type { JobInput } from '../../../../actors/job/context.ts'
 import { lockOf } from '../../../../actors/job/locks.ts'
-import { addressNamed, configSetAddress, documentAddress } from '../../../../actors/vocabulary/address.ts'
-import {
-  groupAddress,
-  jobAddress,
-  lockAddress,
-  policyAddress,
-} from '../../../../actors/vocabulary/addresses.ts'
-import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
-import { type Instruction, spawn, type Stamp, send } from '../../../../actors/vocabulary/instruction.ts'
-import { findMap } from '../../../lib/ports/first-of.ts'
+import { addressNamed, configSetAddress, documentAddress } from '../../../../actors/domain/address.ts'
+import { groupAddress, jobAddress, lockAddress, policyAddress } from '../../../../actors/domain/addresses.ts'
+import { SINCE } from '../../../../actors/domain/fold-version.ts'
+import { type Instruction, spawn, type Stamp, send } from '../../../../actors/domain/instruction.ts'
+import { findMap } from '../../../lib/collections/find-map.ts'
 import { hasOwnership } from '../../governance/access.ts'
 import { contextOf, isDone, contextAt } from '../../kernel/actor-record.ts'
 import type { Audit, CommandHandler, CommandResult } from '../../kernel/input.ts'

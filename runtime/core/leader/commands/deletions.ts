@@ -1,5 +1,5 @@
-import { groupAddress, policyAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { type Instruction, send } from '../../../../actors/vocabulary/instruction.ts'
+import { groupAddress, policyAddress } from '../../../../actors/domain/addresses.ts'
+import { type Instruction, send } from '../../../../actors/domain/instruction.ts'
 import type { JobInput } from '../../../../actors/job/context.ts'
 import type { Audit, Input, CommandHandler } from '../../kernel/input.ts'
 import type { Position, StateView } from '../../kernel/kernel-state.ts'

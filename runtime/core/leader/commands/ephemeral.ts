@@ -1,7 +1,7 @@
 // Ephemeral nodes, such as pods, join with an ephemeral token. Central removes them after they stop.
 
-import { CLUSTER, nodeAddress, subscriptionAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { type Instruction, send } from '../../../../actors/vocabulary/instruction.ts'
+import { CLUSTER, nodeAddress, subscriptionAddress } from '../../../../actors/domain/addresses.ts'
+import { type Instruction, send } from '../../../../actors/domain/instruction.ts'
 import { contextAt, contextOf, isDone, isInState, stateValueOf, liveAt } from '../../kernel/actor-record.ts'
 import type { CommandHandler } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'

@@ -1,13 +1,13 @@
 import { ABSENT_AFTER_DEFAULT, type GroupContext } from '../../../../actors/group/context.ts'
-import { configSetAddress } from '../../../../actors/vocabulary/address.ts'
-import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
-import { durationMs } from '../../../../actors/vocabulary/duration.ts'
-import { isSameSelector } from '../../../../actors/vocabulary/node-labels.ts'
+import { configSetAddress } from '../../../../actors/domain/address.ts'
+import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
+import { durationMs } from '../../../../actors/domain/duration.ts'
+import { isSameSelector } from '../../../../actors/domain/node-labels.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { GroupChange } from './declare-body.ts'
-import { isSameLayering } from '../../../../actors/vocabulary/layering.ts'
-import type { AfterSpec } from '../../../../actors/vocabulary/group-order.ts'
+import { isSameLayering } from '../../../../actors/domain/layering.ts'
+import type { AfterSpec } from '../../../../actors/domain/group-order.ts'
 
 /** Every field except the labels affects what a group's nodes run or how a change reaches them. */
 export function changesWhatRuns(before: GroupContext | undefined, after: GroupChange): boolean {

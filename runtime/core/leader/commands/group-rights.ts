@@ -1,13 +1,13 @@
 // Permissions on a group derive from its owner, the paths that it layers, and the paths in its revisions.
 
 import type { GroupContext, GroupRevision } from '../../../../actors/group/context.ts'
-import { groupAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
-import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
-import { findMap } from '../../../lib/ports/first-of.ts'
+import { groupAddress } from '../../../../actors/domain/addresses.ts'
+import { SINCE } from '../../../../actors/domain/fold-version.ts'
+import type { InputRefusal } from '../../../../actors/domain/instruction.ts'
+import { findMap } from '../../../lib/collections/find-map.ts'
 import { groupPaths } from '../../governance/access.ts'
 import { namespacesOf, rollbackNeedsApproval } from '../../governance/namespaces.ts'
-import type { User } from '../../governance/person.ts'
+import type { User } from '../../governance/user.ts'
 import { contextOf, isInState, liveAt, liveContextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { checkPaths, needsRequest } from './role-checks.ts'

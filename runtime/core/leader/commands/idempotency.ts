@@ -1,11 +1,7 @@
 import type { ReceiptContext } from '../../../../actors/receipt/statechart.ts'
-import {
-  callerAddress,
-  receiptAddress,
-  timedReceiptAddress,
-} from '../../../../actors/vocabulary/addresses.ts'
-import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
-import { type Instruction, spawn, send } from '../../../../actors/vocabulary/instruction.ts'
+import { callerAddress, receiptAddress, timedReceiptAddress } from '../../../../actors/domain/addresses.ts'
+import { SINCE } from '../../../../actors/domain/fold-version.ts'
+import { type Instruction, spawn, send } from '../../../../actors/domain/instruction.ts'
 import { type ActorRecord, contextOf, contextAt } from '../../kernel/actor-record.ts'
 import type { Input, CommandResult, CommandHandler } from '../../kernel/input.ts'
 import type { Position, StateView } from '../../kernel/kernel-state.ts'

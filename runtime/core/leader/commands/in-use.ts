@@ -1,5 +1,5 @@
-import { type Address, addressNamed } from '../../../../actors/vocabulary/address.ts'
-import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
+import { type Address, addressNamed } from '../../../../actors/domain/address.ts'
+import { SINCE } from '../../../../actors/domain/fold-version.ts'
 import { ownerOf } from '../../governance/access.ts'
 import { namespacesOf } from '../../governance/namespaces.ts'
 import { contextOf, isDone, liveContexts } from '../../kernel/actor-record.ts'

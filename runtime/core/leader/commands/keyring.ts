@@ -1,6 +1,6 @@
 import type { KeyringPhase } from '../../../../actors/keyring/statechart.ts'
-import { KEYRING } from '../../../../actors/vocabulary/addresses.ts'
-import { type Instruction, spawn, send } from '../../../../actors/vocabulary/instruction.ts'
+import { KEYRING } from '../../../../actors/domain/addresses.ts'
+import { type Instruction, spawn, send } from '../../../../actors/domain/instruction.ts'
 import { contextOf, isInState, stateValueOf } from '../../kernel/actor-record.ts'
 import type { CommandHandler } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'

@@ -1,11 +1,11 @@
 // Nodes that are selected by label belong to a Namespace. Its admins add and remove them, and its publishers assign
 // groups to them.
 
-import { nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
-import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
-import type { NodeLabels } from '../../../../actors/vocabulary/node-labels.ts'
+import { nodeAddress } from '../../../../actors/domain/addresses.ts'
+import type { InputRefusal } from '../../../../actors/domain/instruction.ts'
+import type { NodeLabels } from '../../../../actors/domain/node-labels.ts'
 import { isAtLeast, namespacePaths, namespacesOf, roleIn } from '../../governance/namespaces.ts'
-import type { User } from '../../governance/person.ts'
+import type { User } from '../../governance/user.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 

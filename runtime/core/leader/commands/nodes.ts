@@ -3,10 +3,10 @@ import {
   nodeAddress,
   rolloutAddress,
   subscriptionAddress,
-} from '../../../../actors/vocabulary/addresses.ts'
-import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
-import type { NodeReport } from '../../../../actors/vocabulary/report.ts'
-import { type Instruction, send } from '../../../../actors/vocabulary/instruction.ts'
+} from '../../../../actors/domain/addresses.ts'
+import { SINCE } from '../../../../actors/domain/fold-version.ts'
+import type { NodeReport } from '../../../../actors/domain/report.ts'
+import { type Instruction, send } from '../../../../actors/domain/instruction.ts'
 import type { LinkFault, LivenessState, NodeContext } from '../../../../actors/node/statechart.ts'
 import { isAbsent, type SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
 import { bakeRulesOf } from '../../../../policies/kit/bake-options.ts'

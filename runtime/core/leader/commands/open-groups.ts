@@ -2,18 +2,18 @@
 // becoming trusted later.
 
 import type { GroupContext } from '../../../../actors/group/context.ts'
-import { groupAddress, nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
-import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
-import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
-import { FOLD_VERSION, SINCE } from '../../../../actors/vocabulary/fold-version.ts'
-import { type Instruction, send } from '../../../../actors/vocabulary/instruction.ts'
+import { groupAddress, nodeAddress } from '../../../../actors/domain/addresses.ts'
+import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
+import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
+import { FOLD_VERSION, SINCE } from '../../../../actors/domain/fold-version.ts'
+import { type Instruction, send } from '../../../../actors/domain/instruction.ts'
 import { isGoverned } from '../../governance/access.ts'
-import { EVERYONE, memberOf, userOf } from '../../governance/person.ts'
+import { EVERYONE, memberOf, userOf } from '../../governance/user.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { groupNamed } from '../state-queries.ts'
 import type { DeclareBody } from './declare-body.ts'
 import { checkNewMachines } from './group-rights.ts'
-import { isSameLayering } from '../../../../actors/vocabulary/layering.ts'
+import { isSameLayering } from '../../../../actors/domain/layering.ts'
 import { liveContextAt } from '../../kernel/actor-record.ts'
 
 /** Whether a principal has the roles to add a node to a group. */

@@ -1,12 +1,12 @@
 // Access rules for a Policy, Check, Offer or Source. If it has an owning Namespace, only that Namespace's publishers
 // may change it.
 
-import { type Address, addressNamed, documentAddress } from '../../../../actors/vocabulary/address.ts'
-import { policyAddress } from '../../../../actors/vocabulary/addresses.ts'
-import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
-import { findMap } from '../../../lib/ports/first-of.ts'
+import { type Address, addressNamed, documentAddress } from '../../../../actors/domain/address.ts'
+import { policyAddress } from '../../../../actors/domain/addresses.ts'
+import type { InputRefusal } from '../../../../actors/domain/instruction.ts'
+import { findMap } from '../../../lib/collections/find-map.ts'
 import { hasOwnership, isStrict, ownerOf } from '../../governance/access.ts'
-import { type User, userOf } from '../../governance/person.ts'
+import { type User, userOf } from '../../governance/user.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { declaredPolicy, usersOfPolicies } from '../state-queries.ts'

@@ -1,5 +1,5 @@
-import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
-import type { ErrorCode } from '../../../../actors/vocabulary/errors/index.ts'
+import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
+import type { ErrorCode } from '../../../../actors/domain/errors/index.ts'
 import type { Audit, CommandResult } from '../../kernel/input.ts'
 
 /** Creates a command's refusal. Pass `audit` if the attempt belongs in the audit log. */

@@ -1,8 +1,8 @@
-import type { Address } from '../../../../actors/vocabulary/address.ts'
-import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
-import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
+import type { Address } from '../../../../actors/domain/address.ts'
+import { SINCE } from '../../../../actors/domain/fold-version.ts'
+import type { InputRefusal } from '../../../../actors/domain/instruction.ts'
 import { isGoverned } from '../../governance/access.ts'
-import { sameIdentityAs } from '../../governance/person.ts'
+import { sameIdentityAs } from '../../governance/user.ts'
 import { type ActorRecord, contextOf, isDone, isInState } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 

@@ -1,16 +1,16 @@
 import type { Approval, RequestContext, RequestDraft } from '../../../../actors/request/statechart.ts'
-import { addressNamed, configSetAddress } from '../../../../actors/vocabulary/address.ts'
-import { groupAddress, policyAddress, requestAddress } from '../../../../actors/vocabulary/addresses.ts'
-import type { Digest } from '../../../../actors/vocabulary/canonical/digest.ts'
-import { FOLD_VERSION, SINCE } from '../../../../actors/vocabulary/fold-version.ts'
+import { addressNamed, configSetAddress } from '../../../../actors/domain/address.ts'
+import { groupAddress, policyAddress, requestAddress } from '../../../../actors/domain/addresses.ts'
+import type { Digest } from '../../../../actors/domain/canonical/digest.ts'
+import { FOLD_VERSION, SINCE } from '../../../../actors/domain/fold-version.ts'
 import {
   type EventOf,
   type Instruction,
   type InputRefusal,
   spawn,
   send,
-} from '../../../../actors/vocabulary/instruction.ts'
-import { findMap } from '../../../lib/ports/first-of.ts'
+} from '../../../../actors/domain/instruction.ts'
+import { findMap } from '../../../lib/collections/find-map.ts'
 import { hasOwnership, isStrict } from '../../governance/access.ts'
 import {
   approvalsIn,
@@ -20,8 +20,8 @@ import {
   namespacesOf,
   roleIn,
 } from '../../governance/namespaces.ts'
-import { requestWebhookTargets } from '../../governance/notify.ts'
-import { type User, userOf } from '../../governance/person.ts'
+import { requestWebhookTargets } from '../../governance/webhooks.ts'
+import { type User, userOf } from '../../governance/user.ts'
 import { requestPaths, reviewPaths } from '../../governance/reader.ts'
 import {
   type ActorRecord,
@@ -40,7 +40,7 @@ import { requireRole, checkPaths } from './role-checks.ts'
 import { type Idempotency, storeReceipt, idempotent } from './idempotency.ts'
 import { notFound, refuse } from './refusals.ts'
 import { requestsToWithdraw } from './request-limits.ts'
-import { storedText } from '../../../../actors/vocabulary/stored-text.ts'
+import { storedText } from '../../../../actors/domain/stored-text.ts'
 
 /** Maximum number of queued webhook notifications (`notice` actors). */
 export const NOTIFICATIONS_WAITING_MAX = 1_000

@@ -1,7 +1,7 @@
 // The building blocks of command authorization. Each check returns a refusal, or undefined if allowed.
 
-import type { InputRefusal } from '../../../../actors/vocabulary/instruction.ts'
-import { findMap } from '../../../lib/ports/first-of.ts'
+import type { InputRefusal } from '../../../../actors/domain/instruction.ts'
+import { findMap } from '../../../lib/collections/find-map.ts'
 import {
   approvalsIn,
   isAtLeast,
@@ -10,7 +10,7 @@ import {
   FALLBACK_NAMESPACE,
   roleIn,
 } from '../../governance/namespaces.ts'
-import type { User } from '../../governance/person.ts'
+import type { User } from '../../governance/user.ts'
 import type { Role } from '../../governance/vocabulary.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 

@@ -3,10 +3,10 @@ import {
   jobAddress,
   policyRunAddress,
   rolloutAddress,
-} from '../../../../actors/vocabulary/addresses.ts'
-import type { RestoredContent } from '../../../../actors/vocabulary/group-plan.ts'
-import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
-import { type Stamp, send } from '../../../../actors/vocabulary/instruction.ts'
+} from '../../../../actors/domain/addresses.ts'
+import type { RestoredContent } from '../../../../actors/domain/group-plan.ts'
+import { SINCE } from '../../../../actors/domain/fold-version.ts'
+import { type Stamp, send } from '../../../../actors/domain/instruction.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import type { CancelMode, JobInput } from '../../../../actors/job/context.ts'
 import {
@@ -23,7 +23,7 @@ import { acceptJob, checkOpenJobLimit } from './declare.ts'
 import { rollbackTarget } from './group-rights.ts'
 import { storeReceipt, replayedResult } from './idempotency.ts'
 import { notFound, refuse } from './refusals.ts'
-import { variantFields } from '../../../../actors/vocabulary/layering.ts'
+import { variantFields } from '../../../../actors/domain/layering.ts'
 import { ROLLED_BACK_WHILE_WAITING } from '../../../../actors/wait/statechart.ts'
 import { earlyDelivery } from '../job-scope.ts'
 import { waitOf, stopWaits } from './waits.ts'

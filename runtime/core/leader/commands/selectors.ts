@@ -1,13 +1,13 @@
 // Nodes join and leave groups by label, in the same record that changes a selector or a node's labels.
 
-import { groupAddress, nodeAddress, subscriptionAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { type InputRefusal, type Instruction, send } from '../../../../actors/vocabulary/instruction.ts'
+import { groupAddress, nodeAddress, subscriptionAddress } from '../../../../actors/domain/addresses.ts'
+import { type InputRefusal, type Instruction, send } from '../../../../actors/domain/instruction.ts'
 import {
   BOUND_LABELS_MAX,
   mergeTokenLabels,
   labelsText,
   type NodeLabels,
-} from '../../../../actors/vocabulary/node-labels.ts'
+} from '../../../../actors/domain/node-labels.ts'
 import { namespacesOf } from '../../governance/namespaces.ts'
 import { contextOf, isDone, stateValueOf, isInState, liveContextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -22,8 +22,8 @@ import {
 } from '../selection.ts'
 import type { DeclareBody } from './declare-body.ts'
 import { peerScopeOf } from '../peer-scope.ts'
-import type { RevisionContent } from '../../../../actors/vocabulary/group-plan.ts'
-import { bundleFor } from '../../../../actors/vocabulary/layering.ts'
+import type { RevisionContent } from '../../../../actors/domain/group-plan.ts'
+import { bundleFor } from '../../../../actors/domain/layering.ts'
 
 /** Maximum number of group joins and leaves in one apply. In a larger fleet, the limit is the node count. */
 const NODE_MOVES_MAX = 5_000

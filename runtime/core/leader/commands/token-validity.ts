@@ -2,10 +2,10 @@
 // permission.
 
 import type { TokenContext } from '../../../../actors/token/statechart.ts'
-import { type Address, hasKind, pathAfterKind } from '../../../../actors/vocabulary/address.ts'
-import { FOLD_VERSION, SINCE } from '../../../../actors/vocabulary/fold-version.ts'
+import { type Address, hasKind, pathAfterKind } from '../../../../actors/domain/address.ts'
+import { FOLD_VERSION, SINCE } from '../../../../actors/domain/fold-version.ts'
 import { isGoverned } from '../../governance/access.ts'
-import { isRootKey, isUser, userOf } from '../../governance/person.ts'
+import { isRootKey, isUser, userOf } from '../../governance/user.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { groupNamed } from '../state-queries.ts'

@@ -3,14 +3,14 @@ import {
   nodeAddress,
   subscriptionAddress,
   tokenAddress,
-} from '../../../../actors/vocabulary/addresses.ts'
-import { type Address, hasKind } from '../../../../actors/vocabulary/address.ts'
-import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
-import { type Instruction, spawn, type Stamp, send } from '../../../../actors/vocabulary/instruction.ts'
+} from '../../../../actors/domain/addresses.ts'
+import { type Address, hasKind } from '../../../../actors/domain/address.ts'
+import { SINCE } from '../../../../actors/domain/fold-version.ts'
+import { type Instruction, spawn, type Stamp, send } from '../../../../actors/domain/instruction.ts'
 import { grantOf, type TokenContext } from '../../../../actors/token/statechart.ts'
 import { isGoverned } from '../../governance/access.ts'
 import { namespacesOf } from '../../governance/namespaces.ts'
-import { userOf, sameIdentityAs } from '../../governance/person.ts'
+import { userOf, sameIdentityAs } from '../../governance/user.ts'
 import { type ActorRecord, contextAt, contextOf, isDone, isInState } from '../../kernel/actor-record.ts'
 import type { Audit, CommandHandler, CommandResult } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -21,7 +21,7 @@ import { recordOpenJoin } from './open-groups.ts'
 import { notFound, refuse } from './refusals.ts'
 import { bindLabels } from './selectors.ts'
 import { whyTokenInvalid } from './token-validity.ts'
-import { ephemeralField } from '../../../../actors/vocabulary/token.ts'
+import { ephemeralField } from '../../../../actors/domain/token.ts'
 
 /** Maximum number of active tokens. */
 export const TOKENS_MAX = 10_000

@@ -2,17 +2,17 @@
 import type { ActorIndex, StateView } from '../../kernel/kernel-state.ts'
 import type { WaitContext } from '../../../../actors/wait/statechart.ts'
 import { type ActorRecord, contextAt, contextOf, isDone, isInState } from '../../kernel/actor-record.ts'
-import type { Address } from '../../../../actors/vocabulary/address.ts'
-import { SINCE } from '../../../../actors/vocabulary/fold-version.ts'
-import { waitAddress, groupAddress, jobAddress } from '../../../../actors/vocabulary/addresses.ts'
+import type { Address } from '../../../../actors/domain/address.ts'
+import { SINCE } from '../../../../actors/domain/fold-version.ts'
+import { waitAddress, groupAddress, jobAddress } from '../../../../actors/domain/addresses.ts'
 import type { CommandHandler, Audit } from '../../kernel/input.ts'
 import { replayedResult, storeReceipt } from './idempotency.ts'
 import { groupNamed } from '../state-queries.ts'
 import { notFound, refuse } from './refusals.ts'
-import { send, type Instruction } from '../../../../actors/vocabulary/instruction.ts'
+import { send, type Instruction } from '../../../../actors/domain/instruction.ts'
 import type { DeclareBody } from './declare-body.ts'
 import { checkGroup } from './group-rights.ts'
-import { userOf } from '../../governance/person.ts'
+import { userOf } from '../../governance/user.ts'
 
 /** Indexes the waits at `wait/GROUP/JOB`. */
 const BY_GROUP: ActorIndex<'wait'> = {

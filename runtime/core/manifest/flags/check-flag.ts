@@ -1,7 +1,7 @@
 import { pointerOf, type Step } from '../json-pointer.ts'
 import type { Problem } from '../problems.ts'
 import { type Fields, FLAG_FIELDS, FLAG_KEY, isFields, isFlagEntry } from './flag.ts'
-import { findMap } from '../../../lib/ports/first-of.ts'
+import { findMap } from '../../../lib/collections/find-map.ts'
 import { flagd, SILENT } from './flagd-library.ts'
 
 /** Maximum size of one flag as JSON. `checkEntries` limits its depth, like that of any value. */

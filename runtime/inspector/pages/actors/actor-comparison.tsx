@@ -4,7 +4,7 @@ import type { MomentView, RecordsView } from '../../../core/contract/record-view
 import type { EntryDiff, EventView } from '../../../core/contract/views.ts'
 import { navigate, useRoute, withQuery } from '../../app/route.ts'
 import { getJson, problemOf } from '../../data/api.ts'
-import { pointInTimeOf, usePointInTime } from '../../data/moment.ts'
+import { pointInTimeOf, usePointInTime } from '../../data/point-in-time.ts'
 import { useResource } from '../../data/resource.ts'
 import { EntryChanges } from '../../parts/diff.tsx'
 import { Loaded, Panel, useAttempt } from '../../parts/panel.tsx'

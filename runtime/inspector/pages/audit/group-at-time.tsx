@@ -1,7 +1,7 @@
 import type { MomentView } from '../../../core/contract/record-views.ts'
 import type { DiffView, GroupNodeView, GroupView } from '../../../core/contract/views.ts'
 import { useAll } from '../../app/list.ts'
-import { pointInTimeOf } from '../../data/moment.ts'
+import { pointInTimeOf } from '../../data/point-in-time.ts'
 import { useResource } from '../../data/resource.ts'
 import { Copyable } from '../../parts/action.tsx'
 import { EntryChanges } from '../../parts/diff.tsx'

@@ -1,7 +1,7 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { DeploymentView, OfferView } from '../../../core/contract/deployment-views.ts'
 import type { Problem } from '../../data/api.ts'
-import { useUnsavedInput } from '../../data/unsent.ts'
+import { useUnsavedInput } from '../../data/unsaved-input.ts'
 import { ProblemNotice } from '../../parts/panel.tsx'
 import { type Field, fieldsOf, extraValuesOf, referenceTo } from './form-fields.ts'
 import { FieldInput, GroupsInput, Labelled } from './inputs.tsx'

@@ -1,5 +1,5 @@
 import type { Schema } from '../../../core/manifest/json-schema.ts'
-import { annotationsOf } from '../../../core/manifest/schema-notes.ts'
+import { annotationsOf } from '../../../core/manifest/schema-annotations.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import { useResource } from '../../data/resource.ts'
 import type { SetPage } from './set-page.ts'

@@ -1,7 +1,7 @@
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import type { EntryDiff } from '../../../core/contract/views.ts'
 import { useStoredDraft } from '../../data/stored-drafts.ts'
-import { usePointInTime } from '../../data/moment.ts'
+import { usePointInTime } from '../../data/point-in-time.ts'
 import { rebasedBaseline, changedSince, type Draft, type Edits, withoutSecrets } from './edits.ts'
 import type { IsSecret } from './secrets.ts'
 import type { TypedText } from './typed-value.ts'

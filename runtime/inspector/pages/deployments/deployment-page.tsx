@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import type { Diagnostic } from '../../../../actors/vocabulary/engine-plan.ts'
+import type { Diagnostic } from '../../../../actors/domain/engine-plan.ts'
 import type {
   DeploymentView,
   EnginePlanView,

@@ -3,7 +3,7 @@ import {
   isDestructive,
   noteText,
   type ResourceChange,
-} from '../../../../actors/vocabulary/engine-plan.ts'
+} from '../../../../actors/domain/engine-plan.ts'
 import type { EnginePlanView } from '../../../core/contract/deployment-views.ts'
 import { plural } from '../../parts/format-text.ts'
 

@@ -9,7 +9,7 @@ import { Comparison } from './comparison.tsx'
 import { GroupLink } from '../../parts/links.tsx'
 import { KeywordFilter, Options } from '../../parts/inputs.tsx'
 import { plural, byName } from '../../parts/format-text.ts'
-import { labelsText } from '../../../../actors/vocabulary/node-labels.ts'
+import { labelsText } from '../../../../actors/domain/node-labels.ts'
 
 /** Maximum chains offered as links. The user finds the others with the filter. */
 const CHAINS_MAX = 6

@@ -10,7 +10,7 @@ import { EntryChanges } from '../../parts/diff.tsx'
 import { Evidence } from '../../parts/evidence.tsx'
 import { namesText, plural } from '../../parts/format-text.ts'
 import { Panel, ProblemNotice } from '../../parts/panel.tsx'
-import { layersOf, useAffectedGroups } from '../groups/reach.ts'
+import { layersOf, useAffectedGroups } from '../groups/affected-groups.ts'
 import { Select } from '../../parts/inputs.tsx'
 
 /** The dialog shows the equivalent command only up to this many keys. */

@@ -1,5 +1,5 @@
 import type { GroupView, RevisionView } from '../../../core/contract/views.ts'
-import { countedNodes } from '../../../core/kinds/group/spread.ts'
+import { countedNodes } from '../../../core/kinds/group/revision-progress.ts'
 import { Time } from '../../parts/time.tsx'
 import { pathHref, plural } from '../../parts/format-text.ts'
 

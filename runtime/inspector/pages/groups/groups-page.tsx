@@ -1,6 +1,6 @@
-import { labelsText } from '../../../../actors/vocabulary/node-labels.ts'
+import { labelsText } from '../../../../actors/domain/node-labels.ts'
 import type { GroupView } from '../../../core/contract/views.ts'
-import { revisionProgressOf } from '../../../core/kinds/group/spread.ts'
+import { revisionProgressOf } from '../../../core/kinds/group/revision-progress.ts'
 import { useAll } from '../../app/list.ts'
 import { Heading } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'

@@ -1,5 +1,5 @@
 import type { GroupView } from '../../../core/contract/views.ts'
-import { isFullyRolledOut } from '../../../core/kinds/group/spread.ts'
+import { isFullyRolledOut } from '../../../core/kinds/group/revision-progress.ts'
 
 export function isRolling({ state }: GroupView): boolean {
   return state === 'rolling'

@@ -1,6 +1,6 @@
 import { type NodeRolloutStatus, nodeStatusOf } from '../../../core/contract/node-status.ts'
 import type { GroupNodeView, GroupView } from '../../../core/contract/views.ts'
-import { countedNodes, revisionProgressOf } from '../../../core/kinds/group/spread.ts'
+import { countedNodes, revisionProgressOf } from '../../../core/kinds/group/revision-progress.ts'
 import { useList } from '../../app/list.ts'
 import { Reason, Status } from '../../parts/status.tsx'
 import { ContinueRollout } from '../../parts/control-button.tsx'

@@ -1,4 +1,4 @@
-import { isPath } from '../../../../actors/vocabulary/names.ts'
+import { isPath } from '../../../../actors/domain/names.ts'
 import { runningText } from '../../../core/contract/value-text.ts'
 import type { ExplainedValue, GroupNodeView, Page, ValuesView } from '../../../core/contract/views.ts'
 import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'

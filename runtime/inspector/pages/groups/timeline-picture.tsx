@@ -9,7 +9,7 @@ import {
   type NodeRolloutStatus,
   NODE_ROLLOUT_STATUSES,
 } from '../../../core/contract/node-status.ts'
-import { usePointInTime } from '../../data/moment.ts'
+import { usePointInTime } from '../../data/point-in-time.ts'
 import { Shape } from '../../parts/status.tsx'
 import { clockTime, plural } from '../../parts/format-text.ts'
 import { NodeButton } from '../nodes/node-details-panel.tsx'

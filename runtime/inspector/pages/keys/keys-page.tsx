@@ -5,7 +5,7 @@ import { useAll } from '../../app/list.ts'
 import { send } from '../../data/api.ts'
 import { session, usePermissionBlocker } from '../../data/session.ts'
 import { useStore } from '../../data/store.ts'
-import { useUnsavedInput } from '../../data/unsent.ts'
+import { useUnsavedInput } from '../../data/unsaved-input.ts'
 import { Action, LiveOnly } from '../../parts/action.tsx'
 import {
   SECRET_PLACEHOLDER,

@@ -1,5 +1,5 @@
 import { LINK_FAULT_TEXTS } from '../../../core/contract/node-status.ts'
-import { labelsText } from '../../../../actors/vocabulary/node-labels.ts'
+import { labelsText } from '../../../../actors/domain/node-labels.ts'
 import type { NodeHealthView } from '../../../core/contract/analytics-views.ts'
 import type { NodeView } from '../../../core/contract/views.ts'
 import { send } from '../../data/api.ts'

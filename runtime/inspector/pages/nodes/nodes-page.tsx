@@ -1,6 +1,6 @@
 import { useMemo } from 'preact/hooks'
 import type { NodeView } from '../../../core/contract/views.ts'
-import { describeUnhealthyProcess } from '../../../core/kinds/group/spread.ts'
+import { describeUnhealthyProcess } from '../../../core/kinds/group/revision-progress.ts'
 import { useAll } from '../../app/list.ts'
 import { Heading, Loaded } from '../../parts/panel.tsx'
 import { LongTable } from '../../parts/table.tsx'

@@ -1,4 +1,4 @@
-import type { StateConfig } from '../../../../actors/vocabulary/statechart.ts'
+import type { StateConfig } from '../../../../actors/domain/statechart.ts'
 import { checkMachine } from '../../../../policies/kit/check-machine.ts'
 import { type Fields, isFields, plainMachine } from '../../../../policies/kit/plain-machine.ts'
 import type { PolicyView } from '../../../core/contract/views.ts'

@@ -1,6 +1,6 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import type * as Yaml from 'yaml'
-import type { StateConfig } from '../../../../actors/vocabulary/statechart.ts'
+import type { StateConfig } from '../../../../actors/domain/statechart.ts'
 import type { GroupView, PolicyView } from '../../../core/contract/views.ts'
 import { Statechart } from '../../statechart/statechart.tsx'
 import { useResource } from '../../data/resource.ts'
@@ -8,10 +8,10 @@ import { Copyable } from '../../parts/action.tsx'
 import { Panel } from '../../parts/panel.tsx'
 import { type ParsedDraft, manifestOf, readDraft, yamlOf } from './draft-text.ts'
 import { highlightOf, Guarantees, type Playback } from './guarantees.tsx'
-import { useReview } from '../setup/declare.tsx'
+import { useReview } from '../setup/resource-form.tsx'
 import { type Edit, useEdit } from '../setup/use-edit.tsx'
 import { editEffect, ManagedBy, policyHref } from './edit-policy.tsx'
-import { PolicyRehearsal } from './trial.tsx'
+import { PolicyRehearsal } from './policy-rehearsal.tsx'
 
 interface DraftProps {
   readonly policy: PolicyView

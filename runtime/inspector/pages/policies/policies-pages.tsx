@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import type { StateConfig } from '../../../../actors/vocabulary/statechart.ts'
+import type { StateConfig } from '../../../../actors/domain/statechart.ts'
 import type { GroupView, PolicyView } from '../../../core/contract/views.ts'
 import { useAll } from '../../app/list.ts'
 import { useRoute, withQuery } from '../../app/route.ts'

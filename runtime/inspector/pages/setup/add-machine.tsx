@@ -5,7 +5,7 @@ import { navigate, useRoute, withQuery } from '../../app/route.ts'
 import { send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
 import { usePermissionBlocker } from '../../data/session.ts'
-import { useUnsavedInput } from '../../data/unsent.ts'
+import { useUnsavedInput } from '../../data/unsaved-input.ts'
 import { Action } from '../../parts/action.tsx'
 import {
   SECRET_PLACEHOLDER,
@@ -19,7 +19,7 @@ import { Loaded, FocusedHeading } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Time } from '../../parts/time.tsx'
 import { plural, nodeHref } from '../../parts/format-text.ts'
-import { isName } from '../../../../actors/vocabulary/names.ts'
+import { isName } from '../../../../actors/domain/names.ts'
 import { quoted } from '../config/change-commands.ts'
 
 interface CreatedToken extends NewToken {

@@ -2,7 +2,7 @@ import type { GroupView } from '../../../core/contract/views.ts'
 import { useResource } from '../../data/resource.ts'
 import { groupHref } from '../../parts/format-text.ts'
 import { Heading, Loaded } from '../../parts/panel.tsx'
-import { ResourceForm } from './declare.tsx'
+import { ResourceForm } from './resource-form.tsx'
 import { GroupForm } from './group-form.tsx'
 import {
   type GroupFields,

@@ -1,5 +1,5 @@
 import type { GroupView } from '../../../core/contract/views.ts'
-import { tryParseJson } from '../../../lib/ports/try-parse-json.ts'
+import { tryParseJson } from '../../../lib/text/try-parse-json.ts'
 import { type Declared, documentOf } from './documents.ts'
 
 type Labels = GroupView['labels']

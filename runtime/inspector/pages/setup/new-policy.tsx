@@ -4,7 +4,7 @@ import { useAll } from '../../app/list.ts'
 import { useStoredDraft } from '../../data/stored-drafts.ts'
 import { Field } from '../../parts/form.tsx'
 import { Loaded } from '../../parts/panel.tsx'
-import { ResourceForm } from './declare.tsx'
+import { ResourceForm } from './resource-form.tsx'
 import { documentOf, optionsOf } from './documents.ts'
 import { OptionFields, useOptionValues } from './option-fields.tsx'
 

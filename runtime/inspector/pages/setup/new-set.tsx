@@ -5,7 +5,7 @@ import { usePermissionBlocker } from '../../data/session.ts'
 import { Field } from '../../parts/form.tsx'
 import { namesText, pathHref, plural } from '../../parts/format-text.ts'
 import { isTypedSecret, type TypedText, parseTypedText } from '../config/typed-value.ts'
-import { ResourceForm } from './declare.tsx'
+import { ResourceForm } from './resource-form.tsx'
 import { documentOf } from './documents.ts'
 import { TypeSelect } from '../config/value-field.tsx'
 

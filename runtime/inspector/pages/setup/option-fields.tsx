@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
-import { tryParseJson } from '../../../lib/ports/try-parse-json.ts'
+import { tryParseJson } from '../../../lib/text/try-parse-json.ts'
 import { Field } from '../../parts/form.tsx'
 import { ShowButton } from '../../parts/redacted.tsx'
 import { type Option, optionValue } from './documents.ts'

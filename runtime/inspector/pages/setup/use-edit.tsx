@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { useStoredDraft } from '../../data/stored-drafts.ts'
-import { useUnsavedInput } from '../../data/unsent.ts'
+import { useUnsavedInput } from '../../data/unsaved-input.ts'
 import { EntryChanges } from '../../parts/diff.tsx'
 import { type Declared, fieldChanges } from './documents.ts'
 

@@ -1,7 +1,7 @@
 import { open } from 'node:fs/promises'
 import type { AuditLine, AuditLog } from '../audit-log.ts'
 import type { CancelTimer, Clock } from '../clock.ts'
-import { isoTime } from '../iso-time.ts'
+import { isoTime } from '../../text/iso-time.ts'
 import type { Logger } from '../logger.ts'
 
 /** Maximum number of characters to buffer while the file cannot be written. Further lines are counted and dropped. */

@@ -4,7 +4,7 @@ import { rm, stat } from 'node:fs/promises'
 import { type Server, connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { hasErrorCode } from '../system-error.ts'
+import { hasErrorCode } from '../../io/system-error.ts'
 
 /** Releases the lock. Idempotent. */
 export type ReleaseDirectory = () => Promise<void>

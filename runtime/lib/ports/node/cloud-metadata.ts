@@ -1,6 +1,6 @@
 import type { Clock } from '../clock.ts'
 import type { Logger } from '../logger.ts'
-import { readBodyText } from '../http-response.ts'
+import { readBodyText } from '../../io/http-response.ts'
 
 /** Total timeout for all requests. It limits the delay on a machine that only appears to be in a cloud. */
 const METADATA_TIMEOUT_MS = 1_000

@@ -1,9 +1,9 @@
 import { type FileHandle, chmod, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
 import { closeSync, constants, openSync, statfsSync, write } from 'node:fs'
 import { promisify } from 'node:util'
-import { closeAfter } from '../close-after.ts'
+import { closeAfter } from '../../io/close-after.ts'
 import { createDisk, type FileSystem, type OpenFile } from '../disk-on-files.ts'
-import { unlessMissing } from '../system-error.ts'
+import { unlessMissing } from '../../io/system-error.ts'
 
 const nodeFileSystem: FileSystem = {
   makeDir: (path, mode) => mkdir(path, { recursive: true, mode }),

@@ -1,7 +1,7 @@
 import { pino } from 'pino'
 import type { Logger } from '../logger.ts'
-import { visibleText } from '../printable-text.ts'
-import { tryParseJson } from '../try-parse-json.ts'
+import { visibleText } from '../../text/printable-text.ts'
+import { tryParseJson } from '../../text/try-parse-json.ts'
 import { redactLogLine } from './redact-log-line.ts'
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'silent'

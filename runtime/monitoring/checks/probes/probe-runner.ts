@@ -1,5 +1,5 @@
 import type { Clock } from '../../../lib/ports/clock.ts'
-import { readBodyText } from '../../../lib/ports/http-response.ts'
+import { readBodyText } from '../../../lib/io/http-response.ts'
 import { outboundFetch } from '../../../lib/ports/node/outbound-fetch.ts'
 import type { WebAddress } from '../web-address.ts'
 import {
@@ -11,7 +11,7 @@ import {
   type ProbeSubject,
 } from './probe.ts'
 import { runProgram } from './run-program.ts'
-import { Semaphore } from '../../../lib/ports/semaphore.ts'
+import { Semaphore } from '../../../lib/io/semaphore.ts'
 
 export const URL_TIMEOUT_MS = 10_000
 /** Includes the time spent waiting for a free slot. */

@@ -1,4 +1,4 @@
-import type { Revision } from '../../../../actors/vocabulary/revision.ts'
+import type { Revision } from '../../../../actors/domain/revision.ts'
 import type { Probe } from '../check.ts'
 
 /** The rollout that a probe checks. */

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import { dirname } from 'node:path'
 import process from 'node:process'
-import { visibleText } from '../../../lib/ports/printable-text.ts'
+import { visibleText } from '../../../lib/text/printable-text.ts'
 import { numberIn, PROBE_BYTES_MAX, type ProbeResult, type ProbeSubject } from './probe.ts'
 
 /** Maximum number of characters from the first output line that a finding shows. */

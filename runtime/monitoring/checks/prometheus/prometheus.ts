@@ -1,4 +1,4 @@
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { type WebAddress, webAddressOf } from '../web-address.ts'
 
 /** The result of an instant query: one value per series (at least one), or a failure message. */

@@ -1,8 +1,8 @@
-import { isMap } from '../../../../actors/vocabulary/is-map.ts'
+import { isMap } from '../../../../actors/domain/is-map.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
-import { readBodyText } from '../../../lib/ports/http-response.ts'
+import { readBodyText } from '../../../lib/io/http-response.ts'
 import { outboundFetch } from '../../../lib/ports/node/outbound-fetch.ts'
-import { tryParseJson } from '../../../lib/ports/try-parse-json.ts'
+import { tryParseJson } from '../../../lib/text/try-parse-json.ts'
 import type { WebAddress } from '../web-address.ts'
 import type { QueryPrometheus, PrometheusResult } from './prometheus.ts'
 

@@ -1,5 +1,5 @@
 import { chmod, rename, rm } from 'node:fs/promises'
-import { isKonorError, KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import {
   Connection,
   type PreparedStatement,

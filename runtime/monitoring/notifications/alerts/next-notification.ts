@@ -1,9 +1,9 @@
 import type { AlertContext, AlertSeverity } from '../../../../actors/alert/statechart.ts'
 import type { AlertNotification, Incident, ReceiverContext } from '../../../../actors/receiver/statechart.ts'
-import { groupAddress, jobAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { groupAddress, jobAddress } from '../../../../actors/domain/addresses.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
-import { groupBy } from '../../../lib/ports/group-by.ts'
+import { groupBy } from '../../../lib/collections/group-by.ts'
 
 /** Grouping delay for alerts of one kind. It exceeds the ten-second evaluation interval. */
 const GROUP_WAIT_MS = 12_000

@@ -1,5 +1,5 @@
 import type { AlertNotification } from '../../../../actors/receiver/statechart.ts'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { AlertTestView } from '../../../core/contract/analytics-views.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
 import type { DeliveryResult } from '../../../lib/webhook/delivery.ts'

@@ -1,4 +1,4 @@
-import { receiverAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { receiverAddress } from '../../../../actors/domain/addresses.ts'
 import { systemInput } from '../../../core/leader/input-of.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import type { ReceiverChange } from '../../../core/leader/commands/alerts.ts'

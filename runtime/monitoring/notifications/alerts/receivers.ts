@@ -1,12 +1,12 @@
 import { parseDocument } from 'yaml'
 import type { AlertSeverity } from '../../../../actors/alert/statechart.ts'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { chatAdapter } from './adapters/chat.ts'
 import { mailAdapter } from './adapters/mail.ts'
 import { pagerDutyAdapter } from './adapters/pagerduty.ts'
 import type { Channel } from './receiver-adapter.ts'
 import { choiceField, type ReceiverFields } from './receiver-fields.ts'
-import { isMap } from '../../../../actors/vocabulary/is-map.ts'
+import { isMap } from '../../../../actors/domain/is-map.ts'
 
 const RECEIVER_ADAPTERS = {
   slack: chatAdapter('slack'),

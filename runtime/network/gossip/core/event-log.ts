@@ -1,5 +1,5 @@
 import type { EventMessage } from './messages.ts'
-import { setNewest } from '../../../lib/ports/bounded-map.ts'
+import { setNewest } from '../../../lib/collections/bounded-map.ts'
 
 /** Number of application events remembered for deduplication. */
 const EVENTS_REMEMBERED_MAX = 512

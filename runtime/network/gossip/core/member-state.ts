@@ -9,7 +9,7 @@ import type { MemberTable } from './member-table.ts'
 import type { MemberEvent, Output } from './step.ts'
 import type { MemberAddress, MemberId, RecordSigner } from './messages.ts'
 import type { ProbeOrder } from './probe-order.ts'
-import { setNewest } from '../../../lib/ports/bounded-map.ts'
+import { setNewest } from '../../../lib/collections/bounded-map.ts'
 
 /** Monotonic deadlines of the member's periodic work. `Infinity` means never. */
 export interface Schedule {

@@ -1,6 +1,6 @@
 import { ACCUSERS_MAX, type MemberId, type Update } from './messages.ts'
 import { compareMemberVersions, type MemberVersion } from './member-record.ts'
-import { setNewest } from '../../../lib/ports/bounded-map.ts'
+import { setNewest } from '../../../lib/collections/bounded-map.ts'
 
 export interface SuspicionOptions {
   readonly startedAtMs: number

@@ -1,5 +1,5 @@
 import { isIP } from 'node:net'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 
 /** An IP address and port. Host names are not allowed, so that no gossip message can trigger a DNS lookup. */
 export interface GossipAddress {

@@ -1,7 +1,7 @@
 import { createSocket, type Socket } from 'node:dgram'
 import { once } from 'node:events'
 import { connect, createServer, isIPv4 } from 'node:net'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { formatGossipAddress, type GossipAddress } from './gossip-address.ts'
 import type { DatagramPort, GossipSockets, StreamHandlers, StreamListener } from './gossip-sockets.ts'
 import { RECEIVE_BUFFER_BYTES, STREAM_BACKLOG } from './udp-limits.ts'

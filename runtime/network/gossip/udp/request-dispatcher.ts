@@ -8,7 +8,7 @@ import {
   REQUESTS_PER_SECOND,
   TokenBucket,
 } from './udp-limits.ts'
-import { setNewest } from '../../../lib/ports/bounded-map.ts'
+import { setNewest } from '../../../lib/collections/bounded-map.ts'
 
 /**
  * Responds to an authenticated member's request with zero or more pieces of at most `REPLY_BYTES_MAX`. The iteration

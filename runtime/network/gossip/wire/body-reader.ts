@@ -1,5 +1,5 @@
-import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { ADDRESS_LENGTH_MAX, type MemberId, type Sender } from '../core/messages.ts'
 
 const ID_BYTES = 16

@@ -1,5 +1,5 @@
-import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
-import { decodeCbor } from '../../../../actors/vocabulary/canonical/decode-cbor.ts'
+import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
+import { decodeCbor } from '../../../../actors/domain/canonical/decode-cbor.ts'
 import type { Random } from '../../../lib/ports/random.ts'
 import type { Message, Update } from '../core/messages.ts'
 import { createKeyring } from './keyring.ts'

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { MemberId } from '../core/messages.ts'
 import { keyIdOf } from './packet-cipher.ts'
 import { GROUP_KEY_BYTES, KEY_ID_BYTES, KEYS_MAX } from './wire-limits.ts'

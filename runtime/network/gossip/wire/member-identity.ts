@@ -1,7 +1,7 @@
 import { createHash, sign, verify } from 'node:crypto'
-import { privateKeyOf, publicBytesOf, publicKeyOf } from '../../../../actors/vocabulary/raw-keys.ts'
+import { privateKeyOf, publicBytesOf, publicKeyOf } from '../../../../actors/domain/raw-keys.ts'
 import { type MemberId, RECORD_STATE_RANKS, type RecordSigner, type Update } from '../core/messages.ts'
-import { encodeCanonical } from '../../../../actors/vocabulary/canonical/encode-canonical.ts'
+import { encodeCanonical } from '../../../../actors/domain/canonical/encode-canonical.ts'
 
 export const PUBLIC_KEY_BYTES = 32
 const SEED_BYTES = 32

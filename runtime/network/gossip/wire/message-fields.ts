@@ -1,4 +1,4 @@
-import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
 import {
   ACCUSERS_MAX,
   type AckMessage,
@@ -14,7 +14,7 @@ import {
   SYNC_RECORDS_MAX,
   type Update,
 } from '../core/messages.ts'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { BodyReader } from './body-reader.ts'
 import { memberIdOf, PROOF_BYTES, PUBLIC_KEY_BYTES } from './member-identity.ts'
 

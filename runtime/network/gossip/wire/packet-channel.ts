@@ -1,4 +1,4 @@
-import { KonorError, isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError, isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Random } from '../../../lib/ports/random.ts'
 import {
   DATAGRAM_BYTES_MAX,

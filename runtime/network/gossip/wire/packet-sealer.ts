@@ -1,10 +1,10 @@
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Random } from '../../../lib/ports/random.ts'
 import type { Keyring } from './keyring.ts'
 import { packetKeyOf, sealPacket } from './packet-cipher.ts'
 import { createSessionKey, PairKeys, SESSION_KEY_BYTES, type SessionKey, cachedKey } from './session-keys.ts'
 import { COUNTER_MAX, KEY_ID_BYTES, SESSION_BYTES, WIRE_VERSION } from './wire-limits.ts'
-import { setNewest } from '../../../lib/ports/bounded-map.ts'
+import { setNewest } from '../../../lib/collections/bounded-map.ts'
 
 /** Flag: the body starts with the 4-byte digest of the sender's keyring. */
 export const FLAG_KEYRING_DIGEST = 1

@@ -1,8 +1,8 @@
 // A process's X25519 key, the proof that binds it to a member, and the pair keys derived from it.
 
 import { diffieHellman, type KeyObject } from 'node:crypto'
-import { privateKeyOf, publicBytesOf, publicKeyOf } from '../../../../actors/vocabulary/raw-keys.ts'
-import { encodeCanonical } from '../../../../actors/vocabulary/canonical/encode-canonical.ts'
+import { privateKeyOf, publicBytesOf, publicKeyOf } from '../../../../actors/domain/raw-keys.ts'
+import { encodeCanonical } from '../../../../actors/domain/canonical/encode-canonical.ts'
 import type { MemberId } from '../core/messages.ts'
 import type { MemberIdentity } from './member-identity.ts'
 import { pairKeyOf } from './packet-cipher.ts'

@@ -1,7 +1,7 @@
 import type { MemberAddress, MemberId } from '../core/messages.ts'
 import type { PairKeys } from './session-keys.ts'
 import { COOKIE_LIFETIME_MS, REPLAY_WINDOW_PACKETS, SESSIONS_MAX } from './wire-limits.ts'
-import { setNewest } from '../../../lib/ports/bounded-map.ts'
+import { setNewest } from '../../../lib/collections/bounded-map.ts'
 
 /** A session that has proven to be live, reachable at its address, and owned by its member. */
 export interface PeerSession {

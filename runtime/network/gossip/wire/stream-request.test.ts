@@ -1,7 +1,7 @@
 import test from 'ava'
 import fc from 'fast-check'
-import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
-import { encodeCanonical } from '../../../../actors/vocabulary/canonical/encode-canonical.ts'
+import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
+import { encodeCanonical } from '../../../../actors/domain/canonical/encode-canonical.ts'
 import { SeededRandom } from '../../../lib/ports/seeded-random.ts'
 import { decodeReply, decodeRequest, encodeReply, encodeRequest } from './stream-request.ts'
 import {

@@ -1,6 +1,6 @@
-import { decodeCanonical } from '../../../../actors/vocabulary/canonical/decode-cbor.ts'
-import { encodeCanonical } from '../../../../actors/vocabulary/canonical/encode-canonical.ts'
-import { KonorError, isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { decodeCanonical } from '../../../../actors/domain/canonical/decode-cbor.ts'
+import { encodeCanonical } from '../../../../actors/domain/canonical/encode-canonical.ts'
+import { KonorError, isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { BodyReader } from './body-reader.ts'
 import type { PacketSender } from './packet-body.ts'
 import {

@@ -1,4 +1,4 @@
-import { KonorError, isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError, isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Message } from '../core/messages.ts'
 import type { Keyring } from './keyring.ts'
 import type { MemberIdentity } from './member-identity.ts'

@@ -13,7 +13,7 @@ import {
   SOURCE_CELLS,
   SOURCE_PACKETS_PER_SECOND,
 } from './wire-limits.ts'
-import { setNewest } from '../../../lib/ports/bounded-map.ts'
+import { setNewest } from '../../../lib/collections/bounded-map.ts'
 
 const SECRET_BYTES = 32
 

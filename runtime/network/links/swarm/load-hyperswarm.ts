@@ -1,5 +1,5 @@
 import { createRequire } from 'node:module'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { KeyPair, PublicKey } from '../link.ts'
 
 /**

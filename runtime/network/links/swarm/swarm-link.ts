@@ -12,7 +12,7 @@ import {
   type SwarmStream,
 } from './load-hyperswarm.ts'
 import { openSwarmListener, topicOfCluster } from './swarm-listener.ts'
-import { isKonorError, KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { dialHandshake } from '../noise-link.ts'
 import { TCP_LIMITS } from '../tcp-limits.ts'
 import { SwarmSocket } from './swarm-socket.ts'

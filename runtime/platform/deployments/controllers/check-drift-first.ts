@@ -1,5 +1,5 @@
-import { type DeploymentContext, totalChanges } from '../../../../actors/stack/context.ts'
-import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { type DeploymentContext, totalChanges } from '../../../../actors/deployment/context.ts'
+import { isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import { type DriftCheckResult, recordDriftCheck } from './record-drift-check.ts'
 

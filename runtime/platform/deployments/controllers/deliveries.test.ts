@@ -1,6 +1,6 @@
 import test from 'ava'
-import { manifest, output, startFakePlatform, deploymentAt } from './played-platform.test.kit.ts'
-import { startFakeUpgrades } from './played-upgrades.test.kit.ts'
+import { manifest, output, startFakePlatform, deploymentAt } from './fake-platform.test.kit.ts'
+import { startFakeUpgrades } from './fake-upgrades.test.kit.ts'
 
 const TEAM = manifest('Source', { name: 'team' }, { url: 'git@git.example:team.git', target: true })
 const DELIVER = { git: 'team', path: 'staging/{name}' }

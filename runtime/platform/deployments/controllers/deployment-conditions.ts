@@ -1,4 +1,4 @@
-import { addressNamed } from '../../../../actors/vocabulary/address.ts'
+import { addressNamed } from '../../../../actors/domain/address.ts'
 import type { Condition } from '../../../monitoring/health/watch-conditions.ts'
 import { driftCheckFailure } from '../drift-schedule.ts'
 import { upgradeStatusesOf } from '../upgrades/upgrade-status.ts'

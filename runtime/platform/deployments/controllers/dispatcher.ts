@@ -2,10 +2,10 @@ import type {
   DeploymentOperation,
   DeploymentContext,
   DeploymentEvent,
-} from '../../../../actors/stack/context.ts'
-import { hasKind } from '../../../../actors/vocabulary/address.ts'
-import { CLUSTER, nodeAddress, deploymentStateAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { diagnosticText, type EngineName, countChanges } from '../../../../actors/vocabulary/engine-plan.ts'
+} from '../../../../actors/deployment/context.ts'
+import { hasKind } from '../../../../actors/domain/address.ts'
+import { CLUSTER, nodeAddress, deploymentStateAddress } from '../../../../actors/domain/addresses.ts'
+import { diagnosticText, type EngineName, countChanges } from '../../../../actors/domain/engine-plan.ts'
 import { type EnginePreview, forgettingText } from '../../../core/contract/deployment-views.ts'
 import { currentOutputsDigest, dependencyWaitOf, dependencyWaitText, dependentsOf } from '../dependencies.ts'
 import type { SealingLeader } from '../../../core/leader/leader.ts'
@@ -40,7 +40,7 @@ import { Upgrader } from './upgrader.ts'
 import { buildRunnerTask } from './runner-task.ts'
 import { featuresFor, withoutOrderOptions } from '../order-flags.ts'
 import type { AdmitPreview, Undeclared } from '../writes/engine-previews.ts'
-import { encodeCanonical } from '../../../../actors/vocabulary/canonical/encode-canonical.ts'
+import { encodeCanonical } from '../../../../actors/domain/canonical/encode-canonical.ts'
 
 /**
  * How long a runner may be disconnected before another takes over its deployments and its running apply becomes

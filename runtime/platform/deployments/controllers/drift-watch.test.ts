@@ -1,11 +1,11 @@
 import test, { type ExecutionContext } from 'ava'
-import type { DeploymentContext } from '../../../../actors/stack/context.ts'
+import type { DeploymentContext } from '../../../../actors/deployment/context.ts'
 import { nextDriftCheckAtMs } from '../drift-schedule.ts'
 import { silentLogger } from '../../../lib/ports/logger.ts'
 import { CONCURRENT_DRIFT_CHECKS_MAX } from './dispatcher.ts'
 import { deploymentConditions, DRIFT_CHECK_FAILURE_GRACE_MS } from './deployment-conditions.ts'
 import { DriftWatch, DRIFT_CHECK_GAP_MS, RETRY_PAUSE_MS, RUNNER_GRACE_MS } from './drift-watch.ts'
-import { manifest, output, startFakePlatform, deploymentAt } from './played-platform.test.kit.ts'
+import { manifest, output, startFakePlatform, deploymentAt } from './fake-platform.test.kit.ts'
 import { DRIFT_CHECK_TIMEOUT_MS, PREVIEW_TIMEOUT_MS } from './previews.ts'
 
 const DAY_MS = 86_400_000

@@ -1,5 +1,5 @@
-import type { DeploymentContext } from '../../../../actors/stack/context.ts'
-import { deploymentStateAddress } from '../../../../actors/vocabulary/addresses.ts'
+import type { DeploymentContext } from '../../../../actors/deployment/context.ts'
+import { deploymentStateAddress } from '../../../../actors/domain/addresses.ts'
 import { shouldFollowOutputs } from '../dependencies.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import { lastDriftCheckAtMs, driftCheckIntervalMs, nextDriftCheckAtMs } from '../drift-schedule.ts'

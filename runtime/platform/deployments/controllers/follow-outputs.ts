@@ -1,7 +1,7 @@
-import type { DeploymentContext } from '../../../../actors/stack/context.ts'
-import { hasKind } from '../../../../actors/vocabulary/address.ts'
-import { deploymentStateAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import type { DeploymentContext } from '../../../../actors/deployment/context.ts'
+import { hasKind } from '../../../../actors/domain/address.ts'
+import { deploymentStateAddress } from '../../../../actors/domain/addresses.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import {
   currentOutputsDigest,
   dependencyWaitOf,

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { manifest, output, startFakePlatform, deploymentAt } from './played-platform.test.kit.ts'
+import { manifest, output, startFakePlatform, deploymentAt } from './fake-platform.test.kit.ts'
 
 test('an unknown nested field never reaches an engine, from either an input or an output', async t => {
   const { apply, condition, world } = await startFakePlatform(t)

@@ -5,16 +5,16 @@ import {
   type DeploymentContext,
   type StoredEnginePlan,
   totalChanges,
-} from '../../../../actors/stack/context.ts'
-import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
-import { digestOfBytes } from '../../../../actors/vocabulary/canonical/digest.ts'
-import { encodeCanonical } from '../../../../actors/vocabulary/canonical/encode-canonical.ts'
-import { changesText, countChanges, type PlanNote } from '../../../../actors/vocabulary/engine-plan.ts'
+} from '../../../../actors/deployment/context.ts'
+import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
+import { digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
+import { encodeCanonical } from '../../../../actors/domain/canonical/encode-canonical.ts'
+import { changesText, countChanges, type PlanNote } from '../../../../actors/domain/engine-plan.ts'
 import { groupsLayering } from '../../../core/leader/state-queries.ts'
 import { sealedCopy, pushRiskOf } from '../order-flags.ts'
 import { checkOutputs } from '../../../core/leader/commands/approvals.ts'
 import { requiredApprovalsAt } from '../commands.ts'
-import { userOf } from '../../../core/governance/person.ts'
+import { userOf } from '../../../core/governance/user.ts'
 import type { Blob } from '../../../journal/journal.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { PlanResult } from '../../../network/links/runner-protocol.ts'

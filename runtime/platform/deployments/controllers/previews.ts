@@ -1,4 +1,4 @@
-import type { DeploymentOperation } from '../../../../actors/stack/context.ts'
+import type { DeploymentOperation } from '../../../../actors/deployment/context.ts'
 import { runnerAccess } from '../runner-access.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { LongMessages } from '../../../network/links/long-messages.ts'

@@ -1,6 +1,6 @@
 import test from 'ava'
 import { ROOT } from '../../../core/leader/core.test.kit.ts'
-import { manifest, startFakePlatform, deploymentAt } from './played-platform.test.kit.ts'
+import { manifest, startFakePlatform, deploymentAt } from './fake-platform.test.kit.ts'
 
 const namespace = (path: string, quota?: object, more: object = {}): string =>
   manifest('Namespace', { path }, { approvals: 0, quota, ...more })

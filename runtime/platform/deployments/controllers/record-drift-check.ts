@@ -2,10 +2,10 @@ import {
   type DeploymentContext,
   type DeploymentEvent,
   totalChanges,
-} from '../../../../actors/stack/context.ts'
-import { deploymentStateAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { diagnosticText } from '../../../../actors/vocabulary/engine-plan.ts'
-import { KonorError, isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+} from '../../../../actors/deployment/context.ts'
+import { deploymentStateAddress } from '../../../../actors/domain/addresses.ts'
+import { diagnosticText } from '../../../../actors/domain/engine-plan.ts'
+import { KonorError, isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import { orderForDriftCheck } from '../drift-schedule.ts'
 import type { Blob } from '../../../journal/journal.ts'

@@ -1,8 +1,8 @@
 import test from 'ava'
-import { configSetAddress } from '../../../../actors/vocabulary/address.ts'
+import { configSetAddress } from '../../../../actors/domain/address.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import { RUNNER_LEASE_MS } from './dispatcher.ts'
-import { manifest, output, startFakePlatform, deploymentAt } from './played-platform.test.kit.ts'
+import { manifest, output, startFakePlatform, deploymentAt } from './fake-platform.test.kit.ts'
 
 test('a publisher can forget a deployment whose runner is lost, under the same checks as a deletion', async t => {
   const { apply, remove, forget, control, unlink, member, stack, condition, world, core } =

@@ -6,14 +6,14 @@ import {
   type DeploymentContext,
   type DeploymentEvent,
   totalChanges,
-} from '../../../../actors/stack/context.ts'
-import { configSetAddress } from '../../../../actors/vocabulary/address.ts'
-import { deploymentStateAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { decodeCanonical } from '../../../../actors/vocabulary/canonical/decode-cbor.ts'
-import { digestOf, digestOfBytes } from '../../../../actors/vocabulary/canonical/digest.ts'
-import { encodeCanonical } from '../../../../actors/vocabulary/canonical/encode-canonical.ts'
-import { countChanges, diagnosticText } from '../../../../actors/vocabulary/engine-plan.ts'
-import { isKonorError, KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+} from '../../../../actors/deployment/context.ts'
+import { configSetAddress } from '../../../../actors/domain/address.ts'
+import { deploymentStateAddress } from '../../../../actors/domain/addresses.ts'
+import { decodeCanonical } from '../../../../actors/domain/canonical/decode-cbor.ts'
+import { digestOf, digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
+import { encodeCanonical } from '../../../../actors/domain/canonical/encode-canonical.ts'
+import { countChanges, diagnosticText } from '../../../../actors/domain/engine-plan.ts'
+import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { EnginePreview } from '../../../core/contract/deployment-views.ts'
 import { declaredSet } from '../../../core/leader/documents-to-changes.ts'
 import type { SealingLeader } from '../../../core/leader/leader.ts'
@@ -50,7 +50,7 @@ import { ownerField } from '../../../core/governance/access.ts'
 import { CHANGES_KEPT_MAX, missingOutputs, planRecord, pushPlan, reviewedPlan } from './plan-record.ts'
 import { sealedCopy } from '../order-flags.ts'
 import type { Preparation, Prepared, JobRequest } from '../../../core/leader/preparation.ts'
-import { pathsFor } from '../../../../actors/vocabulary/layering.ts'
+import { pathsFor } from '../../../../actors/domain/layering.ts'
 
 /** The length of the digest prefix that the state stores for each output. */
 const DIGEST_PREFIX_LENGTH = 16

@@ -1,9 +1,9 @@
 import test, { type ExecutionContext } from 'ava'
 import fc from 'fast-check'
-import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import { manifest, output, startFakePlatform, deploymentAt } from './played-platform.test.kit.ts'
+import { isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
+import { manifest, output, startFakePlatform, deploymentAt } from './fake-platform.test.kit.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
-import { configSetAddress } from '../../../../actors/vocabulary/address.ts'
+import { configSetAddress } from '../../../../actors/domain/address.ts'
 
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 150 : 4
 

@@ -1,12 +1,12 @@
 import test, { type ExecutionContext } from 'ava'
 import { DOCUMENT_VERSIONS_KEPT_MAX } from '../../../../actors/document/statechart.ts'
-import { deploymentStateAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { deploymentStateAddress } from '../../../../actors/domain/addresses.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import { ROOT } from '../../../core/leader/core.test.kit.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { LongMessages } from '../../../network/links/long-messages.ts'
 import { decodeToRunner, encodeRunnerMessage } from '../../../network/links/runner-protocol.ts'
-import { manifest, output, startFakePlatform, runnerGroup, deploymentAt } from './played-platform.test.kit.ts'
+import { manifest, output, startFakePlatform, runnerGroup, deploymentAt } from './fake-platform.test.kit.ts'
 
 function namespace(path: string, team: string): string {
   return manifest('Namespace', { path }, { approvals: 0, roles: { admin: [team] } })

@@ -1,6 +1,10 @@
 // The inputs for building a runner's task.
 
-import type { DeploymentOperation, SealedCopy, DeploymentContext } from '../../../../actors/stack/context.ts'
+import type {
+  DeploymentOperation,
+  SealedCopy,
+  DeploymentContext,
+} from '../../../../actors/deployment/context.ts'
 import { withFixedValues } from '../../offers/fixed-values.ts'
 import type { SealingLeader } from '../../../core/leader/leader.ts'
 import { decodeOffer } from '../orders.ts'

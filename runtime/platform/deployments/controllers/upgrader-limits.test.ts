@@ -1,8 +1,8 @@
 import test from 'ava'
 import { ROOT } from '../../../core/leader/core.test.kit.ts'
 import { upgradeWrites } from '../writes/upgrade-writes.ts'
-import { manifest, output, deploymentAt } from './played-platform.test.kit.ts'
-import { db, dbOffer, startFakeUpgrades } from './played-upgrades.test.kit.ts'
+import { manifest, output, deploymentAt } from './fake-platform.test.kit.ts'
+import { db, dbOffer, startFakeUpgrades } from './fake-upgrades.test.kit.ts'
 
 const ALL_AT_ONCE = { waves: ['100%'], failureBudget: 0 }
 

@@ -2,8 +2,8 @@ import test from 'ava'
 import { ROOT } from '../../../core/leader/core.test.kit.ts'
 import { readerOf } from '../../../core/governance/reader.ts'
 import { FOLLOWING_MAX } from './follow-outputs.ts'
-import { manifest, output } from './played-platform.test.kit.ts'
-import { db, dbOffer, startFakeUpgrades } from './played-upgrades.test.kit.ts'
+import { manifest, output } from './fake-platform.test.kit.ts'
+import { db, dbOffer, startFakeUpgrades } from './fake-upgrades.test.kit.ts'
 
 const pathsOf = (count: number) => Array.from({ length: count }, (_, index) => `/d/${index}`)
 const all = (paths: readonly string[]) => paths.map(path => db(path)).join('')

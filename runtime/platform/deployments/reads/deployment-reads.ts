@@ -1,12 +1,12 @@
 import type { JobContext } from '../../../../actors/job/context.ts'
-import { planText } from '../../../../actors/stack/statechart.ts'
-import { healthyStatus } from '../../../../actors/stack/instructions.ts'
-import type { DeploymentContext } from '../../../../actors/stack/context.ts'
-import { engineOf, type OfferSpec } from '../../../../actors/stack/offer.ts'
-import { addressNamed, configSetAddress } from '../../../../actors/vocabulary/address.ts'
-import { CLUSTER, jobAddress, deploymentStateAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
-import { changesText, isDestructive } from '../../../../actors/vocabulary/engine-plan.ts'
+import { planText } from '../../../../actors/deployment/statechart.ts'
+import { healthyStatus } from '../../../../actors/deployment/instructions.ts'
+import type { DeploymentContext } from '../../../../actors/deployment/context.ts'
+import { engineOf, type OfferSpec } from '../../../../actors/deployment/offer.ts'
+import { addressNamed, configSetAddress } from '../../../../actors/domain/address.ts'
+import { CLUSTER, jobAddress, deploymentStateAddress } from '../../../../actors/domain/addresses.ts'
+import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
+import { changesText, isDestructive } from '../../../../actors/domain/engine-plan.ts'
 import {
   type DeploymentOutcome,
   type DeploymentView,
@@ -50,7 +50,7 @@ import {
 } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { Entries } from '../../../core/manifest/manifest-document.ts'
-import { isoTime } from '../../../lib/ports/iso-time.ts'
+import { isoTime } from '../../../lib/text/iso-time.ts'
 import type { DecodedBlobs } from '../../../server/central/reads/decoded-blobs.ts'
 import { listDeployments } from './deployment-list.ts'
 import { notFound } from '../../../server/central/reads/lookup.ts'
@@ -59,7 +59,7 @@ import { pageOf } from '../../../server/central/reads/page-of.ts'
 import { outdatedReason } from './upgrade-text.ts'
 import { type Cause, causeField } from '../../../core/contract/cause.ts'
 import { engineCause, parseCause } from '../../../core/leader/parse-cause.ts'
-import { isOnlyCommitted } from '../../../../actors/vocabulary/delivery.ts'
+import { isOnlyCommitted } from '../../../../actors/domain/delivery.ts'
 
 const CONFLICT_HINT = 'To continue, revert the change in Git or approve overwriting it after you run'
 const NO_CHANGES = { add: 0, change: 0, replace: 0, destroy: 0 }

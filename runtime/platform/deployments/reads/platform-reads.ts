@@ -1,5 +1,5 @@
-import type { DeploymentContext } from '../../../../actors/stack/context.ts'
-import { deploymentStateAddress } from '../../../../actors/vocabulary/addresses.ts'
+import type { DeploymentContext } from '../../../../actors/deployment/context.ts'
+import { deploymentStateAddress } from '../../../../actors/domain/addresses.ts'
 import type {
   DependenciesView,
   DependencyEdge,
@@ -13,7 +13,7 @@ import type { PositionedState } from '../../../core/leader/leader.ts'
 import { quotaAt, quotaUsageOf } from '../quotas.ts'
 import { teamsIn } from '../../../core/governance/likely-mistakes.ts'
 import { isAtLeast, namespacePaths } from '../../../core/governance/namespaces.ts'
-import { EVERYONE, memberOf } from '../../../core/governance/person.ts'
+import { EVERYONE, memberOf } from '../../../core/governance/user.ts'
 import { rolesOf } from '../../../core/governance/reader.ts'
 import { contextAt, contextOf } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'

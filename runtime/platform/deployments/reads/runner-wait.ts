@@ -1,5 +1,5 @@
-import type { DeploymentContext } from '../../../../actors/stack/context.ts'
-import { nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
+import type { DeploymentContext } from '../../../../actors/deployment/context.ts'
+import { nodeAddress } from '../../../../actors/domain/addresses.ts'
 import { mayRun, runnerAccess } from '../runner-access.ts'
 import { contextOf, isDone } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'

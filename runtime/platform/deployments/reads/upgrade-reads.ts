@@ -1,8 +1,8 @@
 import { policyRunOf } from '../../../../actors/upgrade/statechart.ts'
 import type { UpgradeContext } from '../../../../actors/upgrade/context.ts'
-import { upgradeAddress } from '../../../../actors/vocabulary/addresses.ts'
-import type { WaveSize } from '../../../../actors/vocabulary/cohort.ts'
-import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { upgradeAddress } from '../../../../actors/domain/addresses.ts'
+import type { WaveSize } from '../../../../actors/domain/cohort.ts'
+import { isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { UpgradeReads } from '../../../core/contract/reads.ts'
 import type { UpgradeView } from '../../../core/contract/upgrade-views.ts'
 import {
@@ -25,7 +25,7 @@ import {
   stateValueOf,
 } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
-import { isoTime } from '../../../lib/ports/iso-time.ts'
+import { isoTime } from '../../../lib/text/iso-time.ts'
 import { notFound } from '../../../server/central/reads/lookup.ts'
 import { reachText, type TimeReference } from '../../../server/central/reads/rollout-view.ts'
 import {

@@ -1,6 +1,6 @@
-import type { OfferSpec } from '../../../../actors/stack/offer.ts'
+import type { OfferSpec } from '../../../../actors/deployment/offer.ts'
 import type { UpgradePlan } from '../../../../actors/upgrade/context.ts'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { gradual } from '../../../../policies/gradual.ts'
 import type { DeclaredPolicy } from '../../../../policies/resolve-policy.ts'
 import { statechartNameOf } from '../../../../policies/vocabulary/policy-definition.ts'

@@ -1,8 +1,8 @@
-import type { DeploymentOperation, DeploymentContext } from '../../../../actors/stack/context.ts'
-import type { UpgradeStepContext } from '../../../../actors/turn/statechart.ts'
+import type { DeploymentOperation, DeploymentContext } from '../../../../actors/deployment/context.ts'
+import type { UpgradeStepContext } from '../../../../actors/upgrade-step/statechart.ts'
 import type { UpgradeContext } from '../../../../actors/upgrade/context.ts'
-import { deploymentStateAddress, upgradeStepAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
+import { deploymentStateAddress, upgradeStepAddress } from '../../../../actors/domain/addresses.ts'
+import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
 import type { UpgradeStatus } from '../../../core/contract/upgrade-states.ts'
 import {
   type ActorRecord,

@@ -2,7 +2,7 @@ import test, { type ExecutionContext } from 'ava'
 import type { Caller } from '../../../core/contract/caller.ts'
 import { ROOT } from '../../../core/leader/core.test.kit.ts'
 import { encodeRunnerMessage } from '../../../network/links/runner-protocol.ts'
-import { manifest, output, startFakePlatform, deploymentAt } from '../controllers/played-platform.test.kit.ts'
+import { manifest, output, startFakePlatform, deploymentAt } from '../controllers/fake-platform.test.kit.ts'
 import { createReads } from '../../../server/central/reads/create-reads.ts'
 import { readsOf, writesOf } from '../../../server/central/writes/writes.test.kit.ts'
 

@@ -1,9 +1,9 @@
 // A preview with an engine runs an offer's code on a runner, with that runner's credentials.
 
 import type { Blob } from '../../../journal/journal.ts'
-import type { DeploymentOperation } from '../../../../actors/stack/context.ts'
-import { addressNamed } from '../../../../actors/vocabulary/address.ts'
-import { CLUSTER } from '../../../../actors/vocabulary/addresses.ts'
+import type { DeploymentOperation } from '../../../../actors/deployment/context.ts'
+import { addressNamed } from '../../../../actors/domain/address.ts'
+import { CLUSTER } from '../../../../actors/domain/addresses.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import { type EnginePreview, mayChange } from '../../../core/contract/deployment-views.ts'
 import type { DiffView } from '../../../core/contract/views.ts'

@@ -1,6 +1,6 @@
 import type { UpgradePlan } from '../../../../actors/upgrade/context.ts'
-import { upgradeAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { upgradeAddress } from '../../../../actors/domain/addresses.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import type { UpgradeWrites } from '../../../core/contract/writes.ts'
 import { declaredDocument } from '../../../core/leader/documents-to-changes.ts'

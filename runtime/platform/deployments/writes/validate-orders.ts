@@ -1,8 +1,4 @@
-import {
-  KonorError,
-  type ErrorDetail,
-  isKonorError,
-} from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError, type ErrorDetail, isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import type { ValidationView, Violation } from '../../../core/contract/platform-views.ts'
 import { dependencyDepthsOf } from '../dependencies.ts'
@@ -10,7 +6,7 @@ import { prepareApply } from '../../../core/leader/prepare-apply.ts'
 import type { PlacedOrder } from '../../../core/leader/commands/declare-body.ts'
 import { isStrict } from '../../../core/governance/access.ts'
 import { namespacePaths } from '../../../core/governance/namespaces.ts'
-import { memberOf, userOf } from '../../../core/governance/person.ts'
+import { memberOf, userOf } from '../../../core/governance/user.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import {
   type ManifestSource,

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { mkdir, readFile, realpath, rm, stat } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { unreadableFile } from '../../../../actors/vocabulary/errors/unreadable-file.ts'
+import { unreadableFile } from '../../../../actors/domain/errors/unreadable-file.ts'
 import { BRANCH_DEFAULT, type SourceSpec } from '../../../core/contract/source-views.ts'
 import { CommitFiles, type Entry } from '../../../lib/git/commit-files.ts'
 import { deploymentPathInHeader } from '../../../lib/git/delivered-file.ts'

@@ -1,11 +1,11 @@
-import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { CaseView } from '../../../core/contract/overview-views.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
 import type { GroupNodeView, GroupView } from '../../../core/contract/views.ts'
 import { waveText } from '../../../core/contract/wave-text.ts'
 import type { NeedKind } from '../../../core/contract/need-kinds.ts'
 import { canKeepRunning } from '../../../core/kinds/group/held.ts'
-import { revisionProgressOf } from '../../../core/kinds/group/spread.ts'
+import { revisionProgressOf } from '../../../core/kinds/group/revision-progress.ts'
 import { firstLineOf } from '../../../core/contract/change-message.ts'
 import { type Cause, isUserRollback, rejectingNodes } from '../../../core/contract/cause.ts'
 

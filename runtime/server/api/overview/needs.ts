@@ -1,4 +1,4 @@
-import { reasonExcerpt } from '../../../../actors/vocabulary/reason-excerpt.ts'
+import { reasonExcerpt } from '../../../../actors/domain/reason-excerpt.ts'
 import type { AlertView } from '../../../core/contract/analytics-views.ts'
 import type { DeploymentView } from '../../../core/contract/deployment-views.ts'
 import type { NeedsView, NeedView } from '../../../core/contract/overview-views.ts'

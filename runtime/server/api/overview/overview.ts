@@ -1,6 +1,6 @@
 import type { OverviewView } from '../../../core/contract/overview-views.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
-import { isoTime } from '../../../lib/ports/iso-time.ts'
+import { isoTime } from '../../../lib/text/iso-time.ts'
 import { ALL, groupCase } from './group-cases.ts'
 
 /** Maximum rollouts, and deployments, listed individually. */

@@ -1,5 +1,5 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import { isPath } from '../../../../actors/vocabulary/names.ts'
+import { isPath } from '../../../../actors/domain/names.ts'
 import type { DeploymentFilter, JobLogView } from '../../../core/contract/deployment-views.ts'
 import { DEPLOYMENT_STATES } from '../../../core/contract/deployment-states.ts'
 import {

@@ -1,5 +1,5 @@
 import type { FastifyInstance } from 'fastify'
-import { addressNamed } from '../../../../actors/vocabulary/address.ts'
+import { addressNamed } from '../../../../actors/domain/address.ts'
 import { COMMIT_ACTION } from '../../../core/contract/deployment-states.ts'
 import { PAGE_ITEMS_MAX } from '../../../core/contract/rest-terms.ts'
 import { array, closed, nullable, object, ref, text, time } from '../../../core/manifest/json-schema.ts'

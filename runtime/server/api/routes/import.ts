@@ -1,5 +1,5 @@
 import type { FastifyInstance } from 'fastify'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { anyValue, array, closed, mapOf, text } from '../../../core/manifest/json-schema.ts'
 import { DOCUMENTS_MAX, MANIFEST_BYTES_MAX } from '../../../core/manifest/manifest-bounds.ts'
 import { pathSchema } from '../../../core/manifest/schemas.ts'

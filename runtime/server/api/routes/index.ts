@@ -33,7 +33,7 @@ import { upgradeRoutes } from './upgrades.ts'
 import { promotionRoutes } from './promotions.ts'
 import { valueRoutes } from './values.ts'
 
-/** Declares the routes of one resource, in their own scope. See `../route-facts.ts` for the `config` options. */
+/** Declares the routes of one resource, in their own scope. See `../route-defaults.ts` for the `config` options. */
 export type DeclareRoutes = (app: FastifyInstance, context: ApiContext) => void
 
 /** All resources, in the order of the OpenAPI document. */

@@ -1,5 +1,5 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
-import { jobAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { jobAddress } from '../../../../actors/domain/addresses.ts'
 import { viewDenied } from '../../../core/governance/reader.ts'
 import { previewResponse, respondWithJob } from '../respond-with-job.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'

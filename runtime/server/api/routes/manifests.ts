@@ -21,8 +21,8 @@ import { dryRunSchema } from '../../../core/contract/diff-views.ts'
 import { ifSpec } from '../../../core/contract/document-views.ts'
 import { fleetDiffSchema } from '../../../core/contract/fleet-views.ts'
 import { fileModeSchema } from '../../../core/manifest/schema-parts.ts'
-import { isPath } from '../../../../actors/vocabulary/names.ts'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { isPath } from '../../../../actors/domain/names.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 
 interface PruneQuery {
   readonly prune?: string

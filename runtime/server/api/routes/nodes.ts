@@ -1,6 +1,6 @@
 import type { FastifyInstance } from 'fastify'
-import { nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { nodeAddress } from '../../../../actors/domain/addresses.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { ApiContext } from '../api-context.ts'
 import { callerOf } from '../authenticate.ts'
 import { pageRequest, withOpaqueCursor } from '../cursor.ts'

@@ -1,5 +1,5 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
-import { requestAddress, upgradeAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { requestAddress, upgradeAddress } from '../../../../actors/domain/addresses.ts'
 import { needsSchema, overviewSchema, searchSchema } from '../../../core/contract/overview-views.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
 import type { Reader } from '../../../core/governance/vocabulary.ts'

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { INSPECTOR_SECTIONS } from '../../../core/contract/inspector-sections.ts'
 import type { ApiContext } from '../api-context.ts'
 import { prefixOf } from '../path-prefix.ts'

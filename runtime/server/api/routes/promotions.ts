@@ -26,7 +26,7 @@ import { respondWithJob } from '../respond-with-job.ts'
 import { respondWithRequest, submitDraft } from './requests.ts'
 import { atQuery, readsAt } from '../consistency.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
-import { isName, isPath } from '../../../../actors/vocabulary/names.ts'
+import { isName, isPath } from '../../../../actors/domain/names.ts'
 import { invalidRequest } from '../error-handler.ts'
 
 const tag = 'config'

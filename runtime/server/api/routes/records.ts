@@ -1,5 +1,5 @@
 import type { FastifyInstance } from 'fastify'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { integer, text, time } from '../../../core/manifest/json-schema.ts'
 import type { ApiContext } from '../api-context.ts'
 import { guardedAudit } from '../guard-audit.ts'

@@ -1,6 +1,6 @@
 import type { FastifyInstance } from 'fastify'
 import { addRoute } from '../schemas/route-schema.ts'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { ERROR_CODES, errorPage, errorPageName } from '../../../core/contract/problem.ts'
 import { RAW_TYPE } from '../representations.ts'
 import { text } from '../../../core/manifest/json-schema.ts'

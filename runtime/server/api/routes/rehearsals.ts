@@ -1,6 +1,6 @@
 import type { ServerResponse } from 'node:http'
 import type { FastifyInstance } from 'fastify'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import {
   FAULT_PROFILES,
   INJECTED_FAULT_KINDS,
@@ -8,7 +8,7 @@ import {
 } from '../../../core/rehearsals/rehearsal-spec.ts'
 import type { Rehearsals } from '../../../core/rehearsals/rehearsals.ts'
 import type { ApiContext } from '../api-context.ts'
-import { setRouteDefaults } from '../route-facts.ts'
+import { setRouteDefaults } from '../route-defaults.ts'
 import {
   EVENT_HEARTBEAT_MS,
   EVENT_STALL_MS_MAX,

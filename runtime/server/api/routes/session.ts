@@ -1,6 +1,6 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import { type Address, pathAfterKind } from '../../../../actors/vocabulary/address.ts'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { type Address, pathAfterKind } from '../../../../actors/domain/address.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { array, closed, object, text, time } from '../../../core/manifest/json-schema.ts'
 import { apiKeyDigest } from '../../../core/contract/access-views.ts'
 import type { AuthenticatedCaller, CredentialHolder } from '../../../core/contract/caller.ts'

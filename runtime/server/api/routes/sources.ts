@@ -1,5 +1,5 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
-import { addressNamed } from '../../../../actors/vocabulary/address.ts'
+import { addressNamed } from '../../../../actors/domain/address.ts'
 import type { SourceView } from '../../../core/contract/source-views.ts'
 import { viewDenied } from '../../../core/governance/reader.ts'
 import type { Reader } from '../../../core/governance/vocabulary.ts'

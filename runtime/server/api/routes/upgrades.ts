@@ -1,5 +1,5 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
-import { upgradeAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { upgradeAddress } from '../../../../actors/domain/addresses.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
 import { type UpgradeAction, upgradeActionPath } from '../../../core/contract/upgrade-states.ts'
 import { closed, integer, nullable, ref } from '../../../core/manifest/json-schema.ts'

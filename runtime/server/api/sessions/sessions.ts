@@ -1,6 +1,6 @@
 import { createHmac, hkdfSync, timingSafeEqual } from 'node:crypto'
 import type { FastifyReply, FastifyRequest } from 'fastify'
-import { isDigest } from '../../../../actors/vocabulary/canonical/digest.ts'
+import { isDigest } from '../../../../actors/domain/canonical/digest.ts'
 import type { CredentialHolder } from '../../../core/contract/caller.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import type { Random } from '../../../lib/ports/random.ts'

@@ -3,7 +3,7 @@ import type { Clock } from '../../../lib/ports/clock.ts'
 import type { Random } from '../../../lib/ports/random.ts'
 import type { SignInState } from '../../../core/identity/identity-provider.ts'
 import { type CookieSeal, cookieIn } from './cookie-seal.ts'
-import { setNewest } from '../../../lib/ports/bounded-map.ts'
+import { setNewest } from '../../../lib/collections/bounded-map.ts'
 
 export const SIGN_IN_CODE_MS = 10 * 60 * 1000
 /** Maximum unused codes. The oldest is evicted. */

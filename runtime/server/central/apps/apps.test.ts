@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { startAgent } from '../../../../agent/agent.ts'
 import type { AppsHost } from '../../../../agent/central-link/central-link-options.ts'
 import { pollUntil } from '../../../../simulations/kit/poll-until.test.kit.ts'

@@ -1,5 +1,5 @@
 import { createHmac } from 'node:crypto'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Control } from '../../../core/contract/control.ts'
 import type { SealingLeader } from '../../../core/leader/leader.ts'
 import type { LogService } from '../../../journal/stream/log-service.ts'

@@ -1,4 +1,4 @@
-import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
 import type { LogService } from '../../../journal/stream/log-service.ts'
 import type { CancelTimer, Clock } from '../../../lib/ports/clock.ts'
 import type { Caller } from '../../../core/contract/caller.ts'

@@ -1,4 +1,4 @@
-import type { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import type { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { RecordedInput, SealingLeader } from '../../../core/leader/leader.ts'
 import { outcomeUnknownError } from '../../../core/contract/problem.ts'
 import type { CancelTimer, Clock } from '../../../lib/ports/clock.ts'

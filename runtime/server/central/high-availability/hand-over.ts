@@ -1,4 +1,4 @@
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { HandOverView } from '../../../core/contract/fleet-views.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import { authorizeCommand } from '../../../core/leader/commands/authorize.ts'

@@ -1,4 +1,4 @@
-import { bindUdpAndTcp } from '../../../network/gossip/udp/bind-both.ts'
+import { bindUdpAndTcp } from '../../../network/gossip/udp/bind-udp-and-tcp.ts'
 import {
   formatGossipAddress,
   type GossipAddress,

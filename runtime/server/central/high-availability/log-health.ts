@@ -1,4 +1,4 @@
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Condition } from '../../../monitoring/health/watch-conditions.ts'
 import type { Metrics } from '../../api/metrics/create-metrics.ts'
 import type { JetStreamLogService } from '../../../journal/jetstream/jetstream-log-service.ts'
@@ -13,7 +13,7 @@ import { full, FREE_SPACE_ADVICE } from '../../../journal/stream/service-error.t
 import type { CancelTimer, Clock } from '../../../lib/ports/clock.ts'
 import { type Logger, silentLogger } from '../../../lib/ports/logger.ts'
 import type { HealthCheck } from '../reads/health-view.ts'
-import { CLUSTER } from '../../../../actors/vocabulary/addresses.ts'
+import { CLUSTER } from '../../../../actors/domain/addresses.ts'
 import type { StorageUsage } from '../../../journal/jetstream/log-storage.ts'
 
 /** A server with a full disk reports no error. To clients it appears unreachable. */

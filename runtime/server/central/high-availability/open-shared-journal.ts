@@ -1,4 +1,4 @@
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { unfinishedCopy } from '../../../journal/copy-journal.ts'
 import type { JetStreamLogService } from '../../../journal/jetstream/jetstream-log-service.ts'
 import { StreamJournal } from '../../../journal/stream/stream-journal.ts'

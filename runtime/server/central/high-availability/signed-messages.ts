@@ -1,8 +1,8 @@
 import { createHmac, timingSafeEqual } from 'node:crypto'
-import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
-import { decodeCanonical } from '../../../../actors/vocabulary/canonical/decode-cbor.ts'
-import { encodeCanonical } from '../../../../actors/vocabulary/canonical/encode-canonical.ts'
-import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
+import { decodeCanonical } from '../../../../actors/domain/canonical/decode-cbor.ts'
+import { encodeCanonical } from '../../../../actors/domain/canonical/encode-canonical.ts'
+import { isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
 
 /**
  * Signs and verifies messages between centrals on their log service with an HMAC of the cluster secret. Messages are

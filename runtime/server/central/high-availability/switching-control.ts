@@ -1,4 +1,4 @@
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Control } from '../../../core/contract/control.ts'
 import type { HealthView } from '../../../core/contract/fleet-views.ts'
 import type { ResetView } from '../../../core/contract/views.ts'

@@ -1,18 +1,18 @@
 import test from 'ava'
-import { digestOfBytes } from '../../../../actors/vocabulary/canonical/digest.ts'
-import { encodeCanonical } from '../../../../actors/vocabulary/canonical/encode-canonical.ts'
-import { CLAIMS_KEPT_MAX, containsMark } from '../../../../actors/vocabulary/history.ts'
+import { digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
+import { encodeCanonical } from '../../../../actors/domain/canonical/encode-canonical.ts'
+import { CLAIMS_KEPT_MAX, containsMark } from '../../../../actors/domain/history.ts'
 import { declare, SYSTEM, TestCore } from '../../../core/leader/core.test.kit.ts'
 import { createCommittedSigner } from '../../../network/links/committed-proof.ts'
 import type { AgentHello } from '../../../network/links/protocol.ts'
 import { SeededRandom } from '../../../lib/ports/seeded-random.ts'
 import { silentLogger } from '../../../lib/ports/logger.ts'
 import { keyPairOf } from '../link-host/link-host.test.kit.ts'
-import type { SurveyResult } from '../link-host/survey.ts'
+import type { SurveyResult } from '../link-host/revision-survey.ts'
 import { Adoption } from './adoption.ts'
 import { fleetDiff } from './fleet-survey.ts'
 import { claimsOf, historyField, containsAgentHistory } from '../../../core/leader/own-history.ts'
-import { OTHER_CENTRAL_ALERT_MS, SplitBrainDetector } from './second-centrals.ts'
+import { OTHER_CENTRAL_ALERT_MS, SplitBrainDetector } from './split-brain.ts'
 
 /** Starts a central after a takeover, with `web` at revision 1 on three nodes. */
 async function takenOver() {

@@ -1,11 +1,11 @@
-import { compareOrder } from '../../../../actors/vocabulary/command-order.ts'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { compareOrder } from '../../../../actors/domain/command-order.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { RunningLeader } from '../../../core/leader/leader.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
-import type { HistoryGuard } from '../link-host/survey.ts'
+import type { HistoryGuard } from '../link-host/revision-survey.ts'
 import type { Adoption } from './adoption.ts'
 import { containsAgentHistory } from '../../../core/leader/own-history.ts'
-import type { SplitBrainDetector } from './second-centrals.ts'
+import type { SplitBrainDetector } from './split-brain.ts'
 
 /**
  * For this long after a takeover, central also accepts nodes from a later journal timeline. Timeline IDs derive from

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { link, mkdir, mkdtemp, open, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { unreadableFile } from '../../../../actors/vocabulary/errors/unreadable-file.ts'
+import { unreadableFile } from '../../../../actors/domain/errors/unreadable-file.ts'
 import { syncDirectory } from '../../../journal/sync-directory.ts'
 
 /** Returns undefined for a missing file. Throws `KONOR_CLI_FILE_UNREADABLE` with the file and the cause. */

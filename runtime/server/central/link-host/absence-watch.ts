@@ -1,7 +1,7 @@
 import { ABSENT_AFTER_DEFAULT, type GroupContext } from '../../../../actors/group/context.ts'
 import type { LivenessState } from '../../../../actors/node/statechart.ts'
-import { nodeAddress, subscriptionAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { durationMs } from '../../../../actors/vocabulary/duration.ts'
+import { nodeAddress, subscriptionAddress } from '../../../../actors/domain/addresses.ts'
+import { durationMs } from '../../../../actors/domain/duration.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import {

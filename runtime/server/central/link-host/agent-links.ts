@@ -1,5 +1,5 @@
-import { kindOf, pathAfterKind } from '../../../../actors/vocabulary/address.ts'
-import { CLUSTER, identityAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { kindOf, pathAfterKind } from '../../../../actors/domain/address.ts'
+import { CLUSTER, identityAddress } from '../../../../actors/domain/addresses.ts'
 import type { FoldedRecord, Leader } from '../../../core/leader/leader.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import { createBlobServer } from '../../../network/links/blob-transfer.ts'
@@ -33,7 +33,7 @@ import { ReconnectBatcher } from './reconnect-batcher.ts'
 import { RedeemLimiter } from './redeem-limiter.ts'
 import { type SessionHost, sendGroups } from './session-host.ts'
 import { AgentSession } from './session.ts'
-import type { HistoryGuard } from './survey.ts'
+import type { HistoryGuard } from './revision-survey.ts'
 
 /**
  * Shortens each agent's heartbeat interval by up to this fraction, so that agents that connected together do not

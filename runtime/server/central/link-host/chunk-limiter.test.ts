@@ -1,5 +1,5 @@
 import test from 'ava'
-import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
+import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
 import type { BlobServer } from '../../../network/links/blob-transfer.ts'
 import type { Link } from '../../../network/links/link.ts'
 import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'

@@ -1,4 +1,4 @@
-import { nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { nodeAddress } from '../../../../actors/domain/addresses.ts'
 import { liveAt } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'

@@ -1,4 +1,4 @@
-import type { Generation } from '../../../../actors/vocabulary/revision.ts'
+import type { Generation } from '../../../../actors/domain/revision.ts'
 import { type CommittedStatement, createCommittedSigner } from '../../../network/links/committed-proof.ts'
 
 /** The fencing order that a proof covers in addition to the generation. */

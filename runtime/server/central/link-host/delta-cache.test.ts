@@ -1,6 +1,6 @@
 import test, { type ExecutionContext } from 'ava'
-import { digestOfBytes } from '../../../../actors/vocabulary/canonical/digest.ts'
-import { encodeCanonical } from '../../../../actors/vocabulary/canonical/encode-canonical.ts'
+import { digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
+import { encodeCanonical } from '../../../../actors/domain/canonical/encode-canonical.ts'
 import { manifests } from '../../../../simulations/kit/central.test.kit.ts'
 import { ReceivedDeltas } from '../../../network/links/bundle-delta.ts'
 import { DeltaCache } from './delta-cache.ts'

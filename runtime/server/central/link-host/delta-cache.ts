@@ -1,7 +1,7 @@
-import type { Digest } from '../../../../actors/vocabulary/canonical/digest.ts'
+import type { Digest } from '../../../../actors/domain/canonical/digest.ts'
 import { type BundleDelta, encodeSteps } from '../../../network/links/bundle-delta.ts'
 import type { NodeGroupState } from './desired-state.ts'
-import { setNewest } from '../../../lib/ports/bounded-map.ts'
+import { setNewest } from '../../../lib/collections/bounded-map.ts'
 
 /** Maximum cached deltas, which is at most 16 MiB. The oldest is evicted first. */
 const DELTAS_CACHED_MAX = 1_024

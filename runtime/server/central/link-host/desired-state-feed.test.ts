@@ -1,5 +1,5 @@
 import test from 'ava'
-import { digestOfBytes } from '../../../../actors/vocabulary/canonical/digest.ts'
+import { digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
 import { ADMIN, declare } from '../../../core/leader/core.test.kit.ts'
 import { verifyCommitted } from '../../../network/links/committed-proof.ts'
 import type { DesiredStateMessage } from '../../../network/links/protocol.ts'

@@ -9,24 +9,24 @@ import {
   policyAddress,
   rolloutAddress,
   subscriptionAddress,
-} from '../../../../actors/vocabulary/addresses.ts'
-import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
-import type { Cohort } from '../../../../actors/vocabulary/cohort.ts'
-import type { Candidate, DesiredState } from '../../../../actors/vocabulary/desired-state.ts'
-import type { Generation, Revision } from '../../../../actors/vocabulary/revision.ts'
+} from '../../../../actors/domain/addresses.ts'
+import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
+import type { Cohort } from '../../../../actors/domain/cohort.ts'
+import type { Candidate, DesiredState } from '../../../../actors/domain/desired-state.ts'
+import type { Generation, Revision } from '../../../../actors/domain/revision.ts'
 import { builtInPolicies } from '../../../../policies/built-in.ts'
-import { hasSlowProcess } from '../../../../actors/vocabulary/report.ts'
+import { hasSlowProcess } from '../../../../actors/domain/report.ts'
 import { applyTimeoutMsOf } from '../../../../policies/kit/apply-timeout.ts'
 import { bakeRulesOf } from '../../../../policies/kit/bake-options.ts'
 import { POLICY_CHAIN_MAX } from '../../../../policies/resolve-policy.ts'
-import { durationMs } from '../../../../actors/vocabulary/duration.ts'
+import { durationMs } from '../../../../actors/domain/duration.ts'
 import { candidateFor, type SentCandidate } from '../../../core/leader/candidate-for.ts'
 import { isFrozenFor } from '../../../core/leader/state-queries.ts'
 import { type ActorRecord, contextOf, isDone, isInState } from '../../../core/kernel/actor-record.ts'
 import type { Position, StateView } from '../../../core/kernel/kernel-state.ts'
 import { tokenLabelsOf } from '../../../core/leader/commands/machine-rights.ts'
-import type { NodeLabels } from '../../../../actors/vocabulary/node-labels.ts'
-import { bundleFor } from '../../../../actors/vocabulary/layering.ts'
+import type { NodeLabels } from '../../../../actors/domain/node-labels.ts'
+import { bundleFor } from '../../../../actors/domain/layering.ts'
 
 /** The timeout for processes if a policy does not set it. */
 const PREPARE_TIMEOUT_DEFAULT = '30s'

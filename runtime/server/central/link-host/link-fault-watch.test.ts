@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from 'ava'
-import { nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { nodeAddress } from '../../../../actors/domain/addresses.ts'
 import { ADMIN, declare, TestCore } from '../../../core/leader/core.test.kit.ts'
 import { LINK_FAULT_ALERT_MS, linkFaults } from '../../../monitoring/health/link-faults.ts'
 import type { LinkMembership } from '../membership/link-membership.ts'

@@ -1,5 +1,5 @@
 import type { LinkFault, LivenessState } from '../../../../actors/node/statechart.ts'
-import { nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { nodeAddress } from '../../../../actors/domain/addresses.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'

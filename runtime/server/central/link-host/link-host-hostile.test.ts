@@ -1,5 +1,5 @@
 import test from 'ava'
-import { digestOfBytes } from '../../../../actors/vocabulary/canonical/digest.ts'
+import { digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
 import { declare } from '../../../core/leader/core.test.kit.ts'
 import { createPinoLogger } from '../../../lib/ports/node/pino-logger.ts'
 import {

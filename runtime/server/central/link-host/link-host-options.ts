@@ -1,5 +1,5 @@
 import type { HeartbeatSink } from '../../../monitoring/health/health-fleet.ts'
-import type { OnMeasured } from '../../../monitoring/checks/measured-store.ts'
+import type { OnMeasured } from '../../../monitoring/checks/measurement-store.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import type { KeyPair, LinkTransport } from '../../../network/links/link.ts'
 import { LongMessages } from '../../../network/links/long-messages.ts'
@@ -10,7 +10,7 @@ import type { Logger } from '../../../lib/ports/logger.ts'
 import type { Random } from '../../../lib/ports/random.ts'
 import type { Seals } from '../../../lib/sealing/seals.ts'
 import type { LinkMembership } from '../membership/link-membership.ts'
-import type { HistoryGuard } from './survey.ts'
+import type { HistoryGuard } from './revision-survey.ts'
 
 export interface AppsListener {
   onMessage(node: string, message: AppsMessage): void

@@ -1,6 +1,6 @@
 import test from 'ava'
-import { subscriptionAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { type Digest, digestOfBytes } from '../../../../actors/vocabulary/canonical/digest.ts'
+import { subscriptionAddress } from '../../../../actors/domain/addresses.ts'
+import { type Digest, digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
 import { ADMIN, declare, TestCore } from '../../../core/leader/core.test.kit.ts'
 import { MemoryJournal } from '../../../journal/memory-journal.ts'
 import { LINK_CHUNK_BYTES, type LinkTransport } from '../../../network/links/link.ts'

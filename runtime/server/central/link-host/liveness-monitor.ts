@@ -1,5 +1,5 @@
 import type { LivenessState } from '../../../../actors/node/statechart.ts'
-import { nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { nodeAddress } from '../../../../actors/domain/addresses.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import { contextOf, isDone, stateValueOf } from '../../../core/kernel/actor-record.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'

@@ -1,6 +1,6 @@
 import test from 'ava'
 import fc from 'fast-check'
-import { nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { nodeAddress } from '../../../../actors/domain/addresses.ts'
 import type { Leader, RecordedInput } from '../../../core/leader/leader.ts'
 import type { ActorRecord } from '../../../core/kernel/actor-record.ts'
 import type { Input } from '../../../core/kernel/input.ts'

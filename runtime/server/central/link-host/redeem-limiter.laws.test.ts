@@ -1,6 +1,6 @@
 import test from 'ava'
 import fc from 'fast-check'
-import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'
 import {
   REDEEM_FAILURE_REFILL_MS,

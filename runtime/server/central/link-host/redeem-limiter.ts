@@ -1,4 +1,4 @@
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import {
   ADDRESSES_REMEMBERED_MAX,
@@ -6,7 +6,7 @@ import {
   REDEEM_FAILURES_PER_ADDRESS_MAX,
   REDEEMS_AT_ONCE_PER_ADDRESS_MAX,
 } from './link-host-options.ts'
-import { setNewest } from '../../../lib/ports/bounded-map.ts'
+import { setNewest } from '../../../lib/collections/bounded-map.ts'
 
 /** The failure allowance and the running and queued redemptions of one address. */
 interface Attempts {

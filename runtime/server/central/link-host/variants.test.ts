@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from 'ava'
-import { bundleFor } from '../../../../actors/vocabulary/layering.ts'
+import { bundleFor } from '../../../../actors/domain/layering.ts'
 import { manifests } from '../../../../simulations/kit/central.test.kit.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 import { verifyCommitted } from '../../../network/links/committed-proof.ts'

@@ -1,5 +1,5 @@
-import { kindOf, pathAfterKind } from '../../../../actors/vocabulary/address.ts'
-import { KEYRING, nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { kindOf, pathAfterKind } from '../../../../actors/domain/address.ts'
+import { KEYRING, nodeAddress } from '../../../../actors/domain/addresses.ts'
 import type { FoldedRecord, Leader } from '../../../core/leader/leader.ts'
 import type { MemberEvent } from '../../../network/gossip/core/step.ts'
 import { isLive, type MemberRecord } from '../../../network/gossip/core/member-record.ts'

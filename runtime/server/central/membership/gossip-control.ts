@@ -1,4 +1,4 @@
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Control } from '../../../core/contract/control.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import type { GossipMemberView, GossipView } from '../../../core/contract/fleet-views.ts'

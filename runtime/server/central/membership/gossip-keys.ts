@@ -1,13 +1,13 @@
 import { hkdfSync } from 'node:crypto'
 import type { KeyringPhase } from '../../../../actors/keyring/statechart.ts'
-import { KEYRING } from '../../../../actors/vocabulary/addresses.ts'
+import { KEYRING } from '../../../../actors/domain/addresses.ts'
 import { contextOf, stateValueOf } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { MemberId } from '../../../network/gossip/core/messages.ts'
 import { type IssuedKeys, sealKeyEnvelope } from '../../../network/links/key-envelope.ts'
 import { LINK_ENVELOPES_MAX } from '../../../network/links/message-bounds.ts'
 import type { KeyEnvelope, EnvelopeDelivery } from '../../../network/links/protocol.ts'
-import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
+import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
 
 /** The journaled stage of key rotation, which determines the keys that all members should hold. */
 export interface KeyStage {

@@ -1,7 +1,7 @@
 import test from 'ava'
 import fc from 'fast-check'
 import { syncKeyring } from '../../../../agent/membership/gossip-host.ts'
-import { digestOfBytes } from '../../../../actors/vocabulary/canonical/digest.ts'
+import { digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
 import { ADMIN, declare, TestCore } from '../../../core/leader/core.test.kit.ts'
 import { createKeyring, type Keyring, peerKeysOf } from '../../../network/gossip/wire/keyring.ts'
 import { memberIdOf } from '../../../network/gossip/wire/member-identity.ts'

@@ -1,8 +1,8 @@
 // A backup as one stream: the SQLite file of the backup, followed by its keys as JSON (ADR 44).
 import { createHash, type Hash } from 'node:crypto'
 import { type FileHandle, open } from 'node:fs/promises'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import { isMap } from '../../../../actors/vocabulary/is-map.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
+import { isMap } from '../../../../actors/domain/is-map.ts'
 
 /** Key files by name, each in base64. */
 export type BackupKeys = Readonly<Record<string, string>>

@@ -1,5 +1,5 @@
 import { JOB_KINDS } from '../../../../actors/job/context.ts'
-import { rolloutAddress, subscriptionAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { rolloutAddress, subscriptionAddress } from '../../../../actors/domain/addresses.ts'
 import { type Metrics, totalCounter } from '../../api/metrics/create-metrics.ts'
 import type { Appended, FoldedRecord, Leader } from '../../../core/leader/leader.ts'
 import { freezeOf } from '../../../core/leader/state-queries.ts'
@@ -17,8 +17,8 @@ import type { ClusterGossip } from '../membership/cluster-gossip.ts'
 import { countMembers } from '../membership/gossip-control.ts'
 import { keyStageOf } from '../membership/gossip-keys.ts'
 import type { ServerRegistry } from '../module.ts'
-import { tally } from '../../../lib/ports/tally.ts'
-import type { Address } from '../../../../actors/vocabulary/address.ts'
+import { tally } from '../../../lib/collections/tally.ts'
+import type { Address } from '../../../../actors/domain/address.ts'
 
 /** High-water marks. A rollout's counts fall and rise again when a process restarts. */
 interface Counted {

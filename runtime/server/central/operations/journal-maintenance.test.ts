@@ -1,6 +1,6 @@
 import test from 'ava'
-import { decodeCanonical } from '../../../../actors/vocabulary/canonical/decode-cbor.ts'
-import { type Digest, isDigest } from '../../../../actors/vocabulary/canonical/digest.ts'
+import { decodeCanonical } from '../../../../actors/domain/canonical/decode-cbor.ts'
+import { type Digest, isDigest } from '../../../../actors/domain/canonical/digest.ts'
 import { ADMIN, declare, SYSTEM, TestCore } from '../../../core/leader/core.test.kit.ts'
 import { openKernel } from '../../../core/leader/open-kernel.ts'
 import { compactJournal } from '../../../journal/compact.ts'

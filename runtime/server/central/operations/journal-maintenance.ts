@@ -1,7 +1,7 @@
 import { cutSeqFor, type History, sweepBlobs } from '../../../journal/retention.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
-import { digestOfBytes } from '../../../../actors/vocabulary/canonical/digest.ts'
+import { digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import type { Journal } from '../../../journal/journal.ts'
 import type { KernelState } from '../../../core/kernel/kernel-state.ts'

@@ -1,6 +1,6 @@
 import { chmodSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { isoTime } from '../../../lib/ports/iso-time.ts'
+import { isoTime } from '../../../lib/text/iso-time.ts'
 
 /**
  * File in the data directory with the start time of the last successful backup, as one ISO 8601 line. It is only

@@ -1,6 +1,6 @@
 import type { JobOutcome } from '../../../../actors/job/context.ts'
-import { configSetAddress } from '../../../../actors/vocabulary/address.ts'
-import { groupAddress, jobAddress, requestAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { configSetAddress } from '../../../../actors/domain/address.ts'
+import { groupAddress, jobAddress, requestAddress } from '../../../../actors/domain/addresses.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import { contextOf } from '../../../core/kernel/actor-record.ts'
 import type { Output } from '../../../core/kernel/input.ts'

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { TestCore } from '../../../core/leader/core.test.kit.ts'
 import { createMetrics } from '../../api/metrics/create-metrics.ts'
 import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'

@@ -1,4 +1,4 @@
-import { type KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { type KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Metrics } from '../../api/metrics/create-metrics.ts'
 import type { Appended, Leader } from '../../../core/leader/leader.ts'
 import type { CancelTimer, Clock } from '../../../lib/ports/clock.ts'

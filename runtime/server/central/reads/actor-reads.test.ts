@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from 'ava'
-import { groupAddress, nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { groupAddress, nodeAddress } from '../../../../actors/domain/addresses.ts'
 import { declare, TestCore } from '../../../core/leader/core.test.kit.ts'
 import type { ActorFilter } from '../../../core/contract/reads.ts'
 import type { EventView, PageRequest } from '../../../core/contract/views.ts'

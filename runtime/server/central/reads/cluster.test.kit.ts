@@ -1,5 +1,5 @@
 import type { JobInput } from '../../../../actors/job/context.ts'
-import { configSetAddress } from '../../../../actors/vocabulary/address.ts'
+import { configSetAddress } from '../../../../actors/domain/address.ts'
 import {
   CLUSTER,
   groupAddress,
@@ -7,15 +7,15 @@ import {
   lockAddress,
   nodeAddress,
   policyAddress,
-} from '../../../../actors/vocabulary/addresses.ts'
-import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
-import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
-import { encodeCanonical } from '../../../../actors/vocabulary/canonical/encode-canonical.ts'
-import type { GroupPlan } from '../../../../actors/vocabulary/group-plan.ts'
-import { type EventOf, type Instruction, spawn, send } from '../../../../actors/vocabulary/instruction.ts'
-import type { Pins } from '../../../../actors/vocabulary/revision.ts'
+} from '../../../../actors/domain/addresses.ts'
+import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
+import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
+import { encodeCanonical } from '../../../../actors/domain/canonical/encode-canonical.ts'
+import type { GroupPlan } from '../../../../actors/domain/group-plan.ts'
+import { type EventOf, type Instruction, spawn, send } from '../../../../actors/domain/instruction.ts'
+import type { Pins } from '../../../../actors/domain/revision.ts'
 import type { ConfigSetContext } from '../../../../actors/configset/statechart.ts'
-import type { GroupReport, ProgressPhase } from '../../../../actors/vocabulary/report.ts'
+import type { GroupReport, ProgressPhase } from '../../../../actors/domain/report.ts'
 import { resolvePolicy } from '../../../../policies/resolve-policy.ts'
 import type { Blob } from '../../../journal/journal.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'

@@ -1,6 +1,6 @@
-import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
-import type { Digest } from '../../../../actors/vocabulary/canonical/digest.ts'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
+import type { Digest } from '../../../../actors/domain/canonical/digest.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import { decodeEntries } from '../../../core/manifest/canonical-entries.ts'
 

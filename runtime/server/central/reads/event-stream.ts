@@ -1,5 +1,5 @@
-import { parseDuration } from '../../../../actors/vocabulary/duration.ts'
-import { isKonorError, KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { parseDuration } from '../../../../actors/domain/duration.ts'
+import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Control } from '../../../core/contract/control.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import type { EventView, ResetView } from '../../../core/contract/views.ts'

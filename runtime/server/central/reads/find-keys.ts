@@ -1,4 +1,4 @@
-import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
 import type { FoundKeys, FoundView } from '../../../core/contract/overview-views.ts'
 import { contextOf } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'

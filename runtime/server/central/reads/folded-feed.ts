@@ -1,7 +1,7 @@
 import type { FoldedRecord, Leader } from '../../../core/leader/leader.ts'
 import type { EventView } from '../../../core/contract/views.ts'
 import type { Output } from '../../../core/kernel/input.ts'
-import { isoTime } from '../../../lib/ports/iso-time.ts'
+import { isoTime } from '../../../lib/text/iso-time.ts'
 import { outputIdText } from './record-index.ts'
 
 /** Receives every folded record and its public events. */

@@ -1,6 +1,6 @@
 import test from 'ava'
-import { subscriptionAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { send } from '../../../../actors/vocabulary/instruction.ts'
+import { subscriptionAddress } from '../../../../actors/domain/addresses.ts'
+import { send } from '../../../../actors/domain/instruction.ts'
 import { ADMIN, declare, TestCore } from '../../../core/leader/core.test.kit.ts'
 import { readsOf, writesOf } from '../writes/writes.test.kit.ts'
 import { TestCluster } from './cluster.test.kit.ts'

@@ -3,9 +3,9 @@ import {
   type GroupContext,
   type GroupRevision,
 } from '../../../../actors/group/context.ts'
-import { isWaitingToStart } from '../../../core/kinds/group/spread.ts'
+import { isWaitingToStart } from '../../../core/kinds/group/revision-progress.ts'
 import type { SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
-import type { Revision } from '../../../../actors/vocabulary/revision.ts'
+import type { Revision } from '../../../../actors/domain/revision.ts'
 import { jobDeliveringHead, heldPaths } from '../../../core/leader/baseline.ts'
 import type { GroupView, HeldView, RevisionView, RolledBackView } from '../../../core/contract/views.ts'
 import {
@@ -16,18 +16,18 @@ import {
   isInState,
 } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
-import { jobAddress, rolloutAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { isoTime } from '../../../lib/ports/iso-time.ts'
-import { frozenGroup } from './waits-for.ts'
+import { jobAddress, rolloutAddress } from '../../../../actors/domain/addresses.ts'
+import { isoTime } from '../../../lib/text/iso-time.ts'
+import { frozenGroup } from './explain-rollout-wait.ts'
 import { processViews, programsAt } from './node-view.ts'
 import { revisionCause, rolloutView, type TimeReference } from './rollout-view.ts'
 import { stateText } from './lookup.ts'
 import { ownerField } from '../../../core/governance/access.ts'
-import { specOfLayers } from '../../../../actors/vocabulary/layering.ts'
+import { specOfLayers } from '../../../../actors/domain/layering.ts'
 import { specDigestOf } from '../../../core/leader/declared-spec.ts'
 import { waitView } from './wait-view.ts'
-import { FOLD_VERSION } from '../../../../actors/vocabulary/fold-version.ts'
-import { storedText } from '../../../../actors/vocabulary/stored-text.ts'
+import { FOLD_VERSION } from '../../../../actors/domain/fold-version.ts'
+import { storedText } from '../../../../actors/domain/stored-text.ts'
 import { causeField } from '../../../core/contract/cause.ts'
 import { rejectionCode } from '../../../core/leader/parse-cause.ts'
 

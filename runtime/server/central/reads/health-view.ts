@@ -1,5 +1,5 @@
 import { contextAt } from '../../../core/kernel/actor-record.ts'
-import { CLUSTER } from '../../../../actors/vocabulary/addresses.ts'
+import { CLUSTER } from '../../../../actors/domain/addresses.ts'
 import type { HealthView } from '../../../core/contract/fleet-views.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import { recoveryModeMessage } from '../../../core/leader/own-history.ts'

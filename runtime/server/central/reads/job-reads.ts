@@ -1,5 +1,5 @@
 import type { JobContext } from '../../../../actors/job/context.ts'
-import { jobAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { jobAddress } from '../../../../actors/domain/addresses.ts'
 import type { Control } from '../../../core/contract/control.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
 import type { JobView } from '../../../core/contract/views.ts'

@@ -5,8 +5,8 @@ import {
   groupAddress,
   policyAddress,
   deploymentStateAddress,
-} from '../../../../actors/vocabulary/addresses.ts'
-import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+} from '../../../../actors/domain/addresses.ts'
+import { isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Journal } from '../../../journal/journal.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { Output } from '../../../core/kernel/input.ts'
@@ -23,7 +23,7 @@ import {
   configSetAddress,
   kindOf,
   pathAfterKind,
-} from '../../../../actors/vocabulary/address.ts'
+} from '../../../../actors/domain/address.ts'
 
 /** Maximum changes named in a summary. The rest are counted. */
 const CHANGES_NAMED_MAX = 3

@@ -5,7 +5,7 @@ import {
   jobAddress,
   policyRunAddress,
   rolloutAddress,
-} from '../../../../actors/vocabulary/addresses.ts'
+} from '../../../../actors/domain/addresses.ts'
 import type { GroupOutcome, JobState, JobView, StepView } from '../../../core/contract/views.ts'
 import { awaitsUser } from '../../../core/leader/awaits-user.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
@@ -17,11 +17,11 @@ import {
   isInState,
 } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
-import { isoTime } from '../../../lib/ports/iso-time.ts'
+import { isoTime } from '../../../lib/text/iso-time.ts'
 import { stateText } from './lookup.ts'
 import { lockHolderOf, queueWait } from './queue-wait.ts'
 import { indexText } from './record-index.ts'
-import { frozenJob, explainRolloutWait } from './waits-for.ts'
+import { frozenJob, explainRolloutWait } from './explain-rollout-wait.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
 import type { ModuleStep } from '../../../core/leader/module.ts'
 import { holderBefore, waitReason, waitRecordOf } from './wait-view.ts'

@@ -1,6 +1,6 @@
 import type { GroupContext, GroupRevision } from '../../../../actors/group/context.ts'
-import { groupAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { variantsOf } from '../../../../actors/vocabulary/layering.ts'
+import { groupAddress } from '../../../../actors/domain/addresses.ts'
+import { variantsOf } from '../../../../actors/domain/layering.ts'
 import type { FlagsView, FlagUse } from '../../../core/contract/views.ts'
 import { contextOf, isDone } from '../../../core/kernel/actor-record.ts'
 import { pathsOf } from '../../../core/leader/state-queries.ts'

@@ -1,4 +1,4 @@
-import { nodeAddress, subscriptionAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { nodeAddress, subscriptionAddress } from '../../../../actors/domain/addresses.ts'
 import type { NodeContext } from '../../../../actors/node/statechart.ts'
 import type { NodeMapPart, NodeMapQuery, NodeMapView } from '../../../core/contract/timeline-views.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'
 import { OPTIONAL_READ_WAIT_MS, OptionalReads } from './optional-reads.ts'
 

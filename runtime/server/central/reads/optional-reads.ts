@@ -1,4 +1,4 @@
-import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 
 /** How long a response waits for a detail that it can do without. */

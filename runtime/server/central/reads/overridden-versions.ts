@@ -1,5 +1,5 @@
-import { includesVersion } from '../../../../actors/vocabulary/revision.ts'
-import { variantsOf } from '../../../../actors/vocabulary/layering.ts'
+import { includesVersion } from '../../../../actors/domain/revision.ts'
+import { variantsOf } from '../../../../actors/domain/layering.ts'
 import type { GroupOutcome, HistoryView } from '../../../core/contract/views.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 import type { Entries } from '../../../core/manifest/manifest-document.ts'

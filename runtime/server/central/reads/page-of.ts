@@ -1,4 +1,4 @@
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Page, PageRequest } from '../../../core/contract/views.ts'
 
 const CURSOR_CHARS_MAX = 2_048

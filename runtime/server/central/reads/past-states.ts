@@ -1,10 +1,10 @@
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import type { Kernel } from '../../../core/kernel/kernel.ts'
 import { type AfterRecord, Replay, type ReplayedJournal } from '../../../core/replay/replay.ts'
 import { openReplay, refuseBeyondHead } from '../../../core/replay/open-replay.ts'
 import type { Registry } from '../../../core/leader/module.ts'
-import { setNewest } from '../../../lib/ports/bounded-map.ts'
+import { setNewest } from '../../../lib/collections/bounded-map.ts'
 
 /** Maximum cached states. They share unchanged data. */
 export const PAST_STATES_MAX = 16

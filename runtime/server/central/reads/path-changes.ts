@@ -1,5 +1,5 @@
 import type { ConfigSetContext, VersionEntry } from '../../../../actors/configset/statechart.ts'
-import { jobAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { jobAddress } from '../../../../actors/domain/addresses.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
 import type { EntryDiff, GroupOutcome, HistoryView } from '../../../core/contract/views.ts'
 import type { Entries } from '../../../core/manifest/manifest-document.ts'

@@ -4,13 +4,13 @@ import {
   jobAddress,
   lockAddress,
   policyRunAddress,
-} from '../../../../actors/vocabulary/addresses.ts'
+} from '../../../../actors/domain/addresses.ts'
 import type { JobBlocker } from '../../../core/contract/views.ts'
 import { awaitsUser } from '../../../core/leader/awaits-user.ts'
 import { type ActorRecord, contextAt, contextOf, isInState } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { stateText } from './lookup.ts'
-import { frozenJob } from './waits-for.ts'
+import { frozenJob } from './explain-rollout-wait.ts'
 import { waitReason } from './wait-view.ts'
 import type { Cause } from '../../../core/contract/cause.ts'
 

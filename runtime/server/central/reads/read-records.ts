@@ -1,4 +1,4 @@
-import { isKonorError, KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
 import type {
   MomentView,
@@ -9,12 +9,12 @@ import type {
 } from '../../../core/contract/record-views.ts'
 import type { Journal, JournalRecord } from '../../../journal/journal.ts'
 import { decodeInputs, decodeOutputs, decodeBatch } from '../../../core/kernel/record-codec.ts'
-import { isoTime } from '../../../lib/ports/iso-time.ts'
+import { isoTime } from '../../../lib/text/iso-time.ts'
 import type { SentMessage } from '../../../core/kernel/fold.ts'
 import { AUDIT_OUTPUT } from './folded-feed.ts'
 import { notFound } from './lookup.ts'
 import type { PastStates } from './past-states.ts'
-import { type Address, kindOf } from '../../../../actors/vocabulary/address.ts'
+import { type Address, kindOf } from '../../../../actors/domain/address.ts'
 import type { ActorRecord } from '../../../core/kernel/actor-record.ts'
 import type { Input } from '../../../core/kernel/input.ts'
 import type { Kernel } from '../../../core/kernel/kernel.ts'

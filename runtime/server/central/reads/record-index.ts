@@ -1,4 +1,4 @@
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 
 /** A journal position, as in the `Konor-Index` header. */
 export interface RecordIndex {

@@ -1,6 +1,6 @@
 import test, { type ExecutionContext } from 'ava'
 import type { RolloutTimelineView } from '../../../core/contract/timeline-views.ts'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { ADMIN } from '../../../core/leader/core.test.kit.ts'
 import { NODES, PolicyScenario } from '../../../core/leader/policies.test.kit.ts'
 import type { Journal } from '../../../journal/journal.ts'

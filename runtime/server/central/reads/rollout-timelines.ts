@@ -1,6 +1,6 @@
 import type { GroupRevision } from '../../../../actors/group/context.ts'
-import { groupAddress, rolloutAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { groupAddress, rolloutAddress } from '../../../../actors/domain/addresses.ts'
+import { isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type {
   TimelineQuery,
   RolloutTimelineView,
@@ -11,13 +11,13 @@ import type { FoldedStep, Leader, PositionedState } from '../../../core/leader/l
 import { contextAt, contextOf, isInState, isKind } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
-import { isoTime } from '../../../lib/ports/iso-time.ts'
+import { isoTime } from '../../../lib/text/iso-time.ts'
 import type { Replay } from '../../../core/replay/replay.ts'
 import { TimelineTrace, type TracedStep, type TracedWave } from './timeline-trace.ts'
 import { groupRecord } from './group-reads.ts'
 import { notFound } from './lookup.ts'
 import { type PastStates, createReplayThrottle } from './past-states.ts'
-import { setNewest } from '../../../lib/ports/bounded-map.ts'
+import { setNewest } from '../../../lib/collections/bounded-map.ts'
 import { isUnhealthyStatus, type NodeRolloutStatus } from '../../../core/contract/node-status.ts'
 
 /** Maximum cached traces. An unfinished replay also holds a copy of the cluster state. */

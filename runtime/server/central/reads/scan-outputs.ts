@@ -1,4 +1,4 @@
-import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { HistoryRequest, Page } from '../../../core/contract/views.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import type { Journal } from '../../../journal/journal.ts'

@@ -1,4 +1,4 @@
-import { reasonExcerpt } from '../../../../actors/vocabulary/reason-excerpt.ts'
+import { reasonExcerpt } from '../../../../actors/domain/reason-excerpt.ts'
 import type { RolloutContext } from '../../../../actors/rollout/context.ts'
 import {
   CLUSTER,
@@ -6,8 +6,8 @@ import {
   jobAddress,
   policyRunAddress,
   rolloutAddress,
-} from '../../../../actors/vocabulary/addresses.ts'
-import { isOffered, type WaveSize } from '../../../../actors/vocabulary/cohort.ts'
+} from '../../../../actors/domain/addresses.ts'
+import { isOffered, type WaveSize } from '../../../../actors/domain/cohort.ts'
 import type { TimelineCheck, TimelineDecision, TimelinePhase } from '../../../core/contract/timeline-views.ts'
 import { awaitsUser } from '../../../core/leader/awaits-user.ts'
 import { freezeOf } from '../../../core/leader/state-queries.ts'
@@ -23,7 +23,7 @@ import {
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { decodeInputs, decodeOutputs } from '../../../core/kernel/record-codec.ts'
 import { type NodeRolloutStatus, nodeStatusOf } from '../../../core/contract/node-status.ts'
-import { isoTime } from '../../../lib/ports/iso-time.ts'
+import { isoTime } from '../../../lib/text/iso-time.ts'
 import { AUDIT_OUTPUT } from './folded-feed.ts'
 import { statusFacts } from './group-reads.ts'
 import { stateText } from './lookup.ts'

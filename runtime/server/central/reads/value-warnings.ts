@@ -2,10 +2,10 @@ import { type SchemaAt, schemaFor } from '../../../core/governance/schemas.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { Evaluator, Task, TaskKind, TaskOutput } from '../../../core/manifest/evaluation.ts'
 import type { Entries } from '../../../core/manifest/manifest-document.ts'
-import { hasAnnotations } from '../../../core/manifest/schema-notes.ts'
+import { hasAnnotations } from '../../../core/manifest/schema-annotations.ts'
 import { entryOf } from '../../../core/manifest/value-schema.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
-import { configSetAddress } from '../../../../actors/vocabulary/address.ts'
+import { configSetAddress } from '../../../../actors/domain/address.ts'
 import {
   completingGroups,
   completedEntriesByVariant,

@@ -1,4 +1,4 @@
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import type { FoldedRecord, Leader } from '../../../core/leader/leader.ts'
 import type { FoldedFeed } from './folded-feed.ts'

@@ -1,7 +1,7 @@
 import type { RolloutContext } from '../../../../actors/rollout/context.ts'
 import type { SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
-import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
-import { phaseFor } from '../../../../actors/vocabulary/counts.ts'
+import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
+import { phaseFor } from '../../../../actors/domain/counts.ts'
 import { type ActorRecord, contextOf, isDone, isInState } from '../../../core/kernel/actor-record.ts'
 import { reportedBy, type SpanEvent, type SpanSink } from '../../../lib/tracing/tracer.ts'
 

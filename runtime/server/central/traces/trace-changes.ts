@@ -1,5 +1,5 @@
-import type { Address } from '../../../../actors/vocabulary/address.ts'
-import { jobAddress, rolloutAddress } from '../../../../actors/vocabulary/addresses.ts'
+import type { Address } from '../../../../actors/domain/address.ts'
+import { jobAddress, rolloutAddress } from '../../../../actors/domain/addresses.ts'
 import type { FoldedRecord, Leader } from '../../../core/leader/leader.ts'
 import { type ActorRecord, contextOf, isDone } from '../../../core/kernel/actor-record.ts'
 import type { Output } from '../../../core/kernel/input.ts'

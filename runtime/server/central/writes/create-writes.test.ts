@@ -1,6 +1,6 @@
 import test from 'ava'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
-import { digestOf } from '../../../../actors/vocabulary/canonical/digest.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
+import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import { ADMIN, declare, TestCore } from '../../../core/leader/core.test.kit.ts'
 import { prepareApply } from '../../../core/leader/prepare-apply.ts'

@@ -2,14 +2,14 @@ import type { ControlWrites, ModuleWrites } from '../../../core/contract/writes.
 import { declarationWrites } from './declaration-writes.ts'
 import { keyWrites } from './key-writes.ts'
 import { nodeWrites } from './node-writes.ts'
-import { userWrites } from './person-writes.ts'
+import { userWrites } from './user-writes.ts'
 import { requestWrites } from './request-writes.ts'
 import { rolloutWrites } from './rollout-writes.ts'
 import { sealWrites } from './seal-writes.ts'
 import { tokenWrites } from './token-writes.ts'
 import { type WritesContext, submitPlain } from './writes-context.ts'
 import { idempotencyOf } from '../../../core/leader/input-of.ts'
-import { mergeControlParts } from '../merge-parts.ts'
+import { mergeControlParts } from '../merge-control-parts.ts'
 import { promotionWrites } from './promotion-writes.ts'
 
 /** Implements the write side of `Control`. Each method submits one input and resolves when its record is durable. */

@@ -1,6 +1,6 @@
-import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
-import { groupAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { variantsOf } from '../../../../actors/vocabulary/layering.ts'
+import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
+import { groupAddress } from '../../../../actors/domain/addresses.ts'
+import { variantsOf } from '../../../../actors/domain/layering.ts'
 import type { Reader } from '../../../core/governance/vocabulary.ts'
 import { valueIn } from '../../../core/leader/committed-values.ts'
 import { changedKeys } from '../../../core/manifest/edit-entries.ts'
@@ -10,7 +10,7 @@ import { isMergeable, type Layer, layerEntries, sameValue } from '../../../core/
 import { layersFor } from '../../../core/planner/resolve-variants.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import type { Seals } from '../../../lib/sealing/seals.ts'
-import { formatNames } from './named.ts'
+import { formatNames } from './format-names.ts'
 import { whereField } from '../reads/revision-layers.ts'
 
 const WARNINGS_MAX = 20

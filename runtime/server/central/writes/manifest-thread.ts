@@ -1,5 +1,5 @@
 import { parentPort, workerData } from 'node:worker_threads'
-import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { canonicalForm } from '../../../core/manifest/canonical-entries.ts'
 import { parseManifests } from '../../../core/manifest/parse-manifests.ts'
 import type { ThreadResult, ThreadRequest } from './read-in-thread.ts'

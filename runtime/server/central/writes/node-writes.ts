@@ -1,5 +1,5 @@
-import { nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { nodeAddress } from '../../../../actors/domain/addresses.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import { parseLinkAddress } from '../../../network/links/link.ts'
 import { contextOf, isDone, stateValueOf } from '../../../core/kernel/actor-record.ts'

@@ -1,7 +1,7 @@
-import { addressNamed } from '../../../../actors/vocabulary/address.ts'
-import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
-import { decodeCanonical } from '../../../../actors/vocabulary/canonical/decode-cbor.ts'
-import { type Digest, digestOfBytes } from '../../../../actors/vocabulary/canonical/digest.ts'
+import { addressNamed } from '../../../../actors/domain/address.ts'
+import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
+import { decodeCanonical } from '../../../../actors/domain/canonical/decode-cbor.ts'
+import { type Digest, digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
 import type { DiffView, DryRunView } from '../../../core/contract/views.ts'
 import { NeededBlobs } from '../../../core/leader/blobs.ts'
 import { compileJob } from '../../../core/leader/compile-job.ts'
@@ -19,7 +19,7 @@ import { groupNamed } from '../../../core/leader/state-queries.ts'
 import type { PreparedApply } from '../../../core/leader/prepare-apply.ts'
 import { unmatchedSelectorWarnings, movesOf } from '../../../core/leader/selection.ts'
 import { likelyMistakes } from '../../../core/governance/likely-mistakes.ts'
-import { webhooksOf } from '../../../core/governance/notify.ts'
+import { webhooksOf } from '../../../core/governance/webhooks.ts'
 import {
   type Entries,
   type ManifestDocument,
@@ -40,7 +40,7 @@ import { documentAt } from '../../../core/leader/edited-set.ts'
 import { declaredSpec, groupSpec, policySpec, sorted } from '../../../core/leader/declared-spec.ts'
 import { layerWarnings } from './layer-warnings.ts'
 import { overridingPaths } from '../../../core/planner/overriding-paths.ts'
-import { variantsOf } from '../../../../actors/vocabulary/layering.ts'
+import { variantsOf } from '../../../../actors/domain/layering.ts'
 
 /**
  * Returns what applying these documents would change, even if the apply would be rejected. Users also review invalid

@@ -1,10 +1,10 @@
 import type { Entries } from '../../../core/manifest/manifest-document.ts'
-import type { Digest } from '../../../../actors/vocabulary/canonical/digest.ts'
+import type { Digest } from '../../../../actors/domain/canonical/digest.ts'
 import type { WritesContext } from './writes-context.ts'
 import type { PromotionPlan } from '../../../core/leader/plan-promotion.ts'
 import type { EvidenceView, RunView } from '../../../core/contract/promotion-views.ts'
-import { isoTime } from '../../../lib/ports/iso-time.ts'
-import { groupAddress, nodeAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { isoTime } from '../../../lib/text/iso-time.ts'
+import { groupAddress, nodeAddress } from '../../../../actors/domain/addresses.ts'
 import { DecodedBlobs } from '../reads/decoded-blobs.ts'
 import {
   sameAt,
@@ -19,7 +19,7 @@ import { contextOf, isDone, contextAt } from '../../../core/kernel/actor-record.
 import type { Preparation } from '../../../core/leader/preparation.ts'
 import type { RequestContent } from '../../../core/contract/writes.ts'
 import { readerOf, SEES_ALL } from '../../../core/governance/reader.ts'
-import { isKonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { layerEntries, sameValue } from '../../../core/planner/resolve-bundle.ts'
 import {
   bundleFor,
@@ -28,13 +28,13 @@ import {
   variantName,
   variantsOf,
   trustedLabels,
-} from '../../../../actors/vocabulary/layering.ts'
+} from '../../../../actors/domain/layering.ts'
 import type { GroupRevision } from '../../../../actors/group/context.ts'
 import { runTimeMsAtWallTime } from '../../../../actors/group/run-time.ts'
 import type { Seals } from '../../../lib/sealing/seals.ts'
 import { declaredSet } from '../../../core/leader/documents-to-changes.ts'
 import { isFromSourceOrTarget } from '../../../core/leader/promoted-value.ts'
-import { durationMs } from '../../../../actors/vocabulary/duration.ts'
+import { durationMs } from '../../../../actors/domain/duration.ts'
 import type { Reader } from '../../../core/governance/vocabulary.ts'
 import { groupsLayering } from '../../../core/leader/state-queries.ts'
 

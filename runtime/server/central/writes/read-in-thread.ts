@@ -1,6 +1,6 @@
 import { Worker } from 'node:worker_threads'
-import type { ErrorCode } from '../../../../actors/vocabulary/errors/index.ts'
-import { type ErrorDetail, KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import type { ErrorCode } from '../../../../actors/domain/errors/index.ts'
+import { type ErrorDetail, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { type CanonicalForm, rememberForm } from '../../../core/manifest/canonical-entries.ts'
 import { refuseTooManyBytes } from '../../../core/manifest/manifest-bounds.ts'
 import type { ManifestDocument, ManifestSource } from '../../../core/manifest/manifest-document.ts'

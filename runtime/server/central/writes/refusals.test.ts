@@ -1,5 +1,5 @@
 import test from 'ava'
-import { policyAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { policyAddress } from '../../../../actors/domain/addresses.ts'
 import { TestCore } from '../../../core/leader/core.test.kit.ts'
 import { refuseInUse } from './refusals.ts'
 

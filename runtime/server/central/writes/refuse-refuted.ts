@@ -1,6 +1,6 @@
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import { setImmediate } from 'node:timers/promises'
-import { policyAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { policyAddress } from '../../../../actors/domain/addresses.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { ManifestDocument, PolicyDocument } from '../../../core/manifest/manifest-document.ts'
 import { verifiedPolicies } from '../../../core/model-checker/verified-policies.ts'

@@ -1,6 +1,6 @@
 import type { DraftProblem } from '../../../../actors/request/statechart.ts'
-import { requestAddress } from '../../../../actors/vocabulary/addresses.ts'
-import { isKonorError, KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { requestAddress } from '../../../../actors/domain/addresses.ts'
+import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import { stepBlockers } from '../../../core/leader/blockers.ts'
 import { refuseUnexplainedUrgency } from '../../../core/leader/immediate-jobs.ts'
@@ -24,7 +24,7 @@ import {
   submitPlain,
   type WritesContext,
 } from './writes-context.ts'
-import { userOf } from '../../../core/governance/person.ts'
+import { userOf } from '../../../core/governance/user.ts'
 import { plainSecrets, withPlainSecrets, withWarnings } from './warnings.ts'
 import { previewDiff, withBlobs } from './preview.ts'
 import {
@@ -34,7 +34,7 @@ import {
   requestNamed,
   compileDraft,
 } from './request-content.ts'
-import { parseAhead, type ReadSources } from './read-ahead.ts'
+import { parseAhead, type ReadSources } from './parse-ahead.ts'
 import type { Preparation, Prepared, JobRequest } from '../../../core/leader/preparation.ts'
 import { outdatedEvidenceWarnings } from './promotion-evidence.ts'
 

@@ -1,7 +1,7 @@
-import { isKonorError, KonorError } from '../../../../actors/vocabulary/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { declaredDocument, declaredSet, sealedDocuments } from '../../../core/leader/documents-to-changes.ts'
 import { isGoverned } from '../../../core/governance/access.ts'
-import { userOf } from '../../../core/governance/person.ts'
+import { userOf } from '../../../core/governance/user.ts'
 import { viewDenied } from '../../../core/governance/reader.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import { editedSet, withSealed } from '../../../core/leader/edited-set.ts'
@@ -18,7 +18,7 @@ import { withBlobs } from './preview.ts'
 import { jobRequest, submitJob, submitPlain, type WritesContext } from './writes-context.ts'
 import type { Preparation } from '../../../core/leader/preparation.ts'
 import { refuseInvalidEntries } from './refusals.ts'
-import { setNewest } from '../../../lib/ports/bounded-map.ts'
+import { setNewest } from '../../../lib/collections/bounded-map.ts'
 
 /** Maximum keys named per record. Matches the largest page of entries. */
 const KEYS_NAMED_MAX = 1_000

@@ -1,5 +1,5 @@
 import { createHmac } from 'node:crypto'
-import { encodeToken } from '../../../../actors/vocabulary/token.ts'
+import { encodeToken } from '../../../../actors/domain/token.ts'
 
 export interface TokenMintOptions {
   /** The 32-byte cluster secret. Never journaled. */

@@ -1,11 +1,11 @@
-import { groupAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { groupAddress } from '../../../../actors/domain/addresses.ts'
 import type { Reader } from '../../../core/governance/vocabulary.ts'
 import { contextOf } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { planWidthOf } from '../../../core/leader/state-queries.ts'
 import { editDistance } from '../../../core/manifest/nearest-name.ts'
 import type { GroupExplanation } from '../../../core/planner/planning.ts'
-import { formatNames } from './named.ts'
+import { formatNames } from './format-names.ts'
 
 const WARNINGS_MAX = 20
 const NAMED_MAX = 10

@@ -1,5 +1,5 @@
 import test from 'ava'
-import type { CborValue } from '../../../../actors/vocabulary/canonical/cbor-value.ts'
+import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
 import { ADMIN, declare, TestCore } from '../../../core/leader/core.test.kit.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { createReads } from '../reads/create-reads.ts'

@@ -20,10 +20,10 @@ import type {
 } from '../../../core/leader/preparation.ts'
 import type { ControlWrites } from '../../../core/contract/writes.ts'
 import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
-import { CROCKFORD, timeOfId } from '../../../../actors/vocabulary/sortable-id.ts'
+import { CROCKFORD, timeOfId } from '../../../../actors/domain/sortable-id.ts'
 import { authorizeCommand } from '../../../core/leader/commands/authorize.ts'
 import { ROLLBACK_ACTION, UNDO_ACTION } from '../../../core/leader/commands/declare-body.ts'
-import { groupAddress } from '../../../../actors/vocabulary/addresses.ts'
+import { groupAddress } from '../../../../actors/domain/addresses.ts'
 import { readerOf } from '../../../core/governance/reader.ts'
 import { keysText } from '../../../core/leader/committed-values.ts'
 

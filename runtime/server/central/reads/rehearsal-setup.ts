@@ -1,0 +1,121 @@
+import type { GroupContext } from '../../../../actors/group/context.ts'
+import { policyAddress } from '../../../../actors/domain/addresses.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
+import type { DiffView } from '../../../core/contract/views.ts'
+import { freezeOf, groupNamed } from '../../../core/leader/state-queries.ts'
+import { contextOf, isDone, isInState } from '../../../core/kernel/actor-record.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
+import {
+  type NodeShape,
+  type PolicyShape,
+  policyShape,
+  rehearsalChangeOf,
+  restrictGroupOrder,
+} from '../../../core/rehearsals/rehearsal-spec.ts'
+import type { RehearsalSetup } from '../../../core/rehearsals/rehearsals.ts'
+import { referencedPolicies } from '../../../../policies/resolve-policy.ts'
+import { livenessOf } from './lookup.ts'
+
+/**
+ * Returns the part of the cluster that a change affects, without values: the changed groups, their current policies
+ * and their journaled nodes. `diff` must be the diff of `documents`. Throws `KONOR_REHEARSAL_NOTHING` if no node is
+ * affected.
+ */
+export function rehearsalSetup(
+  view: StateView,
+  documents: readonly ManifestDocument[],
+  diff: DiffView,
+): RehearsalSetup {
+  const moved = new Set(diff.groups.flatMap(({ group, changes }) => (changes.length > 0 ? [group] : [])))
+  const contexts = view
+    .list('group')
+    .filter(record => !isDone(record))
+    .map(record => ({ context: contextOf(record), isRolling: isInState(record, 'rolling') }))
+    .filter(({ context }) => moved.has(context.name))
+  const before = (name: string): readonly string[] => groupNamed(view, name)?.after?.groups ?? []
+  const shapes = contexts.map(({ context: { name, sets, policy, after } }) => ({
+    name,
+    sets,
+    policy,
+    ...(after && { after }),
+  }))
+  const groups = restrictGroupOrder(shapes, new Set(shapes.map(({ name }) => name)), before)
+  const nodes = nodesOf(view, new Set(groups.map(({ name }) => name)))
+  if (nodes.length === 0)
+    throw new KonorError('KONOR_REHEARSAL_NOTHING', 'the manifests do not change any group that has nodes')
+  const declared = rehearsalChangeOf(documents)
+  const layered = new Set(groups.flatMap(({ sets }) => sets))
+  const changed = diff.sets.flatMap(({ path, changes }) => (changes.length > 0 ? [path] : []))
+  const redeclared = new Map(declared.groups.map(group => [group.name, group.after?.groups ?? []]))
+  const regrouped = restrictGroupOrder(
+    declared.groups.filter(({ name }) => moved.has(name)),
+    moved,
+    name => redeclared.get(name) ?? before(name),
+  )
+  // A newly layered path counts as changed, even if it was already declared.
+  const added = regrouped.flatMap(({ sets }) => sets).filter(path => !layered.has(path))
+  const paths = changed.filter(path => layered.has(path))
+  return {
+    topology: { policies: policiesOf(view, groups), groups, nodes },
+    change: {
+      policies: declared.policies,
+      groups: regrouped,
+      paths: [...new Set([...paths, ...added])],
+    },
+    notes: notesOf(view, contexts),
+  }
+}
+
+/** Returns the groups' policies and the policies that they hand over to. A referenced policy precedes its referrer. */
+function policiesOf(view: StateView, groups: readonly { readonly policy: string }[]): readonly PolicyShape[] {
+  const names = new Set(groups.map(({ policy }) => policy))
+  const shapes: PolicyShape[] = []
+  // Set iteration also visits names that are added during the loop.
+  for (const name of names) {
+    const record = view.get(policyAddress(name))
+    if (record === undefined || isDone(record)) continue
+    const shape = policyShape(contextOf(record))
+    for (const next of referencedPolicies(shape.with)) names.add(next)
+    shapes.unshift(shape)
+  }
+  return shapes
+}
+
+/** Returns the nodes that the groups count, which excludes draining and absent nodes. */
+function nodesOf(view: StateView, groups: ReadonlySet<string>): readonly NodeShape[] {
+  const processes = new Map<string, Record<string, number>>()
+  const missing = new Map<string, readonly string[]>()
+  for (const group of groups) {
+    for (const record of view.listBelow(`sub/${group}/`)) {
+      if (!isInState(record, 'following')) continue
+      const { node, processes: count, programs } = contextOf(record)
+      const known = processes.get(node) ?? {}
+      known[group] = count
+      processes.set(node, known)
+      if (programs === 'missing') missing.set(node, [...(missing.get(node) ?? []), group])
+    }
+  }
+  return view.list('node').flatMap(record => {
+    const { name, labels } = contextOf(record)
+    const own = processes.get(name)
+    if (own === undefined || isDone(record)) return []
+    const missingIn = missing.get(name)
+    const shape = { name, liveness: livenessOf(record), groups: own, ...(missingIn && { missingIn }) }
+    return [Object.keys(labels).length === 0 ? shape : { ...shape, labels }]
+  })
+}
+
+function notesOf(
+  view: StateView,
+  groups: readonly { readonly context: GroupContext; readonly isRolling: boolean }[],
+): readonly string[] {
+  return [
+    ...(freezeOf(view) !== null ? ['the cluster is frozen: an apply would wait for a thaw'] : []),
+    ...groups.flatMap(({ context: { name }, isRolling }) =>
+      isRolling
+        ? [`${name} has a rollout in progress: the rehearsal starts from its committed revision`]
+        : [],
+    ),
+  ]
+}
