@@ -142,7 +142,7 @@ testWithDocker('renames the only application despite a conflicting container nam
   commit()
   const { code, stderr } = await konta('run')
   t.is(code, FINE, stderr)
-  t.regex(stderr, new RegExp(`${after}: once more`))
+  t.regex(stderr, new RegExp(`${after}: retrying because other applications have changed`))
   t.is(containers(before), '')
   t.is((await status(after)).state, 'healthy')
   t.deepEqual(hooked('failure'), [])

@@ -365,8 +365,8 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     consequence: 'writes fail on every central except the leader',
     guarantee: 1,
     file: 'runtime/server/central/high-availability/central-roles',
-    before: 'leads: () => this.#leads()',
-    after: 'leads: () => true',
+    before: 'isLeader: () => this.#isLeader()',
+    after: 'isLeader: () => true',
     detectedBy: 'simulations/cluster/centrals',
   },
   {
