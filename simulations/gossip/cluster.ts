@@ -64,6 +64,7 @@ function createOurs(config: GossipConfig, options: ClusterOptions): Cluster {
   const participants: OurParticipant[] = []
   const numberOf = new Map(base.records.map(({ id }, number) => [id, number]))
   for (let number = 0; number < members; number++) {
+    const knownHashes = new Map<number, string | undefined>()
     world.add(wire => {
       const participant = new OurParticipant(wire, number, {
         config,
@@ -72,9 +73,15 @@ function createOurs(config: GossipConfig, options: ClusterOptions): Cluster {
         seal: simulatedSeal,
         random: random.fork(`member ${number}`),
         onEvent: (observer, event, nowMs) => {
+          if (!('member' in event)) return
+          const subject = numberOf.get(event.member.id) ?? -1
           const viewChange = VIEW_CHANGES[event.type]
-          if (viewChange === undefined || !('member' in event)) return
-          onViewChange(observer, viewChange, numberOf.get(event.member.id) ?? -1, nowMs)
+          if (viewChange !== undefined) onViewChange(observer, viewChange, subject, nowMs)
+          // New metadata can also arrive with the refutation of a suspicion, which is no `MEMBER_UPDATED`.
+          const { metaHash } = event.member
+          if (metaHash === knownHashes.get(subject)) return
+          knownHashes.set(subject, metaHash)
+          onViewChange(observer, 'updated', subject, nowMs)
         },
       })
       participants.push(participant)
@@ -91,7 +98,6 @@ const VIEW_CHANGES: Readonly<Record<string, ViewChange | undefined>> = {
   MEMBER_ALIVE: 'alive',
   MEMBER_SUSPECT: 'suspect',
   MEMBER_DEAD: 'dead',
-  MEMBER_UPDATED: 'updated',
 }
 
 function createMemberlist(config: MemberlistConfig, options: ClusterOptions): Cluster {
