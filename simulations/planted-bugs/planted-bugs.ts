@@ -370,6 +370,15 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     detectedBy: 'simulations/cluster/centrals',
   },
   {
+    name: 'a follower serves fresh reads itself',
+    consequence: 'a fresh read can miss a write that was acknowledged',
+    guarantee: 23,
+    file: 'runtime/server/api/forward-to-leader',
+    before: ' || isFresh || ',
+    after: ' || ',
+    detectedBy: 'runtime/server/api/forward-to-leader',
+  },
+  {
     name: 'a degraded upstream group stops nothing',
     consequence: 'production gets a change that failed in staging',
     guarantee: 16,

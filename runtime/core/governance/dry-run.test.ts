@@ -7,46 +7,41 @@ const EARLY_COMMIT_POLICY = `{ initial: first, states: { first: { entry: [commit
 
 /** The caller, the case, the expected error code and the manifests. */
 const REFUSED: readonly (readonly [who: string, what: string, code: string, ...lines: string[]])[] = [
+  ['root', 'a value against its schema', 'KONOR_ENGINE_INVALID', 'ConfigSet /open { entries: { limit: 0 } }'],
   [
-    'first',
-    'a value against its schema',
-    'KONOR_ENGINE_INVALID',
-    'ConfigSet /open { entries: { limit: 0 } }',
-  ],
-  [
-    'first',
+    'root',
     'a value against a schema that comes with it',
     'KONOR_ENGINE_INVALID',
     'Schema /rules { schema: { required: [owner] } }',
     'ConfigSet /open { entries: { limit: 7 } }',
   ],
-  ['first', 'a schema that is not there', 'KONOR_ENGINE_INVALID', 'Namespace /new { schema: /none }'],
+  ['root', 'a schema that is not there', 'KONOR_ENGINE_INVALID', 'Namespace /new { schema: /none }'],
   [
-    'first',
+    'root',
     'a policy that is not there',
     'KONOR_PLAN_POLICY_UNKNOWN',
     'Group new { sets: [/open], policy: none }',
   ],
   [
-    'first',
+    'root',
     'a ConfigSet that is not there',
     'KONOR_PLAN_SET_UNKNOWN',
     'Group new { sets: [/none], policy: eventual }',
   ],
   [
-    'first',
+    'root',
     'a policy that breaks a promise',
     'KONOR_POLICY_REFUTED',
     `Policy hasty { machine: ${EARLY_COMMIT_POLICY} }`,
   ],
   [
-    'first',
+    'root',
     'a spec that no kind has',
     'KONOR_MANIFEST_INVALID',
     'Group new { sets: [/open], polcy: eventual }',
   ],
   [
-    'first',
+    'root',
     'an address that nobody knows in full',
     'KONOR_ENGINE_INVALID',
     "Namespace /new { notify: [{ url: 'https://hooks.example/…' }] }",

@@ -177,7 +177,7 @@ test('a lockout applies everywhere immediately, until an admin lifts it', async 
     browsers.map(cookie => fetch(`${url}/api/v1/events`, { headers: { cookie } })),
   )
 
-  const person = encodeURIComponent(`user/${BO.email}`)
+  const person = encodeURIComponent(`person/${BO.email}`)
   t.is((await root('DELETE', `keys/${person}`)).status, 204)
   await t.notThrowsAsync(Promise.all(streams.map(stream => stream.text())), 'what was open ends')
   const isOut = async () => {
@@ -191,7 +191,7 @@ test('a lockout applies everywhere immediately, until an admin lifts it', async 
   t.is((await signIn()).status, 403)
   t.regex((await root('POST', `requests/${id}/publish`)).body.detail, /0 of 1 approvals/)
   const { items } = (await root('GET', 'keys')).body
-  t.like(items.at(-1), { id: `user/${BO.email}`, state: 'revoked', by: 'key/admin' })
+  t.like(items.at(-1), { id: `person/${BO.email}`, state: 'revoked', by: 'key/admin' })
 
   t.is((await root('POST', `keys/${person}/allow`)).status, 204)
   t.is((await bo('GET', 'whoami')).status, 200)
