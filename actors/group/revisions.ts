@@ -72,7 +72,7 @@ export function withdrawCandidate({ candidate }: GroupContext): Partial<GroupCon
 }
 
 /** Handles a rollback before the commit, or after it (a `strong` rollout that failed to apply). */
-export function dropCandidate(
+export function recordRolloutUndone(
   context: GroupContext,
   event: On<GroupEvent, 'ROLLOUT_UNDONE'>,
 ): Partial<GroupContext> {

@@ -23,7 +23,7 @@ import {
 import {
   createCandidate,
   commitCandidate,
-  dropCandidate,
+  recordRolloutUndone,
   restoreContent,
   isNodeAhead,
   highestRevisionOnNode,
@@ -109,13 +109,13 @@ export const groupStatechart = defineStatechart<GroupContext>()({
       CLAIM: { actions: 'recordNonOperatorChange' },
       REKEY: { actions: 'countRekey' },
       RETRY: { actions: 'countRetry' },
-      SHOWN: { actions: 'recordTakeoverRevision' },
+      SHOWN: { actions: 'recordRevisionShownByNode' },
       REVERT: { actions: 'rollBackJobRevision' },
       WATCH: { actions: ['addWatcher', 'notifyNewWatcher'] },
       CRASHED: { actions: 'notifyOfCrash' },
       UNWATCH: { actions: 'removeWatcher' },
       DELETE: { target: '.deleted', actions: ['notifyOfDeletion', 'cleanUpDeletedGroup'] },
-      SUB_CHANGED: { actions: ['countNodes', 'forwardNodeChange', 'notifyOfRunningChange'] },
+      SUB_CHANGED: { actions: ['countNodes', 'forwardNodeChange', 'notifyIfRunTimeChanged'] },
     },
     states: {
       steady: {
@@ -142,7 +142,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
               actions: ['countNodes', 'raiseLastRevision', 'restoreContent'],
             },
             RESUME_FOR_RETURNING_NODE,
-            { actions: ['countNodes', 'raiseLastRevision', 'forwardNodeChange', 'notifyOfRunningChange'] },
+            { actions: ['countNodes', 'raiseLastRevision', 'forwardNodeChange', 'notifyIfRunTimeChanged'] },
           ],
         },
       },
@@ -152,7 +152,12 @@ export const groupStatechart = defineStatechart<GroupContext>()({
         on: {
           ROLLOUT_COMMITTED: {
             guard: 'isForCandidate',
-            actions: ['commitCandidate', 'supersedePreviousRollout', 'announceCommitted', 'notifyOfCommit'],
+            actions: [
+              'commitCandidate',
+              'supersedePreviousRollout',
+              'announceCommitted',
+              'notifyIfCommittedNotRunning',
+            ],
           },
           ROLLOUT_SETTLED: [
             {
@@ -166,13 +171,13 @@ export const groupStatechart = defineStatechart<GroupContext>()({
             {
               guard: 'mustRestore',
               target: 'restoring',
-              actions: ['dropCandidate', 'makeJobWaitForRestore', 'restoreContent'],
+              actions: ['recordRolloutUndone', 'makeJobWaitForRestore', 'restoreContent'],
             },
             {
               guard: 'wasActivated',
               target: 'degraded',
               actions: [
-                'dropCandidate',
+                'recordRolloutUndone',
                 'setFirstRevisionFailedReason',
                 'reportRolledBack',
                 'clearCurrentJob',
@@ -182,7 +187,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
             {
               target: 'steady',
               actions: [
-                'dropCandidate',
+                'recordRolloutUndone',
                 'reportRolledBack',
                 'clearCurrentJob',
                 'clearWaitingJobs',
@@ -207,7 +212,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
               guard: 'isNodeAhead',
               actions: ['countNodes', 'raiseLastRevision', 'forwardNodeChange', 'undoRolloutForNodeAhead'],
             },
-            { actions: ['countNodes', 'forwardNodeChange', 'notifyOfRunningChange'] },
+            { actions: ['countNodes', 'forwardNodeChange', 'notifyIfRunTimeChanged'] },
           ],
         },
         states: {
@@ -251,7 +256,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
               actions: ['countNodes', 'raiseLastRevision', 'restoreContent'],
             },
             { ...RESUME_FOR_RETURNING_NODE, reenter: true },
-            { actions: ['countNodes', 'forwardNodeChange', 'notifyOfRunningChange'] },
+            { actions: ['countNodes', 'forwardNodeChange', 'notifyIfRunTimeChanged'] },
           ],
         },
       },
@@ -275,7 +280,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
               actions: ['countNodes', 'raiseLastRevision', 'restoreContent'],
             },
             RESUME_FOR_RETURNING_NODE,
-            { actions: ['countNodes', 'raiseLastRevision', 'forwardNodeChange', 'notifyOfRunningChange'] },
+            { actions: ['countNodes', 'raiseLastRevision', 'forwardNodeChange', 'notifyIfRunTimeChanged'] },
           ],
         },
       },
@@ -338,13 +343,13 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     countNodes,
     raiseLastRevision: (context, event: SubscriptionChanged) =>
       isNodeAhead(context, event) ? { lastRevision: highestRevisionOnNode(event) } : {},
-    recordTakeoverRevision: ({ lastRevision }, { highest, shown }: On<GroupEvent, 'SHOWN'>) => ({
+    recordRevisionShownByNode: ({ lastRevision }, { highest, shown }: On<GroupEvent, 'SHOWN'>) => ({
       shown,
       lastRevision: isPlausiblyAhead(lastRevision, highest) ? highest : lastRevision,
     }),
     createCandidate,
     commitCandidate,
-    dropCandidate,
+    recordRolloutUndone,
     restoreContent,
     withdrawCandidate,
     prepareRestoreOfLastRun,

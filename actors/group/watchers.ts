@@ -24,10 +24,10 @@ export const watcherInstructions = {
   notifyNewWatcher: (context: GroupContext, { watcher }: Watch): readonly Instruction[] =>
     notify(context, [watcher]),
   notifyWatchers: (context: GroupContext): readonly Instruction[] => notify(context, context.watchers),
-  notifyOfRunningChange: (context: GroupContext, { at }: Stamped): readonly Instruction[] =>
+  notifyIfRunTimeChanged: (context: GroupContext, { at }: Stamped): readonly Instruction[] =>
     context.runTime?.changedSeq === at.seq ? notify(context, context.watchers) : [],
   /** Under `strong`, no node runs a revision when it commits. */
-  notifyOfCommit: (context: GroupContext, { at }: Stamped): readonly Instruction[] =>
+  notifyIfCommittedNotRunning: (context: GroupContext, { at }: Stamped): readonly Instruction[] =>
     (at.fold ?? 0) >= SINCE.commitsStallSoaks && !isRunning(context) ? notify(context, context.watchers) : [],
   notifyOfCrash: (
     { name, watchers = [] }: GroupContext,

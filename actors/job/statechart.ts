@@ -63,14 +63,14 @@ const jobConfig = {
       target: '.following',
       actions: [
         'cancelFreezeCheck',
-        'withdrawRollouts',
+        'withdrawRolloutsAndEndWaits',
         'releaseLocks',
         'clearScopeAndProgress',
         'markSuperseded',
       ],
     },
     JOIN: { actions: 'addGroup' },
-    REPLAN: { actions: ['narrowScope', 'discardPlans'] },
+    REPLAN: { actions: ['narrowScope', 'discardPlansAndWithdrawGroups'] },
   },
   states: {
     accepted: {
@@ -114,9 +114,9 @@ const jobConfig = {
           {
             guard: 'differsFromExpectedPlan',
             target: 'failed',
-            actions: ['setPlan', 'setPlanMismatchError'],
+            actions: ['setPlanAndSharedOutcomes', 'setPlanMismatchError'],
           },
-          { target: 'admitting', actions: ['setPlan', 'redeclareConfigSets'] },
+          { target: 'admitting', actions: ['setPlanAndSharedOutcomes', 'redeclareConfigSets'] },
         ],
         COMPILE_FAILED: { target: 'failed', actions: 'setCompileError' },
         LOCK_LOST: { target: 'locking', actions: 'addLostLock' },
@@ -172,7 +172,7 @@ const jobConfig = {
               'recordGroupOutcome',
               'reportEndToDownstreamWaits',
               'rollBackOtherGroups',
-              'markCommittedGroupsPending',
+              'markGoingBackAndReopenCommitted',
             ],
           },
           // The group settled in the same record in which a sibling failed, before it received the rollback.
@@ -180,7 +180,7 @@ const jobConfig = {
           { actions: ['recordGroupOutcome', 'reportEndToDownstreamWaits', 'releaseGroupLock'] },
         ],
         JOIN: { actions: ['addGroup', 'addGroupToOrder', 'spawnWaitForNewGroup'] },
-        LOCK_LOST: { actions: ['markInterrupted', 'yieldGroupToImmediateJob'] },
+        LOCK_LOST: { actions: ['markSharedAndRemoveDueGroup', 'withdrawRolloutAndDeferWait'] },
         GROUP_WITHDRAWN: { target: '.running', actions: ['markGroupReplanning', 'replanGroup'] },
         GROUP_STALE: [
           { guard: 'mayReplanGroup', actions: ['countReplan', 'markGroupReplanning', 'replanGroup'] },
@@ -202,7 +202,7 @@ const jobConfig = {
         ],
         REPLACED: {
           guard: 'locksGroupsAfterWait',
-          actions: ['withdrawRollouts', 'markPendingGroupsAborted', 'markSuperseded'],
+          actions: ['withdrawRolloutsAndEndWaits', 'markPendingGroupsAborted', 'markSuperseded'],
         },
       },
       states: {
@@ -310,7 +310,7 @@ export const jobStatechart = defineStatechart<Context>()({
     ...supersedingUpdates,
     setFrozenReason: () => ({ reason: 'the cluster is frozen' }),
     clearReason: () => ({ reason: null }),
-    setPlan: (_, { plan, shared, at }: On<JobEvent, 'COMPILED'>) => ({
+    setPlanAndSharedOutcomes: (_, { plan, shared, at }: On<JobEvent, 'COMPILED'>) => ({
       plan: withoutGroups(plan, shared),
       planSeq: at.seq,
       supersededBy: shared[0]?.job ?? null,
@@ -344,7 +344,10 @@ export const jobStatechart = defineStatechart<Context>()({
     ) => ({
       outcomes: withOutcome(outcomes, { group, revision, outcome, reason }),
     }),
-    markCommittedGroupsPending: ({ outcomes, sharesGroups }, { group, at }: On<JobEvent, 'GROUP_ENDED'>) => ({
+    markGoingBackAndReopenCommitted: (
+      { outcomes, sharesGroups },
+      { group, at }: On<JobEvent, 'GROUP_ENDED'>,
+    ) => ({
       ...((at.fold ?? 0) < SINCE.siblingsRollBackOnce ? {} : { isGoingBack: true as const }),
       outcomes: outcomes.map(one => {
         if (one.group === group || one.outcome !== 'committed') return one
@@ -379,7 +382,7 @@ export const jobStatechart = defineStatechart<Context>()({
         reason: [failureText(outcomes, storedText(at)), ...reasons.slice(0, 5)].filter(Boolean).join('; '),
       }
     },
-    markFinished: (context, { at }: { readonly at: Stamp }) => ({
+    markFinishedAndCompact: (context, { at }: { readonly at: Stamp }) => ({
       finishedAtMs: at.wallMs,
       ...(context.scope && { scope: undefined }),
       ...compactWidePlan(context, at),
@@ -466,7 +469,7 @@ function hasNoRollout({ locks, plan }: JobContext): boolean {
 function finalActions(state: string) {
   const params = { state }
   return [
-    'markFinished',
+    'markFinishedAndCompact',
     'releaseLocks',
     { type: 'announceEnded', params },
     { type: 'reportEndToSupersededJobs', params },

@@ -55,24 +55,24 @@ export const supersedingUpdates = {
   },
   narrowScope: (_: JobContext, { scope, by }: Replan): Partial<JobContext> =>
     scope === undefined ? {} : { scope, narrowedBy: by },
-  markInterrupted: ({ due }: JobContext, { resource }: LockLost): Partial<JobContext> => ({
+  markSharedAndRemoveDueGroup: ({ due }: JobContext, { resource }: LockLost): Partial<JobContext> => ({
     sharesGroups: true,
     ...(due && { due: due.filter(group => group !== groupOfLock(resource)) }),
   }),
 }
 
 export const supersedingInstructions = {
-  withdrawRollouts: (context: JobContext, { by }: Replaced): readonly Instruction[] => [
+  withdrawRolloutsAndEndWaits: (context: JobContext, { by }: Replaced): readonly Instruction[] => [
     ...sendToWaits(context, { type: 'DISMISS' }),
     ...context.outcomes
       .filter(({ outcome }) => outcome === 'pending')
       .map(({ group }) => withdraw(context, group, supersededReason(by))),
   ],
-  discardPlans: (context: JobContext, { groups, by }: Replan): readonly Instruction[] => [
+  discardPlansAndWithdrawGroups: (context: JobContext, { groups, by }: Replan): readonly Instruction[] => [
     ...sendToWaits(context, { type: 'DISCARD_PLAN' }),
     ...groups.map(group => withdraw(context, group, supersededReason(by))),
   ],
-  yieldGroupToImmediateJob(context: JobContext, { resource, to }: LockLost): readonly Instruction[] {
+  withdrawRolloutAndDeferWait(context: JobContext, { resource, to }: LockLost): readonly Instruction[] {
     const group = groupOfLock(resource)
     return [
       withdraw(context, group, `interrupted by job ${to}`),

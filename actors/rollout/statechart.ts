@@ -56,7 +56,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
       rolling: {
         entry: ['announceStarted', 'spawnPolicyRun'],
         on: {
-          SUB_CHANGED: { actions: ['countNodes', 'requestCohortIfPending', 'sendCountsToPolicy'] },
+          SUB_CHANGED: { actions: ['recordNodeChange', 'requestCohortIfPending', 'sendCountsToPolicy'] },
           OFFER: { actions: ['startWave', 'announceWave', 'requestCohortIfPending'] },
           CHOSEN: { actions: ['setCohort', 'sendCountsToPolicy'] },
           LABELLED: {
@@ -78,7 +78,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
         description: 'The revision is committed. The policy still watches the nodes apply it.',
         entry: 'reportCommitted',
         on: {
-          SUB_CHANGED: { actions: ['countNodes', 'sendCountsToPolicy'] },
+          SUB_CHANGED: { actions: ['recordNodeChange', 'sendCountsToPolicy'] },
           ACTIVATE: { actions: 'allowActivation' },
           ROLL_BACK: { target: 'undone', actions: 'setRollbackReason' },
           UNDO: { target: 'undone', actions: ['setRollbackReason', 'stopPolicyRun'] },
@@ -88,7 +88,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
       },
       restoring: {
         always: { guard: 'allLiveNodesResponded', target: 'tracked' },
-        on: { SUB_CHANGED: { actions: 'countNodes' }, SUPERSEDED: 'superseded' },
+        on: { SUB_CHANGED: { actions: 'recordNodeChange' }, SUPERSEDED: 'superseded' },
         after: { settle: 'tracked' },
       },
       tracked: {
@@ -96,8 +96,8 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
         entry: 'reportSettled',
         on: {
           SUB_CHANGED: [
-            { guard: 'changesRejectionCount', actions: ['countNodes', 'reportRejectionCount'] },
-            { actions: 'countNodes' },
+            { guard: 'changesRejectionCount', actions: ['recordNodeChange', 'reportRejectionCount'] },
+            { actions: 'recordNodeChange' },
           ],
           RECALL: { actions: 'reportRejectionCount' },
           SUPERSEDED: 'superseded',
@@ -122,7 +122,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
       (after !== null && phaseFor(after, wanted) === 'rejected'),
   },
   updates: {
-    countNodes: (context, event: SubscriptionChanged) => ({
+    recordNodeChange: (context, event: SubscriptionChanged) => ({
       counts: recount(context.counts, context, event.before, event.after),
       ...(context.programs === undefined
         ? {}
