@@ -16,7 +16,7 @@ import { groupRoute } from '../client/routes.ts'
 const ACTIONS: Readonly<Record<RolloutAction, string>> = {
   pause: 'pause a rollout, so that no more nodes get the candidate',
   resume: 'resume a paused rollout',
-  promote: 'advance a rollout that waits for approval, or skip the rest of a bake',
+  promote: 'advance a rollout that waits for a promotion, a bake or a window',
   abort: 'abort a rollout and roll back to the committed revision',
   retry: 'retry a revision that was rejected, quarantined or held',
 }
