@@ -26,7 +26,7 @@ export type GroupInput =
   | { readonly type: 'LINK_UP' }
   | { readonly type: 'LINK_DOWN' }
   /**
-   * The generation's verified bytes are in memory and durable. With `isCarried`, they become durable with the next
+   * The generation's verified bytes are in memory and durable. With `isInlined`, they become durable with the next
    * record.
    */
   | { readonly type: 'OBTAINED'; readonly digest: Digest; readonly isInlined?: boolean }

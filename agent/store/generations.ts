@@ -72,7 +72,7 @@ export class Generations implements GenerationFiles {
     this.#inlined.delete(digest)
   }
 
-  /** Stores a bundle as a verified delta, as a file or as both. `isCarried` then shows whether it is durable. */
+  /** Stores a bundle as a verified delta, as a file or as both. `isInlined` then shows whether it is durable. */
   async putDelta(delta: BundleDelta, bytes: Uint8Array): Promise<void> {
     const { base, target, steps } = delta
     await this.list()

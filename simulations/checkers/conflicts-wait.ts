@@ -1,8 +1,8 @@
 import type { Evidence, Violation } from './evidence.ts'
 
 /**
- * Checks guarantee 9 against the journal: a group rolls out one job's change at a time. `deterministic-fold.ts` checks in each
- * state that a job proceeds only while it holds its locks.
+ * Checks guarantee 9 against the journal: a group rolls out one job's change at a time. `deterministic-fold.ts`
+ * checks in each state that a job proceeds only while it holds its locks.
  */
 export function conflictsWait({ records }: Evidence): Violation[] {
   const rolling = new Map<string, string>()

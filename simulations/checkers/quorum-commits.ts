@@ -4,8 +4,8 @@ import { reportedGroups } from './wire-history.ts'
 
 /**
  * Checks guarantee 3 against the nodes' reports. `strong` commits only after every node has staged the revision,
- * `eventual` after at least a third have applied it, and other policies after at least one has. `deterministic-fold.ts` checks
- * the full quorum, which depends on absent nodes, in each state. Also checks that a revision reported as staged
+ * `eventual` after at least a third have applied it, and other policies after at least one has. `deterministic-fold.ts`
+ * checks the full quorum, which depends on absent nodes, in each state. Also checks that a revision reported as staged
  * survives a power loss.
  */
 export function quorumCommits({ topology, records, wire }: Evidence): Violation[] {

@@ -94,10 +94,10 @@ function withoutEffect(history: ReleaseHistory, { release, job }: Accepted, grou
       if (how === 'remove' || textsIn(values[key]).includes(value)) return false
       return !sources.some(one => isInHigherLayer(one) && (group.merge !== 'deep' || one.field === field))
     })
-    .map(
-      observation =>
-        `${release.id} succeeded, but ${describeObservation(observation)} with ${key}=${JSON.stringify(observation.snapshot.values[key])}`,
-    )
+    .map(observation => {
+      const value = JSON.stringify(observation.snapshot.values[key])
+      return `${release.id} succeeded, but ${describeObservation(observation)} with ${key}=${value}`
+    })
 }
 
 /** Without `merge: deep`, a map comes from one write. Each release writes a map with one field. */

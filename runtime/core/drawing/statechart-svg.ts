@@ -50,7 +50,9 @@ function labelSvg({ labelBackgrounds, lines }: DrawnTransition): string {
 }
 
 function rectSvg({ x, y, width, height, rx }: DrawnBorder, attributes = ''): string {
-  return `<rect${attributes} x="${roundToTenth(x)}" y="${roundToTenth(y)}" width="${roundToTenth(width)}" height="${roundToTenth(height)}" rx="${rx}"/>`
+  const position = `x="${roundToTenth(x)}" y="${roundToTenth(y)}"`
+  const size = `width="${roundToTenth(width)}" height="${roundToTenth(height)}"`
+  return `<rect${attributes} ${position} ${size} rx="${rx}"/>`
 }
 
 function linesSvg(lines: readonly DrawnText[]): string {

@@ -88,7 +88,7 @@ export interface DialOptions {
   readonly handler: (link: Link) => LinkHandler
 }
 
-/** A transport for links. `dial` makes one attempt. `createReconnectingLink` reconnects with capped, jittered backoff. */
+/** A transport for links. `dial` makes one attempt. `createReconnectingLink` adds capped, jittered backoff. */
 export interface LinkTransport {
   listen(options: ListenOptions): Promise<LinkServer>
   dial(options: DialOptions): Promise<Link>

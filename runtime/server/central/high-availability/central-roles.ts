@@ -30,7 +30,8 @@ const TERM_MS_MIN = 20_000
 const PREFERRED_LEADER_MS_MIN = 2_500
 /**
  * An overloaded leader also misses probes, but its successor would inherit the load. After a timer that is `LAG_MS`
- * late, the leader therefore waits for `LAG_HOLD_MS`, and at most until the choice has lasted `PREFERRED_LEADER_MS_MAX`.
+ * late, the leader therefore waits for `LAG_HOLD_MS`, and at most until the choice has lasted
+ * `PREFERRED_LEADER_MS_MAX`.
  */
 const LAG_MS = 500
 const LAG_HOLD_MS = 10_000

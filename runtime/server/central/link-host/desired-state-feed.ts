@@ -411,5 +411,6 @@ function desiredStateKey({
 /** Changes whenever the desired state or the peer key of any node of the group may. */
 function groupStateKey(view: StateView, groupState: GroupDesiredState): string {
   const { group, isGone, isHeld } = groupState
-  return `${isGone} ${isHeld} ${peerKeyFingerprint(view, group)} ${cohortFingerprint(groupState)} ${desiredStateKey(groupState)}`
+  const peerKey = peerKeyFingerprint(view, group)
+  return `${isGone} ${isHeld} ${peerKey} ${cohortFingerprint(groupState)} ${desiredStateKey(groupState)}`
 }
