@@ -347,7 +347,8 @@ class Feed:
         if not isinstance(values, LayeredValues):
             values = in_written_order(values) if isinstance(values, dict) else FrozenDict(values)
         since = moment(state.get("since")) if state.get("stale") is True else None
-        return Snapshot(self._address.group, state["revision"], digest, activation, since is not None, values, since)
+        layers: Any = values  # `Snapshot` also accepts `LayeredValues`, which its public type omits.
+        return Snapshot(self._address.group, state["revision"], digest, activation, since is not None, layers, since)
 
     def _fetch(self, connection: Connection, activation: int, digest: str) -> Any:
         bundle = bytearray()

@@ -55,7 +55,8 @@ class Flags:
         except Exception as error:
             cause = error if isinstance(error, RuleError) else "an operator has invalid arguments"
             raise errors.ParseError(f"the targeting rule of {key} failed: {cause}") from error
-        details = core.resolve_string_value(key, "", contexts.EvaluationContext(attributes={"variant": variant}))
+        chosen: dict[str, Any] = {"variant": variant}
+        details = core.resolve_string_value(key, "", contexts.EvaluationContext(attributes=chosen))
         details.value = default if details.variant is None else definition["variants"][details.variant]
         return details
 

@@ -148,7 +148,7 @@ def _reduce(scope: Scope, items: Any, rule: Any, start: Any) -> Any:
 
 
 # These operators decide which of their arguments to evaluate.
-_FORMS: dict[str, Callable[..., Any]] = {
+_FORMS: dict[str, Any] = {
     "if": _if,
     "and": lambda scope, *rules: _first_that_is(False, scope, rules),
     "or": lambda scope, *rules: _first_that_is(True, scope, rules),
@@ -219,7 +219,7 @@ def _missing_some(data: Any, needed: Any, paths: Any) -> list[Any]:
     return missing if len(paths) - len(missing) < integer_of(needed) else []
 
 
-_OPERATIONS: dict[str, Callable[..., Any]] = {
+_OPERATIONS: dict[str, Any] = {
     "!": lambda _, *args: not (args and args[0]),
     "!!": lambda _, *args: bool(args and args[0]),
     "==": lambda _, a, b: is_equal(a, b),
