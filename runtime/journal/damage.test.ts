@@ -156,6 +156,19 @@ test('a flipped bit anywhere in the database is detected or harmless', async t =
   t.true(counts.detected > 0)
 })
 
+test("a flipped bit in a record's ID never makes the record look unwritten", async t => {
+  const original = await written(t, 'closed')
+  const bytes = await readFile(journalPaths(original.dataDir).database, 'latin1')
+  const places = [...bytes.matchAll(/record-19/g)]
+  t.true(places.length >= 2, 'the ID is in the table and in the index')
+  for (const { index } of places) {
+    const copy = join(original.dataDir, '..', `copy-${index}`)
+    await cp(original.dataDir, copy, { recursive: true })
+    await flipBit(journalPaths(copy).database, index * 8)
+    await useDamaged(t, copy, original)
+  }
+})
+
 test('a flipped bit anywhere in the write-ahead log is detected or harmless', async t => {
   const original = await written(t, 'killed')
   const usedBytes = await usedLogBytes(journalPaths(original.dataDir).writeAheadLog)

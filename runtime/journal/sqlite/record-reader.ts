@@ -1,4 +1,5 @@
 import type { JournalRecord } from '../journal.ts'
+import { damagedJournal } from '../journal-errors.ts'
 import { bytesIn, type Connection, digestIn, numberIn, type SqlRow, textIn } from './connection.ts'
 
 /** Rows per page. Rows above `INLINE_BYTES_MAX` are fetched without their bytes, to bound a page's memory. */
@@ -52,16 +53,15 @@ export async function readHashAt(connection: Connection, seq: number): Promise<S
  */
 export async function findRecord(connection: Connection, recordId: string): Promise<number | undefined> {
   const [hit] = await (await connection.cached('SELECT seq, id FROM record WHERE id = ?')).all([recordId])
-  const seq = hit && numberIn(hit, 'seq')
-  // A damaged index entry can also point at another record.
-  const row =
-    seq === undefined ? undefined : await connection.get('SELECT id FROM record WHERE seq = ?', [seq])
-  if (row !== undefined && textIn(row, 'id') === recordId) return seq
-  const limit = hit === undefined ? FIND_SCAN_MAX : -1
-  const scanned = await connection.get(
-    `SELECT seq FROM (SELECT seq, id FROM record NOT INDEXED ORDER BY seq DESC LIMIT ${limit}) WHERE id = ?`,
-    [recordId],
-  )
+  if (hit !== undefined) {
+    const seq = numberIn(hit, 'seq')
+    const row = await connection.get('SELECT id FROM record WHERE seq = ?', [seq])
+    if (row !== undefined && textIn(row, 'id') === recordId) return seq
+    // The damage can be in the index or in the row, so neither answer can be trusted.
+    throw damagedJournal(`record ${seq} does not match the index`, { seq })
+  }
+  const newest = `SELECT seq, id FROM record NOT INDEXED ORDER BY seq DESC LIMIT ${FIND_SCAN_MAX}`
+  const scanned = await connection.get(`SELECT seq FROM (${newest}) WHERE id = ?`, [recordId])
   return scanned && numberIn(scanned, 'seq')
 }
 
