@@ -1,4 +1,5 @@
 import test, { type ExecutionContext } from 'ava'
+import { Semaphore } from '../../runtime/lib/io/semaphore.ts'
 import { findProgram } from '../../simulations/kit/system-program.test.kit.ts'
 import { testWithout } from '../../simulations/kit/test-with.test.kit.ts'
 import { build } from './client-program.test.kit.ts'
@@ -10,6 +11,11 @@ import { CONFORMANCE_SCENARIOS, type ConformanceScenario } from './scenarios.tes
 /** A client that fails to exit hangs. This timeout gives a clearer message than the suite's. */
 const SCENARIO_TIMEOUT_MS = 60_000
 const BUILD_TIMEOUT_MS = 300_000
+/**
+ * Starting a client blocks this process briefly. If all started at once, the first clients would get no response to
+ * `hello` in time, and would reconnect.
+ */
+const scenarios = new Semaphore(12)
 
 for (const language of LANGUAGES) {
   const missing = language.needs.filter(program => findProgram(program) === undefined)
@@ -20,8 +26,10 @@ for (const language of LANGUAGES) {
             // Compiling can be slow on a busy machine, so it has its own timeout.
             t.timeout(BUILD_TIMEOUT_MS)
             await build(language)
-            t.timeout(SCENARIO_TIMEOUT_MS)
-            await play(t, language)
+            await scenarios.run(() => {
+              t.timeout(SCENARIO_TIMEOUT_MS)
+              return play(t, language)
+            })
           })
       : testWithout(
           `The SDK for ${language.name} is not tested: there is no ${missing.join(' and no ')} here.`,
