@@ -78,6 +78,11 @@ test('flattens a tree to dotted keys, and round-trips values in every format', a
     t.deepEqual(await readValues(renderEntries(values, format), format, format), values, format)
 })
 
+test('an .ini export keeps a dotted key apart from the same name in a section', async t => {
+  const values = { a: { b: 1 }, 'a.b': 2 }
+  t.deepEqual(await keysLostInRoundTrip(values, renderEntries(values, 'ini'), 'ini'), [])
+})
+
 test('rejects excessive nesting and names the limit, in every nested format', async t => {
   const [open, close] = ['['.repeat(20_000), ']'.repeat(20_000)]
   for (const [name, text] of [

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { variableName } from '../../../agent/run/entries-as-environment.ts'
+import { groupBy } from '../../lib/collections/group-by.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import { type FileFormat, readValues, type Values } from './read-values.ts'
 import { isMap } from '../../../actors/domain/is-map.ts'
@@ -16,10 +17,10 @@ export async function keysLostInRoundTrip(
 ): Promise<readonly string[]> {
   if (Object.keys(values).length === 0) return []
   const nameOf = (key: string): string => (format === 'env' ? variableName(key) : key)
-  const back = Object.entries(flattenToDottedKeys(await readValues(text, format, format)))
-  const found = new Map(back.map(([key, value]) => [nameOf(key), value]))
-  return Object.entries(flattenToDottedKeys(values)).flatMap(([key, value]) =>
-    isDeepStrictEqual(found.get(nameOf(key)), value) ? [] : [key],
+  // Two leaves can share a dotted name. An `.ini` file keeps the key `a.b` apart from `b` in the section `a`.
+  const found = groupBy([...leavesOf(await readValues(text, format, format), '')], ([key]) => nameOf(key))
+  return [...leavesOf(values, '')].flatMap(([key, value]) =>
+    found.get(nameOf(key))?.some(([, back]) => isDeepStrictEqual(back, value)) === true ? [] : [key],
   )
 }
 
