@@ -2,7 +2,7 @@ import test from 'ava'
 import fc from 'fast-check'
 import { groupAddress } from '../../../actors/domain/addresses.ts'
 import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
-import { contextOf, isDone } from '../kernel/actor-record.ts'
+import { contextOf, isDone, isInState } from '../kernel/actor-record.ts'
 import { mapInBlob } from '../manifest/canonical-entries.ts'
 import { ADMIN, TestCore } from './core.test.kit.ts'
 import { prepareEntries } from './prepare-apply.ts'
@@ -42,17 +42,23 @@ test('a value that every group has dropped reappears only on explicit request', 
       fc.asyncProperty(fc.array(operation, { maxLength: 30 }), async operations => {
         const { core, carryOut: perform } = await start()
         const left = new Set<string>()
-        let before = await valuesOf(core)
+        const seen = await valuesOf(core)
+        const jobOf = new Map<string, string | undefined>()
         for (const [index, one] of operations.entries()) {
+          const queuedBefore = queuedJobs(core)
           await perform(one, index)
-          const now = await valuesOf(core)
-          for (const value of before) if (!now.has(value)) left.add(value)
+          const [now, queued] = [await valuesOf(core), queuedJobs(core)]
+          const newJob = queued.find(job => !queuedBefore.includes(job))
+          if (one.do === 'edit') jobOf.set(`${one.key}-${index}`, newJob)
+          // Another job's candidate can carry a value and then lose it, while the value's own job is still queued.
+          for (const value of seen)
+            if (!now.has(value) && !queued.some(job => job === jobOf.get(value))) left.add(value)
           // An undo explicitly requests every value that it restores.
           if (one.do === 'undo') for (const value of now) left.delete(value)
           const returned = [...now].filter(value => left.has(value))
           if (returned.length > 0)
             throw new Error(`after operation ${index}, these values returned: ${returned.join(', ')}`)
-          before = now
+          for (const value of now) seen.add(value)
         }
         await core.stop()
       }),
@@ -89,6 +95,10 @@ async function start() {
     await core.quiet()
   }
   return { core, carryOut: perform }
+}
+
+function queuedJobs(core: TestCore): string[] {
+  return [...core.leader.view.list('job')].filter(job => isInState(job, 'locking')).map(job => job.address)
 }
 
 function edit(core: TestCore, values: Readonly<Record<string, string>>, remove: readonly string[]) {
