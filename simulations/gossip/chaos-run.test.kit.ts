@@ -24,6 +24,8 @@ export interface ChaosResult {
   readonly faults: number
 }
 
+/** The members through which the others join. */
+const SEEDS: readonly number[] = [0, 1, 2]
 const FAULTS = 14
 const FAULT_EVERY_MS = 5_000
 /** Final quiet period. It allows for suspicion timeouts, digest comparison and several healing attempts. */
@@ -66,9 +68,10 @@ export function runChaos(options: ChaosOptions): ChaosResult {
     participants[number] = participant
     return participant
   }
-  const seeds = [addressOf(0), addressOf(1), addressOf(2)]
-  const join = (number: number) =>
-    world.runOnProcess(number, () => participants[number]?.submit(world.nowMs, { kind: 'join', seeds }))
+  const join = (number: number, through: readonly number[] = SEEDS) =>
+    world.runOnProcess(number, () =>
+      participants[number]?.submit(world.nowMs, { kind: 'join', seeds: through.map(addressOf) }),
+    )
   for (let number = 0; number < members; number++) {
     world.add(create(number))
     join(number)
@@ -111,6 +114,9 @@ export function runChaos(options: ChaosOptions): ChaosResult {
   network.loss = 0
   network.isCut = () => false
   for (let number = 0; number < members; number++) world.resume(number)
+  // A member that restarted after every seed had gone knows no live address, and needs new seeds.
+  const living = participants.map((_, number) => number).filter(number => !gone.has(number))
+  if (SEEDS.every(number => gone.has(number))) for (const number of living) join(number, living)
   world.runUntil(world.nowMs + SETTLE_MS)
   return {
     eventHash: hash.digest('hex'),

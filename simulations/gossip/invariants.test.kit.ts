@@ -44,6 +44,9 @@ export class Invariants {
     this.#truth.set(id, { epoch: member.self.epoch, incarnation: member.self.incarnation })
     if (input.kind === 'leave') this.#leaves.add(`${id}/${member.self.epoch}`)
     if (input.kind === 'message') this.#record(seen, input.from.id, updatesOf(input))
+    // A candidate is an unproven report. After it expires, the member knows nothing about its subject.
+    for (const { id: subject, status } of seen.records.values())
+      if (status === 'candidate' && member.get(subject) === undefined) seen.records.delete(subject)
     let count = 0
     for (const record of member.records()) {
       count++

@@ -114,6 +114,8 @@ export class OurParticipant implements Participant<OurMessage> {
 
   receive(nowMs: number, from: number, message: OurMessage): void {
     const localMs = nowMs + this.#originMs
+    // A real member closes its sockets after it has left. A simulated one keeps running.
+    if (message.kind === 'stream-probe' && this.member.get(this.member.self.id)?.status === 'left') return
     if (message.kind === 'message')
       this.act({ kind: 'message', nowMs: localMs, from: message.from, message: message.message })
     else if (message.kind === 'stream-probe')
