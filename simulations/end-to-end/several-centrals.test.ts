@@ -83,7 +83,7 @@ async function copyMeanwhile(t: ExecutionContext, { directory, journalUrl }: Cen
   const copy = join(directory, 'copy')
   const copied = spawnKonor(t, ['journal', 'copy', journalUrl, copy])
   t.is((await copied.exited).code, 0, copied.stderr)
-  t.regex(copied.stderr, /a central leads/)
+  t.regex(copied.stderr, /has an active leader/)
   const verified = spawnKonor(t, ['journal', 'verify', '--data', copy])
   t.is((await verified.exited).code, 0, verified.stdout)
 }
