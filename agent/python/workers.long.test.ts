@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
@@ -126,7 +126,11 @@ declare('the package passes mypy, pyright and its tests with all optional depend
   const python = (...args: string[]): Promise<unknown> =>
     run('python3', ['-B', ...args], { cwd: 'agent/python', env: environment('/nowhere') })
   const cache = tempDir(t)
-  const typed = ['src', 'tests/test_types.py']
+  // `test_layered.py` violates the types on purpose, to show that a snapshot rejects writes.
+  const tests = readdirSync('agent/python/tests').filter(
+    name => name.endsWith('.py') && name !== 'test_layered.py',
+  )
+  const typed = ['src', ...tests.map(name => `tests/${name}`)]
   await t.notThrowsAsync(python('-m', 'mypy', '--strict', '--cache-dir', cache, ...typed))
   await t.notThrowsAsync(python('-m', 'pyright', ...typed))
   await t.notThrowsAsync(python('-m', 'unittest', 'discover', '-s', 'tests'))
