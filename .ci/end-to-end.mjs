@@ -1,11 +1,7 @@
 // The second tier of CI: at least one test per feature against the real program. `npm run test:full` runs the rest.
 //
 //   source .ci/tools.sh && npm run build && node .ci/end-to-end.mjs [FEATURE…]
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { avaCommand, runQueue } from './run-queue.mjs'
 
 /** Most of these tests wait for other programs, so three keep two cores busy. */
 const AT_ONCE = 3
@@ -92,32 +88,10 @@ if (unknown !== undefined) {
   )
   process.exit(2)
 }
-const queue = TESTS.filter(([feature]) => requested.length === 0 || requested.includes(feature))
-const logs = mkdtempSync(join(tmpdir(), 'konor-end-to-end-'))
-
-async function runNext() {
-  for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
-    const [feature, file, ...titles] = next
-    const ava = [
-      'npx',
-      'ava',
-      '--timeout=10m',
-      `build/${file}.long.test.js`,
-      ...titles.map(one => `--match=${one}`),
-    ]
-    const [program, ...args] = file.startsWith('runtime/konta/') ? ['.ci/with-docker', ...ava] : ava
-    // Use a file, because a process leaked by a broken test would hold a pipe open.
-    const log = join(logs, file.replaceAll('/', '-'))
-    const [output, begunMs] = [openSync(log, 'w'), performance.now()]
-    const [code] = await once(spawn(program, args, { stdio: ['ignore', output, output] }), 'exit')
-    closeSync(output)
-    const seconds = Math.round((performance.now() - begunMs) / 1_000)
-    console.log(
-      `== ${feature}: ${file} ${code === 0 ? 'passed' : 'FAILED'} in ${seconds} s\n${readFileSync(log, 'utf8')}`,
-    )
-    if (code !== 0) process.exitCode = 1
-  }
-}
-
-await Promise.all(Array.from({ length: AT_ONCE }, runNext))
-rmSync(logs, { recursive: true })
+const runs = TESTS.filter(([feature]) => requested.length === 0 || requested.includes(feature)).map(
+  ([feature, file, ...titles]) => ({
+    name: `${feature}: ${file}`,
+    command: avaCommand(`${file}.long.test.js`, ['--timeout=10m', ...titles.map(one => `--match=${one}`)]),
+  }),
+)
+if ((await runQueue(runs, AT_ONCE)).length > 0) process.exitCode = 1

@@ -1,8 +1,9 @@
 // AVA's configuration for `npm test`. An AVA process takes longer to start than most test files take to run, so files
 // share processes. Files that wait more share with fewer others, as estimated by the two pattern lists below. `npx ava
-// FILE` and `npm run test:full` do not share processes.
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+// FILE` does not share processes.
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
+import { isLong, testFiles } from './test-files.mjs'
 
 /**
  * These files start browsers, clusters or other tools. They run only with `KONOR_TIER=programs`, which `.ci/run` sets
@@ -90,13 +91,12 @@ export default function everyday({ projectDir }) {
   }
 }
 
-/** Excludes `X.long.test.ts`, which only `npm run test:full` runs. */
+/** Excludes the long tests, which run in their own AVA processes. */
 function everydayFiles(build) {
-  return readdirSync(build, { recursive: true })
-    .filter(name => name.endsWith('.test.js') && !name.endsWith('.long.test.js'))
-    .filter(name => startsPrograms(build, slashed(name)) === (process.env.KONOR_TIER === 'programs'))
+  return testFiles(build)
+    .filter(name => !isLong(build, name))
+    .filter(name => startsPrograms(build, name) === (process.env.KONOR_TIER === 'programs'))
     .map(name => join(build, name))
-    .sort()
 }
 
 function startsPrograms(build, name) {

@@ -3,24 +3,9 @@
 //   npm run build && node .ci/on-jetstream.mjs [FILE | AVA FLAG]…
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readdirSync } from 'node:fs'
 import { needSystemProgram } from '../build/simulations/kit/system-program.test.kit.js'
 import { startNats } from '../build/simulations/kit/nats-servers.test.kit.js'
-
-const FOLDER = 'build/simulations/end-to-end'
-const LEFT_OUT = new Set([
-  // Starts its own NATS servers.
-  'several-centrals.test.js',
-  // The Helm chart configures its own journals.
-  'helm-chart.long.test.js',
-  // Fills a data directory's disk, which would hold no journal.
-  'full-disk.test.js',
-])
-
-function allFiles() {
-  const names = readdirSync(FOLDER).filter(name => name.endsWith('.test.js') && !LEFT_OUT.has(name))
-  return ['build/runtime/cli/end-to-end.test.js', ...names.map(name => `${FOLDER}/${name}`)]
-}
+import { jetStreamFiles } from './test-files.mjs'
 
 const { path, missing } = await needSystemProgram('nats-server')
 if (path === undefined) {
@@ -30,8 +15,9 @@ if (path === undefined) {
 const teardowns = []
 const { url } = await startNats({ teardown: end => void teardowns.push(end) }, path, 1)
 const given = process.argv.slice(2)
-const args = given.some(arg => arg.includes('.test.js')) ? given : [...allFiles(), ...given]
-const ava = spawn('npx', ['ava', '--concurrency=3', '--timeout=5m', ...args], {
+const files = given.some(arg => arg.includes('.test.js')) ? [] : jetStreamFiles('build')
+const args = [...files.map(file => `build/${file}`), ...given]
+const ava = spawn('node_modules/.bin/ava', ['--concurrency=3', '--timeout=20m', ...args], {
   env: { ...process.env, KONOR_TEST_JOURNAL: url },
   stdio: 'inherit',
 })

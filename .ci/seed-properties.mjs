@@ -2,4 +2,4 @@
 // searches for those cases.
 import fc from 'fast-check'
 
-fc.configureGlobal({ seed: 1 })
+if (process.env.KONOR_TEST !== 'full') fc.configureGlobal({ seed: 1 })

@@ -1,0 +1,69 @@
+// Runs every test at its full size, and the end-to-end tests again on NATS JetStream. With arguments, only the runs
+// whose names contain one of them start.
+//
+//   source .ci/tools.sh && npm run build && node .ci/test-full.mjs [TEXT…]
+import { avaCommand, runQueue } from './run-queue.mjs'
+import { isLong, jetStreamFiles, testFiles } from './test-files.mjs'
+
+process.env.KONOR_TEST = 'full'
+
+/** These files use virtual time or none. They run at a low priority, on the CPU time that the other tests leave. */
+const COMPUTING = [
+  /^simulations\/(run|rehearsal)\//,
+  /^simulations\/gossip\//,
+  /^(actors|runtime\/core|runtime\/network\/gossip\/(core|wire))\//,
+  /\.laws\.test|journal\/(damage|delta)|link-codec|controllers\/references|judge-liveness/,
+]
+
+/** These files wait for most of their time, so they run beside all others. */
+const WAITING = /^simulations\/(crash|gossip-lab)\//
+
+/** Simulations allocate many short-lived objects, and no core is free for a parallel collector. */
+const COMPUTING_FLAGS = ['--timeout=3h', '--node-arguments=--max-semi-space-size=64 --single-threaded-gc']
+
+const long = testFiles('build').filter(file => isLong('build', file))
+const computing = [...new Set(COMPUTING.flatMap(pattern => long.filter(file => pattern.test(file))))]
+const waiting = long.filter(file => WAITING.test(file))
+const programs = long.filter(file => !computing.includes(file) && !waiting.includes(file))
+
+const alone = file => ({ name: file, command: avaCommand(file, ['--timeout=20m']) })
+const inBackground = file => ({
+  name: file,
+  command: ['nice', '-n', '10', ...avaCommand(file, COMPUTING_FLAGS)],
+})
+const onJetStream = file => ({
+  name: `jetstream: ${file}`,
+  command: ['node', '.ci/on-jetstream.mjs', `build/${file}`],
+})
+const shortTier = tier => ({
+  name: `short tests: ${tier}`,
+  command: ['env', `KONOR_TIER=${tier}`, 'node_modules/.bin/ava', '--config', '.ci/everyday.config.mjs'],
+})
+
+const requested = process.argv.slice(2)
+let started = 0
+
+function run(runs, atOnce) {
+  const chosen = runs.filter(
+    ({ name }) => requested.length === 0 || requested.some(text => name.includes(text)),
+  )
+  started += chosen.length
+  return runQueue(chosen, atOnce)
+}
+
+/** The short tests come last, because CI already runs them for each push. */
+async function runInForeground() {
+  return [
+    ...(await run([...jetStreamFiles('build').map(onJetStream), ...programs.map(alone)], 3)),
+    ...(await run(['quick', 'programs'].map(shortTier), 1)),
+  ]
+}
+
+const failed = (
+  await Promise.all([runInForeground(), run(waiting.map(alone), 1), run(computing.map(inBackground), 2)])
+).flat()
+for (const name of failed) console.log(`FAILED: ${name}`)
+console.log(
+  started === 0 ? 'No run has such a name.' : `${started - failed.length} of ${started} runs passed.`,
+)
+process.exitCode = started === 0 || failed.length > 0 ? 1 : 0
