@@ -67,12 +67,12 @@ export function commitCandidate(
 }
 
 /** Detaches the candidate from its job, which learns nothing of the rollback that follows. */
-export function withdrawCandidate({ candidate }: GroupContext): Partial<GroupContext> {
+export function detachCandidateFromJob({ candidate }: GroupContext): Partial<GroupContext> {
   return { candidate: candidate && { ...candidate, isWithdrawn: true }, holder: null, attempt: null }
 }
 
 /** Handles a rollback before the commit, or after it (a `strong` rollout that failed to apply). */
-export function recordRolloutUndone(
+export function recordUndoAndRestoreTarget(
   context: GroupContext,
   event: On<GroupEvent, 'ROLLOUT_UNDONE'>,
 ): Partial<GroupContext> {

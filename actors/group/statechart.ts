@@ -23,12 +23,12 @@ import {
 import {
   createCandidate,
   commitCandidate,
-  recordRolloutUndone,
+  recordUndoAndRestoreTarget,
   restoreContent,
   isNodeAhead,
   highestRevisionOnNode,
   isPlausiblyAhead,
-  withdrawCandidate,
+  detachCandidateFromJob,
 } from './revisions.ts'
 import { storedText } from '../domain/stored-text.ts'
 import {
@@ -60,7 +60,7 @@ const RESTORE = [
 const RESUME_FOR_RETURNING_NODE = {
   guard: 'isNodeReturningToUntestedChange',
   target: 'restoring',
-  actions: ['countNodes', 'spawnRetryJob', 'prepareRestoreOfLastRun', 'restoreContent'],
+  actions: ['recordNodeChange', 'spawnRetryJob', 'prepareRestoreOfLastRun', 'restoreContent'],
 } as const
 const START_RESTORE = [
   'supersedePreviousRollout',
@@ -107,15 +107,15 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     on: {
       RESPEC: { actions: ['setSpec', 'announceDeclared'] },
       CLAIM: { actions: 'recordNonOperatorChange' },
-      REKEY: { actions: 'countRekey' },
-      RETRY: { actions: 'countRetry' },
-      SHOWN: { actions: 'recordRevisionShownByNode' },
+      REKEY: { actions: 'advanceKeyGeneration' },
+      RETRY: { actions: 'advanceRetryNumber' },
+      SHOWN: { actions: 'recordShownAndRaiseLastRevision' },
       REVERT: { actions: 'rollBackJobRevision' },
       WATCH: { actions: ['addWatcher', 'notifyNewWatcher'] },
       CRASHED: { actions: 'notifyOfCrash' },
       UNWATCH: { actions: 'removeWatcher' },
-      DELETE: { target: '.deleted', actions: ['notifyOfDeletion', 'cleanUpDeletedGroup'] },
-      SUB_CHANGED: { actions: ['countNodes', 'forwardNodeChange', 'notifyIfRunTimeChanged'] },
+      DELETE: { target: '.deleted', actions: ['notifyOfDeletion', 'failJobAndStopChildren'] },
+      SUB_CHANGED: { actions: ['recordNodeChange', 'forwardNodeChange', 'notifyIfRunTimeChanged'] },
     },
     states: {
       steady: {
@@ -139,10 +139,17 @@ export const groupStatechart = defineStatechart<GroupContext>()({
             {
               guard: 'mustReissueForNodeAhead',
               target: 'restoring',
-              actions: ['countNodes', 'raiseLastRevision', 'restoreContent'],
+              actions: ['recordNodeChange', 'raiseLastRevision', 'restoreContent'],
             },
             RESUME_FOR_RETURNING_NODE,
-            { actions: ['countNodes', 'raiseLastRevision', 'forwardNodeChange', 'notifyIfRunTimeChanged'] },
+            {
+              actions: [
+                'recordNodeChange',
+                'raiseLastRevision',
+                'forwardNodeChange',
+                'notifyIfRunTimeChanged',
+              ],
+            },
           ],
         },
       },
@@ -171,13 +178,13 @@ export const groupStatechart = defineStatechart<GroupContext>()({
             {
               guard: 'mustRestore',
               target: 'restoring',
-              actions: ['recordRolloutUndone', 'makeJobWaitForRestore', 'restoreContent'],
+              actions: ['recordUndoAndRestoreTarget', 'makeJobWaitForRestore', 'restoreContent'],
             },
             {
               guard: 'wasActivated',
               target: 'degraded',
               actions: [
-                'recordRolloutUndone',
+                'recordUndoAndRestoreTarget',
                 'setFirstRevisionFailedReason',
                 'reportRolledBack',
                 'clearCurrentJob',
@@ -187,7 +194,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
             {
               target: 'steady',
               actions: [
-                'recordRolloutUndone',
+                'recordUndoAndRestoreTarget',
                 'reportRolledBack',
                 'clearCurrentJob',
                 'clearWaitingJobs',
@@ -200,7 +207,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
           WITHDRAW: [
             {
               guard: 'isCandidateOfJob',
-              actions: ['reportWithdrawn', 'withdrawCandidate', 'withdrawRollout'],
+              actions: ['reportWithdrawn', 'detachCandidateFromJob', 'withdrawRollout'],
             },
             { guard: 'isForCurrentJob', actions: 'withdrawRollout' },
           ],
@@ -210,9 +217,14 @@ export const groupStatechart = defineStatechart<GroupContext>()({
           SUB_CHANGED: [
             {
               guard: 'isNodeAhead',
-              actions: ['countNodes', 'raiseLastRevision', 'forwardNodeChange', 'undoRolloutForNodeAhead'],
+              actions: [
+                'recordNodeChange',
+                'raiseLastRevision',
+                'forwardNodeChange',
+                'undoRolloutForNodeAhead',
+              ],
             },
-            { actions: ['countNodes', 'forwardNodeChange', 'notifyIfRunTimeChanged'] },
+            { actions: ['recordNodeChange', 'forwardNodeChange', 'notifyIfRunTimeChanged'] },
           ],
         },
         states: {
@@ -253,10 +265,10 @@ export const groupStatechart = defineStatechart<GroupContext>()({
               guard: 'isNodeAhead',
               target: 'restoring',
               reenter: true,
-              actions: ['countNodes', 'raiseLastRevision', 'restoreContent'],
+              actions: ['recordNodeChange', 'raiseLastRevision', 'restoreContent'],
             },
             { ...RESUME_FOR_RETURNING_NODE, reenter: true },
-            { actions: ['countNodes', 'forwardNodeChange', 'notifyIfRunTimeChanged'] },
+            { actions: ['recordNodeChange', 'forwardNodeChange', 'notifyIfRunTimeChanged'] },
           ],
         },
       },
@@ -277,10 +289,17 @@ export const groupStatechart = defineStatechart<GroupContext>()({
             {
               guard: 'mustReissueForNodeAhead',
               target: 'restoring',
-              actions: ['countNodes', 'raiseLastRevision', 'restoreContent'],
+              actions: ['recordNodeChange', 'raiseLastRevision', 'restoreContent'],
             },
             RESUME_FOR_RETURNING_NODE,
-            { actions: ['countNodes', 'raiseLastRevision', 'forwardNodeChange', 'notifyIfRunTimeChanged'] },
+            {
+              actions: [
+                'recordNodeChange',
+                'raiseLastRevision',
+                'forwardNodeChange',
+                'notifyIfRunTimeChanged',
+              ],
+            },
           ],
         },
       },
@@ -338,20 +357,20 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     ...watcherUpdates,
     setSpec: (_, event: On<GroupEvent, 'RESPEC'>) => groupSpecOf(event),
     recordNonOperatorChange: (_, { at }: On<GroupEvent, 'CLAIM'>) => ({ claimedSeq: at.seq }),
-    countRekey: ({ rekeyed = 0 }) => ({ rekeyed: rekeyed + 1 }),
-    countRetry: ({ retry }) => ({ retry: retry + 1 }),
-    countNodes,
+    advanceKeyGeneration: ({ rekeyed = 0 }) => ({ rekeyed: rekeyed + 1 }),
+    advanceRetryNumber: ({ retry }) => ({ retry: retry + 1 }),
+    recordNodeChange,
     raiseLastRevision: (context, event: SubscriptionChanged) =>
       isNodeAhead(context, event) ? { lastRevision: highestRevisionOnNode(event) } : {},
-    recordRevisionShownByNode: ({ lastRevision }, { highest, shown }: On<GroupEvent, 'SHOWN'>) => ({
+    recordShownAndRaiseLastRevision: ({ lastRevision }, { highest, shown }: On<GroupEvent, 'SHOWN'>) => ({
       shown,
       lastRevision: isPlausiblyAhead(lastRevision, highest) ? highest : lastRevision,
     }),
     createCandidate,
     commitCandidate,
-    recordRolloutUndone,
+    recordUndoAndRestoreTarget,
     restoreContent,
-    withdrawCandidate,
+    detachCandidateFromJob,
     prepareRestoreOfLastRun,
     prepareRestoreOfPlan: ({ waiting }, { job, plan, outcome, settleMs }: On<GroupEvent, 'RESTORE'>) => ({
       waiting: [...waiting, { job, outcome, reason: null, ...(settleMs && { settleMs }) }],
@@ -455,7 +474,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
       ...reportToWaitingJobs(name, waiting, lastRevision),
     ],
     reportRestoreResult,
-    cleanUpDeletedGroup: ({ name, holder, candidate }) => [
+    failJobAndStopChildren: ({ name, holder, candidate }) => [
       ...sendToJob(holder, {
         type: 'GROUP_ENDED',
         group: name,
@@ -474,7 +493,10 @@ export const groupStatechart = defineStatechart<GroupContext>()({
 })
 
 /** Applies the change of one node to every count of the group. */
-function countNodes(context: GroupContext, event: On<GroupEvent, 'SUB_CHANGED'>): Partial<GroupContext> {
+function recordNodeChange(
+  context: GroupContext,
+  event: On<GroupEvent, 'SUB_CHANGED'>,
+): Partial<GroupContext> {
   const { before, after, at } = event
   const counts = {
     ...recountNodes(context, before, after),

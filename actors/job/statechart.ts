@@ -70,7 +70,7 @@ const jobConfig = {
       ],
     },
     JOIN: { actions: 'addGroup' },
-    REPLAN: { actions: ['narrowScope', 'discardPlansAndWithdrawGroups'] },
+    REPLAN: { actions: ['narrowScope', 'discardWaitPlansAndWithdrawRollouts'] },
   },
   states: {
     accepted: {
@@ -129,7 +129,11 @@ const jobConfig = {
         ...AT_BARRIER,
         ADMITTED: [
           { guard: 'isGroupDeletion', target: 'succeeded', actions: 'deleteGroups' },
-          { guard: 'isPlanCurrent', target: 'rolling', actions: ['initRolloutOutcomes', 'startRollouts'] },
+          {
+            guard: 'isPlanCurrent',
+            target: 'rolling',
+            actions: ['initOutcomesAndRolloutFlags', 'startRollouts'],
+          },
           { target: 'compiling', description: 'The plan expired during the freeze.' },
         ],
         LOCK_LOST: { target: 'locking', actions: ['cancelFreezeCheck', 'clearReason', 'addLostLock'] },
@@ -180,7 +184,7 @@ const jobConfig = {
           { actions: ['recordGroupOutcome', 'reportEndToDownstreamWaits', 'releaseGroupLock'] },
         ],
         JOIN: { actions: ['addGroup', 'addGroupToOrder', 'spawnWaitForNewGroup'] },
-        LOCK_LOST: { actions: ['markSharedAndRemoveDueGroup', 'withdrawRolloutAndDeferWait'] },
+        LOCK_LOST: { actions: ['markJobSharesGroupsAndRemoveDueGroup', 'withdrawRolloutAndDeferWait'] },
         GROUP_WITHDRAWN: { target: '.running', actions: ['markGroupReplanning', 'replanGroup'] },
         GROUP_STALE: [
           { guard: 'mayReplanGroup', actions: ['countReplan', 'markGroupReplanning', 'replanGroup'] },
@@ -324,7 +328,7 @@ export const jobStatechart = defineStatechart<Context>()({
       reason: message,
       error: { code, message },
     }),
-    initRolloutOutcomes: ({ plan, outcomes, groups }, { at }: Stamped) => ({
+    initOutcomesAndRolloutFlags: ({ plan, outcomes, groups }, { at }: Stamped) => ({
       ...((at.fold ?? 0) >= SINCE.waitsHoldNoLock && { hasOwnWaits: true as const }),
       ...((at.fold ?? 0) >= SINCE.waitsHoldNoLock && plan?.order && { sharesGroups: true as const }),
       outcomes: [

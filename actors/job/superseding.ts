@@ -55,7 +55,10 @@ export const supersedingUpdates = {
   },
   narrowScope: (_: JobContext, { scope, by }: Replan): Partial<JobContext> =>
     scope === undefined ? {} : { scope, narrowedBy: by },
-  markSharedAndRemoveDueGroup: ({ due }: JobContext, { resource }: LockLost): Partial<JobContext> => ({
+  markJobSharesGroupsAndRemoveDueGroup: (
+    { due }: JobContext,
+    { resource }: LockLost,
+  ): Partial<JobContext> => ({
     sharesGroups: true,
     ...(due && { due: due.filter(group => group !== groupOfLock(resource)) }),
   }),
@@ -68,7 +71,10 @@ export const supersedingInstructions = {
       .filter(({ outcome }) => outcome === 'pending')
       .map(({ group }) => withdraw(context, group, supersededReason(by))),
   ],
-  discardPlansAndWithdrawGroups: (context: JobContext, { groups, by }: Replan): readonly Instruction[] => [
+  discardWaitPlansAndWithdrawRollouts: (
+    context: JobContext,
+    { groups, by }: Replan,
+  ): readonly Instruction[] => [
     ...sendToWaits(context, { type: 'DISCARD_PLAN' }),
     ...groups.map(group => withdraw(context, group, supersededReason(by))),
   ],
