@@ -1,7 +1,7 @@
 // Runs every test at its full size, and the end-to-end tests again on NATS JetStream. With arguments, only the runs
-// whose names contain one of them start.
+// whose names begin with one of them start.
 //
-//   source .ci/tools.sh && npm run build && node .ci/test-full.mjs [TEXT…]
+//   source .ci/tools.sh && npm run build && node .ci/test-full.mjs [PREFIX…]
 import { avaCommand, runQueue } from './run-queue.mjs'
 import { isLong, jetStreamFiles, testFiles } from './test-files.mjs'
 
@@ -45,7 +45,7 @@ let started = 0
 
 function run(runs, atOnce) {
   const chosen = runs.filter(
-    ({ name }) => requested.length === 0 || requested.some(text => name.includes(text)),
+    ({ name }) => requested.length === 0 || requested.some(text => name.startsWith(text)),
   )
   started += chosen.length
   return runQueue(chosen, atOnce)
