@@ -1,3 +1,5 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import process from 'node:process'
 import test, { type ExecutionContext } from 'ava'
 import { testWithout } from '../../simulations/kit/test-with.test.kit.ts'
@@ -69,6 +71,18 @@ test('a deployment that a restored central has forgotten is not created twice', 
     /"failed".*state from an earlier deployment at \/db/,
   )
   t.deepEqual(world.effects(), ['made'])
+})
+
+test('a runner that crashed after it recorded a destroy still removes the state', async t => {
+  const { plan, apply, site } = withScripts(t, {})
+  await plan()
+  await apply()
+  await plan({}, { isDestroy: true })
+  await apply()
+  // The crash left this file behind, and central repeats the task.
+  writeFileSync(join(site(), 'state'), 'destroyed')
+  t.like(await apply(), { result: { is: 'done' } })
+  t.like(await plan({}, { born: 'second', isDestroy: false }), { result: { is: 'planned' } })
 })
 
 withTerraform('a module cannot redirect its state with an override file', async t => {

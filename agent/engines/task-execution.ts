@@ -142,6 +142,7 @@ export class TaskExecution {
     const record = await workDir.record()
     const { lease, planned, applied } = record
     if (applied?.task === task.id && applied.result !== undefined) {
+      await this.#cleanUp(applied.result)
       this.#log = applied.log ?? []
       this.#delivery = applied.delivery
       await this.#mirrorStateOrWarn()
@@ -160,8 +161,14 @@ export class TaskExecution {
       await this.#copyKeptFiles().catch((thrown: Error) => this.#appendLog([`warning: ${thrown.message}`]))
     const ended = { log: this.#log, delivery: this.#delivery, result: toStored(result) }
     await workDir.saveRecord({ lease, applied: { task: task.id, ...ended } })
-    await (task.isDestroy && result.is === 'done' ? workDir.clear() : workDir.apply.removeFiles())
+    await this.#cleanUp(result)
     return result
+  }
+
+  /** Runs after the result is recorded. A crash can interrupt it, so a repeated task runs it again. */
+  async #cleanUp({ is }: Pick<TaskResult, 'is'>): Promise<void> {
+    const { task, workDir } = this.#options
+    await (task.isDestroy && is === 'done' ? workDir.clear() : workDir.apply.removeFiles())
   }
 
   async #execute(plan: EnginePlan): Promise<TaskResult> {
