@@ -18,8 +18,14 @@ const COMPUTING = [
 /** These files wait for most of their time, so they run beside all others. */
 const WAITING = /^simulations\/(crash|gossip-lab)\//
 
-/** Simulations allocate many short-lived objects, and no core is free for a parallel collector. */
-const COMPUTING_FLAGS = ['--timeout=3h', '--node-arguments=--max-semi-space-size=64 --single-threaded-gc']
+/**
+ * Simulations allocate many short-lived objects, and no core is free for a parallel collector. A mass join of 2,000
+ * members fills the default heap of 4 GB.
+ */
+const COMPUTING_FLAGS = [
+  '--timeout=3h',
+  '--node-arguments=--max-semi-space-size=64 --single-threaded-gc --max-old-space-size=12288',
+]
 
 const long = testFiles('build').filter(file => isLong('build', file))
 const computing = [...new Set(COMPUTING.flatMap(pattern => long.filter(file => pattern.test(file))))]
