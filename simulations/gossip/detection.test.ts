@@ -12,7 +12,7 @@ import { MEMBERLIST_LAN, peerSuspicionMs } from './memberlist/memberlist-config.
 
 /** These tests use virtual time and fixed seeds, so the results are the same on every machine. */
 const full = process.env.KONOR_TEST === 'full'
-/** Fewer runs say nothing about the 99th percentile. */
+/** Fewer runs are too small a sample for the 99th percentile. */
 const P99_RUNS_MIN = 300
 const SIZES: readonly (readonly [members: number, runs: number])[] = full
   ? [
