@@ -9,6 +9,7 @@ import type { MemberTable } from './member-table.ts'
 import type { MemberEvent, Output } from './step.ts'
 import type { MemberAddress, MemberId, RecordSigner } from './messages.ts'
 import type { ProbeOrder } from './probe-order.ts'
+import type { SendBudget } from './send-budget.ts'
 import { setNewest } from '../../../lib/collections/bounded-map.ts'
 
 /** Monotonic deadlines of the member's periodic work. `Infinity` means never. */
@@ -35,6 +36,7 @@ export interface MemberState {
   readonly table: MemberTable
   readonly order: ProbeOrder
   readonly queue: BroadcastQueue
+  readonly budget: SendBudget
   readonly log: EventLog
   readonly awareness: Awareness
   readonly roundTrip: RoundTrip

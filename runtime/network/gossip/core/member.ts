@@ -9,6 +9,7 @@ import { FlapDamper } from './flap-damper.ts'
 import type { Input, StepResult } from './step.ts'
 import { startJoining } from './join.ts'
 import type { MemberRecord } from './member-record.ts'
+import { SendBudget } from './send-budget.ts'
 import { type MemberState, NoticeLimiter, type SelfDescription } from './member-state.ts'
 import { MemberTable, type TableBase } from './member-table.ts'
 import { nextWakeMs, settle, tick, wakeFromSuspend } from './tick.ts'
@@ -110,6 +111,7 @@ export function createMember(options: MemberOptions): Member {
     table,
     order: new ProbeOrder(random),
     queue: new BroadcastQueue(),
+    budget: new SendBudget(config),
     log: new EventLog(),
     awareness: new Awareness(config.healthMax),
     roundTrip: new RoundTrip(config),

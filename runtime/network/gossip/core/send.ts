@@ -38,7 +38,13 @@ export function sendWithUpdates(
   const accusation = receiverId === undefined ? undefined : accusationOf(state, receiverId)
   const pinned = accusation === undefined ? carrier.updates : [...carrier.updates, accusation]
   const queued = takeUpdates(state, { ...carrier, updates: pinned }, accusation?.id)
-  sendDatagram(state, to, { ...carrier, updates: queued.length === 0 ? pinned : [...pinned, ...queued] })
+  if (queued.length === 0) sendDatagram(state, to, { ...carrier, updates: pinned })
+  else sendFromBudget(state, to, { ...carrier, updates: [...pinned, ...queued] })
+}
+
+function sendFromBudget(state: MemberState, to: MemberAddress, message: PiggybackMessage): void {
+  state.budget.spend(state.nowMs, messageSizeBytes(message))
+  sendDatagram(state, to, message)
 }
 
 /** Returns the queued updates that fit in the message. */
@@ -75,18 +81,18 @@ const UPDATE_BYTES_MAX =
   DATAGRAM_BYTES_MAX - DATAGRAM_SPARE_BYTES - messageSizeBytes({ kind: 'gossip', updates: [] }) - 2
 
 /**
- * Sends queued updates to a few random members.
- * @param unsentOnly selects the early round, which sends only unsent updates and uses the same retransmit budget.
+ * Sends queued updates to a few random members, while the send budget lasts. Application events do not use that budget.
+ * @param unsentOnly selects the early round, which sends only unsent updates and has the same retransmit limit.
  */
 export function gossipRound(state: MemberState, unsentOnly: boolean): void {
-  const { config, log, queue, table } = state
+  const { budget, config, log, nowMs, queue, table } = state
   if (queue.size === 0 && !log.hasWaiting) return
   const limit = retransmitLimit(config, table.live)
   const receivers = pickMembers(state, config.fanout, record => receivesGossip(state, record))
   if (unsentOnly) return forward(state, receivers, limit)
   for (const { address } of receivers) {
-    const updates = queue.take(UPDATE_BYTES_MAX, limit)
-    if (updates.length > 0) sendDatagram(state, address, { kind: 'gossip', updates })
+    const updates = budget.isSpent(nowMs) ? [] : queue.take(UPDATE_BYTES_MAX, limit)
+    if (updates.length > 0) sendFromBudget(state, address, { kind: 'gossip', updates })
     const event = log.take(limit)
     if (event !== undefined) sendDatagram(state, address, event)
   }
@@ -97,14 +103,16 @@ export function gossipRound(state: MemberState, unsentOnly: boolean): void {
  * unsent.
  */
 function forward(state: MemberState, receivers: readonly MemberRecord[], limit: number): void {
-  const [first, ...others] = receivers
-  if (first === undefined) return
-  const updates = state.queue.take(UPDATE_BYTES_MAX, limit, { unsentOnly: true })
-  if (updates.length === 0) return
-  sendDatagram(state, first.address, { kind: 'gossip', updates })
-  for (const { address } of others) {
-    const again = state.queue.takeAgain(updates, limit)
-    if (again.length > 0) sendDatagram(state, address, { kind: 'gossip', updates: again })
+  const { budget, nowMs, queue } = state
+  let updates: readonly Update[] | undefined
+  for (const { address } of receivers) {
+    if (budget.isSpent(nowMs)) return
+    updates =
+      updates === undefined
+        ? queue.take(UPDATE_BYTES_MAX, limit, { unsentOnly: true })
+        : queue.takeAgain(updates, limit)
+    if (updates.length === 0) return
+    sendFromBudget(state, address, { kind: 'gossip', updates })
   }
 }
 

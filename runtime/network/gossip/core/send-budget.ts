@@ -1,0 +1,28 @@
+import type { GossipConfig } from './config.ts'
+import { DATAGRAM_BYTES_MAX } from './messages.ts'
+
+/**
+ * A token bucket for the datagrams that carry queued updates. It holds one full round, and refills in one gossip
+ * interval. Without it, early rounds and piggybacked updates would add half again to the traffic of a mass failure.
+ */
+export class SendBudget {
+  readonly #intervalMs: number
+  readonly #msPerByte: number
+  /** The time at which the bucket is full again. */
+  #fullAtMs = -Infinity
+
+  constructor({ fanout, gossipIntervalMs }: GossipConfig) {
+    this.#intervalMs = gossipIntervalMs
+    this.#msPerByte = gossipIntervalMs / (fanout * DATAGRAM_BYTES_MAX)
+  }
+
+  isSpent(nowMs: number): boolean {
+    return this.#fullAtMs >= nowMs + this.#intervalMs
+  }
+
+  /** Probes never wait, so they can overdraw the bucket. The debt is limited to one round. */
+  spend(nowMs: number, bytes: number): void {
+    const fullAtMs = Math.max(this.#fullAtMs, nowMs) + bytes * this.#msPerByte
+    this.#fullAtMs = Math.min(fullAtMs, nowMs + 2 * this.#intervalMs)
+  }
+}
