@@ -23,7 +23,7 @@ import {
 import {
   createCandidate,
   commitCandidate,
-  recordUndoAndRestoreTarget,
+  recordUndoneAndSetRestoreTarget,
   restoreContent,
   isNodeAhead,
   highestRevisionOnNode,
@@ -60,7 +60,7 @@ const RESTORE = [
 const RESUME_FOR_RETURNING_NODE = {
   guard: 'isNodeReturningToUntestedChange',
   target: 'restoring',
-  actions: ['recordNodeChange', 'spawnRetryJob', 'prepareRestoreOfLastRun', 'restoreContent'],
+  actions: ['updateNodeCounts', 'spawnRetryJob', 'prepareRestoreOfLastRun', 'restoreContent'],
 } as const
 const START_RESTORE = [
   'supersedePreviousRollout',
@@ -109,13 +109,13 @@ export const groupStatechart = defineStatechart<GroupContext>()({
       CLAIM: { actions: 'recordNonOperatorChange' },
       REKEY: { actions: 'advanceKeyGeneration' },
       RETRY: { actions: 'advanceRetryNumber' },
-      SHOWN: { actions: 'recordShownAndRaiseLastRevision' },
+      SHOWN: { actions: 'recordTakeoverReportAndRaiseLastRevision' },
       REVERT: { actions: 'rollBackJobRevision' },
       WATCH: { actions: ['addWatcher', 'notifyNewWatcher'] },
       CRASHED: { actions: 'notifyOfCrash' },
       UNWATCH: { actions: 'removeWatcher' },
-      DELETE: { target: '.deleted', actions: ['notifyOfDeletion', 'failJobAndStopChildren'] },
-      SUB_CHANGED: { actions: ['recordNodeChange', 'forwardNodeChange', 'notifyIfRunTimeChanged'] },
+      DELETE: { target: '.deleted', actions: ['notifyOfDeletion', 'reportFailureToJobAndStopGroupChildren'] },
+      SUB_CHANGED: { actions: ['updateNodeCounts', 'forwardNodeChange', 'notifyIfRunTimeChanged'] },
     },
     states: {
       steady: {
@@ -139,12 +139,12 @@ export const groupStatechart = defineStatechart<GroupContext>()({
             {
               guard: 'mustReissueForNodeAhead',
               target: 'restoring',
-              actions: ['recordNodeChange', 'raiseLastRevision', 'restoreContent'],
+              actions: ['updateNodeCounts', 'raiseLastRevision', 'restoreContent'],
             },
             RESUME_FOR_RETURNING_NODE,
             {
               actions: [
-                'recordNodeChange',
+                'updateNodeCounts',
                 'raiseLastRevision',
                 'forwardNodeChange',
                 'notifyIfRunTimeChanged',
@@ -178,13 +178,13 @@ export const groupStatechart = defineStatechart<GroupContext>()({
             {
               guard: 'mustRestore',
               target: 'restoring',
-              actions: ['recordUndoAndRestoreTarget', 'makeJobWaitForRestore', 'restoreContent'],
+              actions: ['recordUndoneAndSetRestoreTarget', 'makeJobWaitForRestore', 'restoreContent'],
             },
             {
               guard: 'wasActivated',
               target: 'degraded',
               actions: [
-                'recordUndoAndRestoreTarget',
+                'recordUndoneAndSetRestoreTarget',
                 'setFirstRevisionFailedReason',
                 'reportRolledBack',
                 'clearCurrentJob',
@@ -194,7 +194,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
             {
               target: 'steady',
               actions: [
-                'recordUndoAndRestoreTarget',
+                'recordUndoneAndSetRestoreTarget',
                 'reportRolledBack',
                 'clearCurrentJob',
                 'clearWaitingJobs',
@@ -218,13 +218,13 @@ export const groupStatechart = defineStatechart<GroupContext>()({
             {
               guard: 'isNodeAhead',
               actions: [
-                'recordNodeChange',
+                'updateNodeCounts',
                 'raiseLastRevision',
                 'forwardNodeChange',
                 'undoRolloutForNodeAhead',
               ],
             },
-            { actions: ['recordNodeChange', 'forwardNodeChange', 'notifyIfRunTimeChanged'] },
+            { actions: ['updateNodeCounts', 'forwardNodeChange', 'notifyIfRunTimeChanged'] },
           ],
         },
         states: {
@@ -265,10 +265,10 @@ export const groupStatechart = defineStatechart<GroupContext>()({
               guard: 'isNodeAhead',
               target: 'restoring',
               reenter: true,
-              actions: ['recordNodeChange', 'raiseLastRevision', 'restoreContent'],
+              actions: ['updateNodeCounts', 'raiseLastRevision', 'restoreContent'],
             },
             { ...RESUME_FOR_RETURNING_NODE, reenter: true },
-            { actions: ['recordNodeChange', 'forwardNodeChange', 'notifyIfRunTimeChanged'] },
+            { actions: ['updateNodeCounts', 'forwardNodeChange', 'notifyIfRunTimeChanged'] },
           ],
         },
       },
@@ -289,12 +289,12 @@ export const groupStatechart = defineStatechart<GroupContext>()({
             {
               guard: 'mustReissueForNodeAhead',
               target: 'restoring',
-              actions: ['recordNodeChange', 'raiseLastRevision', 'restoreContent'],
+              actions: ['updateNodeCounts', 'raiseLastRevision', 'restoreContent'],
             },
             RESUME_FOR_RETURNING_NODE,
             {
               actions: [
-                'recordNodeChange',
+                'updateNodeCounts',
                 'raiseLastRevision',
                 'forwardNodeChange',
                 'notifyIfRunTimeChanged',
@@ -359,16 +359,19 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     recordNonOperatorChange: (_, { at }: On<GroupEvent, 'CLAIM'>) => ({ claimedSeq: at.seq }),
     advanceKeyGeneration: ({ rekeyed = 0 }) => ({ rekeyed: rekeyed + 1 }),
     advanceRetryNumber: ({ retry }) => ({ retry: retry + 1 }),
-    recordNodeChange,
+    updateNodeCounts,
     raiseLastRevision: (context, event: SubscriptionChanged) =>
       isNodeAhead(context, event) ? { lastRevision: highestRevisionOnNode(event) } : {},
-    recordShownAndRaiseLastRevision: ({ lastRevision }, { highest, shown }: On<GroupEvent, 'SHOWN'>) => ({
+    recordTakeoverReportAndRaiseLastRevision: (
+      { lastRevision },
+      { highest, shown }: On<GroupEvent, 'SHOWN'>,
+    ) => ({
       shown,
       lastRevision: isPlausiblyAhead(lastRevision, highest) ? highest : lastRevision,
     }),
     createCandidate,
     commitCandidate,
-    recordUndoAndRestoreTarget,
+    recordUndoneAndSetRestoreTarget,
     restoreContent,
     detachCandidateFromJob,
     prepareRestoreOfLastRun,
@@ -474,7 +477,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
       ...reportToWaitingJobs(name, waiting, lastRevision),
     ],
     reportRestoreResult,
-    failJobAndStopChildren: ({ name, holder, candidate }) => [
+    reportFailureToJobAndStopGroupChildren: ({ name, holder, candidate }) => [
       ...sendToJob(holder, {
         type: 'GROUP_ENDED',
         group: name,
@@ -493,7 +496,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
 })
 
 /** Applies the change of one node to every count of the group. */
-function recordNodeChange(
+function updateNodeCounts(
   context: GroupContext,
   event: On<GroupEvent, 'SUB_CHANGED'>,
 ): Partial<GroupContext> {

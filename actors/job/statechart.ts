@@ -132,7 +132,7 @@ const jobConfig = {
           {
             guard: 'isPlanCurrent',
             target: 'rolling',
-            actions: ['initOutcomesAndRolloutFlags', 'startRollouts'],
+            actions: ['initOutcomesAndMarkOwnWaitsAndSharing', 'startRollouts'],
           },
           { target: 'compiling', description: 'The plan expired during the freeze.' },
         ],
@@ -328,7 +328,7 @@ export const jobStatechart = defineStatechart<Context>()({
       reason: message,
       error: { code, message },
     }),
-    initOutcomesAndRolloutFlags: ({ plan, outcomes, groups }, { at }: Stamped) => ({
+    initOutcomesAndMarkOwnWaitsAndSharing: ({ plan, outcomes, groups }, { at }: Stamped) => ({
       ...((at.fold ?? 0) >= SINCE.waitsHoldNoLock && { hasOwnWaits: true as const }),
       ...((at.fold ?? 0) >= SINCE.waitsHoldNoLock && plan?.order && { sharesGroups: true as const }),
       outcomes: [

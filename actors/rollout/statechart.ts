@@ -56,7 +56,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
       rolling: {
         entry: ['announceStarted', 'spawnPolicyRun'],
         on: {
-          SUB_CHANGED: { actions: ['recordNodeChange', 'requestCohortIfPending', 'sendCountsToPolicy'] },
+          SUB_CHANGED: { actions: ['updateNodeCounts', 'requestCohortIfPending', 'sendCountsToPolicy'] },
           OFFER: { actions: ['startWave', 'announceWave', 'requestCohortIfPending'] },
           CHOSEN: { actions: ['setCohort', 'sendCountsToPolicy'] },
           LABELLED: {
@@ -78,7 +78,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
         description: 'The revision is committed. The policy still watches the nodes apply it.',
         entry: 'reportCommitted',
         on: {
-          SUB_CHANGED: { actions: ['recordNodeChange', 'sendCountsToPolicy'] },
+          SUB_CHANGED: { actions: ['updateNodeCounts', 'sendCountsToPolicy'] },
           ACTIVATE: { actions: 'allowActivation' },
           ROLL_BACK: { target: 'undone', actions: 'setRollbackReason' },
           UNDO: { target: 'undone', actions: ['setRollbackReason', 'stopPolicyRun'] },
@@ -88,7 +88,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
       },
       restoring: {
         always: { guard: 'allLiveNodesResponded', target: 'tracked' },
-        on: { SUB_CHANGED: { actions: 'recordNodeChange' }, SUPERSEDED: 'superseded' },
+        on: { SUB_CHANGED: { actions: 'updateNodeCounts' }, SUPERSEDED: 'superseded' },
         after: { settle: 'tracked' },
       },
       tracked: {
@@ -96,8 +96,8 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
         entry: 'reportSettled',
         on: {
           SUB_CHANGED: [
-            { guard: 'changesRejectionCount', actions: ['recordNodeChange', 'reportRejectionCount'] },
-            { actions: 'recordNodeChange' },
+            { guard: 'changesRejectionCount', actions: ['updateNodeCounts', 'reportRejectionCount'] },
+            { actions: 'updateNodeCounts' },
           ],
           RECALL: { actions: 'reportRejectionCount' },
           SUPERSEDED: 'superseded',
@@ -122,7 +122,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
       (after !== null && phaseFor(after, wanted) === 'rejected'),
   },
   updates: {
-    recordNodeChange: (context, event: SubscriptionChanged) => ({
+    updateNodeCounts: (context, event: SubscriptionChanged) => ({
       counts: recount(context.counts, context, event.before, event.after),
       ...(context.programs === undefined
         ? {}
