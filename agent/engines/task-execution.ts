@@ -142,8 +142,10 @@ export class TaskExecution {
     const record = await workDir.record()
     const { lease, planned, applied } = record
     if (applied?.task === task.id && applied.result !== undefined) {
-      await this.#cleanUp(applied.result)
       this.#log = applied.log ?? []
+      await this.#cleanUp(applied.result).catch((thrown: Error) =>
+        this.#appendLog([`warning: ${thrown.message}`]),
+      )
       this.#delivery = applied.delivery
       await this.#mirrorStateOrWarn()
       this.#kept = (await workDir.tree.sealKept()).sealed
