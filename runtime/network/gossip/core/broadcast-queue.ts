@@ -47,6 +47,10 @@ export class BroadcastQueue {
     return this.#entries.has(id)
   }
 
+  isUnsent(id: MemberId): boolean {
+    return this.#entries.get(id)?.transmissions === 0
+  }
+
   get size(): number {
     return this.#entries.size
   }

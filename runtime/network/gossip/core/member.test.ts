@@ -243,6 +243,14 @@ test('a member that is paused for its whole leave period still announces the lea
   t.true(typesOf(results).includes('SELF_LEFT'))
 })
 
+test('a leave that is past its deadline does not wait for updates about other members', t => {
+  const member = memberAmong([ID.b, ID.c, ID.d])
+  member.step({ kind: 'leave', nowMs: 5 })
+  deliver(member, from(ID.b), { kind: 'ping', seq: 1, localHealth: 0, updates: [] })
+  const news = gossip(updateOf('suspect', ID.d, { accusers: [ID.b] }))
+  t.true(typesOf([deliver(member, from(ID.b), news, 60_000)]).includes('SELF_LEFT'))
+})
+
 test('delivers each application event once', t => {
   const member = memberAmong([ID.b])
   const payload = new Uint8Array([1, 2])

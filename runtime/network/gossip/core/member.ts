@@ -12,7 +12,7 @@ import type { MemberRecord } from './member-record.ts'
 import { SendBudget } from './send-budget.ts'
 import { type MemberState, NoticeLimiter, type SelfDescription } from './member-state.ts'
 import { MemberTable, type TableBase } from './member-table.ts'
-import { nextWakeMs, settle, tick, wakeFromSuspend } from './tick.ts'
+import { nextWakeMs, settle, skipIdleRounds, tick, wakeFromSuspend } from './tick.ts'
 import { ProbeOrder } from './probe-order.ts'
 import { receive } from './receive.ts'
 import type { RecordSigner } from './messages.ts'
@@ -49,6 +49,7 @@ export class Member {
     state.outputs = []
     state.events = []
     if (state.self.phase !== 'left') {
+      skipIdleRounds(state)
       take(state, input)
       settle(state)
     }

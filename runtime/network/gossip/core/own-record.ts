@@ -107,7 +107,7 @@ export function startLeaving(state: MemberState): void {
 export function finishLeaveIfDone(state: MemberState): void {
   const { nowMs, queue, schedule, self, table } = state
   // A member that was paused past the deadline still announces its leave in the next round, if others exist.
-  const hasTime = nowMs < schedule.departAtMs || (queue.hasUnsent && table.live > 0)
+  const hasTime = nowMs < schedule.departAtMs || (queue.isUnsent(self.id) && table.live > 0)
   if (self.phase !== 'leaving' || (queue.has(self.id) && hasTime)) return
   self.phase = 'left'
   state.events.push({ type: 'SELF_LEFT' })

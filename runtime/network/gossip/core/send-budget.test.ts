@@ -1,5 +1,5 @@
 import test from 'ava'
-import { addressOf, deliver, from, gossip, memberAmong, updateOf } from './member.test.kit.ts'
+import { addressOf, deliver, from, gossip, memberAmong, PROOF, updateOf } from './member.test.kit.ts'
 import { messageSizeBytes } from './message-size.ts'
 import { DATAGRAM_BYTES_MAX, type Message } from './messages.ts'
 import type { Member } from './member.ts'
@@ -39,18 +39,47 @@ function storm({
   return sent
 }
 
+function totalBytes(messages: readonly Message[]): number {
+  return messages.reduce((sum, message) => sum + messageSizeBytes(message), 0)
+}
+
 test('a burst of updates costs one full round per gossip interval, including early rounds and acks', t => {
   const intervals = 25
   const sent = storm({ untilMs: intervals * gossipIntervalMs, pingMs: 500 })
-  const bytes = sent.reduce((sum, message) => sum + messageSizeBytes(message), 0)
+  const bytes = totalBytes(sent)
   t.true(bytes <= (intervals + 2) * ROUND_BYTES, `${bytes} bytes`)
   t.true(bytes >= (intervals - 2) * ROUND_BYTES, `${bytes} bytes`)
 })
 
-test('a member past its budget answers every ping, and resumes its rounds soon after the pings end', t => {
+test('a member past its budget answers every ping, with few updates', t => {
+  const intervals = 10
+  const sent = storm({ untilMs: intervals * gossipIntervalMs, pingMs: 10 })
+  t.is(sent.filter(({ kind }) => kind === 'ack').length, 200)
+  const loaded = sent.filter(message => 'updates' in message && message.updates.length > 1)
+  t.true(totalBytes(loaded) <= (intervals + 2) * ROUND_BYTES, `${totalBytes(loaded)} bytes`)
+})
+
+test('a member past its budget still broadcasts an application event in its next round', t => {
   const member = memberAmong(IDS)
-  const flooded = storm({ member, untilMs: 2_000, pingMs: 10 })
-  t.is(flooded.filter(({ kind }) => kind === 'ack').length, 200)
-  const afterwards = storm({ member, fromMs: 2_000, untilMs: 2_000 + 3 * gossipIntervalMs, pingMs: 60_000 })
-  t.true(afterwards.some(({ kind }) => kind === 'gossip'))
+  storm({ member, untilMs: 1_000, pingMs: 1 })
+  const event: Message = { kind: 'event', lamport: 1, author: PEER, name: 'deploy', payload: PROOF }
+  deliver(member, from(PEER), event, 1_000)
+  const sent = storm({ member, fromMs: 1_000, untilMs: 1_001 + gossipIntervalMs, pingMs: 1 })
+  t.is(sent.filter(({ kind }) => kind === 'event').length, fanout)
+})
+
+test('a leaving member past its budget announces the leave, and does not spin after its deadline', t => {
+  const member = memberAmong(IDS)
+  // These deaths go before the leave, and use up the budget of several rounds.
+  const deaths = IDS.slice(2, 300).map(id => updateOf('dead', id, { accusers: IDS.slice(0, 2) }))
+  deliver(member, from(PEER), gossip(...deaths))
+  member.step({ kind: 'leave', nowMs: 10 })
+  let ticks = 0
+  let isAnnounced = false
+  for (let nowMs = 60_000; nowMs < Infinity && ticks < 100; nowMs = member.nextWakeMs, ticks++) {
+    const { outputs } = member.step({ kind: 'tick', nowMs, loopLagMs: 0 })
+    isAnnounced ||= JSON.stringify(outputs).includes('"left"')
+  }
+  t.true(isAnnounced)
+  t.is(member.nextWakeMs, Infinity)
 })

@@ -20,9 +20,8 @@ export class SendBudget {
     return this.#fullAtMs >= nowMs + this.#intervalMs
   }
 
-  /** Probes never wait, so they can overdraw the bucket. The debt is limited to one round. */
+  /** The last datagram may overdraw the bucket. */
   spend(nowMs: number, bytes: number): void {
-    const fullAtMs = Math.max(this.#fullAtMs, nowMs) + bytes * this.#msPerByte
-    this.#fullAtMs = Math.min(fullAtMs, nowMs + 2 * this.#intervalMs)
+    this.#fullAtMs = Math.max(this.#fullAtMs, nowMs) + bytes * this.#msPerByte
   }
 }

@@ -47,13 +47,13 @@ function sendFromBudget(state: MemberState, to: MemberAddress, message: Piggybac
   sendDatagram(state, to, message)
 }
 
-/** Returns the queued updates that fit in the message. */
+/** Returns the queued updates that fit in the message, or none if the send budget is spent. */
 function takeUpdates(
   state: MemberState,
   carrier: PiggybackMessage,
   except: MemberId | undefined,
 ): readonly Update[] {
-  if (state.queue.size === 0) return []
+  if (state.queue.size === 0 || state.budget.isSpent(state.nowMs)) return []
   const reservedBytes = DATAGRAM_SPARE_BYTES + LIST_HEAD_GROWTH_BYTES
   const roomBytes = DATAGRAM_BYTES_MAX - reservedBytes - messageSizeBytes(carrier)
   return state.queue.take(roomBytes, retransmitLimit(state.config, state.table.live), {

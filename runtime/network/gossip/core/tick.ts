@@ -14,7 +14,6 @@ export function tick(state: MemberState, loopLagMs: number): void {
   const lagMs = Math.max(loopLagMs, nowMs - Math.min(state.owedTickMs, state.nextWakeMs))
   state.owedTickMs = Infinity
   state.loopLagMs = Math.max(0, lagMs)
-  if (state.queue.size === 0 && !state.log.hasWaiting) alignGossip(state)
   guardAgainstStall(state, lagMs)
   sendNacks(state)
   if (isRunning(state)) {
@@ -98,20 +97,29 @@ export function settle(state: MemberState): void {
 
 /** Returns the time of the next tick. It is never in the past, so that lateness measures only the runtime's lag. */
 export function nextWakeMs(state: MemberState): number {
-  const { helping, log, nowMs, queue, schedule } = state
+  const { helping, nowMs, schedule } = state
   if (state.self.phase === 'left') return Infinity
   let wakeMs = Math.min(schedule.forwardAtMs, schedule.reapAtMs, helping.nextMs)
-  if (queue.size > 0 || log.hasWaiting) {
-    alignGossip(state)
-    wakeMs = Math.min(wakeMs, schedule.gossipAtMs)
-  }
+  if (hasGossip(state)) wakeMs = Math.min(wakeMs, schedule.gossipAtMs)
   if (isRunning(state)) wakeMs = Math.min(wakeMs, runningWakeMs(state))
-  else wakeMs = Math.min(wakeMs, schedule.departAtMs)
+  else if (schedule.departAtMs > nowMs) wakeMs = Math.min(wakeMs, schedule.departAtMs)
   return Math.max(nowMs, wakeMs)
 }
 
-/** Keeps the gossip rounds in phase while idle, without scheduling wakeups. */
-export function alignGossip({ config, nowMs, schedule }: MemberState): void {
+/**
+ * Runs before every input. An idle member does not wake for its gossip rounds, so this skips the ones that it missed.
+ * A round with something to send stays due until the next tick.
+ */
+export function skipIdleRounds(state: MemberState): void {
+  if (!hasGossip(state)) alignGossip(state)
+}
+
+function hasGossip({ log, queue }: MemberState): boolean {
+  return queue.size > 0 || log.hasWaiting
+}
+
+/** Moves the next gossip round into the future, and keeps its phase. */
+function alignGossip({ config, nowMs, schedule }: MemberState): void {
   if (schedule.gossipAtMs > nowMs) return
   const missed = Math.floor((nowMs - schedule.gossipAtMs) / config.gossipIntervalMs) + 1
   schedule.gossipAtMs += missed * config.gossipIntervalMs
