@@ -208,8 +208,18 @@ type Call = (
   init?: { headers?: Record<string, string>; signal?: AbortSignal },
 ) => Promise<Response>
 
-/** Returns the first `count` events after the ID `since`, as SSE frames. */
+/**
+ * Returns the first `count` events after the ID `since`, as SSE frames. It reconnects once, because a
+ * central on a shared journal ends its streams just after it becomes the leader.
+ */
 async function eventsSince(call: Call, since: string, count: number): Promise<string[]> {
+  const frames = await readOneStream(call, since, count)
+  if (frames.length === count) return frames
+  const lastId = frames.length === 0 ? since : idOf(frames.at(-1))
+  return [...frames, ...(await readOneStream(call, lastId, count - frames.length))]
+}
+
+async function readOneStream(call: Call, since: string, count: number): Promise<string[]> {
   const leave = new AbortController()
   const response = await call('/api/v1/events', { headers: { 'last-event-id': since }, signal: leave.signal })
   const decoder = new TextDecoder()
