@@ -15,6 +15,9 @@ const COMPUTING = [
   /\.laws\.test|journal\/(damage|delta)|link-codec|controllers\/references|judge-liveness/,
 ]
 
+/** These files match `COMPUTING`, but use real connections, which time out at a low priority. */
+const CONNECTING = /two-teams\.laws/
+
 /** These files wait for most of their time, so they run beside all others. */
 const WAITING = /^simulations\/(crash|gossip-lab)\//
 
@@ -28,7 +31,9 @@ const COMPUTING_FLAGS = [
 ]
 
 const long = testFiles('build').filter(file => isLong('build', file))
-const computing = [...new Set(COMPUTING.flatMap(pattern => long.filter(file => pattern.test(file))))]
+const computing = [...new Set(COMPUTING.flatMap(pattern => long.filter(file => pattern.test(file))))].filter(
+  file => !CONNECTING.test(file),
+)
 const waiting = long.filter(file => WAITING.test(file))
 const programs = long.filter(file => !computing.includes(file) && !waiting.includes(file))
 
