@@ -69,16 +69,21 @@ export class BroadcastQueue {
    * Returns the updates that fit in `roomBytes` and counts one transmission for each. An update that reaches `limit`
    * transmissions leaves the queue.
    * @param unsentOnly leaves previously sent updates for the next round.
+   * @param aliveOnly leaves all other states for a later round.
    * @param except a subject that the message already carries.
    */
-  take(roomBytes: number, limit: number, { unsentOnly = false, except = '' } = {}): Update[] {
+  take(
+    roomBytes: number,
+    limit: number,
+    { unsentOnly = false, aliveOnly = false, except = '' } = {},
+  ): Update[] {
     const taken: Entry[] = []
     let leftBytes = roomBytes
     let oversizedSkips = 0
     const tiers = unsentOnly ? Math.min(CLASSES, this.#tiers.length) : this.#tiers.length
     for (let at = 0; at < tiers; at++) {
       const tier = this.#tiers[at]
-      if (tier === undefined) continue
+      if (tier === undefined || (aliveOnly && at % CLASSES !== CLASSES - 1)) continue
       for (const entry of tier.values()) {
         if (entry.update.id === except) continue
         if (entry.sizeBytes <= leftBytes) {

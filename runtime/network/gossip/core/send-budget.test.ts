@@ -4,14 +4,14 @@ import { messageSizeBytes } from './message-size.ts'
 import { DATAGRAM_BYTES_MAX, type Message } from './messages.ts'
 import type { Member } from './member.ts'
 import type { StepResult } from './step.ts'
-import { PRESETS } from './config.ts'
+import { PRESETS, retransmitLimit } from './config.ts'
 
 const { fanout, gossipIntervalMs } = PRESETS.lan
 const ROUND_BYTES = fanout * DATAGRAM_BYTES_MAX
 const IDS = Array.from({ length: 400 }, (_, index) => (index + 1).toString(16).padStart(32, '0'))
 const PEER = IDS[0] ?? ''
 
-/** Feeds a member 100 new updates per gossip interval and a ping every `pingMs`. Returns the datagrams it sends. */
+/** Feeds a member 100 new suspicions per gossip interval and a ping every `pingMs`. Returns the datagrams it sends. */
 function storm({
   fromMs = 0,
   untilMs,
@@ -27,8 +27,8 @@ function storm({
   for (let nowMs = fromMs; nowMs < untilMs; nowMs++) {
     const results: StepResult[] = []
     if (nowMs % gossipIntervalMs === 0) {
-      const refute = (id: string) => updateOf('alive', id, { incarnation: nowMs + 1, address: addressOf(id) })
-      results.push(deliver(member, from(PEER), gossip(...IDS.slice(1, 101).map(refute)), nowMs))
+      const accuse = (id: string) => updateOf('suspect', id, { incarnation: nowMs + 1, accusers: [PEER] })
+      results.push(deliver(member, from(PEER), gossip(...IDS.slice(1, 101).map(accuse)), nowMs))
     }
     if (nowMs % pingMs === 0)
       results.push(deliver(member, from(PEER), { kind: 'ping', seq: 1, localHealth: 0, updates: [] }, nowMs))
@@ -43,7 +43,7 @@ function totalBytes(messages: readonly Message[]): number {
   return messages.reduce((sum, message) => sum + messageSizeBytes(message), 0)
 }
 
-test('a burst of updates costs one full round per gossip interval, including early rounds and acks', t => {
+test('a burst of accusations costs one full round per gossip interval, including early rounds and acks', t => {
   const intervals = 25
   const sent = storm({ untilMs: intervals * gossipIntervalMs, pingMs: 500 })
   const bytes = totalBytes(sent)
@@ -66,6 +66,23 @@ test('a member past its budget still broadcasts an application event in its next
   deliver(member, from(PEER), event, 1_000)
   const sent = storm({ member, fromMs: 1_000, untilMs: 1_001 + gossipIntervalMs, pingMs: 1 })
   t.is(sent.filter(({ kind }) => kind === 'event').length, fanout)
+})
+
+test('a member past its budget sends a refutation as often as an idle member does', t => {
+  const member = memberAmong(IDS)
+  storm({ member, untilMs: 1_000, pingMs: 100 })
+  const id = IDS.at(-1) ?? ''
+  deliver(
+    member,
+    from(PEER),
+    gossip(updateOf('alive', id, { incarnation: 1, address: addressOf(id) })),
+    1_000,
+  )
+  const sent = storm({ member, fromMs: 1_000, untilMs: 3_000, pingMs: 100 })
+  const copies = sent
+    .flatMap(message => ('updates' in message ? message.updates : []))
+    .filter(update => update.id === id)
+  t.is(copies.length, retransmitLimit(PRESETS.lan, member.liveCount))
 })
 
 test('a leaving member past its budget announces the leave, and does not spin after its deadline', t => {

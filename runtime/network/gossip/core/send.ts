@@ -38,26 +38,34 @@ export function sendWithUpdates(
   const accusation = receiverId === undefined ? undefined : accusationOf(state, receiverId)
   const pinned = accusation === undefined ? carrier.updates : [...carrier.updates, accusation]
   const queued = takeUpdates(state, { ...carrier, updates: pinned }, accusation?.id)
-  if (queued.length === 0) sendDatagram(state, to, { ...carrier, updates: pinned })
-  else sendFromBudget(state, to, { ...carrier, updates: [...pinned, ...queued] })
+  const message = { ...carrier, updates: queued.length === 0 ? pinned : [...pinned, ...queued] }
+  sendQueued(state, to, message, queued)
 }
 
-function sendFromBudget(state: MemberState, to: MemberAddress, message: PiggybackMessage): void {
-  state.budget.spend(state.nowMs, messageSizeBytes(message))
+/** Sends updates from the queue. A datagram counts against the send budget unless all of them are `alive`. */
+function sendQueued(
+  state: MemberState,
+  to: MemberAddress,
+  message: PiggybackMessage,
+  queued = message.updates,
+): void {
+  if (queued.some(update => update.state !== 'alive'))
+    state.budget.spend(state.nowMs, messageSizeBytes(message))
   sendDatagram(state, to, message)
 }
 
-/** Returns the queued updates that fit in the message, or none if the send budget is spent. */
+/** Returns the queued updates that fit in the message. */
 function takeUpdates(
   state: MemberState,
   carrier: PiggybackMessage,
   except: MemberId | undefined,
 ): readonly Update[] {
-  if (state.queue.size === 0 || state.budget.isSpent(state.nowMs)) return []
+  if (state.queue.size === 0) return []
   const reservedBytes = DATAGRAM_SPARE_BYTES + LIST_HEAD_GROWTH_BYTES
   const roomBytes = DATAGRAM_BYTES_MAX - reservedBytes - messageSizeBytes(carrier)
   return state.queue.take(roomBytes, retransmitLimit(state.config, state.table.live), {
     except: except ?? '',
+    aliveOnly: state.budget.isSpent(state.nowMs),
   })
 }
 
@@ -81,7 +89,7 @@ const UPDATE_BYTES_MAX =
   DATAGRAM_BYTES_MAX - DATAGRAM_SPARE_BYTES - messageSizeBytes({ kind: 'gossip', updates: [] }) - 2
 
 /**
- * Sends queued updates to a few random members, while the send budget lasts. Application events do not use that budget.
+ * Sends queued updates to a few random members. Application events do not use the send budget.
  * @param unsentOnly selects the early round, which sends only unsent updates and has the same retransmit limit.
  */
 export function gossipRound(state: MemberState, unsentOnly: boolean): void {
@@ -91,8 +99,8 @@ export function gossipRound(state: MemberState, unsentOnly: boolean): void {
   const receivers = pickMembers(state, config.fanout, record => receivesGossip(state, record))
   if (unsentOnly) return forward(state, receivers, limit)
   for (const { address } of receivers) {
-    const updates = budget.isSpent(nowMs) ? [] : queue.take(UPDATE_BYTES_MAX, limit)
-    if (updates.length > 0) sendFromBudget(state, address, { kind: 'gossip', updates })
+    const updates = queue.take(UPDATE_BYTES_MAX, limit, { aliveOnly: budget.isSpent(nowMs) })
+    if (updates.length > 0) sendQueued(state, address, { kind: 'gossip', updates })
     const event = log.take(limit)
     if (event !== undefined) sendDatagram(state, address, event)
   }
@@ -100,19 +108,17 @@ export function gossipRound(state: MemberState, unsentOnly: boolean): void {
 
 /**
  * Sends the same updates to all receivers of an early round. After the first send, they would no longer count as
- * unsent.
+ * unsent. This round may overdraw the send budget, so that repeats of old updates cannot delay new ones.
  */
 function forward(state: MemberState, receivers: readonly MemberRecord[], limit: number): void {
-  const { budget, nowMs, queue } = state
-  let updates: readonly Update[] | undefined
-  for (const { address } of receivers) {
-    if (budget.isSpent(nowMs)) return
-    updates =
-      updates === undefined
-        ? queue.take(UPDATE_BYTES_MAX, limit, { unsentOnly: true })
-        : queue.takeAgain(updates, limit)
-    if (updates.length === 0) return
-    sendFromBudget(state, address, { kind: 'gossip', updates })
+  const [first, ...others] = receivers
+  if (first === undefined) return
+  const updates = state.queue.take(UPDATE_BYTES_MAX, limit, { unsentOnly: true })
+  if (updates.length === 0) return
+  sendQueued(state, first.address, { kind: 'gossip', updates })
+  for (const { address } of others) {
+    const again = state.queue.takeAgain(updates, limit)
+    if (again.length > 0) sendQueued(state, address, { kind: 'gossip', updates: again })
   }
 }
 
