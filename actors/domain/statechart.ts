@@ -74,8 +74,8 @@ type InstructionAction<Context> = (
 
 /**
  * A statechart as data, with its named guards, context updates and instructions. It is pure: the same context and
- * event produce the same result. Never edit a statechart once a journal may contain actors created from it. Add a new
- * `version` instead.
+ * event produce the same result. An edit must not change how stored records fold. Put new behaviour behind a fold
+ * version or in a new `version`.
  */
 export interface Statechart<Context> {
   /** The actor kind, as in its address. Policies use `policy-run`. */

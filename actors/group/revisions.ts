@@ -72,7 +72,7 @@ export function detachCandidateFromJob({ candidate }: GroupContext): Partial<Gro
 }
 
 /** Handles a rollback before the commit, or after it (a `strong` rollout that failed to apply). */
-export function recordUndoneAndSetRestoreTarget(
+export function recordRolloutRollbackAndSetRestoreTarget(
   context: GroupContext,
   event: On<GroupEvent, 'ROLLOUT_UNDONE'>,
 ): Partial<GroupContext> {

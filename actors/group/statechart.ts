@@ -23,7 +23,7 @@ import {
 import {
   createCandidate,
   commitCandidate,
-  recordUndoneAndSetRestoreTarget,
+  recordRolloutRollbackAndSetRestoreTarget,
   restoreContent,
   isNodeAhead,
   highestRevisionOnNode,
@@ -178,13 +178,17 @@ export const groupStatechart = defineStatechart<GroupContext>()({
             {
               guard: 'mustRestore',
               target: 'restoring',
-              actions: ['recordUndoneAndSetRestoreTarget', 'makeJobWaitForRestore', 'restoreContent'],
+              actions: [
+                'recordRolloutRollbackAndSetRestoreTarget',
+                'makeJobWaitForRestore',
+                'restoreContent',
+              ],
             },
             {
               guard: 'wasActivated',
               target: 'degraded',
               actions: [
-                'recordUndoneAndSetRestoreTarget',
+                'recordRolloutRollbackAndSetRestoreTarget',
                 'setFirstRevisionFailedReason',
                 'reportRolledBack',
                 'clearCurrentJob',
@@ -194,7 +198,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
             {
               target: 'steady',
               actions: [
-                'recordUndoneAndSetRestoreTarget',
+                'recordRolloutRollbackAndSetRestoreTarget',
                 'reportRolledBack',
                 'clearCurrentJob',
                 'clearWaitingJobs',
@@ -371,7 +375,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     }),
     createCandidate,
     commitCandidate,
-    recordUndoneAndSetRestoreTarget,
+    recordRolloutRollbackAndSetRestoreTarget,
     restoreContent,
     detachCandidateFromJob,
     prepareRestoreOfLastRun,

@@ -132,7 +132,7 @@ const jobConfig = {
           {
             guard: 'isPlanCurrent',
             target: 'rolling',
-            actions: ['initOutcomesAndMarkOwnWaitsAndSharing', 'startRollouts'],
+            actions: ['enableGroupSharingWithOtherJobs', 'initGroupOutcomes', 'startRollouts'],
           },
           { target: 'compiling', description: 'The plan expired during the freeze.' },
         ],
@@ -328,9 +328,11 @@ export const jobStatechart = defineStatechart<Context>()({
       reason: message,
       error: { code, message },
     }),
-    initOutcomesAndMarkOwnWaitsAndSharing: ({ plan, outcomes, groups }, { at }: Stamped) => ({
+    enableGroupSharingWithOtherJobs: ({ plan }, { at }: Stamped) => ({
       ...((at.fold ?? 0) >= SINCE.waitsHoldNoLock && { hasOwnWaits: true as const }),
       ...((at.fold ?? 0) >= SINCE.waitsHoldNoLock && plan?.order && { sharesGroups: true as const }),
+    }),
+    initGroupOutcomes: ({ plan, outcomes, groups }) => ({
       outcomes: [
         ...outcomes,
         ...(plan?.groups ?? []).map(({ group }) => pendingOutcome(group)),
