@@ -13,6 +13,7 @@ type Tier = Map<MemberId, Entry>
 const OVERSIZED_SKIPS_MAX = 8
 /** Priority classes for equal transmission counts: dead and left, then suspect, then alive. */
 const CLASSES = 3
+const ALIVE_CLASS = CLASSES - 1
 
 /**
  * The SWIM dissemination queue. It has one slot per subject, and a newer update replaces the older one, so the queue
@@ -83,7 +84,7 @@ export class BroadcastQueue {
     const tiers = unsentOnly ? Math.min(CLASSES, this.#tiers.length) : this.#tiers.length
     for (let at = 0; at < tiers; at++) {
       const tier = this.#tiers[at]
-      if (tier === undefined || (aliveOnly && at % CLASSES !== CLASSES - 1)) continue
+      if (tier === undefined || (aliveOnly && at % CLASSES !== ALIVE_CLASS)) continue
       for (const entry of tier.values()) {
         if (entry.update.id === except) continue
         if (entry.sizeBytes <= leftBytes) {
