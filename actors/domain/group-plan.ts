@@ -43,7 +43,7 @@ export interface GroupPlan extends RevisionContent {
   /** The committed revision at compile time. If it changes, the plan is stale. */
   readonly base: Revision | null
   readonly policy: ResolvedPolicy
-  /** The nodes that run a value which this plan replaces, sorted. The first wave includes them. */
+  /** Additional nodes of the first wave. Only plans that version 0.4.0 recorded have it. */
   readonly firstWave?: readonly string[] | 'all'
 }
 

@@ -148,8 +148,6 @@ export interface JobContext {
   readonly undoes?: string
   /** The unfinished jobs that this one took over. They end when it ends. */
   readonly replaces?: readonly string[]
-  /** The groups that had committed a value which this job replaces. */
-  readonly replacedIn?: readonly string[]
   /** Set while the job delivers anything other than the changes that it declared. */
   readonly scope?: JobScope | undefined
   /** The last job that replaced some of this job's values. This job still delivers the others. */
@@ -262,7 +260,6 @@ export interface JobInput extends Pick<
   | 'settleMs'
   | 'undoes'
   | 'replaces'
-  | 'replacedIn'
   | 'scope'
   | 'groups'
   | 'planDigest'

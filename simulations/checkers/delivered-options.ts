@@ -96,7 +96,6 @@ function selectionRules(
       controls.some(node => readers.includes(node)),
     'covers the labels that it names':
       step.earlier !== undefined ||
-      history.mayCorrect(step) ||
       history.evidence.topology.nodes.some(one => one.laterLabels) ||
       // A removed node rejoins without its labels.
       history.ofType('node.removed').some(one => one.atMs <= atMs) ||

@@ -35,8 +35,7 @@ export function policyLimits(evidence: Evidence): Violation[] {
 
 function tooManyNodes(history: RolloutHistory, step: Step): string | undefined {
   const { group, start, toMs } = step
-  if (history.mayCorrect(step) || !history.hasStableNodes(group.name, { fromMs: start.atMs, toMs }))
-    return undefined
+  if (!history.hasStableNodes(group.name, { fromMs: start.atMs, toMs })) return undefined
   const ran = history.reactionsIn(step).filter(({ phase }) => phase !== 'prepare')
   const { size } = new Set(ran.map(({ node }) => node))
   // Another node replaces one whose process is down.

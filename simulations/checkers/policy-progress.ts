@@ -89,8 +89,8 @@ function tooFewNodes(history: RolloutHistory, step: Step, period: ActivePeriod):
   if (!history.isSteady(step.group.name, { fromMs: step.start.atMs, toMs: period.toMs })) return undefined
   const { length } = history.readersOf(step)
   const wanted = Math.min(length, nodesIn(reach, length))
-  // Nodes that an earlier policy or rollout chose count toward the wave, even if they have no process.
-  const inherits = step.earlier !== undefined || history.mayCorrect(step)
+  // Nodes that an earlier policy chose count toward the wave, even if they have no process.
+  const inherits = step.earlier !== undefined
   const { size } = inherits
     ? history.offeredIn(step)
     : new Set(history.reactionsIn(step).map(({ node }) => node))

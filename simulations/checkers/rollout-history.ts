@@ -44,7 +44,6 @@ const PERSISTENT_BEHAVIOURS: readonly Behaviour[] = ['hang', 'slow', 'slow-to-pr
 /** Divides each rollout under its group's own policy into steps, and adds what processes did during each. */
 export class RolloutHistory extends ChangeHistory {
   readonly steps: readonly Step[]
-  readonly #corrections: ReadonlySet<string>
   readonly #atomic: ReadonlySet<string>
 
   constructor(evidence: Evidence) {
@@ -53,7 +52,6 @@ export class RolloutHistory extends ChangeHistory {
     this.#atomic = new Set(
       declared.flatMap(({ id, onFailure }) => (onFailure === 'rollback-all' ? [id] : [])),
     )
-    this.#corrections = new Set(declared.flatMap(({ id, replaces }) => (replaces ? [id] : [])))
     this.steps = this.ofType('rollout.started').flatMap(start => {
       const group = evidence.topology.groups.find(({ name }) => name === start.group)
       const isOwn = start.data['policy'] === `p-${start.group}` && !this.immediate.has(start.job)
@@ -120,13 +118,6 @@ export class RolloutHistory extends ChangeHistory {
   /** Returns whether a job has `rollback-all`, and had not ended before a record. */
   isAtomicAt(job: string, seq: number): boolean {
     return this.#atomic.has(job) && this.jobs.some(({ id, endSeq }) => id === job && endSeq >= seq)
-  }
-
-  /** Returns whether a step may deliver a correction, which starts on every node that has the replaced value. */
-  mayCorrect({ start }: Step): boolean {
-    return this.jobs.some(
-      ({ id, seq, endSeq }) => seq <= start.seq && start.seq <= endSeq && this.#corrections.has(id),
-    )
   }
 
   /** Returns whether, in addition, the group kept its nodes from just before the period, and each was connected. */

@@ -28,7 +28,7 @@ import { bundleFor, type Layered } from '../../../actors/domain/layering.ts'
 import { joinedOrder, ordered, upstreamAfter } from './group-order.ts'
 import { type Delivery, PartialPins } from './partial-pins.ts'
 import { eventualPolicy, urgentPolicy } from './immediate-jobs.ts'
-import { needsImmediateRevision, withFirstWave } from './replacing-plans.ts'
+import { needsImmediateRevision } from './replacing-plans.ts'
 import { runAtOnce, type Sliced } from '../kernel/slices.ts'
 
 /** A job's plan, ready for an input: the part that the state retains, and the blobs that must be durable with it. */
@@ -98,13 +98,7 @@ export function* compileJobSliced(preparation: Preparation, request: CompileRequ
   if (isWide) yield
   const before = new Map(compiled.groupPlans.flatMap(plan => predecessorsOf(view, plan)))
   const planBlob = { digest: digestOfBytes(planBytes), bytes: planBytes }
-  const { job } = request.delivery ?? {}
-  const waiting = new Set(order.map(({ group }) => group))
-  const groups = compiled.groupPlans.map(plan =>
-    job && pins
-      ? withFirstWave(view, plan, [job, ...pins.coalescedIn(plan.group)], waiting.has(plan.group))
-      : plan,
-  )
+  const groups = compiled.groupPlans
   return {
     compiled,
     joins: [...(pins?.joins.values() ?? [])].map(one => ({

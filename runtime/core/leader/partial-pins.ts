@@ -36,7 +36,7 @@ import { groupNamed } from './state-queries.ts'
 
 /** What the job that is being compiled may deliver. */
 export interface Delivery {
-  readonly job: Pick<JobContext, 'id' | 'createdSeq' | 'immediate' | 'replaces' | 'replacedIn'>
+  readonly job: Pick<JobContext, 'id' | 'createdSeq' | 'immediate'>
   changeOf(path: string): Change | undefined
   /** Whether a group may also receive the changes of queued jobs, which then need no rollout of their own. */
   coalesces(group: string): boolean
@@ -55,7 +55,6 @@ export class PartialPins {
   readonly #pins = new Map<string, Pin>()
   readonly #others = new Map<string, readonly JobContext[]>()
   readonly #ownParts = new Map<string, boolean>()
-  readonly #coalesced = new Map<string, JobContext[]>()
 
   /** @param declared The entries of the heads that are not stored yet. */
   constructor(preparation: Preparation, delivery: Delivery, declared: readonly Entries[]) {
@@ -72,11 +71,6 @@ export class PartialPins {
     return this.#entries.get(digest)
   }
 
-  /** Returns the other jobs whose changes the plan delivers to a group. */
-  coalescedIn(group: string): readonly JobContext[] {
-    return this.#coalesced.get(group) ?? []
-  }
-
   /** Implements `Desired.pinFor`. */
   readonly pinFor = (group: string, path: string, running: Pin, head: Pin): Pin => {
     if (running.digest === head.digest) return head
@@ -85,7 +79,6 @@ export class PartialPins {
     const coalesces =
       pending.length > 0 && this.#delivery.coalesces(group) && this.#hasOwnPart(path, running, head)
     const joining = coalesces ? pending.filter(job => job.plan?.order === undefined) : []
-    if (joining.length > 0) this.#coalesced.set(group, [...this.coalescedIn(group), ...joining])
     const key = JSON.stringify([path, running, coalesces, pending.map(({ id }) => id)])
     const pin = this.#pins.get(key) ?? this.#choose(path, running, head, pending, joining)
     this.#pins.set(key, pin)

@@ -34,7 +34,6 @@ import type { JobRequest, Preparation } from './preparation.ts'
 import {
   type NewJob,
   type OwnChange,
-  replacedIn,
   type Replacement,
   replacementFor,
   undeliveredKeys,
@@ -158,7 +157,6 @@ export function* planJob(
   // The callers of explicitly undone jobs must not see a success.
   const undone = intent.immediate === 'undo' ? ended.filter(job => isDiscarded(preparation, job, own)) : []
   const replaced = ended.filter(job => !undone.includes(job))
-  const committedIn = replacedIn(preparation, own, replaced)
   const fields = {
     ...(immediate && { immediate }),
     ...((immediate !== undefined || request.skipsWait === true) && { skipsWait: true as const }),
@@ -166,7 +164,6 @@ export function* planJob(
       (immediate === 'undo' || mayEndFreeze(preparation, request)) && { passesFreeze: true as const }),
     ...(request.undoes && { undoes: request.undoes }),
     ...(replaced.length > 0 && { replaces: replaced.map(({ id }) => id) }),
-    ...(committedIn.length > 0 && { replacedIn: committedIn }),
   }
   const compiled = yield* compileWith(preparation, { id: request.id, ...fields }, replacement, compile, own)
   const hasVersions = [...own.changes].every(
@@ -238,7 +235,7 @@ function newJobOf(
 
 function compileWith(
   preparation: Preparation,
-  job: Pick<JobInput, 'id' | 'immediate' | 'skipsWait' | 'replaces' | 'replacedIn'>,
+  job: Pick<JobInput, 'id' | 'immediate' | 'skipsWait'>,
   { ended, replans, changes, layers }: Replacement,
   compile: CompileRequest,
   own: NewJob,

@@ -87,13 +87,15 @@ async function inSecondWave() {
   return core
 }
 
-test('the first wave of a correction has the nodes that run the replaced value, and no others', async t => {
+test('a correction starts with the first wave, and the replaced candidate is rolled back', async t => {
   const core = await inSecondWave()
-  const reached = core.cohort('web', 2)
+  t.is(core.cohort('web', 2)?.size, 2)
   await core.set({ greeting: 'good' })
   await core.quiet()
-  t.is(reached?.size, 2)
-  t.deepEqual(core.cohort('web', core.group('web').lastRevision), reached)
+  const { lastRevision, revisions, committed } = core.group('web')
+  t.is(core.cohort('web', lastRevision)?.size, 1)
+  t.true(revisions.find(({ revision }) => revision === 2)?.isWithdrawn)
+  t.is(committed?.digest, revisions.at(-1)?.digest)
   await core.stop()
 })
 

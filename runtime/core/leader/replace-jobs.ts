@@ -223,28 +223,3 @@ function addDeliveringJobs(preparation: Preparation, own: NewJob, replans: Map<s
   for (const group of own.layers) for (const job of jobsRelayering(view, group)) add(job.id, group)
   for (const [job, groups] of groupsOf) replans.set(job, { ...replans.get(job), groups: [...groups].sort() })
 }
-
-/** Returns the groups that have committed a value which the new job replaces. */
-export function replacedIn(
-  preparation: Preparation,
-  own: NewJob,
-  ended: readonly JobContext[],
-): readonly string[] {
-  const groups = ended.flatMap(job => [
-    ...(job.replacedIn ?? []),
-    ...[...own.changes].flatMap(([path, { replaced }]) => {
-      const isReplaced =
-        pathsOfJob(job).includes(path) &&
-        [...replaced].some(key => names(changeOfJob(preparation, job, path), key))
-      return isReplaced ? groupsWithVersionOf(preparation.view, job, path) : []
-    }),
-  ])
-  return [...new Set(groups)].sort()
-}
-
-function groupsWithVersionOf(view: StateView, job: JobContext, path: string): readonly string[] {
-  const version = versionOfJob(view, job.id, path)?.version ?? Infinity
-  return groupsLayering(view, path)
-    .filter(({ committed }) => includesVersion(committed?.pins[path], version))
-    .map(({ name }) => name)
-}

@@ -219,7 +219,7 @@ export function packPlan(plan: JobPlan): RecordedPlan {
       policies.intern(`${policy.name} ${policy.digest}`, policy),
       places,
     ] as const
-    const varying = { ...variantFields(rest), ...(rest.firstWave && { firstWave: rest.firstWave }) }
+    const varying = variantFields(rest)
     return Object.keys(varying).length === 0 ? row : [...row, varying]
   })
   return { ...plan, groups: [], packed: { policies: policies.items, layers: layers.items, rows } }
