@@ -1,5 +1,6 @@
 import { type Counts, denominatorOf } from './counts.ts'
-import { lowerBound } from './lower-bound.ts'
+import { includesSorted } from './lower-bound.ts'
+import type { Place } from './places.ts'
 
 /** A number of nodes, or a percentage (`10%`). */
 export type Amount = number | string
@@ -24,10 +25,12 @@ export interface WaveRequest {
   readonly of: number
 }
 
-/** The nodes that may receive the candidate while the others keep their revision. A cohort never shrinks. */
+/** The nodes that may receive the candidate while the others keep their revision. No node that may have it leaves. */
 export interface Cohort extends WaveRequest {
   /** Sorted by name. Null means every node, including nodes that join later. */
   readonly members: readonly string[] | null
+  /** The exceptions to "every node": those that joined while the rollout waited for lost nodes. Sorted by name. */
+  readonly withheld?: readonly string[] | undefined
   readonly controls: readonly string[]
   /** The number of nodes that the offer requests. */
   readonly wanted: number
@@ -40,12 +43,22 @@ export interface Cohort extends WaveRequest {
 }
 
 /** The result of a cohort selection. */
-export type CohortSelection = Pick<Cohort, 'members' | 'controls' | 'wanted' | 'counts' | 'programs'>
+export interface CohortSelection extends Pick<
+  Cohort,
+  'members' | 'controls' | 'wanted' | 'counts' | 'programs'
+> {
+  /** The places that the selection changed. */
+  readonly places?: readonly Place[]
+  /** The nodes that earlier rollouts lost, if the first wave must wait for one of them. */
+  readonly awaited?: readonly string[]
+}
 
 /** Returns whether a rollout may reach a node. Without a cohort, it reaches every node. */
 export function isOffered(cohort: Cohort | undefined, node: string): boolean {
-  if (cohort === undefined || cohort.members === null) return true
-  return cohort.members[lowerBound(cohort.members, node)] === node
+  if (cohort === undefined) return true
+  return cohort.members === null
+    ? !includesSorted(cohort.withheld ?? [], node)
+    : includesSorted(cohort.members, node)
 }
 
 /** Returns whether the cohort has a gap that a new or reconnected node could fill. */

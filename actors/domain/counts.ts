@@ -1,3 +1,4 @@
+import type { CborValue } from './canonical/cbor-value.ts'
 import type { Digest } from './canonical/digest.ts'
 import type { GroupReport, Progress, ProgressPhase } from './report.ts'
 import type { Revision } from './revision.ts'
@@ -58,6 +59,8 @@ export interface CountedNode {
   readonly owes?: Outstanding | undefined
   /** The revision that runs on the node, as `runningRevision` defines it. */
   readonly runs?: Revision | undefined
+  /** The last revision for which the agent reported a whole bake. A later restart does not clear it. */
+  readonly baked?: Revision | undefined
 }
 
 /**
@@ -223,4 +226,10 @@ export function appliedOf(counts: Counts): number {
 /** Counts nodes that rejected the revision, and nodes that were offered it but are offline or miss a process. */
 export function failedOf(counts: Counts): number {
   return counts.rejected - counts.rejectedOffline + offeredOffline(counts) + (counts.missing ?? 0)
+}
+
+/** Returns how many nodes may fail before a rollback. The budget is a number, or a percentage of the offered nodes. */
+export function budgetOf(offered: Counts, budget: CborValue): number {
+  if (typeof budget !== 'string') return Number(budget)
+  return Math.floor((offered.nodes * Number.parseInt(budget, 10)) / 100)
 }

@@ -5,7 +5,7 @@ import { KonorError } from './errors/konor-error.ts'
  * change that could fold the same records to different bytes. Each record stores its fold version and always replays
  * under it. The tests replay a golden journal for every version.
  */
-export const FOLD_VERSION = 19
+export const FOLD_VERSION = 20
 
 /**
  * Maps each behaviour change to the first fold version that has it. Code that preserves old behaviour compares against
@@ -158,6 +158,10 @@ export const SINCE = {
   interruptedUndoWaits: 19,
   /** A group reports to its waits that no node runs the revision that it has just committed. */
   commitsStallSoaks: 19,
+
+  // Version 20.
+  /** A node that goes offline before the end of its bake keeps its place in the wave. */
+  lostNodesKeepPlaces: 20,
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

@@ -9,3 +9,7 @@ export function lowerBound(sorted: readonly string[], text: string): number {
   }
   return low
 }
+
+export function includesSorted(sorted: readonly string[], text: string): boolean {
+  return sorted[lowerBound(sorted, text)] === text
+}

@@ -1,6 +1,6 @@
 import type { Address } from './address.ts'
 import type { CborValue } from './canonical/cbor-value.ts'
-import type { EventOf, InputOf, Instruction, Stamp } from './instruction.ts'
+import type { ActorEvent, EventOf, InputOf, Instruction, Stamp } from './instruction.ts'
 
 /** The names that a config may use. By default, it may use any. */
 export interface ConfigNames {
@@ -72,6 +72,27 @@ type InstructionAction<Context> = (
   params: never,
 ) => Instruction | readonly Instruction[]
 
+/** An `after` of an active state. Its event has the ID as its type. */
+export interface StateTimer {
+  readonly id: string
+  readonly delay: string
+  readonly delayMs: number
+}
+
+/** An actor during one step, as its statechart's `intercept` sees it. */
+export interface StepControl<Context> {
+  readonly context: Context
+  update(fields: Partial<Context>): void
+  /** Runs the statechart on an event. If `accepts` refuses the instructions, discards the step and returns false. */
+  deliver(event: ActorEvent, accepts?: (instructions: readonly Instruction[]) => boolean): boolean
+  /** Returns the instructions that an event would cause. */
+  preview(event: ActorEvent): readonly Instruction[]
+  instruct(instruction: Instruction): void
+  /** Starts or restarts a timer, whose event has the ID as its type. Null cancels it. */
+  setTimer(id: string, delayMs: number | null): void
+  stateTimers(): readonly StateTimer[]
+}
+
 /**
  * A statechart as data, with its named guards, context updates and instructions. It is pure: the same context and
  * event produce the same result. An edit must not change how stored records fold. Put new behaviour behind a fold
@@ -93,6 +114,8 @@ export interface Statechart<Context> {
   readonly delays?: Readonly<Record<string, (context: Context) => number>>
   /** Number of stopped actors of this kind that stay readable. Older ones remain only in the journal. Defaults to 0. */
   readonly retain?: number
+  /** Receives each event in place of the config. It enforces rules on a config that users write. */
+  readonly intercept?: (actor: StepControl<Context>, event: ActorEvent) => void
 }
 
 /** A statechart with its context type erased. The registry passes it only its own contexts. */
@@ -112,7 +135,7 @@ export function defineStatechart<Context>() {
     InstructionName extends string,
     DelayName extends string = never,
   >(
-    chart: Pick<AnyStatechart, 'name' | 'sinceFold' | 'retain'> & {
+    chart: Pick<Statechart<Context>, 'name' | 'sinceFold' | 'retain' | 'intercept'> & {
       readonly kind: Kind
       readonly initialContext: (input: NoInfer<InputOf<Kind>>, at: Stamp, self: Address) => Context
       readonly config: NoInfer<

@@ -1,6 +1,7 @@
 import type { NodeLabels } from '../domain/node-labels.ts'
 import type { CountedNode } from '../domain/counts.ts'
 import type { RevisionContent, GroupPlan, GroupOutcome, RestoredContent } from '../domain/group-plan.ts'
+import type { Departure } from '../domain/places.ts'
 import type { Revision } from '../domain/revision.ts'
 import type { Layering } from '../domain/layering.ts'
 import type { AfterSpec } from '../domain/group-order.ts'
@@ -137,6 +138,10 @@ export interface GroupContext {
   readonly lastRun?: GroupRevision | undefined
   /** Such changes were withdrawn from a returning node, and their rollout has not started again. */
   readonly isResuming?: true | undefined
+  /** The first waves of the last rolled-back rollouts, oldest first, while none of their nodes is known to live. */
+  readonly lostWaves?:
+    | readonly { readonly revision: Revision; readonly nodes: readonly string[] }[]
+    | undefined
   /** The job that owns the current rollout. */
   readonly holder: string | null
   /** The content to commit as a new revision, with any earlier number. Null means the committed content. */
@@ -239,6 +244,8 @@ export type GroupEvent =
       readonly activated: boolean
       readonly committed: boolean
       readonly reason: string
+      /** The result of `exposedNodes`. */
+      readonly exposed?: readonly string[]
     }
   | { readonly type: 'ROLLOUT_PAUSED'; readonly reason: string }
   | { readonly type: 'ROLLOUT_RESUMED' }
@@ -249,6 +256,7 @@ export type GroupEvent =
       readonly after: CountedNode | null
       /** The node becomes absent, or returns, after a silence. */
       readonly isSilent?: true
+      readonly departure?: Departure
     }
   | { readonly type: 'CRASHED'; readonly node: string; readonly process: string; readonly times: number }
 

@@ -2,6 +2,7 @@ import type { On } from '../domain/statechart.ts'
 import { SINCE } from '../domain/fold-version.ts'
 import { clearedLastRun, lastRunAfter } from './returning-nodes.ts'
 import { ranBeforeField, withRunTime } from './run-time.ts'
+import { clearedLostWaves, recordLostWave } from './lost-waves.ts'
 import { outcomeOf } from './messages.ts'
 import type { RevisionContent } from '../domain/group-plan.ts'
 import type { Stamp } from '../domain/instruction.ts'
@@ -55,6 +56,7 @@ export function commitCandidate(
   }
   const changes: Partial<GroupContext> = {
     ...lastRunAfter(context, candidate),
+    ...clearedLostWaves(context),
     committed,
     previous: context.committed,
     candidate: null,
@@ -79,6 +81,7 @@ export function recordRolloutRollbackAndSetRestoreTarget(
   const undone = event.committed ? context.committed : context.candidate
   const outcome = undone?.isWithdrawn === true ? 'aborted' : outcomeOf(event.reason)
   return {
+    ...recordLostWave(context, event),
     candidate: null,
     attempt: context.attempt && { ...context.attempt, outcome },
     ...(undone === null ? {} : { revisions: withRevision(context.revisions, { ...undone, outcome }) }),

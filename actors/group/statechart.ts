@@ -38,6 +38,7 @@ import {
   trackSilence,
 } from './returning-nodes.ts'
 import { watcherInstructions, watcherUpdates } from './watchers.ts'
+import { trackSurvivors } from './lost-waves.ts'
 import { recountRunning, withRunTime } from './run-time.ts'
 
 /** Maximum number of deleted groups whose last revision number is retained, in case the group is recreated. */
@@ -421,12 +422,16 @@ export const groupStatechart = defineStatechart<GroupContext>()({
         kind: committed?.kind ?? '',
         job: committed?.job ?? '',
       }),
-    forwardNodeChange: ({ name, candidate, tracked }, { node, before, after }: SubscriptionChanged) => {
+    forwardNodeChange: (
+      { name, candidate, tracked },
+      { node, before, after, departure }: SubscriptionChanged,
+    ) => {
       const event = {
         type: 'SUB_CHANGED',
         node,
         before: before && { ...before },
         after: after && { ...after },
+        ...(departure && { departure }),
       } as const
       return [candidate?.revision, tracked]
         .filter(revision => revision !== undefined && revision !== null)
@@ -510,6 +515,7 @@ function updateNodeCounts(
     ...recountProcessNodes(context, before, after),
     ...recountRunning(context, before, after),
     ...trackSilence(context, event),
+    ...trackSurvivors(context, event),
   }
   return counts.running === undefined ? counts : withRunTime(context, counts, at)
 }

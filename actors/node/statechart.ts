@@ -59,7 +59,7 @@ type NodeEvent =
     }
   | { readonly type: 'REPORT'; readonly report: NodeReport }
   | { readonly type: 'GROUP_PHASE'; readonly group: string; readonly phase: string }
-  | { readonly type: 'LIVENESS'; readonly to: LivenessState }
+  | { readonly type: 'LIVENESS'; readonly to: LivenessState; readonly unlinkedSeq?: number }
   | { readonly type: 'LINK_CHANGED'; readonly fault: LinkFault | null }
   | { readonly type: 'DRAIN' }
   | { readonly type: 'UNDRAIN' }
@@ -234,7 +234,12 @@ export const nodeStatechart = defineStatechart<NodeContext>()({
     announceAlive: ({ name }) => emit('node.liveness', { node: name, liveness: 'alive' }),
     announceLink: ({ name }, { fault }: On<NodeEvent, 'LINK_CHANGED'>) =>
       emit('node.link', { node: name, fault }),
-    reportOffline: context => sendToSubscriptions(context, { type: 'LIVENESS', offline: true }),
+    reportOffline: (context, { to: now, unlinkedSeq }: Liveness) =>
+      sendToSubscriptions(context, {
+        type: 'LIVENESS',
+        offline: true,
+        departure: { isGraceful: now === 'left', ...(unlinkedSeq !== undefined && { unlinkedSeq }) },
+      }),
     reportOnline: context => sendToSubscriptions(context, { type: 'LIVENESS', offline: false }),
     drainSubscriptions: context => [
       { do: 'reply', body: null },

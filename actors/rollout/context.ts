@@ -2,7 +2,27 @@ import type { CohortSelection, Cohort, WaveRequest } from '../domain/cohort.ts'
 import type { Digest } from '../domain/canonical/digest.ts'
 import type { Counts, CountedNode } from '../domain/counts.ts'
 import type { ResolvedPolicy } from '../domain/group-plan.ts'
+import type { Departure, Losses, Place } from '../domain/places.ts'
 import type { Revision } from '../domain/revision.ts'
+
+/** What a rollout knows about the members that went offline. */
+export interface Roster {
+  /** The records in which the rollout and its current wave began. */
+  readonly startedSeq: number
+  readonly waveSeq: number
+  /** The members of the waves that have passed. */
+  readonly passed: Cohort['members']
+  readonly places: readonly Place[]
+  readonly losses: Losses
+  /** The rollout has lost a node at some time. */
+  readonly hasLost: boolean
+  /** Some node has finished a bake. */
+  readonly hasBaked: boolean
+  /** As in `CohortSelection`. */
+  readonly awaited?: readonly string[] | undefined
+  /** A user resumed the rollout, so the losses of earlier rollouts do not hold it. */
+  readonly isResumed?: true
+}
 
 export interface RolloutContext {
   readonly group: string
@@ -30,6 +50,8 @@ export interface RolloutContext {
   readonly offeredAtMs?: number | undefined
   /** The nodes that may receive the revision so far. Absent if all nodes may. */
   readonly cohort?: Cohort | undefined
+  /** Absent after the commit, and in a rollout that began before fold version 20. */
+  readonly roster?: Roster | undefined
   /**
    * An earlier policy of this rollout may have activated the revision on some nodes. Set when the next policy takes
    * over.
@@ -49,12 +71,15 @@ export type RolloutEvent =
       readonly node: string
       readonly before: CountedNode | null
       readonly after: CountedNode | null
+      readonly departure?: Departure
     }
   /** The policy starts a wave. */
   | ({ readonly type: 'OFFER' } & WaveRequest)
   /** Central selected the nodes of the wave. */
   | ({ readonly type: 'CHOSEN' } & CohortSelection)
   | { readonly type: 'LABELLED' }
+  /** A user decided that the candidate did not cause the loss of nodes. */
+  | { readonly type: 'REFILL' }
   /** The policy hands the rollout to the policy in its `then`. */
   | { readonly type: 'PROCEED' }
   | { readonly type: 'STAGE' }

@@ -1,4 +1,4 @@
-import { groupAddress, policyRunAddress, rolloutAddress } from '../domain/addresses.ts'
+import { groupAddress, policyRunAddress, rolloutAddress, subscriptionAddress } from '../domain/addresses.ts'
 import { defineStatechart, type On } from '../domain/statechart.ts'
 import { type Cohort, isOffered, needsMoreMembers } from '../domain/cohort.ts'
 import { type Counts, NO_COUNTS, phaseFor, recount, recountProcesses } from '../domain/counts.ts'
@@ -6,6 +6,9 @@ import { SINCE } from '../domain/fold-version.ts'
 import { reasonExcerpt } from '../domain/reason-excerpt.ts'
 import { emit, type Instruction, type Stamp, send, spawn } from '../domain/instruction.ts'
 import type { RolloutContext, RolloutEvent } from './context.ts'
+import { exposedNodes } from './judge-losses.ts'
+import { rosterUpdates } from './roster-updates.ts'
+import { isTracked, newRoster } from './track-places.ts'
 
 /** Maximum time that a job waits for restored content to settle. Slower nodes are counted in the `tracked` state. */
 const RESTORE_SETTLE_MS = 60_000
@@ -25,7 +28,7 @@ type SubscriptionChanged = On<RolloutEvent, 'SUB_CHANGED'>
 
 /**
  * Delivers one revision to the nodes of a group. The rollout counts node progress and executes its policy's intents,
- * but makes no decisions. After the commit, it keeps counting until the next revision commits.
+ * and reports lost nodes to it. After the commit, it keeps counting until the next revision commits.
  */
 export const rolloutStatechart = defineStatechart<RolloutContext>()({
   kind: 'rollout',
@@ -40,6 +43,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
       ...((at.fold ?? 0) < SINCE.processesDecide
         ? {}
         : { programs: { ...NO_COUNTS, nodes, offline, ...programs } }),
+      ...(!restored && (at.fold ?? 0) >= SINCE.lostNodesKeepPlaces && { roster: newRoster(at.seq) }),
       stage: restored,
       activate: restored,
       paused: false,
@@ -56,17 +60,27 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
       rolling: {
         entry: ['announceStarted', 'spawnPolicyRun'],
         on: {
-          SUB_CHANGED: { actions: ['updateNodeCounts', 'requestCohortIfPending', 'sendCountsToPolicy'] },
-          OFFER: { actions: ['startWave', 'announceWave', 'requestCohortIfPending'] },
-          CHOSEN: { actions: ['setCohort', 'sendCountsToPolicy'] },
+          SUB_CHANGED: {
+            actions: [
+              'updateNodeCounts',
+              'updatePlaceOfNode',
+              'requestCohortIfPending',
+              'sendCountsToPolicy',
+            ],
+          },
+          OFFER: { actions: ['markWavePassed', 'startWave', 'announceWave', 'requestCohortIfPending'] },
+          CHOSEN: { actions: ['setCohort', 'setPlaces', 'sendCountsToPolicy', 'markReplacedNodesAbsent'] },
+          REFILL: { actions: ['releaseOpenPlaces', 'requestCohortIfPending'] },
           LABELLED: {
             guard: 'selectsCohortByLabel',
             actions: ['markCohortPending', 'requestCohortIfPending'],
           },
-          PROCEED: { actions: ['switchToNextPolicy', 'announceNextPolicy', 'spawnPolicyRun'] },
+          PROCEED: {
+            actions: ['markWavePassed', 'switchToNextPolicy', 'announceNextPolicy', 'spawnPolicyRun'],
+          },
           STAGE: { actions: 'allowStaging' },
           ACTIVATE: { actions: 'allowActivation' },
-          COMMIT: { target: 'committed', actions: 'markCommitted' },
+          COMMIT: { target: 'committed', actions: ['markCommitted', 'dropRoster'] },
           HOLD: { actions: ['markPaused', 'reportPaused'] },
           CONTINUE: { actions: ['markResumed', 'reportResumed'] },
           ROLL_BACK: { target: 'undone', actions: 'setRollbackReason' },
@@ -122,6 +136,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
       (after !== null && phaseFor(after, wanted) === 'rejected'),
   },
   updates: {
+    ...rosterUpdates,
     updateNodeCounts: (context, event: SubscriptionChanged) => ({
       counts: recount(context.counts, context, event.before, event.after),
       ...(context.programs === undefined
@@ -224,19 +239,12 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
             },
             policy.chart,
           ),
-    // Sends no facts during cohort selection, because the policy would advance without the next members.
-    sendCountsToPolicy: ({ group, revision, counts, programs, cohort }) => {
-      if (cohort !== undefined && cohort.askedSeq !== null) return []
-      const all = { counts: { ...counts }, ...(programs === undefined ? {} : { programs: { ...programs } }) }
-      if (cohort === undefined || cohort.counts === null)
-        return send(policyRunAddress(group, revision), { type: 'FACTS', ...all })
-      const members = {
-        counts: { ...cohort.counts },
-        ...(cohort.programs === undefined ? {} : { programs: { ...cohort.programs } }),
-      }
-      const offered = { offer: cohort.offer, ...(cohort.members === null ? all : members) }
-      return send(policyRunAddress(group, revision), { type: 'FACTS', ...all, offered })
-    },
+    sendCountsToPolicy,
+    // The next policy may need a quorum, which must not include a machine that no longer exists.
+    markReplacedNodesAbsent: ({ group }, { places = [] }: On<RolloutEvent, 'CHOSEN'>) =>
+      places
+        .filter(({ state }) => state === 'replaced')
+        .map(({ node }) => send(subscriptionAddress(group, node), { type: 'ABSENT' })),
     requestCohortIfPending,
     stopPolicyRun: ({ group, revision }) => ({ do: 'stop', address: policyRunAddress(group, revision) }),
     reportCommitted: ({ group, revision }) =>
@@ -255,16 +263,47 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
     reportResumed: ({ group }) => send(groupAddress(group), { type: 'ROLLOUT_RESUMED' }),
     announceRolledBack: ({ group, revision, reason }) =>
       emit('rollout.undone', { group, revision, reason: reason ?? '' }),
-    reportRolledBack: ({ group, revision, activate, committed, reason, ran = false }) =>
-      send(groupAddress(group), {
+    reportRolledBack(context) {
+      const { group, revision, activate, committed, reason, ran = false } = context
+      const exposed = exposedNodes(context)
+      return send(groupAddress(group), {
         type: 'ROLLOUT_UNDONE',
         revision,
         activated: activate || committed || ran,
         committed,
         reason: reason ?? '',
-      }),
+        ...(exposed && { exposed }),
+      })
+    },
   },
 })
+
+/** Sends no facts during cohort selection, because the policy would advance without the next members. */
+function sendCountsToPolicy(
+  context: RolloutContext,
+  event: On<RolloutEvent, 'CHOSEN' | 'SUB_CHANGED'>,
+): Instruction | [] {
+  const { group, revision, counts, programs, cohort } = context
+  const losses = isTracked(context) ? context.roster.losses : undefined
+  // A policy that must wait cannot advance, and has to learn that at once.
+  if (cohort !== undefined && cohort.askedSeq !== null && (losses?.status ?? 'clear') === 'clear') return []
+  const all = { counts: { ...counts }, ...(programs === undefined ? {} : { programs: { ...programs } }) }
+  const isRefilled =
+    event.type === 'CHOSEN' && event.places?.some(({ state }) => state === 'replaced') === true
+  const facts = {
+    type: 'FACTS',
+    ...all,
+    ...(losses && { losses }),
+    ...(isRefilled && { isRefilled }),
+  } as const
+  if (cohort === undefined || cohort.counts === null) return send(policyRunAddress(group, revision), facts)
+  const members = {
+    counts: { ...cohort.counts },
+    ...(cohort.programs === undefined ? {} : { programs: { ...cohort.programs } }),
+  }
+  const offered = { offer: cohort.offer, ...(cohort.members === null ? all : members) }
+  return send(policyRunAddress(group, revision), { ...facts, offered })
+}
 
 /** Counts the live nodes that have neither applied nor rejected the revision. A node without its process cannot. */
 function countAwaitedNodes(counts: Counts): number {

@@ -3,6 +3,7 @@ import { defineStatechart, type On } from '../domain/statechart.ts'
 import { outstandingOf, processPresence, runningRevision, type CountedNode } from '../domain/counts.ts'
 import { SINCE } from '../domain/fold-version.ts'
 import { emit, type Stamp, send } from '../domain/instruction.ts'
+import type { Departure } from '../domain/places.ts'
 import type { GroupReport, ProcessReport } from '../domain/report.ts'
 
 export interface SubscriptionContext extends CountedNode {
@@ -10,6 +11,8 @@ export interface SubscriptionContext extends CountedNode {
   readonly node: string
   /** Set while only the group's selector subscribes the node. Cleared once a token does. */
   readonly via?: 'labels' | undefined
+  /** The record in which the node joined the group. Absent before fold version 20. */
+  readonly joinedSeq?: number
   /** The status last sent to the group, so that only changes are sent. */
   readonly told: CountedNode
   readonly activation: number
@@ -31,7 +34,7 @@ export interface SubscriptionContext extends CountedNode {
 
 type SubscriptionEvent =
   | { readonly type: 'REPORT'; readonly report: GroupReport }
-  | { readonly type: 'LIVENESS'; readonly offline: boolean }
+  | { readonly type: 'LIVENESS'; readonly offline: boolean; readonly departure?: Departure }
   | { readonly type: 'REDEEMED' }
   /** `bakeMs` is set when the process had not finished its bake. */
   | { readonly type: 'FORGET'; readonly process: string; readonly bakeMs?: number }
@@ -48,6 +51,7 @@ type SubscriptionInput = Pick<SubscriptionContext, 'group' | 'node' | 'via'> & {
 const ON_REPORT = [
   'reportCrashes',
   'recordReport',
+  'recordFinishedBake',
   'reportStatusChange',
   'recordSentStatus',
   'reportPhaseToNode',
@@ -78,6 +82,7 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
     ...INITIAL_STATUS,
     ...input,
     told: { ...INITIAL_STATUS, offline: input.offline ?? false },
+    ...((at.fold ?? 0) >= SINCE.lostNodesKeepPlaces && { joinedSeq: at.seq }),
     activation: 0,
     fallback: null,
     processes: 0,
@@ -193,6 +198,14 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
       ...rebakeRequirement(rebakeMs),
       ...exitsAfter(exits, received),
     }),
+    // An agent that never reported a running bake may not measure one.
+    recordFinishedBake: ({ told: lastSent, owes, runs }, { at }: Report) =>
+      (at.fold ?? 0) >= SINCE.lostNodesKeepPlaces &&
+      lastSent.owes === 'uptime' &&
+      owes === undefined &&
+      runs === lastSent.progress?.revision
+        ? { baked: runs }
+        : {},
     forgetProcess: (context, { process, at }: Forget) => {
       const { known = [], forgotten = [] } = context
       const named = known.filter(one => one.process === process && isAbsent(one))
@@ -240,7 +253,7 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
         after: null,
         ...(isSilent && { isSilent }),
       }),
-    reportStatusChange: context => {
+    reportStatusChange: (context, { departure }: { readonly departure?: Departure }) => {
       const { group, node, told: lastSent } = context
       const after = statusOf(context)
       return isSame(lastSent, after)
@@ -250,6 +263,7 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
             node,
             before: toEventData(lastSent),
             after: toEventData(after),
+            ...(departure && { departure }),
           })
     },
     // The agent's counter starts again when the agent restarts.
@@ -321,7 +335,16 @@ function report(phase: string) {
   } as const
 }
 
-function statusOf({ offline, active, digest, progress, programs, owes, runs }: CountedNode): CountedNode {
+function statusOf({
+  offline,
+  active,
+  digest,
+  progress,
+  programs,
+  owes,
+  runs,
+  baked,
+}: CountedNode): CountedNode {
   return {
     offline,
     active,
@@ -330,6 +353,7 @@ function statusOf({ offline, active, digest, progress, programs, owes, runs }: C
     ...(programs && { programs }),
     ...(owes && { owes }),
     ...(runs && { runs }),
+    ...(baked && { baked }),
   }
 }
 

@@ -12,13 +12,15 @@ export interface EligibleNode {
   readonly programs: ProcessPresence
   /** In a group with overrides, whether the candidate changes this node's values. */
   readonly isAffected?: boolean
+  /** A suspect node ranks last. If it is dead, the wave would count it as lost. */
+  readonly isSuspect?: boolean
   labels(): Readonly<Record<string, string>>
 }
 
 /**
  * Selects the nodes for an offer: the existing members, plus as many more as needed. Nodes are ranked by a hash of
- * salt and name, so the order is stable as nodes join and leave. A 10% wave is a subset of the following 25% wave, and
- * the next node in order replaces one that left. Offline nodes are skipped until they reconnect.
+ * salt and name, so the order is stable as nodes join and leave. A 10% wave is a subset of the following 25% wave.
+ * Offline nodes are skipped until they reconnect.
  *
  * A count prefers nodes with running processes. A percentage applies separately to nodes with and without processes,
  * because 10% of all nodes could include every node that has one. `perLabel` repeats this for each label value and
@@ -116,13 +118,15 @@ function matching(where: Readonly<Record<string, string>>) {
   }
 }
 
-function orderOf(salt: string) {
-  return (nodes: readonly EligibleNode[]): EligibleNode[] =>
+/** Returns a function that sorts nodes into selection order. */
+export function orderOf(salt: string) {
+  return <One extends EligibleNode>(nodes: readonly One[]): One[] =>
     nodes
       .map(node => ({ node, place: digestOfBytes(Buffer.from(`${salt}/${node.name}`)) }))
       .sort(
         (a, b) =>
           Number(b.node.isAffected === true) - Number(a.node.isAffected === true) ||
+          Number(a.node.isSuspect === true) - Number(b.node.isSuspect === true) ||
           (a.place < b.place ? -1 : 1),
       )
       .map(({ node }) => node)

@@ -8,6 +8,7 @@ import { policyIntents } from '../vocabulary/intents.ts'
 import { statechartNameOf, type PolicyDefinition } from '../vocabulary/policy-definition.ts'
 import { BAKE_TIMEOUT_PARTS } from './bake-options.ts'
 import { withObserving } from './check-machine.ts'
+import { passLossGate } from './loss-gate.ts'
 
 /** Maximum number of finished policy runs that stay readable. */
 const POLICY_RUNS_KEPT_MAX = 200
@@ -30,6 +31,7 @@ function statechartOfMachine(
     initialContext: input => input,
     // `check-machine.ts` validates the names in a custom policy.
     config: machine as never,
+    intercept: passLossGate,
     guards: policyGuards,
     updates: {
       observe,

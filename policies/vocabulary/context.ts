@@ -1,6 +1,8 @@
 import type { Address } from '../../actors/domain/address.ts'
 import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import type { Counts } from '../../actors/domain/counts.ts'
+import type { ActorEvent } from '../../actors/domain/instruction.ts'
+import type { Losses } from '../../actors/domain/places.ts'
 import type { Revision } from '../../actors/domain/revision.ts'
 
 /** The inputs of a policy's decisions: its options, the latest counts and the results of its requests. */
@@ -32,6 +34,21 @@ export interface PolicyContext {
   /** The human-readable result of each check. */
   readonly findings?: readonly string[] | undefined
   readonly calendar?: CalendarStatus | null | undefined
+  /** Absent in a rollout without waves, and before fold version 20. */
+  readonly losses?: Losses | undefined
+  /** Set while the policy may not advance, because its wave lost nodes. */
+  readonly gate?: ClosedGate | undefined
+}
+
+export interface ClosedGate {
+  /** How long the gate stays closed after the wave is whole again, unless agents measure the bake. */
+  readonly rebakeMs: number
+  /** The events on which the policy would have advanced, with at most one of each type. */
+  readonly deferred: readonly ActorEvent[]
+  /** The latest facts, if the policy would have advanced on them. */
+  readonly facts?: ActorEvent | undefined
+  /** The policy paused at its timeout while the gate was closed, so the gate may resume it. */
+  readonly isTimedOut: boolean
 }
 
 /** `unknown` means that there was no data to evaluate. It does not count as healthy. */
@@ -51,6 +68,9 @@ export interface Facts {
   readonly programs?: Counts
   /** The counts of the cohort, and the offer that they belong to. */
   readonly offered?: { readonly offer: number; readonly counts: Counts; readonly programs?: Counts }
+  readonly losses?: Losses
+  /** Nodes have just taken open places. */
+  readonly isRefilled?: true
 }
 
 /**

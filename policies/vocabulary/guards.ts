@@ -1,9 +1,11 @@
 import {
   appliedOf,
+  budgetOf,
   type Counts,
   denominatorOf,
   failedOf,
   countHavingRevision,
+  offeredOffline,
 } from '../../actors/domain/counts.ts'
 import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import type { NamedRef } from '../../actors/domain/statechart.ts'
@@ -33,10 +35,13 @@ export const policyGuards = {
   },
   'no-nodes': ({ counts }: PolicyContext) => counts.nodes === 0,
   /** Every node that was offered the candidate has applied it or failed. */
-  'offered-applied': (context: PolicyContext) => context.counts.nodes === 0 || isOfferApplied(context),
+  'offered-applied': (context: PolicyContext) =>
+    (context.losses?.status ?? 'clear') === 'clear' &&
+    (context.counts.nodes === 0 || isOfferApplied(context)),
   /** Like `offered-applied`, and agents report that each process has been up for the whole `bake`. */
   'offered-baked': (context: PolicyContext) =>
-    context.counts.nodes === 0 || (isOfferApplied(context) && isOfferBaked(context)),
+    context.gate === undefined &&
+    (context.counts.nodes === 0 || (isOfferApplied(context) && isOfferBaked(context))),
   /** More nodes rejected the candidate than `failureBudget` allows. */
   'too-many-failed': (context: PolicyContext) => {
     const offered = offeredOf(context)
@@ -126,12 +131,6 @@ function offeredOf({ counts, offered }: PolicyContext): Counts | undefined {
   return offered === undefined ? counts : (offered ?? undefined)
 }
 
-/** Returns how many nodes may fail before a rollback. The budget is a number, or a percentage of the offered nodes. */
-export function budgetOf(offered: Counts, budget: CborValue): number {
-  if (typeof budget !== 'string') return Number(budget)
-  return Math.floor((offered.nodes * Number.parseInt(budget, 10)) / 100)
-}
-
 /**
  * Returns the counts that decide the quorum: nodes on which processes read the group, and nodes that have not reported
  * yet. If no process reads the group anywhere, all nodes count, based on their agents' reports.
@@ -160,7 +159,12 @@ function isOfferApplied(context: PolicyContext): boolean {
   if (programs === undefined) return true
   if ((offeredPrograms?.known ?? 0) > 0 && appliedOf(offeredPrograms ?? offered) === 0) return false
   const budget = options['failureBudget']
-  return budget === undefined || failedOf(offered) <= budgetOf(offered, budget)
+  return budget === undefined || unavailableOf(context, offered) <= budgetOf(offered, budget)
+}
+
+/** Like `failedOf`, but an offline node counts only if the rollout waits for it. */
+export function unavailableOf({ losses }: Pick<PolicyContext, 'losses'>, offered: Counts): number {
+  return failedOf(offered) + (losses === undefined ? 0 : losses.lost + losses.left - offeredOffline(offered))
 }
 
 /** All nodes count, because an earlier policy may have offered the candidate to others. */
@@ -220,11 +224,9 @@ export function requirementOf(guard: string, context: PolicyContext): NodeRequir
       const offered = offeredOf(context)
       if (offered === undefined) return undefined
       // The guard does not wait for failed nodes within the budget.
-      const tolerated = Math.min(
-        failedOf(offered),
-        budgetOf(offered, options['failureBudget'] ?? offered.nodes),
-      )
-      const nodes = Math.max(1, denominatorOf(offered) - tolerated)
+      const unavailable = unavailableOf(context, offered)
+      const tolerated = Math.min(unavailable, budgetOf(offered, options['failureBudget'] ?? offered.nodes))
+      const nodes = Math.max(1, denominatorOf(offered) - failedOf(offered) + unavailable - tolerated)
       return { phase: 'applied', nodes, done: appliedOf(offered), able: nodes }
     }
     default:

@@ -128,6 +128,7 @@ export interface Cause {
     readonly node: string
     readonly process: string
   }>
+  readonly lost?: ReadonlyArray<string>
 }
 
 export interface Central {

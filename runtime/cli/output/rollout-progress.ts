@@ -1,3 +1,4 @@
+import { hasLostNodes } from '../../core/contract/cause.ts'
 import type { GroupView, RolloutView, WaveView } from '../../core/contract/views.ts'
 import { countedNodes, revisionProgressOf } from '../../core/kinds/group/revision-progress.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
@@ -88,7 +89,11 @@ export function progressText(group: GroupView, awaited?: AwaitedNodes): string {
   if (rollout === undefined) return [state, reason ?? frozen].filter(Boolean).join(': ')
   const isPaused = state === 'paused'
   const why = rollout.reason ?? reason
-  const isRoutine = awaited?.isRoutine === true && rollout.needsPerson !== true && !isPaused
+  const isRoutine =
+    awaited?.isRoutine === true &&
+    rollout.needsPerson !== true &&
+    !isPaused &&
+    !hasLostNodes(rollout.waitCause)
   // While healthy nodes are still working, `waitsFor` only repeats the counts.
   const waitsFor = isRoutine ? undefined : rollout.waitsFor
   const until =

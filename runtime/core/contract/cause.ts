@@ -34,6 +34,7 @@ export type Cause =
   | {
       readonly code: 'blocked'
       readonly processes: readonly { readonly node: string; readonly process: string }[]
+      readonly lost?: readonly string[]
     }
   | { readonly code: 'upstream-failed' | 'frozen' | 'paused-by-user' | 'process-waiting' | 'needs-flag' }
 
@@ -44,6 +45,7 @@ export const causeSchema = narrow<Cause>(
       job: text('the job that superseded or interrupted the change'),
       nodes: array(object({ node: text(), code: text('why the node rejected the revision') })),
       processes: array(object({ node: text(), process: text() })),
+      lost: array(text('a lost node that the rollout waits for')),
     },
   ),
 )
@@ -63,4 +65,9 @@ export function rejectingNodes(found: Cause | undefined): readonly NodeCause[] {
 /** Whether a user caused a rollback, directly or with a later job. */
 export function isUserRollback(found: Cause | undefined): boolean {
   return found?.code === 'rolled-back' || found?.code === 'superseded' || found?.code === 'interrupted'
+}
+
+/** Whether a rollout waits for lost nodes. A resume then continues it, and a promotion does not. */
+export function hasLostNodes(waitCause: Cause | undefined): boolean {
+  return waitCause?.code === 'blocked' && waitCause.lost !== undefined
 }

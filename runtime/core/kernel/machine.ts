@@ -17,11 +17,14 @@ import {
   startFromCache,
   stepFromCache,
 } from './transition-cache.ts'
+import { InterceptedStep } from './intercepted-step.ts'
 import type { Snapshot, ActorStep, TimerChange } from './step.ts'
 
 /**
- * Runs a statechart as a pure function on XState. Only this module and `transition-cache.ts` depend on XState's
- * internals. It calls `transition` with one reused scope, which is about 5 times faster than the exported function
+ * Runs a statechart as a pure function on XState. Only this module, `transition-cache.ts` and `intercepted-step.ts`
+ * depend on XState's internals.
+ *
+ * It calls `transition` with one reused scope, which is about 5 times faster than the exported function
  * that builds an actor system per call. XState's mailbox, clock, invoke and spawn are not used, because restored
  * actors would lose timers and rerun invokes (statelyai/xstate#5331, #4860). XState is pinned to 5.33, and
  * `machine.test.ts` tests the internal signature.
@@ -45,6 +48,17 @@ export interface StoredSnapshot {
 export function createMachineOf(chart: AnyStatechart, { shortcuts = true } = {}): StatechartMachine {
   const machine = compile(chart)
   const moves = shortcuts ? new TransitionCache() : undefined
+  const transition: StatechartMachine['step'] = (snapshot, event, at) => {
+    if (snapshot.status !== 'active') return { snapshot, instructions: [], timers: [], handled: false }
+    const stamped = { ...event, at } as unknown as ActorEvent
+    const cached = moves && stepFromCache(chart, machine, moves, snapshot, stamped)
+    if (cached !== undefined) return cached
+    const after = run(scope => machine.transition(snapshot, stamped as never, scope))
+    // XState returns the same object if no transition ran. Calling `can` first would evaluate guards twice.
+    if (after.snapshot === snapshot && executedActions.length === 0) return { ...after, handled: false }
+    moves?.learn(snapshot, microsteps)
+    return after
+  }
   return {
     chart,
     start(input, at, self) {
@@ -55,15 +69,11 @@ export function createMachineOf(chart: AnyStatechart, { shortcuts = true } = {})
       return initial
     },
     step(snapshot, event, at) {
-      if (snapshot.status !== 'active') return { snapshot, instructions: [], timers: [], handled: false }
-      const stamped = { ...event, at } as unknown as ActorEvent
-      const cached = moves && stepFromCache(chart, machine, moves, snapshot, stamped)
-      if (cached !== undefined) return cached
-      const after = run(scope => machine.transition(snapshot, stamped as never, scope))
-      // XState returns the same object if no transition ran. Calling `can` first would evaluate guards twice.
-      if (after.snapshot === snapshot && executedActions.length === 0) return { ...after, handled: false }
-      moves?.learn(snapshot, microsteps)
-      return after
+      if (chart.intercept === undefined || snapshot.status !== 'active')
+        return transition(snapshot, event, at)
+      const step = new InterceptedStep(chart, snapshot, (from, next) => transition(from, next, at))
+      chart.intercept(step, event)
+      return step
     },
     restore: stored =>
       machine.resolveState({

@@ -1,18 +1,26 @@
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { operandsOf, transitionsIn, typeOf } from '../../../actors/domain/statechart-parts.ts'
 import type { NamedRef, StateConfig } from '../../../actors/domain/statechart.ts'
+import { isStopped } from '../../../policies/kit/loss-gate.ts'
 import type { PolicyContext } from '../../../policies/vocabulary/context.ts'
 import { requirementOf } from '../../../policies/vocabulary/guards.ts'
 import { type ActorRecord, contextOf, isDone, stateValueOf } from '../kernel/actor-record.ts'
 
-/** Returns whether a policy needs a user to continue, because it is paused or awaits promotion. */
+/** Returns whether a policy needs a user to continue, because it is paused, awaits promotion or lost nodes. */
 export function awaitsUser(run: ActorRecord<'policy-run'>): boolean {
-  return !isDone(run) && (accepts(activeStates(run), 'RESUME') || awaitsPromotion(run))
+  return !isDone(run) && (accepts(activeStates(run), 'RESUME') || awaitsPromotion(run) || awaitsRefill(run))
+}
+
+/** Returns whether a policy waits for the places of its wave, and no timeout will end that wait. */
+export function awaitsRefill(run: ActorRecord<'policy-run'>): boolean {
+  const { gate, losses } = contextOf(run)
+  const isWaiting = isStopped(losses) || gate?.facts !== undefined || (gate?.deferred.length ?? 0) > 0
+  return isWaiting && Object.keys(run.deadlines).length === 0
 }
 
 /** Returns whether a policy accepts promotion and is not waiting for a timer, an effect result or nodes. */
 export function awaitsPromotion(run: ActorRecord<'policy-run'>): boolean {
-  if (isDone(run) || Object.keys(run.deadlines).length > 0) return false
+  if (isDone(run) || Object.keys(run.deadlines).length > 0 || awaitsRefill(run)) return false
   const states = activeStates(run)
   const context = contextOf(run)
   const isAsking = context.calendar === null || context.verdict === null

@@ -198,7 +198,7 @@ test('a wave that waits for an offline node shows the node and the command that 
   await scenario.wait(MINUTE)
   t.regex(
     viewOf(scenario.core).rollout?.waitsFor ?? '',
-    new RegExp(`node ${first} is offline .*konor node remove ${first}`),
+    new RegExp(`node ${first} was lost .*konor rollout resume web`),
   )
   await scenario.core.stop()
 })

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Outstanding } from '../../../actors/domain/counts.ts'
 import type { ActorEvent } from '../../../actors/domain/instruction.ts'
+import { waitsForNodes } from '../../../actors/rollout/judge-losses.ts'
 import type { ChecksVerdict } from '../../../policies/vocabulary/context.ts'
 import type { StateSketch } from '../contract/verdict-views.ts'
 import type { TestNode } from './test-groups.ts'
@@ -164,6 +165,8 @@ export interface ModelMove {
 export const VERDICTS: readonly ChecksVerdict[] = ['passed', 'failed', 'inconclusive', 'unknown']
 const CONTROLS = { PAUSE: 'pauses', RESUME: 'resumes', PROMOTE: 'promotes' } as const
 const WAIT_MS = 60_000
+/** Users pause and refill a wave with lost nodes only in groups up to this size. Larger ones would triple the search. */
+const REFILL_NODES_MAX = 2
 
 /** Returns all enabled moves in a state. Abort is checked separately, because it must work in every state. */
 function movesOf(stage: RolloutHarness, play: ModelState): readonly ModelMove[] {
@@ -256,7 +259,9 @@ function responseMoves(stage: RolloutHarness, question: 'check' | 'calendar'): r
 }
 
 function userMoves(stage: RolloutHarness, play: ModelState): readonly ModelMove[] {
+  const isWaiting = play.nodes.length > REFILL_NODES_MAX && waitsForNodes(rolloutOf(play))
   return Object.entries(CONTROLS)
+    .filter(([control]) => !isWaiting || control === 'PROMOTE')
     .filter(([control]) => stage.handles(play, control))
     .map(([control, does]) => ({
       words: `a user ${does} it`,
@@ -278,8 +283,8 @@ export interface KeyOptions {
  * regardless of name and, once chosen, regardless of labels.
  */
 export function keyOf(play: ModelState, { wavesMax, keepsLabels }: KeyOptions): string {
-  const { cohort, counts, stage, activate, paused, committed } = rolloutOf(play)
-  const { wave = 0, offered, verdict, calendar, heard, pauseReason, counts: known } = policyOf(play)
+  const { cohort, roster, counts, stage, activate, paused, committed } = rolloutOf(play)
+  const { wave = 0, offered, verdict, calendar, heard, pauseReason, gate, counts: known } = policyOf(play)
   const isForAll = cohort?.members === null
   const nodes = play.nodes
     .map(({ node, labels, counted, ran, mayRestart, isUnstable }) => {
@@ -310,5 +315,11 @@ export function keyOf(play: ModelState, { wavesMax, keepsLabels }: KeyOptions): 
       .map(([id, { behind, laterMs, carried }]) => [id, behind, laterMs, carried])
       .sort(([a], [b]) => (String(a) < String(b) ? -1 : 1)),
     play.pendingRequests,
+    roster?.losses.lost,
+    gate && [
+      roster?.losses.status,
+      gate.isTimedOut,
+      gate.deferred.map(({ type, verdict }) => [type, verdict]),
+    ],
   ])
 }

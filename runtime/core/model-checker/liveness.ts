@@ -1,4 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
+import { waitsForNodes } from '../../../actors/rollout/judge-losses.ts'
+import { GATE_TIMERS } from '../../../policies/kit/loss-gate.ts'
 import { type Edge, type SearchNode, VERDICTS } from './explore.ts'
 import { delayOf, rolloutOf } from './rollout-harness.ts'
 
@@ -29,7 +31,8 @@ export function findNonTermination(all: readonly SearchNode[]): Counterexample |
 export function findPostponedDeadline(all: readonly SearchNode[]): Counterexample | undefined {
   for (const from of all)
     for (const { move, to, begun } of from.next) {
-      const [deadline] = begun
+      // A node that keeps returning restarts only the bake that the rollout adds for it.
+      const deadline = begun.find(id => id !== GATE_TIMERS.rebake)
       if (move.by !== 'node' || deadline === undefined || !leadsTo(to, from)) continue
       const end = `and nodes can repeat this forever, so the deadline ${delayOf(deadline)} never expires`
       return [{ ...to, from, words: move.words }, end]
@@ -58,7 +61,8 @@ export function findStuckPause(all: readonly SearchNode[]): Counterexample | und
   for (const from of all)
     for (const { move, to } of from.next) {
       const isPaused = rolloutOf(to.model).paused && to.model.ending === null
-      if (move.control === 'RESUME' && isPaused && !to.next.some(edge => edge.move.control === 'RESUME'))
+      const isResume = move.control === 'RESUME' && !waitsForNodes(rolloutOf(from.model))
+      if (isResume && isPaused && !to.next.some(edge => edge.move.control === 'RESUME'))
         return [
           { ...to, from, words: move.words },
           'and it stays paused: no node gets the candidate without the action `resume`',
@@ -85,6 +89,8 @@ function firstUnableToReach(
 function isAtRest(now: SearchNode): boolean {
   const { model, next } = now
   if (model.run.status === 'done' || model.ending === 'undone') return true
+  // The rollout alerts about lost nodes, and a user can always abort it.
+  if (waitsForNodes(rolloutOf(model))) return true
   const advances = (to: SearchNode): boolean =>
     rolloutOf(model).paused || !isDeepStrictEqual(to.model.run.value, model.run.value)
   return next.some(

@@ -1,12 +1,12 @@
-import { appliedOf, type Counts, failedOf, countHavingRevision } from '../../../actors/domain/counts.ts'
+import { appliedOf, budgetOf, type Counts, countHavingRevision } from '../../../actors/domain/counts.ts'
 import type { ResolvedPolicy } from '../../../actors/domain/group-plan.ts'
 import { bakeRulesOf } from '../../../policies/kit/bake-options.ts'
 import { machineNamed } from '../../../policies/kit/policy-statechart.ts'
 import {
-  budgetOf,
   decidingCounts,
   haveAllResponded,
   requiredNodeCount,
+  unavailableOf,
 } from '../../../policies/vocabulary/guards.ts'
 import { policyMachines } from '../leader/statecharts.ts'
 import type { PolicyWarning, GuaranteeVerdict, Verification } from '../contract/verdict-views.ts'
@@ -31,6 +31,8 @@ export const POLICY_GUARANTEES = {
   'deadlines-hold': 'lets no node postpone a deadline forever',
   'bakes-hold':
     'starts no wave and does not commit before every process completes its bake, unless a user promotes',
+  'losses-hold':
+    'starts no wave and does not commit while a wave has lost more nodes than `failureBudget` allows',
   'can-succeed': 'can activate the candidate and then commit it or proceed to the next policy',
   'uses-every-state': 'has no unreachable state',
 } as const
@@ -96,6 +98,12 @@ class GuaranteeChecker {
     const { model } = step
     if (model.nodes.length === 0) return
     this.#checkBake(step)
+    if (model.ignoredLosses.length > 0)
+      this.#refute(
+        'losses-hold',
+        step,
+        `it advances, but its wave has lost ${model.ignoredLosses.join(' and ')}`,
+      )
     const rollout = rolloutOf(model)
     this.#seen.activated ||= rollout.activate
     this.#seen.handedOver ||= model.ending === 'handed-over'
@@ -196,7 +204,10 @@ function isCommitJustified(play: ModelState, offered: Counts): boolean {
   const { options } = policyOf(play)
   const needed = requiredNodeCount(counts, options['quorum'] ?? 'majority', options['floor'] ?? 0)
   if (countHavingRevision(counts) - counts.rejected >= Math.max(1, needed)) return true
-  return haveAllResponded(offered) && failedOf(offered) <= budgetOf(offered, options['failureBudget'] ?? 0)
+  return (
+    haveAllResponded(offered) &&
+    unavailableOf(policyOf(play), offered) <= budgetOf(offered, options['failureBudget'] ?? 0)
+  )
 }
 
 function commitsWith(counts: Counts): string {

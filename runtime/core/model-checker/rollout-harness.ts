@@ -1,17 +1,19 @@
 import type { RolloutContext } from '../../../actors/rollout/context.ts'
+import { waitsForNodes } from '../../../actors/rollout/judge-losses.ts'
+import { isTracked } from '../../../actors/rollout/track-places.ts'
 import type { Address } from '../../../actors/domain/address.ts'
 import { policyRunAddress, rolloutAddress } from '../../../actors/domain/addresses.ts'
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { digestOf } from '../../../actors/domain/canonical/digest.ts'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
-import type { Counts, CountedNode, Outstanding } from '../../../actors/domain/counts.ts'
+import { budgetOf, type Counts, type CountedNode, type Outstanding } from '../../../actors/domain/counts.ts'
 import { FOLD_VERSION } from '../../../actors/domain/fold-version.ts'
 import type { ResolvedPolicy } from '../../../actors/domain/group-plan.ts'
 import type { ActorEvent, Instruction, Stamp } from '../../../actors/domain/instruction.ts'
 import type { ProgressPhase } from '../../../actors/domain/report.ts'
 import type { PolicyContext } from '../../../policies/vocabulary/context.ts'
 import { candidateFor } from '../leader/candidate-for.ts'
-import { chooseCohort } from '../leader/pure-steps.ts'
+import { chooseCohort } from '../leader/choose-cohort.ts'
 import { policyMachines } from '../leader/statecharts.ts'
 import type { StatechartMachine } from '../kernel/machine.ts'
 import type { Snapshot, ActorStep } from '../kernel/step.ts'
@@ -22,6 +24,10 @@ export interface ModelNode extends TestNode {
   readonly counted: CountedNode
   /** Whether the node may ever have run the candidate. */
   readonly ran: boolean
+  /** The node went offline between a wave's offer and its response. */
+  readonly isLost?: boolean
+  /** A user resumed the rollout without this node. */
+  readonly isDismissed?: boolean
 }
 
 /** A request from the policy that awaits a response. */
@@ -47,6 +53,8 @@ export interface ModelState {
   readonly isPromoted: boolean
   /** A node that was still baking when the last step started a wave, committed or proceeded to the next policy. */
   readonly cutShort: { readonly node: string; readonly isByDeadline: boolean } | undefined
+  /** The nodes that were lost when the last step advanced the rollout, if they exceed the failure budget. */
+  readonly ignoredLosses: readonly string[]
   /** Deadlines that the last step started or restarted. */
   readonly begun: readonly string[]
 }
@@ -162,7 +170,12 @@ export class RolloutHarness {
   }
 
   liveness(play: ModelState, node: string, offline: boolean): ModelState {
-    return this.#change(play, node, counted => ({ ...counted, offline }))
+    const isOffered = (one: ModelNode): boolean =>
+      isTracked(rolloutOf(play)) && offerTo(play, one) !== 'nothing'
+    const nodes = play.nodes.map(one =>
+      one.node === node ? { ...one, isLost: offline && isOffered(one) && !one.ran } : one,
+    )
+    return this.#change({ ...play, nodes }, node, counted => ({ ...counted, offline }))
   }
 
   /** A node's process exits or returns. */
@@ -177,7 +190,12 @@ export class RolloutHarness {
       draft.pendingRequests.delete(event.type === 'CHECKED' ? 'check' : 'calendar')
     // A promoted wave only differs from a normal one if a node can restart.
     draft.isPromoted ||= event.type === 'PROMOTE' && play.nodes.some(({ isUnstable }) => isUnstable === true)
-    draft.send(RUN, event)
+    if (isRefill(play, event.type)) {
+      draft.nodes = play.nodes.map(one => (one.counted.offline ? { ...one, isDismissed: true } : one))
+      // As in central, the policy resumes before the selection arrives.
+      draft.send(RUN, event)
+      draft.send(ROLLOUT, { type: 'REFILL' })
+    } else draft.send(RUN, event)
     return draft.finish()
   }
 
@@ -209,7 +227,8 @@ export class RolloutHarness {
   /** Returns whether the policy handles a control event in its current state. */
   handles(play: ModelState, control: string): boolean {
     try {
-      return this.#run.step(play.run, { type: control }, AT).handled
+      const { handled, instructions } = this.#run.step(play.run, { type: control }, AT)
+      return isRefill(play, control) || (handled && instructions.every(one => one.do !== 'refuse'))
     } catch {
       // The policy handles the event but throws. Running the step reports the error.
       return true
@@ -229,9 +248,20 @@ export class RolloutHarness {
     draft.nodes = play.nodes.map(one =>
       one.node === name ? { ...one, counted: after, ran: one.ran || ran } : one,
     )
-    draft.send(ROLLOUT, { type: 'SUB_CHANGED', node: name, before, after } as unknown as ActorEvent)
+    const departure = { isGraceful: false }
+    draft.send(ROLLOUT, {
+      type: 'SUB_CHANGED',
+      node: name,
+      before,
+      after,
+      departure,
+    } as unknown as ActorEvent)
     return draft.finish()
   }
+}
+
+function isRefill(play: ModelState, control: string): boolean {
+  return control === 'RESUME' && waitsForNodes(rolloutOf(play))
 }
 
 /** Returns what a node may currently do with the candidate. */
@@ -281,6 +311,7 @@ class Draft {
   firedDeadline: string | undefined
   isPromoted: boolean
   #cutShort: string | undefined
+  #ignoredLosses: readonly string[] = []
   #ending: CandidateOutcome | null
 
   constructor(
@@ -322,6 +353,7 @@ class Draft {
         this.#cutShort === undefined
           ? undefined
           : { node: this.#cutShort, isByDeadline: this.firedDeadline !== undefined },
+      ignoredLosses: this.#ignoredLosses,
       begun: this.#begun,
     }
   }
@@ -390,11 +422,10 @@ class Draft {
   /** Node selection is deterministic, so the response is immediate. */
   #choose(): readonly Instruction[] {
     const labelsOf = (name: string) => this.nodes.find(({ node }) => node === name)?.labels ?? {}
-    const chosen = chooseCohort(
-      this.#rollout.context as RolloutContext,
-      this.nodes.map(({ node, counted }) => ({ node, told: counted })),
+    const chosen = chooseCohort(this.#rollout.context as RolloutContext, {
+      nodes: this.nodes.map(({ node, counted }) => ({ node, told: counted })),
       labelsOf,
-    )
+    })
     const event = { type: 'CHOSEN', ...chosen } as unknown as ActorEvent
     return [{ do: 'tell', to: ROLLOUT, event }]
   }
@@ -402,6 +433,7 @@ class Draft {
   #recordEvent({ type }: ActorEvent): void {
     if (ADVANCES.has(type) && !this.isPromoted)
       this.#cutShort ??= this.nodes.find(({ counted }) => counted.owes === 'uptime' && !counted.offline)?.node
+    if (ADVANCES.has(type)) this.#recordIgnoredLosses()
     if (type === 'OFFER') this.isPromoted = false
     if (type === 'COMMIT') {
       this.#ending ??= 'committed'
@@ -410,7 +442,16 @@ class Draft {
       this.#committedOn = cohort === undefined || cohort.members === null ? counts : (cohort.counts ?? counts)
     }
     if (type === 'PROCEED') this.#ending = 'handed-over'
-    if (type === 'ROLL_BACK') this.#ending = 'undone'
+    if (type === 'ROLL_BACK' || type === 'UNDO') this.#ending = 'undone'
+  }
+
+  #recordIgnoredLosses(): void {
+    const { cohort, counts, policy } = this.#rollout.context as RolloutContext
+    const lost = this.nodes
+      .filter(one => one.isLost === true && one.isDismissed !== true)
+      .map(({ node }) => node)
+    if (lost.length > budgetOf(cohort?.counts ?? counts, policy?.options['failureBudget'] ?? 0))
+      this.#ignoredLosses = lost
   }
 }
 

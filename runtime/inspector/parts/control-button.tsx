@@ -1,6 +1,7 @@
 import type { ComponentChild } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { DeploymentView, EnginePlanView } from '../../core/contract/deployment-views.ts'
+import { hasLostNodes } from '../../core/contract/cause.ts'
 import type { DiffView } from '../../core/contract/views.ts'
 import type { GroupView } from '../../core/contract/views.ts'
 import { getJson, Problem, problemOf, send, type Write } from '../data/api.ts'
@@ -57,7 +58,7 @@ export function ControlButton({ verb, of }: ControlButtonProps) {
 
 /** Shows Resume or Promote if a group's rollout waits for a user. */
 export function ContinueRollout({ group: { name, state, rollout, frozen } }: { readonly group: GroupView }) {
-  if (state === 'paused') return <ControlButton verb="resume" of={name} />
+  if (state === 'paused' || hasLostNodes(rollout?.waitCause)) return <ControlButton verb="resume" of={name} />
   return rollout?.needsPerson === true && frozen === undefined ? (
     <ControlButton verb="promote" of={name} />
   ) : null
@@ -109,7 +110,7 @@ async function readGroup(
   const running = held.flatMap(({ path, pinned }) => (pinned === null ? [] : `${path} version ${pinned}`))
   const sentence = {
     promote: `The rollout of revision ${revision} advances to its next step. It has reached up to ${reached}.`,
-    resume: `The rollout of revision ${revision} continues. It has reached up to ${reached}.`,
+    resume: resumeText(revision, rollout, reached),
     abort: abortText(revision, committed?.revision, reached),
     retry: `Central rolls out the rejected or rolled-back change again with policy ${policy}${versions && `: ${versions}`}.`,
     keep: `The running content becomes the new head: ${running.join(', ')}. Processes keep their current values. The rolled-back change stays in the history.`,
@@ -134,6 +135,16 @@ async function readGroup(
 /** Names the displayed wave, so that central does not promote another one. */
 export function promotionOf(rollout: GroupView['rollout']): Write {
   return rollout?.wave === undefined ? {} : { body: { wave: rollout.wave.index } }
+}
+
+export function resumeText(
+  revision: number | undefined,
+  rollout: GroupView['rollout'],
+  nodes: string,
+): string {
+  return hasLostNodes(rollout?.waitCause)
+    ? `Other nodes take the places of the lost nodes, and receive revision ${revision}. If the change is the cause, they are lost too.`
+    : `The rollout of revision ${revision} continues. It has reached up to ${nodes}.`
 }
 
 export function abortText(

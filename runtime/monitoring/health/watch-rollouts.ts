@@ -2,9 +2,10 @@ import { reasonExcerpt } from '../../../actors/domain/reason-excerpt.ts'
 import type { AlertContent } from '../../../actors/alert/statechart.ts'
 import { groupAddress, policyRunAddress, rolloutAddress } from '../../../actors/domain/addresses.ts'
 import { stopCommand } from '../../core/contract/stop-command.ts'
-import { awaitsUser } from '../../core/leader/awaits-user.ts'
+import { awaitsRefill, awaitsUser } from '../../core/leader/awaits-user.ts'
+import { explainLosses } from '../../core/leader/explain-losses.ts'
 import { isWaitPaused, missingEvidence, pausedWaitText } from '../../core/leader/stalled-waits.ts'
-import { type ActorRecord, contextOf, isDone, isInState } from '../../core/kernel/actor-record.ts'
+import { type ActorRecord, contextAt, contextOf, isDone, isInState } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { type Anomaly, anomalyKey } from './anomalies/anomaly.ts'
 import { isUserRollback } from '../../core/contract/cause.ts'
@@ -74,19 +75,28 @@ function failedRollout(
 
 function waitingRollout(view: StateView, record: ActorRecord<'group'>): Anomaly[] {
   const { name, candidate, reason } = contextOf(record)
-  if (candidate === null || parseCause(reason)?.code === 'paused-by-user') return []
+  if (candidate === null) return []
   const { revision, job } = candidate
+  const about = {
+    kind: 'waiting-rollout',
+    subject: rolloutAddress(name, revision),
+    severity: 'warning',
+  } as const
+  const losses = explainLosses(contextAt(view, about.subject))
+  if (losses !== undefined) {
+    const evidence = { group: name, revision, job, reasons: [bounded(losses.text)] }
+    return [{ ...about, summary: `revision ${revision} of ${name} is waiting: ${losses.text}`, evidence }]
+  }
+  if (parseCause(reason)?.code === 'paused-by-user') return []
   const run = view.get(policyRunAddress(name, revision))
   if (run === undefined || !awaitsUser(run)) return []
   const { findings = [] } = contextOf(run)
   const why = reason === null ? findings : [reason]
   const because = why.length === 0 ? '' : ` (${bounded(why.join('; '))})`
-  const continueCommand = `konor rollout ${reason === null ? 'promote' : 'resume'} ${name}`
+  const continueCommand = `konor rollout ${reason === null && !awaitsRefill(run) ? 'promote' : 'resume'} ${name}`
   return [
     {
-      kind: 'waiting-rollout',
-      subject: rolloutAddress(name, revision),
-      severity: 'warning',
+      ...about,
       summary: `revision ${revision} of ${name} needs manual action${because}: run ${continueCommand} or ${stopCommand(name, candidate)}`,
       evidence: { group: name, revision, job, reasons: why.map(bounded) },
     },

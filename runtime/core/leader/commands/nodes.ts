@@ -71,10 +71,14 @@ export const reportCommand: CommandHandler = (_, input) => {
 
 /** Applies the latest liveness change of each node. */
 export const livenessCommand: CommandHandler = (_, input) => {
-  const { changes } = input.body as unknown as { changes: readonly { node: string; to: LivenessState }[] }
+  const { changes } = input.body as unknown as {
+    changes: readonly { node: string; to: LivenessState; unlinkedSeq?: number }[]
+  }
   return {
     reply: null,
-    instructions: changes.map(({ node, to }) => send(nodeAddress(node), { type: 'LIVENESS', to })),
+    instructions: changes.map(({ node, ...change }) =>
+      send(nodeAddress(node), { ...change, type: 'LIVENESS' }),
+    ),
   }
 }
 

@@ -8,6 +8,7 @@ import type { RestoredContent } from '../../../../actors/domain/group-plan.ts'
 import { SINCE } from '../../../../actors/domain/fold-version.ts'
 import { type Stamp, send } from '../../../../actors/domain/instruction.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
+import { waitsForNodes } from '../../../../actors/rollout/judge-losses.ts'
 import type { CancelMode, JobInput } from '../../../../actors/job/context.ts'
 import {
   type ActorRecord,
@@ -30,7 +31,8 @@ import { waitOf, stopWaits } from './waits.ts'
 
 /**
  * Forwards pause, resume, promote and abort to the running policy, which rejects actions that its state does not
- * allow. An abort bypasses a policy that would not honor it, so a user can always stop a rollout.
+ * allow. An abort bypasses a policy that would not honor it, so a user can always stop a rollout. A resume also
+ * refills the places of lost nodes, under any policy.
  */
 export const controlCommand: CommandHandler = (view, input, at, position) => {
   const { group, action, seen, wave } = input.body as {
@@ -80,6 +82,11 @@ export const controlCommand: CommandHandler = (view, input, at, position) => {
   ) {
     const undo = send(groupAddress(group), { type: 'UNDO', reason: 'aborted' })
     return { audit, reply: null, instructions: [undo], whenAccepted }
+  }
+  const rollout = rolloutAddress(group, revision)
+  if (action === 'resume' && waitsForNodes(contextAt(view, rollout))) {
+    const instructions = [send(rollout, { type: 'REFILL' }), send(run, { type: 'RESUME' })]
+    return { audit, reply: null, instructions, whenAccepted }
   }
   return {
     audit,

@@ -1,4 +1,5 @@
 import type { GroupView, JobView } from '../../../core/contract/views.ts'
+import { hasLostNodes } from '../../../core/contract/cause.ts'
 import { canKeepRunning } from '../../../core/kinds/group/held.ts'
 import { useResource } from '../../data/resource.ts'
 import { Shape } from '../../parts/status.tsx'
@@ -10,7 +11,7 @@ import { firstLineOf } from '../../../core/contract/change-message.ts'
 import { send, type Write } from '../../data/api.ts'
 import { usePermissionBlocker } from '../../data/session.ts'
 import { Action } from '../../parts/action.tsx'
-import { abortText, promotionOf, ControlButton } from '../../parts/control-button.tsx'
+import { abortText, promotionOf, resumeText, ControlButton } from '../../parts/control-button.tsx'
 import { plural, groupHref } from '../../parts/format-text.ts'
 import { Undo } from './undo.tsx'
 
@@ -20,7 +21,7 @@ const KEYS_MAX = 8
 /** The top of a group's page: the diff that is rolling out, its author, its progress, and the buttons. */
 export function CurrentRollout({ group }: { readonly group: GroupView }) {
   const { name, rollout } = group
-  const needsUser = rollout?.needsPerson === true
+  const needsUser = rollout?.needsPerson === true || hasLostNodes(rollout?.waitCause)
   // The buttons keep their position in the tree, so that an open dialog survives a change of the rollout.
   return (
     <div class={`rollout-now ${needsUser ? 'asks' : rollout === undefined ? 'rests' : ''}`}>
@@ -48,6 +49,7 @@ export function CurrentRollout({ group }: { readonly group: GroupView }) {
 
 function statusText({ state, rollout, frozen }: GroupView): string {
   if (state === 'paused') return 'is paused'
+  if (hasLostNodes(rollout?.waitCause)) return 'is waiting for lost nodes'
   if (rollout?.needsPerson !== true) return 'is rolling out'
   return frozen === undefined ? 'is waiting for promotion' : 'is frozen'
 }
@@ -80,6 +82,7 @@ function RolloutActions({ group }: { readonly group: GroupView }) {
   const revision = candidate?.revision ?? committed?.revision
   const has = rollout?.wave?.nodes ?? counts.live
   const isInProgress = candidate !== undefined
+  const isResumable = state === 'paused' || hasLostNodes(rollout?.waitCause)
   const denied = usePermissionBlocker(`group/${name}`)
   const none = denied ?? (isInProgress ? undefined : 'no rollout is in progress')
   // A group whose first rollout was rejected has no revision to match.
@@ -93,12 +96,12 @@ function RolloutActions({ group }: { readonly group: GroupView }) {
   return (
     <div class="actions">
       {canKeepRunning(group) && <ControlButton verb="keep" of={name} />}
-      {state === 'paused' ? (
+      {isResumable ? (
         <span class="goes-on">
           <Action
             {...control('resume')}
             disabledReason={denied}
-            effect={`The rollout of revision ${revision} continues. It has reached up to ${plural(has, 'node')}.`}
+            effect={resumeText(revision, rollout, plural(has, 'node'))}
           />
         </span>
       ) : (
@@ -108,7 +111,7 @@ function RolloutActions({ group }: { readonly group: GroupView }) {
           effect={`No more nodes receive revision ${revision}. It has reached up to ${plural(has, 'node')}, and it stays there.`}
         />
       )}
-      <span class={state === 'paused' || group.frozen !== undefined ? undefined : 'goes-on'}>
+      <span class={isResumable || group.frozen !== undefined ? undefined : 'goes-on'}>
         <Action
           {...control('promote', promotionOf(rollout))}
           disabledReason={none}

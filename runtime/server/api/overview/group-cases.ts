@@ -7,7 +7,7 @@ import type { NeedKind } from '../../../core/contract/need-kinds.ts'
 import { canKeepRunning } from '../../../core/kinds/group/held.ts'
 import { revisionProgressOf } from '../../../core/kinds/group/revision-progress.ts'
 import { firstLineOf } from '../../../core/contract/change-message.ts'
-import { type Cause, isUserRollback, rejectingNodes } from '../../../core/contract/cause.ts'
+import { type Cause, hasLostNodes, isUserRollback, rejectingNodes } from '../../../core/contract/cause.ts'
 
 /** A problem that needs attention. Cases with the same kind and cause form one item. */
 export interface Case {
@@ -43,14 +43,16 @@ export function groupCase(reads: StateReads, group: GroupView): Case | undefined
     const refusing =
       (rollout.counts['rejected'] ?? 0) > 0 ? listNodeFindings(reads, name, refusalOf(revision)) : undefined
     const about = { revision, job, at }
+    const isLost = hasLostNodes(rollout.waitCause)
+    const isResumable = state === 'paused' || isLost
     // A freeze is reported once, not for each group that it blocks.
-    if (state !== 'paused' && (!needsPerson || group.frozen !== undefined))
+    if (!isResumable && (!needsPerson || group.frozen !== undefined))
       return refusing === undefined
         ? undefined
         : one('rollout-refused', { ...about, ...refusing, verbs: ['abort'] })
-    const why = state === 'paused' ? (group.reason ?? rollout.reason ?? waitsFor) : waitsFor
+    const why = state === 'paused' && !isLost ? (group.reason ?? rollout.reason ?? waitsFor) : waitsFor
     const waits = `${progressText(group)}; ${why ?? 'waiting for a manual resume or promotion'}`
-    const verbs = ['abort', state === 'paused' ? 'resume' : 'promote'] as const
+    const verbs = ['abort', isResumable ? 'resume' : 'promote'] as const
     return refusing === undefined
       ? one('rollout-waits', { ...about, reason: waits, verbs })
       : one('rollout-refused', { ...about, ...refusing, waits, verbs })

@@ -390,9 +390,15 @@ function peerKeyFingerprint(view: StateView, group: string): string {
   return `${peerKeyGenerationOf(view, group)} ${overrideLabelNames(groupNamed(view, group)).join()}`
 }
 
-/** A cohort only grows, so its size identifies its members. */
+/** A counter update keeps the lists of a cohort, so each is hashed once. */
+const listDigests = new WeakMap<readonly string[], string>()
+
 function cohortFingerprint({ cohort }: GroupDesiredState): string {
-  return String(cohort?.members?.length ?? 'all')
+  const listed = cohort?.members ?? cohort?.withheld
+  if (listed === undefined) return 'all'
+  const digest = listDigests.get(listed) ?? digestOfBytes(Buffer.from(listed.join()))
+  listDigests.set(listed, digest)
+  return `${listed === cohort?.members ? 'only' : 'except'} ${digest}`
 }
 
 function desiredStateKey({

@@ -9,6 +9,8 @@ import type { AgentHello, Redeem, ReportMessage } from '../../../network/links/p
 export interface LivenessChange {
   readonly node: string
   readonly to: LivenessState
+  /** As in `Departure`. */
+  readonly unlinkedSeq?: number
 }
 
 export interface LinkFaultChange {
@@ -36,7 +38,7 @@ export function reportInput({ seq, groups, traceparent }: ReportMessage, node: s
 }
 
 export function livenessInput(changes: readonly LivenessChange[]): Input {
-  const body = { changes: changes.map(({ node, to }) => ({ node, to })) }
+  const body = { changes: changes.map(change => ({ ...change })) }
   return { route: 'liveness', by: 'system', scopes: ['system'], body }
 }
 

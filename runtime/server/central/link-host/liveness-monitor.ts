@@ -67,6 +67,8 @@ class NodeEvidence {
   #gracefulLeave: { readonly epoch: number | undefined } | undefined
   #gossip: GossipEvidence | undefined
   #silenceAllowedUntilMs = -Infinity
+  /** The last durable record when the node's link closed. Undefined if it had no link to this leader. */
+  unlinkedSeq: number | undefined
 
   /** Link silence counts only from this time on. */
   get restsUntilMs(): number {
@@ -167,6 +169,7 @@ export class LivenessMonitor {
   readonly #absences: AbsenceWatch
   readonly #linkFaults: LinkFaultWatch
   readonly #graceEndsMs: number
+  readonly #startedSeq: number
   #publishedAtMs = -Infinity
   #publishing = false
   #cancelSoon: (() => void) | undefined
@@ -177,6 +180,7 @@ export class LivenessMonitor {
     this.#options = options
     this.#absences = new AbsenceWatch(options)
     this.#linkFaults = new LinkFaultWatch({ ...options, livenessOf: node => this.#journaled(node) })
+    this.#startedSeq = options.leader.position.seq
     this.#graceEndsMs = options.time.nowMs() + options.livenessGraceMs
     for (const record of options.leader.view.list('node')) this.nodeChanged(contextOf(record).name)
     this.#absences.inherit()
@@ -198,6 +202,7 @@ export class LivenessMonitor {
   /** The node's link closed. `lastSeenAtMs` is the observed time of its last message. */
   down(node: string, lastSeenAtMs: number): void {
     this.#evidenceOf(node).lost(this.#options.time.nowMs(), lastSeenAtMs)
+    this.#evidenceOf(node).unlinkedSeq = this.#options.leader.position.seq
     this.#linkFaults.linkChanged(node)
     this.#open.add(node)
     this.#publishSoon()
@@ -206,6 +211,7 @@ export class LivenessMonitor {
   /** The node announced a graceful leave. */
   left(node: string): void {
     this.#evidenceOf(node).leftGracefully(this.#options.time.nowMs())
+    this.#evidenceOf(node).unlinkedSeq = this.#options.leader.position.seq
     this.#open.add(node)
     this.#publishSoon()
   }
@@ -322,7 +328,7 @@ export class LivenessMonitor {
     // Inputs submitted in one turn share one record. Nodes that recover while the input is queued are filtered out.
     const recorded = this.#inputsOf(changes).map(part =>
       leader.submitFact(livenessInput(part), () =>
-        livenessInput(part.filter(one => this.#isVerdictCurrent(one))),
+        livenessInput(part.filter(one => this.#isVerdictCurrent(one)).map(one => this.#withUnlinkedSeq(one))),
       ),
     )
     void Promise.allSettled(recorded).then(results => {
@@ -354,6 +360,13 @@ export class LivenessMonitor {
       } else if (!verdict.isPending) this.#open.delete(node)
     }
     return changes
+  }
+
+  /** A rollout does not count a node as lost if its link closed before the offer. */
+  #withUnlinkedSeq(change: LivenessChange): LivenessChange {
+    const { node, to } = change
+    if (to === 'alive' || to === 'suspect' || this.#options.linkOf(node) !== undefined) return change
+    return { ...change, unlinkedSeq: this.#evidenceOf(node).unlinkedSeq ?? this.#startedSeq }
   }
 
   #mayDeclareFailure(): boolean {

@@ -1,7 +1,8 @@
 import { type NodeRequirement, requirementOf } from '../../../../policies/vocabulary/guards.ts'
 import type { PolicyContext } from '../../../../policies/vocabulary/context.ts'
 import type { StateConfig } from '../../../../actors/domain/statechart.ts'
-import { activeStates, guardsOf } from '../../../core/leader/awaits-user.ts'
+import { activeStates, awaitsPromotion, guardsOf } from '../../../core/leader/awaits-user.ts'
+import { explainLosses, explainRefill } from '../../../core/leader/explain-losses.ts'
 import { type ActorRecord, contextAt, contextOf } from '../../../core/kernel/actor-record.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import type { JobContext } from '../../../../actors/job/context.ts'
@@ -19,6 +20,21 @@ import { type Explanation, rolloutBlockers } from './rollout-blockers.ts'
  * @param absent Number of the group's absent nodes, which no counter includes.
  */
 export function explainRolloutWait(
+  view: StateView,
+  run: ActorRecord<'policy-run'>,
+  absent: number,
+): Explanation | undefined {
+  const { group, revision, gate } = contextOf(run)
+  const rollout = contextAt(view, rolloutAddress(group, revision))
+  const losses = explainLosses(rollout)
+  if (losses !== undefined)
+    return { text: losses.text, cause: { code: 'blocked', processes: [], lost: losses.nodes } }
+  const own = explainState(view, run, absent)
+  if (gate === undefined || own?.cause !== undefined || awaitsPromotion(run)) return own
+  return { text: explainRefill(rollout) ?? 'the wave is baking again, because a node left it' }
+}
+
+function explainState(
   view: StateView,
   run: ActorRecord<'policy-run'>,
   absent: number,

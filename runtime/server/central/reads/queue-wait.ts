@@ -6,7 +6,7 @@ import {
   policyRunAddress,
 } from '../../../../actors/domain/addresses.ts'
 import type { JobBlocker } from '../../../core/contract/views.ts'
-import { awaitsUser } from '../../../core/leader/awaits-user.ts'
+import { awaitsPromotion, awaitsUser } from '../../../core/leader/awaits-user.ts'
 import { type ActorRecord, contextAt, contextOf, isInState } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { stateText } from './lookup.ts'
@@ -95,6 +95,8 @@ function activityOf(
   const { candidate, committed } = contextOf(group)
   const revision = candidate?.revision ?? committed?.revision ?? 0
   const run = view.get(policyRunAddress(name, revision))
+  if (run !== undefined && contextOf(run).gate !== undefined && !awaitsPromotion(run))
+    return { activity: 'is waiting for nodes that its wave lost', command }
   if (run !== undefined && awaitsUser(run)) return { activity: 'is waiting for promotion', command }
   return { activity: `is rolling out revision ${revision}`, command }
 }

@@ -1,4 +1,5 @@
 import type { RolloutContext } from '../../../../actors/rollout/context.ts'
+import { isTracked } from '../../../../actors/rollout/track-places.ts'
 import { isAbsent, type SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
 import { isOffered } from '../../../../actors/domain/cohort.ts'
 import { phaseFor } from '../../../../actors/domain/counts.ts'
@@ -89,6 +90,11 @@ function blockersOn(
   if (['pending', 'rejected'].includes(phaseFor(sub, rollout))) return []
   const { group, node, offline, known = [], rebakeMs } = sub
   const candidate = rollout.revision
+  // In a rollout with waves, only a node that may be restarting is left to name here.
+  if (offline && isTracked(rollout))
+    return rollout.roster.places.some(one => one.node === node && one.state === 'left' && !one.isBaked)
+      ? [{ text: `node ${node} is offline`, remedy: 'if it does not restart, another node takes its place' }]
+      : []
   if (offline)
     return [
       { text: `node ${node} is offline`, remedy: `if it will not return, run konor node remove ${node}` },

@@ -2,9 +2,9 @@ import type { GroupContext } from '../../../../actors/group/context.ts'
 import type { RolloutContext } from '../../../../actors/rollout/context.ts'
 import { policyAddress, policyRunAddress, rolloutAddress } from '../../../../actors/domain/addresses.ts'
 import type { Cohort, WaveSize } from '../../../../actors/domain/cohort.ts'
-import { appliedOf, type Counts, failedOf, NO_COUNTS } from '../../../../actors/domain/counts.ts'
+import { appliedOf, type Counts, NO_COUNTS } from '../../../../actors/domain/counts.ts'
 import { customStatechartName } from '../../../../policies/kit/policy-statechart.ts'
-import { decidingCounts } from '../../../../policies/vocabulary/guards.ts'
+import { decidingCounts, unavailableOf } from '../../../../policies/vocabulary/guards.ts'
 import { awaitsUser } from '../../../core/leader/awaits-user.ts'
 import { freezeOf } from '../../../core/leader/state-queries.ts'
 import type { RolloutView, WaveView } from '../../../core/contract/views.ts'
@@ -110,7 +110,7 @@ function waveView(rollout: RolloutContext, cohort: Cohort): WaveView {
     nodes: offered.nodes,
     has: countServingNodes(offered),
     applied: appliedOf(deciding ?? offered),
-    failed: failedOf(offered),
+    failed: unavailableOf({ losses: rollout.roster?.losses }, offered),
   }
 }
 

@@ -1,0 +1,129 @@
+// Records what happens to the places of a wave as nodes leave and return. `choose-cohort.ts` refills them.
+
+import { type Cohort, isOffered } from '../domain/cohort.ts'
+import { type CountedNode, phaseFor } from '../domain/counts.ts'
+import { includesSorted } from '../domain/lower-bound.ts'
+import { isOpen, type Place } from '../domain/places.ts'
+import type { On } from '../domain/statechart.ts'
+import type { Roster, RolloutContext, RolloutEvent } from './context.ts'
+
+type SubscriptionChanged = On<RolloutEvent, 'SUB_CHANGED'>
+
+/** A rollout in waves that follows the rules for lost nodes. */
+export type TrackedRollout = RolloutContext & { readonly cohort: Cohort; readonly roster: Roster }
+
+export function isTracked(context: RolloutContext): context is TrackedRollout {
+  return context.cohort !== undefined && context.roster !== undefined && !context.committed
+}
+
+export function newRoster(startedSeq: number): Roster {
+  const losses = { status: 'clear', lost: 0, left: 0 } as const
+  return { startedSeq, waveSeq: startedSeq, passed: [], places: [], losses, hasLost: false, hasBaked: false }
+}
+
+/** Ends the bake of the current members. The next wave selects nodes for the places that nobody waits for. */
+export function withWavePassed({ roster, cohort }: TrackedRollout): Roster {
+  const isKept = (place: Place): boolean => !isOpen(place) || (place.state !== 'vacant' && !place.isBaked)
+  return { ...roster, passed: cohort.members, places: roster.places.filter(isKept), hasBaked: true }
+}
+
+/** Implements `rollout resume`: any node may take each open place. */
+export function withPlacesReleased({ roster }: TrackedRollout): Roster {
+  const release = (place: Place): Place => {
+    if (place.state === 'joining') return { ...place, needsProcess: false }
+    return isOpen(place) ? { ...place, state: 'vacant' } : place
+  }
+  return { ...roster, places: roster.places.map(release), isResumed: true }
+}
+
+/** Applies the change of one node. The counts of `context` already include it. */
+export function withNodeChange(context: TrackedRollout, event: SubscriptionChanged): TrackedRollout {
+  const { cohort, roster } = context
+  const { node, before, after, at } = event
+  const place = roster.places.find(one => one.node === node)
+  const next = isOffered(cohort, node) ? placeAfter(context, place, event) : place
+  const places =
+    next === place ? roster.places : roster.places.filter(one => one !== place).concat(next ?? [])
+  const hasMoved = before?.offline !== after?.offline
+  const mustSelect = (hasMoved && places.some(isOpen)) || roster.awaited?.includes(node) === true
+  // The last wave includes nodes that join later. Those would be replacements without a limit.
+  const isWithheld =
+    cohort.members === null &&
+    roster.losses.status === 'lost' &&
+    before === null &&
+    after !== null &&
+    place === undefined &&
+    phaseFor(after, context) === 'pending'
+  const withheld = after === null ? cohort.withheld?.filter(name => name !== node) : cohort.withheld
+  return {
+    ...context,
+    cohort: {
+      ...cohort,
+      withheld: isWithheld ? [...(withheld ?? []), node].sort() : withheld,
+      askedSeq: cohort.askedSeq ?? (mustSelect ? at.seq : null),
+    },
+    roster: {
+      ...roster,
+      places,
+      hasLost: roster.hasLost || (next?.state === 'lost' && !next.isBaked),
+      hasBaked: roster.hasBaked || after?.baked === context.revision,
+    },
+  }
+}
+
+function placeAfter(
+  context: TrackedRollout,
+  place: Place | undefined,
+  event: SubscriptionChanged,
+): Place | undefined {
+  const { before, after } = event
+  if (place?.state === 'replaced') return place
+  if (after === null || after.offline)
+    return before === null || before.offline ? place : placeAfterDeparture(context, place, before, event)
+  if (place === undefined || place.state === 'filled') return place
+  // `node forget` ends the wait for a process.
+  const isForgotten = before?.programs === 'missing' && after.programs === 'none'
+  return occupied(context, isForgotten ? { ...place, needsProcess: false } : place, after)
+}
+
+/** Returns the place with its node online. */
+export function occupied(rollout: RolloutContext, place: Place, status: CountedNode): Place {
+  const phase = phaseFor(status, rollout)
+  const hasResponded =
+    phase === 'rejected' ||
+    (phase === 'staged' && !rollout.activate) ||
+    (phase === 'applied' && (!place.needsProcess || status.programs === 'running'))
+  if (hasResponded || place.isBaked) return { ...place, state: 'filled', taken: undefined }
+  return place.state === 'joining' ? place : { ...place, state: 'joining' }
+}
+
+/** A node that a user drains or removes while it is online has no `departure`, and leaves gracefully. */
+function placeAfterDeparture(
+  context: TrackedRollout,
+  place: Place | undefined,
+  status: CountedNode,
+  { node, departure = { isGraceful: true } }: SubscriptionChanged,
+): Place | undefined {
+  const { passed, startedSeq, waveSeq } = context.roster
+  const hasPassed = passed === null || includesSorted(passed, node)
+  const phase = status.progress?.revision === context.revision ? status.progress.phase : undefined
+  const offeredSeq = place?.taken?.seq ?? (hasPassed ? startedSeq : waveSeq)
+  const wasUnreachable = phase === undefined && (departure.unlinkedSeq ?? Infinity) < offeredSeq
+  if (wasUnreachable && place === undefined) return undefined
+  // The place keeps its refills, because this node never received the candidate.
+  const from = wasUnreachable ? place?.taken?.from : undefined
+  if (from !== undefined) return { ...from, node, state: from.state === 'lost' ? 'lost' : 'vacant' }
+  // If the agent does not measure the bake, it ends with the wave.
+  const isBaked =
+    status.baked === context.revision || (hasPassed && phase === 'applied' && status.owes !== 'uptime')
+  const { refills = [], needsProcess = false } = place ?? {}
+  const mayLeave = departure.isGraceful && !refills.includes(isBaked ? 'baked' : 'vacant')
+  const hasProcess = status.programs === 'running' || status.programs === 'missing'
+  return {
+    node,
+    state: mayLeave ? 'left' : 'lost',
+    isBaked,
+    needsProcess: needsProcess || hasProcess,
+    refills,
+  }
+}

@@ -1,0 +1,139 @@
+/*
+ * Keeps every policy from advancing while its rollout waits for nodes. A custom policy may advance on a timer alone, so
+ * guards are not enough. While the gate is closed, it defers each event on which the policy would advance. All other
+ * events pass, so the policy's own timeouts, rollbacks and pauses still work.
+ */
+import { rolloutAddress } from '../../actors/domain/addresses.ts'
+import { durationMs, isDuration } from '../../actors/domain/duration.ts'
+import { type ActorEvent, type Instruction, send } from '../../actors/domain/instruction.ts'
+import type { Losses } from '../../actors/domain/places.ts'
+import type { StepControl } from '../../actors/domain/statechart.ts'
+import type { ClosedGate, Facts, PolicyContext } from '../vocabulary/context.ts'
+import { bakeRulesOf } from './bake-options.ts'
+
+type Run = StepControl<PolicyContext>
+
+/** The gate's own timers. As in XState's IDs, the third part names the delay. */
+export const GATE_TIMERS = { rebake: 'gate.after.bake', timeout: 'gate.after.progressTimeout' } as const
+
+const ADVANCES: readonly string[] = ['OFFER', 'STAGE', 'ACTIVATE', 'COMMIT', 'PROCEED']
+const STOPS: readonly string[] = ['ROLL_BACK', 'HOLD']
+const TIMED_OUT = 'progress-timeout'
+
+/** The `intercept` of every policy's statechart. */
+export function passLossGate(run: Run, event: ActorEvent): void {
+  if (event.type === 'FACTS') return observeLosses(run, event as unknown as Facts)
+  if (event.type === GATE_TIMERS.rebake) return open(run)
+  if (event.type === GATE_TIMERS.timeout) return timeOut(run)
+  deliver(run, event)
+}
+
+/** Returns whether only a lost node, a new node or a user can end the wait. */
+export function isStopped(losses: Losses | undefined): boolean {
+  return losses?.status === 'lost' || losses?.status === 'held'
+}
+
+function isClear(losses: Losses | undefined): boolean {
+  return losses === undefined || losses.status === 'clear'
+}
+
+function observeLosses(run: Run, facts: Facts): void {
+  const [before, losses] = [run.context.losses, facts.losses]
+  if (isClear(before) && !isClear(losses)) close(run)
+  if (before !== losses) run.update({ losses })
+  // A node that takes a place gets the whole timeout and the whole bake.
+  const isRestarted = before?.status === 'held' || (!isClear(before) && facts.isRefilled === true)
+  if (isRestarted) for (const { id, delayMs } of run.stateTimers()) run.setTimer(id, delayMs)
+  deliver(run, facts as unknown as ActorEvent)
+  if (isClear(before) || isStopped(losses)) return
+  const hasImproved =
+    isRestarted || isStopped(before) || isClear(losses) || (losses?.left ?? 0) < (before?.left ?? 0)
+  if (hasImproved && run.context.gate?.isTimedOut === true) deliver(run, { type: 'RESUME' })
+  if (!isClear(losses)) return
+  const { options, gate } = run.context
+  const doAgentsMeasure = bakeRulesOf(options) !== undefined && (facts.programs?.known ?? 0) > 0
+  if (doAgentsMeasure || !gate?.rebakeMs) open(run)
+  else run.setTimer(GATE_TIMERS.rebake, gate.rebakeMs)
+}
+
+function close(run: Run): void {
+  run.setTimer(GATE_TIMERS.rebake, null)
+  const gate = run.context.gate ?? { rebakeMs: 0, deferred: [], isTimedOut: false }
+  run.update({ gate: { ...gate, rebakeMs: Math.max(gate.rebakeMs, bakeMsOf(run)) } })
+}
+
+/** Without the option `bake`, the bake is the longest running delay that neither pauses nor rolls back. */
+function bakeMsOf(run: Run): number {
+  const bakeMs = optionMs(run.context, 'bake')
+  if (bakeMs !== undefined) return bakeMs
+  const bakes = run
+    .stateTimers()
+    .filter(({ id, delay }) => delay !== 'calendar' && !sendsAny(run.preview({ type: id }), STOPS))
+  return Math.max(0, ...bakes.map(({ delayMs }) => delayMs))
+}
+
+function open(run: Run): void {
+  const { gate, counts } = run.context
+  for (const id of Object.values(GATE_TIMERS)) run.setTimer(id, null)
+  run.update({ gate: undefined })
+  // Guards that the gate kept false are evaluated only on an event.
+  run.deliver(gate?.facts ?? { type: 'FACTS', counts: { ...counts } })
+  for (const event of gate?.deferred ?? []) run.deliver(event)
+}
+
+function deliver(run: Run, event: ActorEvent): void {
+  const { gate, losses, pauseReason } = run.context
+  if (gate === undefined) return void run.deliver(event)
+  if (event.type === 'PROMOTE') return promote(run, event)
+  if (run.deliver(event, instructions => !sendsAny(instructions, ADVANCES))) {
+    const isPaused = run.context.pauseReason === TIMED_OUT
+    const isTimedOut = isPaused && (gate.isTimedOut || pauseReason === undefined)
+    if (isTimedOut !== gate.isTimedOut || (event.type === 'FACTS' && gate.facts !== undefined))
+      run.update({ gate: { ...gate, isTimedOut, ...(event.type === 'FACTS' && { facts: undefined }) } })
+  } else defer(run, gate, event)
+  // A rollout that has not started cannot time out.
+  if (losses?.status === 'held') for (const { id } of run.stateTimers()) run.setTimer(id, null)
+}
+
+function defer(run: Run, gate: ClosedGate, { expectsReply, ...event }: ActorEvent): void {
+  const { group, revision } = run.context
+  if (expectsReply === true) run.instruct({ do: 'reply', body: null })
+  // No node can take a place in a paused rollout.
+  if (event.type === 'RESUME') run.instruct(send(rolloutAddress(group, revision), { type: 'CONTINUE' }))
+  if (gate.deferred.length === 0 && gate.facts === undefined) startTimeout(run)
+  const others = gate.deferred.filter(({ type }) => type !== event.type)
+  run.update({
+    gate: event.type === 'FACTS' ? { ...gate, facts: event } : { ...gate, deferred: [...others, event] },
+  })
+}
+
+/** A promotion skips a bake, but it is no decision about lost nodes. */
+function promote(run: Run, event: ActorEvent): void {
+  const { group, losses } = run.context
+  const isRefused = losses?.status === 'held' || (losses?.status === 'lost' && losses.lost > 0)
+  if (run.deliver(event, instructions => !isRefused || !sendsAny(instructions, ADVANCES))) return
+  const message = `the rollout of group ${group} is waiting for lost nodes: if the change is not the cause, run konor rollout resume ${group}`
+  run.instruct({ do: 'refuse', refusal: { code: 'KONOR_ENGINE_NOT_POSSIBLE', message, details: { group } } })
+}
+
+/** A policy with a deferred event may have no timer left, so the gate applies `onTimeout: rollback` for it. */
+function startTimeout(run: Run): void {
+  const timeoutMs = optionMs(run.context, 'progressTimeout')
+  if (timeoutMs !== undefined && run.context.options['onTimeout'] === 'rollback')
+    run.setTimer(GATE_TIMERS.timeout, timeoutMs)
+}
+
+function timeOut(run: Run): void {
+  const { group, revision, losses, pauseReason } = run.context
+  if (isClear(losses) || losses?.status === 'held' || pauseReason !== undefined) startTimeout(run)
+  else run.instruct(send(rolloutAddress(group, revision), { type: 'UNDO', reason: TIMED_OUT }))
+}
+
+function optionMs({ options }: PolicyContext, name: string): number | undefined {
+  const option = options[name]
+  return typeof option === 'string' && isDuration(option) ? durationMs(option) : undefined
+}
+
+function sendsAny(instructions: readonly Instruction[], types: readonly string[]): boolean {
+  return instructions.some(one => one.do === 'tell' && types.includes(one.event.type))
+}

@@ -1,0 +1,120 @@
+// Selects the members of a wave. The selection scans the group, so it runs outside the fold and is journaled.
+
+import { nodeAddress, rolloutAddress } from '../../../actors/domain/addresses.ts'
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import type { Cohort, CohortSelection } from '../../../actors/domain/cohort.ts'
+import { type Counts, NO_COUNTS, phaseFor, recount, recountProcesses } from '../../../actors/domain/counts.ts'
+import { bundleFor } from '../../../actors/domain/layering.ts'
+import { isOpen } from '../../../actors/domain/places.ts'
+import { LOST_WAVES_MAX } from '../../../actors/group/lost-waves.ts'
+import type { RolloutContext } from '../../../actors/rollout/context.ts'
+import { isTracked, type TrackedRollout } from '../../../actors/rollout/track-places.ts'
+import { chooseNodes } from '../../../policies/kit/choose-nodes.ts'
+import { contextAt, contextOf, isInState, liveAt, stateValueOf } from '../kernel/actor-record.ts'
+import type { StateView } from '../kernel/kernel-state.ts'
+import { type Fleet, refillPlaces, type WaveNode } from './refill-places.ts'
+import { groupNamed } from './state-queries.ts'
+import type { StepExecutor } from './step-runner.ts'
+
+export const cohortStep: StepExecutor = {
+  class: 'pure',
+  perform: effect =>
+    Promise.resolve(({ view }) => {
+      const { group, revision } = effect.data as { readonly group: string; readonly revision: number }
+      const record = liveAt(view, rolloutAddress(group, revision))
+      const selection = record && chooseCohort(contextOf(record), fleetOf(view, group))
+      return { event: { type: 'CHOSEN', ...(selection as unknown as Readonly<Record<string, CborValue>>) } }
+    }),
+  failed: () => ({ type: 'NOT_CHOSEN' }),
+}
+
+function fleetOf(view: StateView, group: string): Fleet {
+  const { committed, candidate, lostWaves } = groupNamed(view, group) ?? {}
+  return {
+    nodes: view
+      .listBelow(`sub/${group}/`)
+      .filter(one => isInState(one, 'following'))
+      .map(one => contextOf(one)),
+    lostWaves,
+    labelsOf: node => contextAt(view, nodeAddress(node))?.labels ?? {},
+    isSuspect(node) {
+      const record = view.get(nodeAddress(node))
+      return (
+        record !== undefined && (stateValueOf(record) as { readonly liveness: string }).liveness === 'suspect'
+      )
+    },
+    isAffected(node) {
+      if (!committed || !candidate || (committed.variants ?? candidate.variants) === undefined) return false
+      const bound = contextAt(view, nodeAddress(node))?.bound
+      return bundleFor(committed, bound).digest !== bundleFor(candidate, bound).digest
+    },
+  }
+}
+
+/** Returns undefined if the rollout has no waves. */
+export function chooseCohort(rollout: RolloutContext, fleet: Fleet): CohortSelection | undefined {
+  if (rollout.cohort === undefined) return undefined
+  const nodes = fleet.nodes.map(({ node, told: status, joinedSeq = 0 }): WaveNode => ({
+    name: node,
+    status,
+    isNew: joinedSeq > (rollout.roster?.startedSeq ?? Infinity),
+    offline: status.offline,
+    // A node that has not reported yet may have processes.
+    programs: status.programs ?? 'running',
+    counts: !status.offline || phaseFor(status, rollout) !== 'pending',
+    isAffected: fleet.isAffected?.(node) === true,
+    isSuspect: fleet.isSuspect?.(node) === true,
+    labels: () => fleet.labelsOf(node),
+  }))
+  const chosen = isTracked(rollout)
+    ? chooseWithPlaces(rollout, nodes, fleet)
+    : chooseNodes(nodes, rollout.cohort)
+  const programsOf = (programs: Counts | undefined): Pick<CohortSelection, 'programs'> =>
+    programs === undefined || rollout.programs === undefined ? {} : { programs }
+  if (chosen.members === null) return { ...chosen, counts: rollout.counts, ...programsOf(rollout.programs) }
+  const members = new Set(chosen.members)
+  const offered = nodes.filter(({ name }) => members.has(name))
+  const add = (count: typeof recount): Counts =>
+    offered.reduce((sum, { status }) => count(sum, rollout, null, status), NO_COUNTS)
+  return { ...chosen, counts: add(recount), ...programsOf(add(recountProcesses)) }
+}
+
+function chooseWithPlaces(
+  rollout: TrackedRollout,
+  nodes: readonly WaveNode[],
+  fleet: Fleet,
+): Omit<CohortSelection, 'counts'> {
+  const { cohort, roster } = rollout
+  const changed = refillPlaces(rollout, nodes, fleet)
+  const places = new Map([...roster.places, ...changed].map(place => [place.node, place]))
+  // An offline member without a place or a report never received the candidate.
+  const skipped = new Set(nodes.flatMap(({ name, counts }) => (counts || places.has(name) ? [] : name)))
+  const members =
+    cohort.members &&
+    [...new Set([...cohort.members.filter(name => !skipped.has(name)), ...places.keys()])].sort()
+  const awaited =
+    members?.length === 0 && roster.isResumed !== true ? lostByEarlierRollouts(nodes, fleet) : undefined
+  if (awaited !== undefined) return { members, controls: [], wanted: 0, awaited }
+  const counted = nodes
+    .filter(({ name, offline }) => !offline || places.get(name)?.state !== 'replaced')
+    .map(one => ({ ...one, counts: !one.offline || places.has(one.name) }))
+  // Growing the wave would replace a node that is no longer in the group.
+  const isFull =
+    cohort.counts !== null && [...places.values()].some(one => isOpen(one) && one.state !== 'vacant')
+  const chosen = chooseNodes(counted, { ...cohort, members, ...(isFull && { to: 0 }) })
+  const size: Partial<Pick<Cohort, 'members' | 'wanted'>> = isFull ? { members, wanted: cohort.wanted } : {}
+  return { ...chosen, ...size, ...(changed.length > 0 && { places: changed }) }
+}
+
+/** Returns the nodes of the group's lost first waves, if there are too many such waves to risk another. */
+function lostByEarlierRollouts(
+  nodes: readonly WaveNode[],
+  { lostWaves = [] }: Fleet,
+): readonly string[] | undefined {
+  if (lostWaves.length < LOST_WAVES_MAX) return undefined
+  const lost = new Set(lostWaves.flatMap(wave => wave.nodes))
+  const isAlive = nodes.some(
+    ({ name, offline, isSuspect }) => lost.has(name) && !offline && isSuspect !== true,
+  )
+  return isAlive ? undefined : [...lost].sort()
+}

@@ -1,0 +1,45 @@
+import type { RolloutContext } from '../../../actors/rollout/context.ts'
+import { awaitedNodes } from '../../../actors/rollout/judge-losses.ts'
+import { isTracked } from '../../../actors/rollout/track-places.ts'
+import { isStopped } from '../../../policies/kit/loss-gate.ts'
+import { stopCommand } from '../contract/stop-command.ts'
+
+/** Maximum number of nodes that an explanation names. The rest are counted. */
+const NAMED_MAX = 3
+
+export interface LossExplanation {
+  readonly text: string
+  /** The first few lost nodes. */
+  readonly nodes: readonly string[]
+}
+
+/** Describes the lost nodes that stop a rollout, for its status and its alert. Returns undefined if there are none. */
+export function explainLosses(rollout: RolloutContext | undefined): LossExplanation | undefined {
+  if (rollout === undefined || !isTracked(rollout) || !isStopped(rollout.roster.losses)) return undefined
+  const { group, roster, counts } = rollout
+  const awaited = awaitedNodes(rollout)
+  const [named, nodes] = [nodesText(awaited), awaited.slice(0, NAMED_MAX)]
+  const [resume, stop] = [`konor rollout resume ${group}`, stopCommand(group, rollout)]
+  if (roster.losses.status === 'held')
+    return {
+      nodes,
+      text: `the last two rollouts lost their first wave (${named}), so this one has not started. It starts when a lost node returns. If this change is safe, run ${resume}`,
+    }
+  const lost = `${named} ${awaited.length === 1 ? 'was' : 'were'} lost after the change was offered, and the change may be the cause`
+  const otherwise =
+    counts.nodes > counts.offline
+      ? `To try the change on other nodes, run ${resume}`
+      : 'The rollout cannot commit until a node has finished a bake'
+  return { nodes, text: `${lost}. To roll back, run ${stop}. ${otherwise}` }
+}
+
+/** Describes a wave whose places are being refilled, or returns undefined. */
+export function explainRefill(rollout: RolloutContext | undefined): string | undefined {
+  const nodes = rollout?.roster?.losses.status === 'refilling' ? awaitedNodes(rollout) : []
+  return nodes.length === 0 ? undefined : `waiting for ${nodesText(nodes)} to run the change`
+}
+
+function nodesText(nodes: readonly string[]): string {
+  const more = nodes.length > NAMED_MAX ? ` and ${nodes.length - NAMED_MAX} more` : ''
+  return `${nodes.length === 1 ? 'node' : 'nodes'} ${nodes.slice(0, NAMED_MAX).join(', ')}${more}`.trimEnd()
+}

@@ -1,0 +1,166 @@
+import { rolloutAddress } from '../../../actors/domain/addresses.ts'
+import { watchRollouts } from '../../monitoring/health/watch-rollouts.ts'
+import { desiredStateOf } from '../../server/central/link-host/desired-state.ts'
+import { contextOf } from '../kernel/actor-record.ts'
+import { ADMIN, SYSTEM, TestCore } from './core.test.kit.ts'
+
+export const MINUTE_MS = 60_000
+
+export function gradualWith(options: object = {}): object {
+  return { uses: 'gradual', with: { waves: [1, '50%', '100%'], bake: '1m', ...options } }
+}
+
+/** A custom policy that leaves its first wave on a timer, without a guard. */
+export function timedWith(options: object = {}): object {
+  const offer = (to: number | string) => [{ type: 'offer', params: { to } }, 'activate']
+  const rollBack = (reason: string) => ({
+    target: 'undone',
+    actions: { type: 'rollback', params: { reason } },
+  })
+  const commit = (guard: string) => ({ guard, target: 'settled', actions: 'commit' })
+  const on = { ABORT: rollBack('aborted') }
+  const states = {
+    one: {
+      entry: offer(1),
+      always: [commit('no-nodes'), { guard: 'any-rejected', ...rollBack('rejected') }],
+      on,
+      after: { '1m': 'all' },
+    },
+    all: {
+      entry: offer('100%'),
+      always: commit('offered-applied'),
+      on,
+      after: { '15m': rollBack('too slow') },
+    },
+    settled: { type: 'final', entry: 'finish' },
+    undone: { type: 'final' },
+  }
+  return { machine: { initial: 'one', states }, with: options }
+}
+
+/** A group `fleet` whose nodes each run one process, and can die, leave and join. */
+export class TestFleet {
+  readonly core: TestCore
+  readonly online = new Set<string>()
+  #writes = 0
+
+  private constructor(core: TestCore) {
+    this.core = core
+  }
+
+  static async start(policy: object, size = 4, core?: TestCore): Promise<TestFleet> {
+    const fleet = new TestFleet(core ?? (await TestCore.start()))
+    const documents = [
+      { kind: 'ConfigSet', metadata: { path: '/fleet' }, spec: { entries: { value: 0 } } },
+      { kind: 'Policy', metadata: { name: 'fleet' }, spec: policy },
+      { kind: 'Group', metadata: { name: 'fleet' }, spec: { sets: ['/fleet'], policy: 'fleet' } },
+    ]
+    await fleet.core.apply(
+      documents.map(one => JSON.stringify({ apiVersion: 'konorkestra/v1', ...one })).join('\n---\n'),
+    )
+    await fleet.wait(1_000)
+    for (let index = 1; index <= size; index++) await fleet.join(`old-${index}`)
+    return fleet
+  }
+
+  get revision(): number {
+    return this.core.group('fleet').lastRevision
+  }
+
+  get rollout() {
+    return contextOf(this.core.record(rolloutAddress('fleet', this.revision)))
+  }
+
+  get outcome(): string | undefined {
+    return this.core.group('fleet').revisions.find(({ kind }) => kind === 'apply')?.outcome
+  }
+
+  get alerts(): string {
+    return watchRollouts(this.core.leader.view, [])
+      .flatMap(({ kind, summary }) => (kind === 'waiting-rollout' ? summary : []))
+      .join('\n')
+  }
+
+  /** The online nodes that central asks to run the candidate. */
+  get offered(): string[] {
+    const { view, position } = this.core.leader
+    return [...this.online].filter(
+      node => desiredStateOf(view, position, 'fleet', node).candidate?.activate === true,
+    )
+  }
+
+  /** Starts a rollout, and returns its first node. */
+  async write(options = {}): Promise<string> {
+    await this.core.set({ value: ++this.#writes }, '/fleet', options)
+    await this.core.quiet()
+    return this.offered[0] ?? ''
+  }
+
+  async join(node: string): Promise<void> {
+    await this.core.join('fleet', node)
+    this.online.add(node)
+    await this.report(node, this.core.group('fleet').committed?.revision ?? 0, {})
+  }
+
+  /** Reports that a node has applied a revision. With null, it has no process. */
+  async report(node: string, revision: number, process: object | null): Promise<void> {
+    const running = { process: 'app', instance: '1', revision, state: 'running', sinceMs: 0 } as const
+    this.core.programs.set(node, process === null ? [] : [{ ...running, ...process }])
+    await this.core.applied('fleet', revision, node)
+    await this.core.quiet()
+  }
+
+  async load(...nodes: string[]): Promise<void> {
+    for (const node of nodes) await this.report(node, this.revision, { baking: true })
+  }
+
+  /** The offered nodes run the candidate for one bake. */
+  async bake(): Promise<void> {
+    const { offered, revision } = this
+    await this.load(...offered)
+    await this.wait(MINUTE_MS)
+    for (const node of offered) await this.report(node, revision, {})
+  }
+
+  /** Returns the outcome after enough bakes for every wave. */
+  async finish(): Promise<string | undefined> {
+    for (let wave = 0; wave < 5 && this.outcome === 'pending'; wave++) await this.bake()
+    return this.outcome
+  }
+
+  async kill(node: string, evidence = {}): Promise<void> {
+    this.online.delete(node)
+    await this.core.submit(SYSTEM, 'liveness', { changes: [{ node, to: 'offline', ...evidence }] })
+    await this.core.quiet()
+  }
+
+  async leave(...nodes: string[]): Promise<void> {
+    for (const node of nodes) this.online.delete(node)
+    await this.core.liveness('left', ...nodes)
+    await this.markAbsent(...nodes)
+  }
+
+  async markAbsent(...nodes: string[]): Promise<void> {
+    await this.core.submit(SYSTEM, 'absence', { absent: nodes.map(node => ({ group: 'fleet', node })) })
+    await this.core.quiet()
+  }
+
+  async revive(node: string): Promise<void> {
+    this.online.add(node)
+    await this.core.liveness('alive', node)
+    await this.core.quiet()
+  }
+
+  async control(action: string): Promise<void> {
+    await this.core.submit(ADMIN, 'control', { group: 'fleet', action })
+    await this.core.quiet()
+  }
+
+  /** Advances time in steps, so that a timer can start the next one. */
+  async wait(ms: number): Promise<void> {
+    for (let leftMs = ms; leftMs > 0; leftMs -= MINUTE_MS) {
+      this.core.clock.advanceBy(Math.min(leftMs, MINUTE_MS))
+      await this.core.quiet()
+    }
+  }
+}

@@ -1,0 +1,112 @@
+// Decides which nodes take the open places of a wave.
+
+import { isOffered, type WaveSize } from '../../../actors/domain/cohort.ts'
+import type { CountedNode } from '../../../actors/domain/counts.ts'
+import { isOpen, LOST_REFILLS_MAX, type Place, type RefillKind } from '../../../actors/domain/places.ts'
+import type { GroupContext } from '../../../actors/group/context.ts'
+import { occupied, type TrackedRollout } from '../../../actors/rollout/track-places.ts'
+import type { SubscriptionContext } from '../../../actors/subscription/statechart.ts'
+import { type EligibleNode, orderOf } from '../../../policies/kit/choose-nodes.ts'
+
+/** A group's nodes. The functions also answer for nodes that have left it. */
+export interface Fleet extends Pick<GroupContext, 'lostWaves'> {
+  /** The nodes that the group counts, each with the status last sent to it. The rollout receives all later changes. */
+  readonly nodes: readonly Pick<SubscriptionContext, 'node' | 'told' | 'joinedSeq'>[]
+  labelsOf(node: string): Readonly<Record<string, string>>
+  /** In a group with overrides, whether the candidate changes the node's values. */
+  isAffected?(node: string): boolean
+  isSuspect?(node: string): boolean
+}
+
+export interface WaveNode extends EligibleNode {
+  readonly status: CountedNode
+  /** The node joined the group after the rollout began. */
+  readonly isNew: boolean
+}
+
+/** Returns the places that change. A place that a node takes appears under both names. */
+export function refillPlaces(
+  rollout: TrackedRollout,
+  nodes: readonly WaveNode[],
+  fleet: Fleet,
+): readonly Place[] {
+  const { cohort, roster } = rollout
+  const present = new Map(nodes.map(one => [one.name, one]))
+  const spare = new Set(roster.places.some(isOpen) ? spareNodes(rollout, nodes) : [])
+  const spareNew = new Set([...spare].filter(({ isNew }) => isNew))
+  return roster.places.toSorted(byUrgency).flatMap(recorded => {
+    const own = present.get(recorded.node)
+    if (!isOpen(recorded)) {
+      const next = recorded.state === 'joining' && own ? occupied(rollout, recorded, own.status) : recorded
+      return next === recorded ? [] : next
+    }
+    const place: Place = recorded.state === 'left' && !own ? { ...recorded, state: 'vacant' } : recorded
+    const pool = place.state === 'vacant' ? spare : spareNew
+    const successor = mayRefill(rollout, place)
+      ? find(pool, one => fits(one, place, cohort.to, fleet))
+      : undefined
+    if (successor === undefined) return place === recorded ? [] : place
+    spare.delete(successor)
+    spareNew.delete(successor)
+    const taken = isOffered(cohort, successor.name)
+      ? {}
+      : { taken: { seq: cohort.askedSeq ?? 0, from: place } }
+    const next = {
+      ...place,
+      ...taken,
+      node: successor.name,
+      isBaked: false,
+      refills: refillsAfter(place, successor),
+    }
+    return [{ ...place, state: 'replaced' }, occupied(rollout, next, successor.status)]
+  })
+}
+
+/** Lost places come first, because fewer nodes may take them. */
+function byUrgency(one: Place, other: Place): number {
+  const rankOf = ({ state, isBaked }: Place): number => (isBaked ? 2 : state === 'lost' ? 0 : 1)
+  return rankOf(one) - rankOf(other)
+}
+
+/**
+ * Returns the nodes that can take a place, best first. A new node may already be a member, because a deploy can start
+ * it before it stops the old one. New nodes rank before old ones, which the same deploy is about to stop.
+ */
+function spareNodes({ cohort, roster }: TrackedRollout, nodes: readonly WaveNode[]): readonly WaveNode[] {
+  const placed = new Set(roster.places.map(({ node }) => node))
+  const rankOf = ({ status, isNew }: WaveNode): number =>
+    (status.programs === 'running' ? 0 : 2) + (isNew ? 0 : 1)
+  return orderOf(cohort.salt)(
+    nodes.filter(
+      ({ name, offline, isNew }) => !offline && !placed.has(name) && (isNew || !isOffered(cohort, name)),
+    ),
+  ).sort((one, other) => rankOf(one) - rankOf(other))
+}
+
+function mayRefill({ cohort }: TrackedRollout, { state, isBaked, refills }: Place): boolean {
+  // The last wave already includes every node. A new one is kept for a place that needs it.
+  if (isBaked) return cohort.members !== null
+  return state !== 'lost' || refills.filter(kind => kind === 'lost').length < LOST_REFILLS_MAX
+}
+
+/** A successor must test what its predecessor did. The process of a new node may start later. */
+function fits(node: WaveNode, place: Place, to: WaveSize, fleet: Fleet): boolean {
+  if (!node.isNew && (place.needsProcess ? node.programs !== 'running' : node.programs === 'missing'))
+    return false
+  if (node.isAffected !== true && fleet.isAffected?.(place.node) === true) return false
+  if (typeof to !== 'object') return true
+  const [own, wanted] = [node.labels(), fleet.labelsOf(place.node)]
+  return ('where' in to ? Object.keys(to.where) : [to.perLabel]).every(label => own[label] === wanted[label])
+}
+
+/** A finished bake renews the place. Old nodes take it only once, or a slow eviction would reach them all in turn. */
+function refillsAfter({ state, isBaked, refills }: Place, { isNew }: WaveNode): readonly RefillKind[] {
+  if (isBaked) return isNew && !refills.includes('baked') ? [] : ['baked']
+  if (state === 'lost') return [...refills, 'lost']
+  return refills.includes('vacant') ? refills : [...refills, 'vacant']
+}
+
+function find(nodes: Iterable<WaveNode>, matches: (node: WaveNode) => boolean): WaveNode | undefined {
+  for (const node of nodes) if (matches(node)) return node
+  return undefined
+}
