@@ -1,3 +1,4 @@
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { createMemoryTransport } from '../runtime/network/links/memory-link.ts'
@@ -11,6 +12,7 @@ import { tempDir } from '../simulations/kit/temp-dir.test.kit.ts'
 import { type RunningAgent, startAgent } from './agent.ts'
 import type { GroupEvent, Registration } from './groups/group-service.ts'
 import { type CrashTiming, CrashingDisk } from './crashing-disk.test.kit.ts'
+import { connect } from './sdk/connect.ts'
 import { TestCentral } from './test-central.test.kit.ts'
 
 /** A process that prepares and applies every event, and records what each activation referred to. */
@@ -103,3 +105,38 @@ for (const death of ['before', 'torn', 'after'] as const)
     t.true(died.filter(Boolean).length >= 12, 'too few runs of the sweep crashed')
     t.false(died.at(-1), 'the sweep ends before the scenario does: raise CHANGES_MAX')
   })
+
+test('power cuts at the instant of loading count as crashes, and clean reboots do not', async t => {
+  const dataDir = tempDir(t)
+  const socketPath = join(dataDir, 'konor.sock')
+  const transport = createMemoryTransport()
+  const central = new TestCentral()
+  await central.listen(transport)
+  const fields = { dataDir, socketPath, tokens: [central.token('web')], name: 'n1', version: 'x', transport }
+  const ports = { clock: nodeClock, random: nodeRandom, logger: silentLogger, faults: noFaults }
+  const first = await startAgent({ ...fields, ...ports })
+  const committed = central.generation(1, { revision: 1 })
+  const next = central.candidate(central.generation(2, { revision: 2 }), true)
+  await pollUntil('the agent joined', () => first.groups.isMember('web'))
+  for (const candidate of [null, { ...next, bake: { bakeMs: 600_000, maxRestarts: 1 } }]) {
+    central.desire('web', { committed, candidate })
+    await pollUntil('the revision is applied', () => {
+      const { revision, phase } = central.reports.get('web')?.progress ?? {}
+      return revision === (candidate ?? committed).revision && phase === 'applied'
+    })
+  }
+  await first.stop()
+  const loaded = []
+  for (const isPowerCut of [false, false, true, true, false]) {
+    const agent = await startAgent({ ...fields, ...ports })
+    const client = await connect({ group: 'web', process: 'p', socket: socketPath })
+    const slots = ['state.0', 'state.1'].map(name => join(dataDir, 'agent', name))
+    const atLoad = slots.map(path => [path, readFileSync(path)] as const)
+    loaded.push(client.snapshot.revision)
+    await agent.stop()
+    await client.close()
+    if (isPowerCut) for (const [path, bytes] of atLoad) writeFileSync(path, bytes)
+  }
+  t.deepEqual(loaded, [2, 2, 2, 2, 1])
+  await central.close()
+})

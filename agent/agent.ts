@@ -189,6 +189,7 @@ class Agent implements RunningAgent {
       ...(options.gossip === undefined ? {} : { bind: options.gossip }),
       ...(heartbeat === undefined ? {} : { heartbeat }),
       onProbed: (reached, roundTripMs) => this.#statistics?.recordProbe(reached, roundTripMs),
+      onAnswered: member => this.#central.onAnswered(member),
       onSuspected: member => this.#central.onSuspected(member),
       ...(startGossip === undefined ? { ownNetwork } : { startHost: startGossip }),
     })
@@ -343,6 +344,7 @@ class Agent implements RunningAgent {
 
   async #stop(): Promise<void> {
     await this.#socket?.close()
+    await this.groups.recordCleanStop()
     this.#measurements.stop()
     await this.#linking
     this.#peers.stop()

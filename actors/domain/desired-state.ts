@@ -33,6 +33,8 @@ export interface Candidate extends Generation {
   readonly applyTimeoutMs: number
   /** Set when the policy waits for processes to stay up on the candidate. */
   readonly bake?: BakeRules
+  /** The agent returns to the committed revision once it has reached neither central nor a peer for this long. */
+  readonly leaseMs?: number
 }
 
 export interface BakeRules {

@@ -140,8 +140,17 @@ export class CentralLink {
 
   /** Called when gossip suspects a member. If it is central, the link is checked without waiting for the next ping. */
   onSuspected(member: string): void {
+    if (this.#isCentral(member)) this.pingNow()
+  }
+
+  /** Called when a member answers a gossip probe. Central's answer does not count, because it delivers no rollback. */
+  onAnswered(member: string): void {
+    if (!this.#isCentral(member)) this.#options.groups.peerReached()
+  }
+
+  #isCentral(member: string): boolean {
     const { cluster } = this.#options.store.state
-    if (cluster && member === memberIdOf(cluster.key)) this.pingNow()
+    return cluster !== null && member === memberIdOf(cluster.key)
   }
 
   /** Pings at once if central has let this agent delay its next ping. */
@@ -218,7 +227,7 @@ export class CentralLink {
     this.#fetcher.linkDown()
     this.#keyRequests.linkDown()
     this.#reporter.linkDown()
-    this.#options.groups.linkDown()
+    this.#options.groups.linkDown(session.silentMs)
     this.#options.onDown()
   }
 

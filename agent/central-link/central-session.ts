@@ -70,6 +70,8 @@ export class CentralSession implements LinkHandler {
   #bundles: BlobServer | undefined
   #isWelcomed = false
   #ended = false
+  /** How long central had been silent, if that closed the link. */
+  silentMs = 0
 
   constructor(options: CentralSessionOptions) {
     this.#options = options
@@ -367,8 +369,10 @@ export class CentralSession implements LinkHandler {
       timeoutMs: intervalMs * HEARTBEATS_MISSED_MAX,
       // Ignore a full queue. The queued messages also show central that the node is alive.
       ping: n => void link.send(encodeAgentMessage(this.#ping(n))),
-      onSilent: silentMs =>
-        link.close(new KonorError('KONOR_LINK_SILENT', `central was silent for ${Math.round(silentMs)} ms`)),
+      onSilent: silentMs => {
+        this.silentMs = silentMs
+        link.close(new KonorError('KONOR_LINK_SILENT', `central was silent for ${Math.round(silentMs)} ms`))
+      },
     })
   }
 

@@ -57,6 +57,7 @@ import {
   type Bake,
   withAcknowledgement,
   withConnect,
+  withCrashesAdded,
   withDisconnect,
   withHandover,
   withStop,
@@ -64,6 +65,8 @@ import {
 import { newBootLoopGuard, withCrash, withReconnect, withHealthyInstance } from './boot-loop-guard.ts'
 import { candidateState, servedState } from './group-views.ts'
 import { withLostConnection, withNewConnection } from './crash-counts.ts'
+import { restoredExposure, withArrival } from './exposure.ts'
+import { isolationAtStart, isolationFor } from './lease.ts'
 import type { Registration } from './group-service.ts'
 
 /** Inputs from local processes. */
@@ -81,9 +84,16 @@ export function applyInput(draft: Draft, input: GroupInput): void {
     case 'REMOVED':
       return onRemoved(draft)
     case 'LINK_UP':
-      return change(draft, { linked: true, bundles: withWaitingFetchesDue(draft) })
+      return change(draft, { linked: true, isolation: null, bundles: withWaitingFetchesDue(draft) })
     case 'LINK_DOWN':
-      return change(draft, { linked: false })
+      return change(draft, {
+        linked: false,
+        isolation: draft.state.isolation ?? isolationFor(input.isolatedMs ?? 0, draft.now),
+      })
+    case 'PEER_REACHED':
+      return change(draft, { isolation: draft.state.linked ? null : isolationFor(0, draft.now) })
+    case 'STOPPING':
+      return change(draft, { isStopping: true })
     case 'OBTAINED':
       return onObtained(draft, input)
     case 'OBTAIN_FAILED':
@@ -106,7 +116,11 @@ export function applyInput(draft: Draft, input: GroupInput): void {
 
 /** After a restart, serves the last applied generation. Anything newer waits for central. */
 function onBooted(draft: Draft, input: InputOf<'BOOTED'>): void {
-  const { active, member, programs, bake } = draft.state.record
+  const { active, member, programs, bake, exposure, lease } = draft.state.record
+  change(draft, {
+    exposure: exposure && restoredExposure(exposure),
+    isolation: isolationAtStart(lease?.isolatedSinceWallMs ?? null, draft.now),
+  })
   if (member) change(draft, { programs: restoreProcesses(programs, draft.now) })
   if (!member || active === null) return
   if (input.restarted) change(draft, { absences: withAbsence([], null, draft.now.monotonicMs) })
@@ -349,6 +363,11 @@ function onRegistered(draft: Draft, input: InputOf<'REGISTERED'>): void {
     isAwaited: state.programs.missed.has(process),
   }
   changeBake(draft, bake => withConnect(bake, registration, arrival, draft.now))
+  if (state.exposure !== null) {
+    const { exposure, added } = withArrival(state.exposure, registration, (heldActivation ?? 0) > 0)
+    change(draft, { exposure })
+    changeBake(draft, bake => withCrashesAdded(bake, process, added))
+  }
   if (state.preparing === null) return
   const { candidate, round } = state.preparing
   const next = registration.prepare

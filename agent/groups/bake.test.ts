@@ -183,10 +183,11 @@ test('an agent restart keeps the uptime of a process that kept running', t => {
   t.true(isBaked(driver))
 })
 
-test('an agent restart retains crash counts and does not count exits that it did not observe', t => {
+test('a clean reboot retains crash counts and adds none', t => {
   const driver = baking()
   crash(driver, shop(1))
   start(driver, shop(2))
+  driver.send({ type: 'STOPPING' })
   driver.crash()
   driver.pass(RECONNECT_MS)
   start(driver, shop(3))
@@ -194,6 +195,91 @@ test('an agent restart retains crash counts and does not count exits that it did
   crash(driver, shop(3))
   start(driver, shop(4))
   t.is(driver.report.progress?.phase, 'rejected')
+})
+
+/** Reboots the host without a shutdown. Central then offers the candidate again. */
+function powerCut(driver: GroupDriver, { isTorn = false } = {}): void {
+  driver.crash(isTorn)
+  driver.send({ type: 'LINK_UP' })
+  driver.desire(wanted())
+}
+
+for (const isTorn of [false, true])
+  test(`one power cut restarts the bake, and the second fails the node (torn write: ${isTorn})`, t => {
+    const driver = baking()
+    driver.pass(BAKE_MS - 1)
+    driver.crash(isTorn)
+    driver.pass(2 * BAKE_MS)
+    t.like(driver.report.programs, [{ baking: true }], 'the process has not started yet')
+    start(driver, shop(2))
+    driver.pass(BAKE_MS - 1)
+    t.like(driver.report, { active: 2, programs: [{ baking: true, crashes: 1 }] })
+    driver.pass(1)
+    t.true(isBaked(driver))
+    powerCut(driver, { isTorn })
+    driver.register(shop(3))
+    t.like(driver.report, { active: 1, progress: { phase: 'rejected' } })
+  })
+
+for (const prepare of [false, true])
+  for (const first of ['central', 'the process'])
+    test(`a host that dies at loading fails, if ${first} connects first (prepare: ${prepare})`, t => {
+      const driver = new GroupDriver()
+      const instance = (n: number) => process('shop', String(n), prepare)
+      driver.desire({ committed: one })
+      start(driver, instance(1))
+      driver.desire(wanted())
+      for (const n of [2, 3]) {
+        t.not(driver.report.progress?.phase, 'rejected')
+        driver.crash()
+        if (first === 'central') driver.desire(wanted())
+        driver.register(instance(n))
+        driver.desire(wanted())
+      }
+      t.is(driver.served?.revision, 1)
+      t.regex(driver.report.progress?.reason ?? '', /^crash-loop: shop crashed 2 times/)
+      driver.desire({ ...wanted(), retry: 1 })
+      t.not(driver.report.progress?.phase, 'rejected', 'a retry resets the count')
+    })
+
+test('a second activation after a reboot waits for the services of the first', t => {
+  const driver = new GroupDriver()
+  driver.desire({ committed: one })
+  start(driver, shop(1))
+  driver.desire(wanted())
+  stop(driver, shop(1))
+  powerCut(driver, { isTorn: true })
+  driver.pass(2 * BAKE_MS)
+  t.like(driver.report, { active: 2, programs: [{ state: 'gone', baking: true, crashes: undefined }] })
+})
+
+test('a process that dies just before its agent has crashed once', t => {
+  const driver = baking()
+  crash(driver, shop(1))
+  powerCut(driver)
+  powerCut(driver)
+  start(driver, shop(2))
+  t.like(driver.report.programs, [{ crashes: 1 }])
+})
+
+test('a process that survives its killed agent has not crashed, however late it reconnects', t => {
+  const driver = baking([shop(1)], 0)
+  const heldActivation = driver.served?.activation
+  driver.crash()
+  driver.crash()
+  driver.pass(10 * RECONNECT_MS)
+  driver.send({ type: 'REGISTERED', registration: shop(1), heldActivation })
+  t.like(driver.report, { active: 2, programs: [{ crashes: undefined }] })
+})
+
+test('a surviving worker disproves the crash that its new sibling suggested', t => {
+  const driver = baking([shop(1), shop(2)])
+  const heldActivation = driver.served?.activation
+  driver.crash()
+  start(driver, shop(3))
+  t.like(driver.report.programs, [{ crashes: 1 }])
+  driver.send({ type: 'REGISTERED', registration: shop(1), heldActivation })
+  t.like(driver.report.programs, [{ crashes: undefined }])
 })
 
 test('the next policy of a rollout may require a longer bake', t => {

@@ -12,7 +12,7 @@ export const ONE_OFF_MS = 5_000
 /** A process may be unhealthy for this long, even if the bake is shorter. */
 export const UNHEALTHY_MIN_MS = 10_000
 /** Maximum number of process names per bake. Bounds the stored record. */
-const TRACKED_MAX = 64
+export const TRACKED_MAX = 64
 
 /** The bake of one activation. All times are monotonic milliseconds unless they are named `wall`. */
 export interface Bake {
@@ -43,7 +43,7 @@ type Run =
       readonly upSinceMs: number | null
       readonly wallMs: number
       readonly dueMs: number
-      /** False after an agent restart, because the agent did not see how the process exited. */
+      /** False after an agent restart. `exposure.ts` then decides whether the process crashed. */
       readonly isCrash: boolean
     }
   /** Not running. A process that is not a service is dropped at `dueMs`. */
@@ -57,19 +57,38 @@ interface Instance {
 /**
  * @param connected the processes that are running when the bake starts, and whether each has acknowledged the
  * candidate.
+ * @param earlier the crash counts of the services from an earlier activation of the candidate. The bake waits for them.
  */
 export function startBake(
   activation: number,
   rules: Bake['rules'],
   connected: readonly { readonly process: string; readonly hasAcknowledged: boolean }[],
+  earlier: ReadonlyMap<string, number>,
   now: Now,
 ): Bake {
   let bake: Bake = { activation, rules, processes: new Map() }
+  for (const process of earlier.keys())
+    bake = withProcess(bake, process, serviceProcess(unseenRun(null, now)))
   for (const { process } of connected)
     bake = withProcess(bake, process, serviceProcess(startingRun(bake, now)))
+  for (const [process, crashes] of earlier) bake = withCrashesAdded(bake, process, crashes)
   for (const { process, hasAcknowledged } of connected)
     if (hasAcknowledged) bake = withAcknowledgement(bake, process, now)
   return bake
+}
+
+/** Counts crashes that this bake did not observe. */
+export function withCrashesAdded(bake: Bake, process: string, added: number): Bake {
+  const known = bake.processes.get(process)
+  if (known === undefined || added === 0) return bake
+  return withProcess(bake, process, { ...known, isService: true, crashes: known.crashes + added })
+}
+
+/** Returns the processes that have just lost their connection, and whose crash is not counted yet. */
+export function suspectedCrashes(bake: Bake | null): readonly string[] {
+  return [...(bake?.processes ?? [])].flatMap(([process, { run }]) =>
+    run.is === 'disconnected' && run.isCrash ? process : [],
+  )
 }
 
 /** The next policy of the rollout may have other rules. Uptime and crashes carry over. */
@@ -223,6 +242,7 @@ export function bakeFailure({ processes, rules }: Bake, now: Now): BakeFailure |
 export function withBakeStatus(
   listed: readonly ProcessReport[],
   bake: Bake | null,
+  missing: ReadonlySet<string> = new Set(),
 ): readonly ProcessReport[] {
   if (bake === null) return listed
   const names = new Set(listed.map(({ process }) => process))
@@ -233,7 +253,7 @@ export function withBakeStatus(
   })
   return [...stopped, ...listed].map(one => {
     const known = bake.processes.get(one.process)
-    if (known === undefined) return one
+    if (known === undefined) return missing.has(one.process) ? { ...one, baking: true } : one
     const { restarts, crashes, run } = known
     const counters = { ...(restarts > 0 && { restarts }), ...(crashes > 0 && { crashes }) }
     return { ...one, ...(run.is !== 'baked' && { baking: true }), ...counters }
@@ -255,16 +275,7 @@ export function restoredBake({ activation, rules, processes }: StoredBake, now: 
   const restored = processes.map(({ process, upSinceWallMs, ...counters }) => {
     const upSinceMs =
       upSinceWallMs === null ? null : now.monotonicMs - Math.max(0, now.wallMs - upSinceWallMs)
-    const dueMs = now.monotonicMs + RECONNECT_MS
-    const run = {
-      is: 'disconnected',
-      instance: UNKNOWN_INSTANCE,
-      upSinceMs,
-      wallMs: now.wallMs,
-      dueMs,
-      isCrash: false,
-    } as const
-    return [process, { ...counters, run }] as const
+    return [process, { ...counters, run: unseenRun(upSinceMs, now) }] as const
   })
   return { activation, rules, processes: new Map(restored) }
 }
@@ -295,6 +306,11 @@ function serviceProcess(run: Run): TrackedProcess {
 
 function startingRun({ rules }: Bake, now: Now): Extract<Run, { readonly is: 'starting' }> {
   return { is: 'starting', dueMs: now.monotonicMs + rules.applyTimeoutMs }
+}
+
+function unseenRun(upSinceMs: number | null, { monotonicMs, wallMs }: Now): Run {
+  const dueMs = monotonicMs + RECONNECT_MS
+  return { is: 'disconnected', instance: UNKNOWN_INSTANCE, upSinceMs, wallMs, dueMs, isCrash: false }
 }
 
 /** The disconnected instance did not reconnect, so its run is over. */

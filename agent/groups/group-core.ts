@@ -1,5 +1,5 @@
 import type { Digest } from '../../actors/domain/canonical/digest.ts'
-import { sameGeneration } from '../store/group-record.ts'
+import { compareGenerations, refusalOf, sameGeneration } from '../store/group-record.ts'
 import {
   type Bake,
   bakeDueAtMs,
@@ -15,7 +15,9 @@ import {
   type BundleProgress,
   candidateOf,
   change,
+  committedOf,
   type Draft,
+  leaseMsOf,
   type GroupState,
   OVERDUE_MS,
   toActivate,
@@ -30,6 +32,8 @@ import {
   unhealthyProcesses,
   withTime,
 } from './process-table.ts'
+import { type Exposure, restoredExposure, withCrashesOf } from './exposure.ts'
+import { isolationDueAtMs, withIsolationTime } from './lease.ts'
 import { reconcile } from './reconcile.ts'
 import { isDiverged, servedState, revisionReportOf } from './group-views.ts'
 import { dueAtMs } from './ack-round.ts'
@@ -50,7 +54,9 @@ export function stepGroup(state: GroupState, input: GroupInput, now: Now): Group
   applyInput(draft, input)
   watchProcesses(draft, state.programs)
   watchCrashes(draft)
+  watchExposure(draft)
   watchBake(draft, state.bake)
+  watchIsolation(draft)
   if (!isInterimAcknowledgement(draft.state, input)) {
     reconcile(draft)
     dropUnneededBundles(draft)
@@ -88,7 +94,17 @@ export function wakeAtMs(state: GroupState): number | undefined {
   const names = member ? state.namesDueMs : Infinity
   // A write postpones every decision. Its completion is the next input, so no timer is needed until then.
   const postponed = state.writing === null ? [names, state.bake ? bakeDueAtMs(state.bake) : Infinity] : []
-  const soonest = Math.min(...deadlines, ...retries, programs, crashesDueAtMs(state.crashes), ...postponed)
+  const leaseMs = leaseMsOf(state)
+  const lease =
+    state.isolation && leaseMs !== undefined ? isolationDueAtMs(state.isolation, leaseMs) : Infinity
+  const soonest = Math.min(
+    ...deadlines,
+    ...retries,
+    programs,
+    lease,
+    crashesDueAtMs(state.crashes),
+    ...postponed,
+  )
   return soonest === Infinity ? undefined : soonest
 }
 
@@ -115,6 +131,8 @@ function dropUnneededBundles(draft: Draft): void {
   const { record, writing, falling, superseded, desire } = state
   const next = [toActivate(state), candidateOf(state), writing?.record.active ?? null]
   const back = falling === null ? [] : [record.good, record.previous]
+  const isLeased = (desire?.candidate?.leaseMs ?? leaseMsOf(state)) !== undefined
+  if (isLeased) next.push(committedOf(state))
   const wanted = desire === null ? [] : [desire.committed, desire.candidate]
   const needed = new Set<Digest | undefined>(
     [record.active, superseded, ...next, ...back].map(generation => generation?.digest),
@@ -193,12 +211,46 @@ function watchCrashes(draft: Draft): void {
   if (crashes !== draft.state.crashes) change(draft, { crashes })
 }
 
+function watchIsolation(draft: Draft): void {
+  const before = draft.state.isolation
+  const leaseMs = leaseMsOf(draft.state)
+  if (before === null || leaseMs === undefined) return
+  const isolation = withIsolationTime(before, leaseMs, draft.now)
+  if (isolation !== before) change(draft, { isolation })
+}
+
+function watchExposure(draft: Draft): void {
+  const { state } = draft
+  const latest = latestExposure(state)
+  if (latest === null) return
+  const committed = committedOf(state)
+  const isOver =
+    !state.record.member ||
+    refusalOf(state.record, latest.candidate) !== undefined ||
+    (committed !== null && compareGenerations(committed, latest.candidate) >= 0)
+  const exposure = isOver ? null : latest
+  if (exposure !== state.exposure) change(draft, { exposure })
+}
+
+/** A paused rollout withholds its candidate from a node that fell back, so the exposure outlasts the offer. */
+function latestExposure(state: GroupState): Exposure | null {
+  const { desire, exposure } = state
+  const candidate = desire?.candidate?.bake && candidateOf(state)
+  if (!candidate || desire?.candidate?.bake === undefined) return exposure
+  const rules = { ...desire.candidate.bake, applyTimeoutMs: desire.candidate.applyTimeoutMs }
+  if (exposure === null || compareGenerations(exposure.candidate, candidate) !== 0)
+    return restoredExposure({ candidate, rules, services: [], running: [] })
+  return differs(exposure.rules, rules) ? { ...exposure, rules } : exposure
+}
+
 /** Starts, advances or ends the bake, and schedules a write if it changed. */
 function watchBake(draft: Draft, before: Bake | null): void {
   const { state, now } = draft
   const wanted = wantedBake(draft)
   const bake = wanted && withBakeTime(withHealth(wanted, unhealthyProcesses(state.programs), now), now)
   if (bake !== state.bake) change(draft, { bake })
+  const exposure = bake && state.exposure && withCrashesOf(state.exposure, bake)
+  if (exposure !== null && exposure !== state.exposure) change(draft, { exposure })
   // While acknowledgements are pending, the record of their outcome stores the bake.
   if (bake === null || state.record.active?.outcome !== 'applied') return
   if (before === null || !isSameStoredBake(before, bake)) change(draft, { namesDueMs: now.monotonicMs })
@@ -210,14 +262,19 @@ function wantedBake({ state, now }: Draft): Bake | null {
   const { active } = record
   if (active === null || active.outcome === 'rejected' || falling !== null) return null
   const running = bake?.activation === active.activation ? bake : null
-  if (desire === null) return running
-  const { candidate } = desire
-  if (candidate?.bake === undefined || !sameGeneration(candidate, active)) return null
-  const rules = { ...candidate.bake, applyTimeoutMs: candidate.applyTimeoutMs }
+  if (desire === null && running !== null) return running
+  if (!sameGeneration(candidateOf(state), active)) return null
+  const exposure = sameGeneration(state.exposure?.candidate ?? null, active) ? state.exposure : null
+  const offer = desire?.candidate
+  // After a torn write, the agent activates its last good generation again. That may be the candidate.
+  const rules = offer
+    ? offer.bake && { ...offer.bake, applyTimeoutMs: offer.applyTimeoutMs }
+    : exposure?.rules
+  if (rules === undefined) return null
   if (running !== null) return withRules(running, rules)
   const connected = [...programs.connected.values()].map(({ process, answered }) => ({
     process,
     hasAcknowledged: answered === active.activation,
   }))
-  return startBake(active.activation, rules, connected, now)
+  return startBake(active.activation, rules, connected, exposure?.crashes ?? new Map(), now)
 }

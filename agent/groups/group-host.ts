@@ -21,7 +21,7 @@ import type {
   Registration,
   ServedState,
 } from './group-service.ts'
-import { REGISTRATIONS_MAX, instanceKey } from './group-state.ts'
+import { candidateOf, REGISTRATIONS_MAX, instanceKey } from './group-state.ts'
 import { readProof, verifyProof } from './group-proofs.ts'
 import {
   digestOfActivation,
@@ -66,6 +66,7 @@ export class GroupHost implements GroupService {
   readonly #fence: CommandFence
   readonly #writes: RetryingWriter
   #stopped = false
+  #peerReachedMs = -Infinity
   /** Called when a cell may have settled. Wakes `start`. */
   #onProgress: () => void = () => {}
 
@@ -168,10 +169,20 @@ export class GroupHost implements GroupService {
     return member === true ? (proof ?? undefined) : undefined
   }
 
-  linkDown(): void {
+  /** @param silentMs how long central had been silent before the link closed. */
+  linkDown(silentMs = 0): void {
+    const isolatedMs = Math.min(silentMs, this.#options.clock.monotonicMs() - this.#peerReachedMs)
     this.#fence.enqueue(() => {
-      for (const runtime of this.#runtimes.values()) runtime.dispatch({ type: 'LINK_DOWN' })
+      for (const runtime of this.#runtimes.values()) runtime.dispatch({ type: 'LINK_DOWN', isolatedMs })
     })
+  }
+
+  /** Renews the leases of candidates. While another agent answers, central may merely be down. */
+  peerReached(): void {
+    this.#peerReachedMs = this.#options.clock.monotonicMs()
+    for (const runtime of this.#runtimes.values())
+      if (!runtime.state.linked && candidateOf(runtime.state) !== null)
+        runtime.dispatch({ type: 'PEER_REACHED' })
   }
 
   /** Returns the groups that the node reports on. */
@@ -238,6 +249,10 @@ export class GroupHost implements GroupService {
     return runtime.pendingAckOf(registration)
   }
 
+  whenRecorded(group: string): Promise<void> | undefined {
+    return this.#runtimes.get(group)?.whenRecorded()
+  }
+
   acknowledge(registration: Registration, acknowledgement: Acknowledgement): void {
     const runtime = this.#member(registration.group)
     const { activation, phase } = acknowledgement
@@ -286,6 +301,13 @@ export class GroupHost implements GroupService {
   onServed(listener: (group: string) => void): () => void {
     this.#servedListeners.add(listener)
     return () => this.#servedListeners.delete(listener)
+  }
+
+  /** Records a graceful shutdown, so that the next start counts no crash for the processes that a reboot ends. */
+  async recordCleanStop(): Promise<void> {
+    const runtimes = this.#runtimes.members()
+    for (const runtime of runtimes) runtime.dispatch({ type: 'STOPPING' })
+    await Promise.all(runtimes.flatMap(runtime => runtime.whenRecorded() ?? []))
   }
 
   /** Stops all timers and new writes. Writes in progress still complete. */

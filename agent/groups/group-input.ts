@@ -24,7 +24,12 @@ export type GroupInput =
   /** Central removed the node from the group. */
   | { readonly type: 'REMOVED' }
   | { readonly type: 'LINK_UP' }
-  | { readonly type: 'LINK_DOWN' }
+  /** `isolatedMs`: how long central and all peers had already been silent. */
+  | { readonly type: 'LINK_DOWN'; readonly isolatedMs?: number }
+  /** Another agent answered a probe. */
+  | { readonly type: 'PEER_REACHED' }
+  /** The agent is shutting down, and has closed its sockets. */
+  | { readonly type: 'STOPPING' }
   /**
    * The generation's verified bytes are in memory and durable. With `isInlined`, they become durable with the next
    * record.

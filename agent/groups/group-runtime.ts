@@ -8,8 +8,11 @@ import { stepGroup, wakeAtMs } from './group-core.ts'
 import type { GroupAction, GroupInput, Now } from './group-input.ts'
 import type { GroupEvent, PendingAck, Registration, ServedState } from './group-service.ts'
 import { decryptedForm, secretsIn } from './bundle-source.ts'
-import { type GroupState, instanceKey, newGroupState } from './group-state.ts'
+import { areSafeguardsStored, type GroupState, instanceKey, newGroupState } from './group-state.ts'
 import { withoutSecrets } from '../../runtime/lib/masking/without-secrets.ts'
+
+/** A full or stalled disk delays the start of a process, or the agent's exit, by at most this time. */
+const RECORD_WAIT_MS = 1_000
 
 /** Runs one group's core, and owns its timer, its in-memory bundles and its processes' listeners. */
 export class GroupRuntime {
@@ -23,6 +26,7 @@ export class GroupRuntime {
   readonly #perform: (runtime: GroupRuntime, action: GroupAction) => void
   readonly #listeners = new Map<string, (event: GroupEvent) => void>()
   readonly #inputs: GroupInput[] = []
+  readonly #recordWaiters = new Set<() => void>()
   #stepping = false
   #wakeAtMs: number | undefined
   #cancelTimer: CancelTimer = () => {}
@@ -63,6 +67,26 @@ export class GroupRuntime {
       this.#stepping = false
     }
     this.#rearm()
+    if (this.#recordWaiters.size > 0 && this.#isRecorded) for (const wake of this.#recordWaiters) wake()
+  }
+
+  /** Resolves when the disk lists the processes that have the candidate. Returns undefined if it already does. */
+  whenRecorded(): Promise<void> | undefined {
+    if (this.#isRecorded) return undefined
+    return new Promise(resolve => {
+      const wake = (): void => {
+        cancel()
+        this.#recordWaiters.delete(wake)
+        resolve()
+      }
+      const cancel = this.#clock.startTimer(RECORD_WAIT_MS, wake)
+      this.#recordWaiters.add(wake)
+    })
+  }
+
+  get #isRecorded(): boolean {
+    const { exposure, falling, writing } = this.#state
+    return exposure === null || (falling === null && writing === null && areSafeguardsStored(this.#state))
   }
 
   listen(registration: Registration, notify: (event: GroupEvent) => void): void {

@@ -108,6 +108,11 @@ export interface GroupService {
     heldActivation: number | undefined,
     notify: (event: GroupEvent) => void,
   ): PendingAck
+  /**
+   * Returns a promise if a newly registered process must wait for a write before it gets values. A candidate may crash
+   * the host at once, and only that write lets the next start count the crash.
+   */
+  whenRecorded?(group: string): Promise<void> | undefined
   /** Throws `KONOR_SOCKET_STALE_ACK` for an unexpected activation. Repeating an acknowledgement is allowed. */
   acknowledge(registration: Registration, acknowledgement: Acknowledgement): void
   /** Records an instance's self-reported status, replacing the previous one. */

@@ -1,5 +1,6 @@
 // The state of a group on this node, selectors for its next goal, and the draft that a step modifies.
 
+import { isDeepStrictEqual } from 'node:util'
 import type { Digest } from '../../actors/domain/canonical/digest.ts'
 import type { DesiredState } from '../../actors/domain/desired-state.ts'
 import type { Generation, Revision } from '../../actors/domain/revision.ts'
@@ -14,9 +15,11 @@ import {
   sameGeneration,
 } from '../store/group-record.ts'
 import type { Absence, AckRound } from './ack-round.ts'
-import { type Bake, storedBake } from './bake.ts'
+import { type Bake, storedBake, suspectedCrashes } from './bake.ts'
 import type { BootLoopGuard } from './boot-loop-guard.ts'
 import type { CrashCounts } from './crash-counts.ts'
+import { type Exposure, storedExposure } from './exposure.ts'
+import type { Isolation } from './lease.ts'
 import type { GroupAction, GroupInput, Now, WriteCause } from './group-input.ts'
 import type { Registration } from './group-service.ts'
 import { EMPTY_PROCESS_TABLE, type ProcessTable, processesToPersist } from './process-table.ts'
@@ -48,7 +51,7 @@ export const REGISTRATIONS_MAX = 4096
 export interface GroupState {
   readonly record: GroupRecord
   readonly writing: { readonly record: GroupRecord; readonly cause: WriteCause } | null
-  /** The desired state received since the agent started. One from before a restart is not acted on. */
+  /** The desired state received since the agent started. A restart or an expired lease discards it. */
   readonly desire: DesiredState | null
   /** The desired state came from a peer's signed revision because there was no link. */
   readonly isFromPeer: boolean
@@ -87,6 +90,11 @@ export interface GroupState {
   readonly falling: FallbackProgress | null
   /** The last bake that ended in a rejection. */
   readonly failedBake: Bake | null
+  /** Set from the offer of a candidate with a bake until it is committed, rejected or replaced. */
+  readonly exposure: Exposure | null
+  /** Null while `linked`. */
+  readonly isolation: Isolation | null
+  readonly isStopping: boolean
 }
 
 /** Earlier than any monotonic time. */
@@ -141,6 +149,9 @@ export function newGroupState(record: GroupRecord, wallMs: number): GroupState {
     bake: null,
     falling: null,
     failedBake: null,
+    exposure: null,
+    isolation: null,
+    isStopping: false,
   }
 }
 
@@ -257,10 +268,57 @@ export function write(draft: Draft, record: GroupRecord, cause: WriteCause): voi
   const programs = processesToPersist(state.programs)
   const bake = state.bake && storedBake(state.bake, draft.now)
   const next = record.member
-    ? { ...record, ...wanted, ...honouredRetryCounter(state), programs, bake }
+    ? {
+        ...record,
+        ...wanted,
+        ...honouredRetryCounter(state),
+        programs,
+        bake,
+        ...safeguards(state, record, cause),
+      }
     : record
   change(draft, { writing: { record: next, cause }, namesDueMs: Infinity })
   draft.actions.push({ do: 'persist', record: next, cause })
+}
+
+/** Returns the lease of `active` in milliseconds, if it is a candidate that has one. */
+export function leaseMsOf(state: GroupState, active = state.record.active): number | undefined {
+  const { desire, record } = state
+  const leaseMs = desire === null ? record.lease?.leaseMs : desire.candidate?.leaseMs
+  return leaseMs !== undefined && active !== null && sameGeneration(active, candidateOf(state))
+    ? leaseMs
+    : undefined
+}
+
+/** Returns what `record` must store, in case the candidate crashes the host or cuts it off. */
+function safeguards(
+  state: GroupState,
+  record: GroupRecord,
+  cause?: WriteCause,
+): Pick<GroupRecord, 'exposure' | 'lease'> {
+  const { exposure, isolation, registrations, preparing, bake, isStopping } = state
+  const leaseMs = leaseMsOf(state, record.active)
+  const isolatedSinceWallMs = isolation === null || isolation.is === 'recent' ? null : isolation.wallMs
+  const lease = leaseMs === undefined ? null : { leaseMs, isolatedSinceWallMs }
+  if (exposure === null || refusalOf(record, exposure.candidate) !== undefined)
+    return { exposure: null, lease }
+  const isActive = sameGeneration(record.active, exposure.candidate)
+  const isPreparing = cause === 'reserve' || preparing !== null
+  const reached = [...registrations.values()]
+    .filter(({ prepare }) => isActive || (isPreparing && prepare))
+    .map(({ process }) => process)
+  const running = isStopping ? [] : [...reached, ...suspectedCrashes(bake)]
+  const starting = isActive && cause === 'activate' ? reached : []
+  return { exposure: storedExposure(exposure, running, starting), lease }
+}
+
+/** Whether the record on disk has the current exposure and lease. */
+export function areSafeguardsStored(state: GroupState): boolean {
+  const { record } = state
+  const { exposure, lease } = safeguards(state, record)
+  return (
+    !record.member || (isDeepStrictEqual(exposure, record.exposure) && isDeepStrictEqual(lease, record.lease))
+  )
 }
 
 /** Returns the counter of honored retries. A restored central restarts the count in its new timeline. */

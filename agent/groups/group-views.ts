@@ -134,7 +134,8 @@ const MESSAGES_LENGTH_MAX = 16_384
  * precedence over further healthy instances.
  */
 function processesToReport(state: GroupState): readonly ProcessReport[] {
-  const listed = withExits(withBakeStatus(listProcesses(state.programs), reportedBake(state)), state.crashes)
+  const baking = withBakeStatus(listProcesses(state.programs), reportedBake(state), state.exposure?.missing)
+  const listed = withExits(baking, state.crashes)
   const reported =
     listed.length <= LINK_PROGRAMS_MAX ? listed : distinctNamesFirst(listed).slice(0, LINK_PROGRAMS_MAX)
   const withMessage = reported.filter(({ said }) => said !== undefined).length

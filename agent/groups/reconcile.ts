@@ -14,11 +14,13 @@ import { backoffMs } from '../../runtime/lib/io/backoff.ts'
 import { bakeFailure } from './bake.ts'
 import { loopingProcess } from './boot-loop-guard.ts'
 import {
+  areSafeguardsStored,
   type BundleProgress,
   candidateOf,
   change,
   committedOf,
   type Draft,
+  leaseMsOf,
   pinnedAcks,
   toActivate,
   toStage,
@@ -35,6 +37,8 @@ const STEPS = [
   guardAgainstLoops,
   checkBake,
   fallBack,
+  refuseHostCrashes,
+  enforceLease,
   applyRetry,
   refuse,
   stage,
@@ -135,10 +139,53 @@ function checkBake(draft: Draft): void {
       )
     return quarantine(draft, record.active, failure.is, `${process} started and did not acknowledge in time`)
   }
-  const times = failure.crashes === 1 ? 'once' : `${failure.crashes} times`
   const output = lastOutputOf(programs, process)
   const details = output === undefined ? '' : `: ${output}`
-  quarantine(draft, record.active, failure.is, `${process} crashed ${times} during the bake${details}`)
+  quarantine(draft, record.active, failure.is, crashText(process, failure.crashes) + details)
+}
+
+function crashText(process: string, crashes: number): string {
+  return `${process} crashed ${crashes === 1 ? 'once' : `${crashes} times`} during the bake`
+}
+
+/** A candidate that crashes the host before it is applied is not active after the reboot, so no bake rejects it. */
+function refuseHostCrashes(draft: Draft): void {
+  const { exposure, record, falling } = draft.state
+  if (exposure === null || falling !== null || sameGeneration(record.active, exposure.candidate)) return
+  const looping = [...exposure.crashes].find(([, crashes]) => crashes > exposure.rules.maxRestarts)
+  if (looping === undefined) return
+  const verdict = clipReason(`crash-loop: ${crashText(...looping)}, together with its host or agent`)
+  if (sameGeneration(candidateOf(draft.state), exposure.candidate))
+    change(draft, { preparing: null, prepared: null })
+  write(draft, withRefusal(record, exposure.candidate, verdict, true), 'rejected')
+}
+
+/**
+ * Returns to the committed revision when the candidate's lease expires. The candidate stays if the node has no usable
+ * committed revision, because it may be the fix.
+ */
+function enforceLease(draft: Draft): void {
+  const { desire, record, falling, isolation } = draft.state
+  const isExpired = isolation?.is === 'expired' && leaseMsOf(draft.state) !== undefined
+  if (falling !== null || (!isExpired && desire?.candidate?.leaseMs === undefined)) return
+  const committed = committedOf(draft.state)
+  if (committed === null || refusalOf(record, committed) !== undefined) return
+  // A node that joined during the rollout lacks the committed bundle, and must fetch it while it has a link.
+  if (!obtain(draft, committed) || !isExpired || record.active === null) return
+  const activation = record.activation + 1
+  const active = { ...committed, activation, outcome: 'applied' as const }
+  const previous =
+    [record.good, record.previous].find(
+      one => !sameGeneration(one, committed) && !sameGeneration(one, record.active),
+    ) ?? null
+  const fallback = { from: record.active.revision, reason: 'cut-off' }
+  write(
+    draft,
+    { ...record, activation, active, good: committed, previous, pinned: null, fallback },
+    'fall-back',
+  )
+  // The node waits for a new desired state, as after a restart.
+  change(draft, { desire: null })
 }
 
 /** Rejects the active generation, and falls back to the one before it. */
@@ -257,10 +304,11 @@ function persistProof(draft: Draft): void {
   if (record.member && !sameProof(proof, record.proof)) write(draft, record, 'proved')
 }
 
-/** Persists process names only if no other write has included them in time. No process waits for this. */
+/** Persists process names and safeguards, if no other write has included them in time. */
 function persistProcesses(draft: Draft): void {
   const { record, namesDueMs } = draft.state
-  if (record.member && namesDueMs <= draft.now.monotonicMs) write(draft, record, 'programs')
+  const isDue = namesDueMs <= draft.now.monotonicMs || !areSafeguardsStored(draft.state)
+  if (record.member && isDue) write(draft, record, 'programs')
 }
 
 /** A candidate must be prepared first if any process requires that. A committed revision needs no preparation. */

@@ -45,6 +45,8 @@ export interface MembershipOptions {
   readonly heartbeat?: () => Uint8Array | undefined
   /** Called when a probe of a peer completes. */
   onProbed?(reached: boolean, roundTripMs: number | undefined): void
+  /** Called when a member answers a probe itself, and not through a helper. */
+  onAnswered?(member: string): void
   /** Called when a member becomes suspect or dead, or leaves. */
   onSuspected?(member: string): void
   /** Defaults to real sockets. */
@@ -408,6 +410,8 @@ export class Membership {
     this.#log.logEvent(event)
     if (event.type === 'SELF_LEFT') this.#onLeft()
     if (event.type === 'PROBE_ENDED') this.#options.onProbed?.(event.reached !== undefined, event.roundTripMs)
+    if (event.type === 'PROBE_ENDED' && (event.reached === 'directly' || event.reached === 'by-stream'))
+      this.#options.onAnswered?.(event.id)
     if (event.type === 'MEMBER_SUSPECT' || event.type === 'MEMBER_DEAD' || event.type === 'MEMBER_LEFT')
       this.#options.onSuspected?.(event.member.id)
     if (event.type === 'MEMBER_CONFLICT' && event.reason === 'own-epoch-behind') this.#onEpochBehind()

@@ -56,7 +56,7 @@ export class ProcessSession implements RegistrationHolder {
   readonly #snapshots: SnapshotHandler
   readonly #reports: ReportHandler
   readonly #openedMs: number
-  #state: 'awaiting-hello' | 'open' | 'closed' = 'awaiting-hello'
+  #state: 'awaiting-hello' | 'registering' | 'open' | 'closed' = 'awaiting-hello'
   #lastReceivedMs: number
   #pingedMs: number
   #frameBegunMs: number | undefined
@@ -93,7 +93,7 @@ export class ProcessSession implements RegistrationHolder {
   /** Handles the complete frames that have arrived, until backpressure applies. */
   pump(): void {
     try {
-      while (!this.closed && !this.congested) {
+      while (!this.closed && !this.congested && this.#state !== 'registering') {
         const body = this.#reader.next()
         if (body === undefined) break
         this.#frameBegunMs = undefined
@@ -244,16 +244,35 @@ export class ProcessSession implements RegistrationHolder {
     if (this.#state !== 'awaiting-hello')
       throw outOfOrder('duplicate hello: send it only once, as the first request')
     this.#assertAcceptable(hello)
+    this.#open(hello, true)
+  }
+
+  /** Registers the process and responds. After a wait it registers again, because the served state may have changed. */
+  #open(hello: Hello, mayWait: boolean): void {
     this.#state = 'open'
     this.#early = []
     try {
-      this.#send(this.#helloBody(hello, this.#registerAll(hello)))
+      const owed = this.#registerAll(hello)
+      const writes = mayWait
+        ? [...owed.keys()].flatMap(group => this.#context.service.whenRecorded?.(group) ?? [])
+        : []
+      if (writes.length > 0) return void this.#openAfter(writes, hello)
+      this.#send(this.#helloBody(hello, owed))
     } catch (thrown) {
       return this.#fail(thrown, hello.id)
     }
     const early = this.#early
     this.#early = undefined
     for (const event of early) this.#guard(() => this.#push(event))
+  }
+
+  async #openAfter(writes: readonly Promise<void>[], hello: Hello): Promise<void> {
+    this.#state = 'registering'
+    this.#observed.clear()
+    await Promise.all(writes)
+    if (this.closed) return
+    this.#open(hello, false)
+    this.pump()
   }
 
   #assertAcceptable(hello: Hello): void {
@@ -284,7 +303,7 @@ export class ProcessSession implements RegistrationHolder {
       }
       const registration: Registration = { group, process, instance, pid, prepare, ...(slow && { slow }) }
       const holder = holders.get(holderKey(registration))
-      if (holder !== undefined) taken.add(holder)
+      if (holder !== undefined && holder !== this) taken.add(holder)
       holders.set(holderKey(registration), this)
       this.#registrations.set(group, registration)
     }

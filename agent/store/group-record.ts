@@ -56,6 +56,22 @@ export interface StoredBake {
   }[]
 }
 
+/** The processes that a candidate with a bake has reached. See `groups/exposure.ts`. */
+export interface StoredExposure {
+  readonly candidate: HeldGeneration
+  readonly rules: StoredBake['rules']
+  readonly services: readonly { readonly process: string; readonly crashes: number }[]
+  /** The processes that have the candidate. A clean stop of a process or of the agent removes them. */
+  readonly running: readonly string[]
+}
+
+/** The lease of the active candidate. See `groups/lease.ts`. */
+export interface StoredLease {
+  readonly leaseMs: number
+  /** Null while the node reaches central or a peer. */
+  readonly isolatedSinceWallMs: number | null
+}
+
 /**
  * Maximum number of processes whose pending acknowledgements survive a restart. The earliest registered are retained.
  * Bounds the record.
@@ -102,6 +118,8 @@ export interface GroupRecord {
   /** One entry per process that was connected and did not send `bye`, or that is missing. */
   readonly programs: readonly ProcessReport[]
   readonly bake: StoredBake | null
+  readonly exposure: StoredExposure | null
+  readonly lease: StoredLease | null
   /** The highest honored retry counter, and the timeline that it belongs to. */
   readonly retry: number
   readonly retryTimeline: number
@@ -126,6 +144,8 @@ export function emptyRecord(group: string, activation = 0): GroupRecord {
     pinned: null,
     programs: [],
     bake: null,
+    exposure: null,
+    lease: null,
     retry: 0,
     retryTimeline: 0,
     fallback: null,

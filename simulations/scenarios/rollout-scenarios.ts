@@ -121,7 +121,7 @@ export const ROLLOUT_SCENARIOS: readonly Scenario[] = [
     shows: 'a failed bake holds the wave while the agent stores its rejection',
     about:
       'The bake time has passed when the process crashes once too often and restarts. The second wave does not start.',
-    topology: webCluster(3, { ...WAVES, with: { ...WAVES.with, bake: '2s' } }),
+    topology: webCluster(3, { ...WAVES, with: { ...WAVES.with, bake: '3s' } }),
     events: [change(2, 'alice', 1, 'crash-later')],
     lastsS: 12,
   },

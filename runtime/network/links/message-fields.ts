@@ -204,6 +204,7 @@ function decodeCandidate(fields: MessageFields): Candidate {
     prepareTimeoutMs: fields.integer('prepareTimeoutMs'),
     applyTimeoutMs: fields.integer('applyTimeoutMs'),
     ...(fields.has('bake') ? { bake: fields.map('bake', decodeBakeRules) } : {}),
+    ...(fields.has('leaseMs') ? { leaseMs: fields.integer('leaseMs') } : {}),
   }
 }
 

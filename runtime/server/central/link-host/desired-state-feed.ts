@@ -409,8 +409,8 @@ function desiredStateKey({
 }: Pick<GroupDesiredState, 'committed' | 'candidate' | 'retry' | 'processes'>): string {
   const base = `${retry} ${committed?.revision}:${committed?.digest} ${processes.join()}`
   if (candidate === null) return base
-  const { revision, digest, activate, prepareTimeoutMs, applyTimeoutMs, bake } = candidate
-  const limits = `${prepareTimeoutMs} ${applyTimeoutMs} ${bake?.bakeMs} ${bake?.maxRestarts}`
+  const { revision, digest, activate, prepareTimeoutMs, applyTimeoutMs, bake, leaseMs } = candidate
+  const limits = `${prepareTimeoutMs} ${applyTimeoutMs} ${bake?.bakeMs} ${bake?.maxRestarts} ${leaseMs}`
   return `${base} ${revision}:${digest} ${activate} ${limits}`
 }
 

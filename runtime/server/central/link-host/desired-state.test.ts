@@ -218,3 +218,23 @@ function holds(core: TestCore, before: DesiredState, now: DesiredState): void {
   if (now.candidate?.revision !== candidate.revision || !now.candidate.activate)
     fail('an activation was withdrawn')
 }
+
+for (const [uses, onTimeout, urgent, leaseMs] of [
+  ['gradual', 'rollback', false, 420_000],
+  ['canary', 'rollback', false, 420_000],
+  ['gradual', 'pause', false, undefined],
+  ['gradual', 'rollback', true, undefined],
+  ['eventual', 'rollback', false, undefined],
+] as const)
+  test(`the lease under ${uses} with onTimeout ${onTimeout} is ${leaseMs} (urgent: ${urgent})`, async t => {
+    const core = await engineWith('eventual', 'a', 'b', 'c')
+    const spec = { uses, with: { onTimeout, progressTimeout: '7m' } }
+    await core.apply(
+      JSON.stringify({ apiVersion: 'konorkestra/v1', kind: 'Policy', metadata: { name: 'p' }, spec }),
+    )
+    await core.apply(declare('two', 'p'), { urgent }, { ...ADMIN, message: 'why' })
+    await core.quiet()
+    const [offered] = ['a', 'b', 'c'].flatMap(node => wanted(core, node).candidate ?? [])
+    t.like(offered, { revision: 2, leaseMs })
+    await core.stop()
+  })

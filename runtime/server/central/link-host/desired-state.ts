@@ -19,7 +19,7 @@ import { hasSlowProcess } from '../../../../actors/domain/report.ts'
 import { applyTimeoutMsOf } from '../../../../policies/kit/apply-timeout.ts'
 import { bakeRulesOf } from '../../../../policies/kit/bake-options.ts'
 import { POLICY_CHAIN_MAX } from '../../../../policies/resolve-policy.ts'
-import { durationMs } from '../../../../actors/domain/duration.ts'
+import { durationMs, parseDuration } from '../../../../actors/domain/duration.ts'
 import { candidateFor, type SentCandidate } from '../../../core/leader/candidate-for.ts'
 import { isFrozenFor } from '../../../core/leader/state-queries.ts'
 import { type ActorRecord, contextOf, isDone, isInState } from '../../../core/kernel/actor-record.ts'
@@ -207,11 +207,23 @@ function candidateOf({ candidate }: GroupContext, rollout: RolloutContext): Cand
   const bake = bakeRulesOf(options)
   return {
     ...(bake && { bake }),
+    ...leaseOf(candidate, rollout),
     ...generationOf(candidate),
     activate: rollout.activate && !rollout.paused,
     prepareTimeoutMs: durationOf(options['prepareTimeout'], PREPARE_TIMEOUT_DEFAULT),
     applyTimeoutMs: applyTimeoutMsOf(options, false),
   }
+}
+
+/** Only a policy that offers its candidate in waves, and rolls back at its timeout, gives the candidate a lease. */
+function leaseOf(
+  { isUrgent }: GroupRevision,
+  { policy, cohort }: RolloutContext,
+): Pick<Candidate, 'leaseMs'> {
+  const { onTimeout, progressTimeout } = policy?.options ?? {}
+  if (cohort === undefined || isUrgent === true || onTimeout !== 'rollback') return {}
+  const leaseMs = typeof progressTimeout === 'string' ? parseDuration(progressTimeout) : undefined
+  return leaseMs === undefined ? {} : { leaseMs }
 }
 
 /**

@@ -1,0 +1,77 @@
+// Detects processes that crashed together with the agent, as in a host crash. The agent cannot observe such an exit.
+// It therefore records which processes have a candidate before they receive it, and checks which of them return.
+
+import type { HeldGeneration, StoredExposure } from '../store/group-record.ts'
+import { type Bake, TRACKED_MAX } from './bake.ts'
+import type { Registration } from './group-service.ts'
+
+/** What one candidate has done to this node's processes. Unlike a bake, it lasts across fallbacks and activations. */
+export interface Exposure {
+  readonly candidate: HeldGeneration
+  readonly rules: Bake['rules']
+  /** The crash count of each service. Every later bake of the candidate starts from these. */
+  readonly crashes: ReadonlyMap<string, number>
+  /** Processes that had the candidate when the agent died, and have not connected since. */
+  readonly missing: ReadonlySet<string>
+  /** The new instance that replaced each missing process. A sibling that survived may still disprove the crash. */
+  readonly replacedBy: ReadonlyMap<string, string>
+}
+
+export function restoredExposure({ candidate, rules, services, running }: StoredExposure): Exposure {
+  const crashes = new Map(services.map(one => [one.process, one.crashes]))
+  return { candidate, rules, crashes, missing: new Set(running), replacedBy: new Map() }
+}
+
+/**
+ * Returns the stored form, or null if there is nothing to store.
+ * @param running the processes that have the candidate, or receive it after this write.
+ * @param starting the processes that become services after this write.
+ */
+export function storedExposure(
+  { candidate, rules, crashes, missing }: Exposure,
+  running: readonly string[],
+  starting: readonly string[],
+): StoredExposure | null {
+  const services = boundedNames([...crashes.keys(), ...starting]).map(process => ({
+    process,
+    crashes: crashes.get(process) ?? 0,
+  }))
+  const names = boundedNames([...missing, ...running])
+  return services.length + names.length === 0 ? null : { candidate, rules, services, running: names }
+}
+
+function boundedNames(names: readonly string[]): readonly string[] {
+  return [...new Set(names)].slice(0, TRACKED_MAX).sort()
+}
+
+/**
+ * Records that an instance connected, and returns by how much its process's crash count changes. Only a new instance
+ * proves a crash, because a survivor may take any time to reconnect.
+ * @param hasSurvived the instance already holds values.
+ */
+export function withArrival(
+  before: Exposure,
+  { process, instance }: Registration,
+  hasSurvived: boolean,
+): { readonly exposure: Exposure; readonly added: number } {
+  const missing = new Set(before.missing)
+  const replacedBy = new Map(before.replacedBy)
+  let added = 0
+  if (missing.delete(process) && !hasSurvived) {
+    replacedBy.set(process, instance)
+    added = 1
+  } else if (hasSurvived && replacedBy.get(process) !== instance && replacedBy.delete(process)) added = -1
+  const crashes = new Map(before.crashes)
+  if (added !== 0) crashes.set(process, (crashes.get(process) ?? 0) + added)
+  return { exposure: { ...before, crashes, missing, replacedBy }, added }
+}
+
+/** Adopts the services and crash counts of the running bake. Returns the same object if nothing changes. */
+export function withCrashesOf(exposure: Exposure, { processes }: Bake): Exposure {
+  const changed = [...processes].flatMap(([process, { isService, crashes }]) =>
+    isService && exposure.crashes.get(process) !== crashes ? [[process, crashes] as const] : [],
+  )
+  return changed.length === 0
+    ? exposure
+    : { ...exposure, crashes: new Map([...exposure.crashes, ...changed]) }
+}
