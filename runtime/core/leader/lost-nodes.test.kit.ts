@@ -164,3 +164,17 @@ export class TestFleet {
     }
   }
 }
+
+/** Adds lost nodes to a golden journal: a deferred timer, refills, two lost first waves and a resume. */
+export async function recordLostNodes(core: TestCore): Promise<void> {
+  const fleet = await TestFleet.start(timedWith(), 5, core)
+  await fleet.leave(await fleet.write())
+  await fleet.leave(...fleet.offered)
+  await fleet.wait(MINUTE_MS)
+  await fleet.join('new')
+  await fleet.kill('new')
+  await fleet.kill(await fleet.write())
+  await fleet.write()
+  await fleet.control('resume')
+  await fleet.finish()
+}
