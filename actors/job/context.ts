@@ -74,7 +74,13 @@ export interface PathScope {
   readonly whole?: Digest
 }
 
-/** The changes that a job is responsible for. No two open jobs are responsible for different values of one key. */
+export interface OwnVersion {
+  readonly path: string
+  readonly version: number
+  readonly digest: Digest
+}
+
+/** The changes that a job is responsible for. Open jobs have different values of a key only if one is `behind`. */
 export interface JobScope {
   readonly paths: readonly PathScope[]
   /** The groups whose layers the job changes. */
@@ -94,8 +100,8 @@ export interface Redeclared {
 }
 
 /**
- * The state of a job. The fields from `id` to `locks` are input, and only `scope` and `groups` change. These
- * invariants hold between records:
+ * The state of a job. The fields from `id` to `locks` are input, and only `scope`, `groups` and the fields of the
+ * queue change. These invariants hold between records:
  *
  * - 0 <= `held` <= `locks.length`. The job acquires locks in order, so it was granted the first `held`.
  * - `outcomes` lists each group at most once.
@@ -104,6 +110,7 @@ export interface Redeclared {
  *
  * Per state:
  *
+ * - `queued`: waits for the jobs in `behind`, and holds no lock.
  * - `locking`: waits for `locks[held]` and for those in `lost`. `outcomes` is empty.
  * - `compiling`: holds all locks. Any `plan` comes from an earlier record and is not used.
  * - `admitting`: holds all locks, has a `plan` (except for a deletion) and waits for any freeze to end.
@@ -148,6 +155,14 @@ export interface JobContext {
   readonly undoes?: string
   /** The unfinished jobs that this one took over. They end when it ends. */
   readonly replaces?: readonly string[]
+  /** The replacements in a row that led to this job, and the principals that made them. */
+  readonly streak?: { readonly count: number; readonly callers: readonly string[] }
+  /** The jobs that must still end before this one starts, because it overwrites their keys without replacing them. */
+  readonly behind?: readonly string[] | undefined
+  /** The last job that queued behind this one. */
+  readonly next?: string
+  /** Set with `next`. The heads then have queued values, so the job's own come from these versions. */
+  readonly ownVersions?: readonly OwnVersion[]
   /** Set while the job delivers anything other than the changes that it declared. */
   readonly scope?: JobScope | undefined
   /** The last job that replaced some of this job's values. This job still delivers the others. */
@@ -233,6 +248,9 @@ export type JobEvent =
       readonly state: string
       readonly outcomes: readonly JobOutcome[]
     }
+  /** A later job overwrites keys of this job, and waits for it. Since fold version 20. */
+  | { readonly type: 'QUEUED_BEHIND'; readonly by: string; readonly ownVersions: readonly OwnVersion[] }
+  | { readonly type: 'AHEAD_ENDED'; readonly job: string }
   /** A new group started without this job's change, and now waits for it. */
   | { readonly type: 'JOIN'; readonly order: GroupOrder }
   | ({ readonly type: 'REPLAN'; readonly by: string } & Replan)
@@ -260,6 +278,8 @@ export interface JobInput extends Pick<
   | 'settleMs'
   | 'undoes'
   | 'replaces'
+  | 'streak'
+  | 'behind'
   | 'scope'
   | 'groups'
   | 'planDigest'
@@ -269,7 +289,7 @@ export interface JobInput extends Pick<
 > {
   /** The content that a rollback restores. Null rolls back the rollout in progress. */
   readonly restore?: RestoredContent | null
-  /** The record that accepts the job may delete one of its groups, so the job must compile its plan again. */
+  /** The job must compile its plan again, for example because its record may delete one of its groups. */
   readonly needsNewPlan?: true
 }
 

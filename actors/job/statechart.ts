@@ -69,6 +69,7 @@ const jobConfig = {
         'markSuperseded',
       ],
     },
+    QUEUED_BEHIND: { actions: 'recordNextJob' },
     JOIN: { actions: 'addGroup' },
     REPLAN: { actions: ['narrowScope', 'discardWaitPlansAndWithdrawRollouts'] },
   },
@@ -77,11 +78,18 @@ const jobConfig = {
       entry: 'announceAccepted',
       always: [
         { guard: 'isRollback', target: 'rolling', actions: ['initRollbackOutcomes', 'startRollbacks'] },
+        { guard: 'hasJobsAhead', target: 'queued' },
         { guard: 'hasOnlyDeployments', target: 'deploying' },
         { guard: 'hasNothingToRollOut', target: 'succeeded' },
         { guard: 'needsFreezeCheckFirst', target: 'thawing' },
         { target: 'locking' },
       ],
+    },
+    queued: {
+      description:
+        'Its keys were replaced too often, so the jobs that deliver their earlier values end first.',
+      always: { guard: 'hasNoJobsAhead', target: 'locking' },
+      on: { ...QUEUED, AHEAD_ENDED: { actions: 'removeJobAhead' } },
     },
     thawing: {
       description:
@@ -217,6 +225,7 @@ const jobConfig = {
     following: {
       description:
         'A later job replaced a value of this job and took over its other changes. This job ends with it.',
+      entry: 'releaseNextJob',
       on: {
         SUCCESSOR_ENDED: [
           { guard: 'hasDeployments', target: 'deploying', actions: 'copySuccessorOutcomes' },
@@ -228,6 +237,7 @@ const jobConfig = {
     },
     deploying: {
       description: 'Waiting for the results of its deployment operations.',
+      entry: 'releaseNextJob',
       always: [
         { guard: 'allDeploymentsAndGroupsSucceeded', target: 'succeeded' },
         { guard: 'hasOnlyCancelledDeployments', target: 'cancelled', actions: 'setDeploymentFailureReason' },
@@ -479,5 +489,6 @@ function finalActions(state: string) {
     'releaseLocks',
     { type: 'announceEnded', params },
     { type: 'reportEndToSupersededJobs', params },
+    'releaseNextJob',
   ] as const
 }

@@ -21,11 +21,21 @@ function withdraw({ id }: JobContext, group: string, reason: string): Instructio
 }
 
 export const supersedingGuards = {
+  hasJobsAhead: ({ behind }: JobContext): boolean => behind !== undefined,
+  hasNoJobsAhead: ({ behind }: JobContext): boolean => behind === undefined,
   successorSucceeded: (_: JobContext, { state }: SuccessorEnded): boolean => state === 'succeeded',
   successorFailed: (_: JobContext, { state }: SuccessorEnded): boolean => state === 'failed',
 }
 
 export const supersedingUpdates = {
+  recordNextJob: (
+    _: JobContext,
+    { by, ownVersions }: On<JobEvent, 'QUEUED_BEHIND'>,
+  ): Partial<JobContext> => ({ next: by, ownVersions }),
+  removeJobAhead({ behind = [] }: JobContext, { job }: On<JobEvent, 'AHEAD_ENDED'>): Partial<JobContext> {
+    const others = behind.filter(one => one !== job)
+    return { behind: others.length === 0 ? undefined : others }
+  },
   markSuperseded: (_: JobContext, { by }: Replaced): Partial<JobContext> => ({
     supersededBy: by,
     reason: supersededReason(by),
@@ -65,6 +75,8 @@ export const supersedingUpdates = {
 }
 
 export const supersedingInstructions = {
+  releaseNextJob: ({ id, next }: JobContext): readonly Instruction[] =>
+    next === undefined ? [] : [send(jobAddress(next), { type: 'AHEAD_ENDED', job: id })],
   withdrawRolloutsAndEndWaits: (context: JobContext, { by }: Replaced): readonly Instruction[] => [
     ...sendToWaits(context, { type: 'DISMISS' }),
     ...context.outcomes

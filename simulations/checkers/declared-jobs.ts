@@ -7,6 +7,7 @@ interface DeclaredJob {
   readonly skipsWait?: true
   readonly onFailure?: 'keep' | 'rollback-all'
   readonly replaces?: readonly string[]
+  readonly behind?: readonly string[]
   readonly immediate?: 'undo' | 'urgent'
 }
 

@@ -1,4 +1,5 @@
 import { type AcceptedJob, ChangeHistory, nameOf, PROMPT_MS, timeOf, type Write } from './change-history.ts'
+import { declaredJobs } from './declared-jobs.ts'
 import { asViolations, type Evidence, type Violation } from './evidence.ts'
 
 /**
@@ -19,15 +20,26 @@ export function replacedValues(evidence: Evidence): Violation[] {
   return asViolations(17, [...findings, ...history.writes.flatMap(write => blockedBySoak(history, write))])
 }
 
-/** Returns the first write that changed one of these keys in the same path while a write was unfinished. */
-export function replacerOf({ writes }: ChangeHistory, earlier: Write, own = earlier.keys): Write | undefined {
-  return writes.find(
-    ({ seq, path, keys }) =>
+/** Returns the first write that changed one of these keys while a write was unfinished, and did not queue behind it. */
+export function replacerOf(history: ChangeHistory, earlier: Write, own = earlier.keys): Write | undefined {
+  return history.writes.find(
+    ({ id, seq, path, keys }) =>
       seq > earlier.seq &&
       seq <= earlier.endSeq &&
       path === earlier.path &&
-      keys.some(key => own.includes(key)),
+      keys.some(key => own.includes(key)) &&
+      !jobsAheadOf(history, id).includes(earlier.id),
   )
+}
+
+/** Returns the jobs that a job queued behind after three replacements in a row, with those that they took over. */
+function jobsAheadOf({ evidence }: ChangeHistory, job: string): readonly string[] {
+  const jobs = new Map(declaredJobs(evidence.records).map(one => [one.id, one]))
+  const withReplaced = (id: string): string[] => [id, ...(jobs.get(id)?.replaces ?? []).flatMap(withReplaced)]
+  return (jobs.get(job)?.behind ?? [])
+    .map(withReplaced)
+    .filter(({ length }) => length > 3)
+    .flat()
 }
 
 /** An urgent write carries no other change, so an earlier job continues if it has any other key to deliver. */
@@ -121,6 +133,7 @@ function blockedBySoak(history: ChangeHistory, write: Write): string[] {
   const untilMs = write.atMs + PROMPT_MS
   if (open.length === 0 || !open.every(job => isOnlySoaking(history, job, write.seq, untilMs))) return []
   if (history.isFrozenAt(write.seq) || history.hasFaults(write.atMs, untilMs)) return []
+  if (jobsAheadOf(history, write.id).length > 0) return []
   const progress = history.eventsOf(write, 'rollout.started', 'rollout.waiting', 'job.ended')
   if (progress.some(({ atMs }) => atMs <= untilMs)) return []
   return [

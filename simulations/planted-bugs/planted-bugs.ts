@@ -421,7 +421,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     consequence: 'the replaced value reaches production',
     guarantee: 17,
     file: 'runtime/core/leader/replace-jobs',
-    before: 'for (const job of overlapping(preparation, own))',
+    before: 'for (const job of others)',
     after: 'for (const job of [])',
     detectedBy: 'runtime/core/leader/replace-jobs',
     title: 'a correction during a soak*',

@@ -245,6 +245,7 @@ function declarePublish(request: CliCommand): void {
       if (before?.state === 'rejected')
         session.io.note(`this request was rejected${before.reason === undefined ? '' : `: ${before.reason}`}`)
       const found = await client.write<RequestView>('POST', `${route(id)}/publish`, { body, query })
+      printWarnings(session.io, found)
       if (wait !== true || found.job === undefined) {
         await session.print(printableItem(found, requestColumns, `request/${id}`))
         return session.io.note(`published by job/${found.job}; check it with: konor job show ${found.job}`)

@@ -9,6 +9,7 @@ import { canonicalForm, mapInBlob } from '../manifest/canonical-entries.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
 import { NO_ENTRIES_DIGEST } from '../planner/observed.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
+import { overwrittenValues } from './busy-keys.ts'
 import { pinnedEntries } from './committed-values.ts'
 import { groupNamed, groupsLayering } from './state-queries.ts'
 import type { Preparation } from './preparation.ts'
@@ -97,7 +98,10 @@ export function baselineOf(
     const abandoned = [...changedKeys(committed, head)].filter(
       one => !names(coming, one) && !includesUnnamed(coming, head, one),
     )
-    entriesByKey.set(key, withValuesOf(head, committed, abandoned))
+    entriesByKey.set(
+      key,
+      withoutCancelledValues(preparation, path, pending, withValuesOf(head, committed, abandoned)),
+    )
   }
   const found = [...entriesByKey.values()]
   const edited = (entries: Entries): Entries =>
@@ -105,6 +109,28 @@ export function baselineOf(
   if (found.length > 1 && new Set(found.map(entries => canonicalForm(edited(entries)).digest)).size > 1)
     throw versionsDiffer(path, running)
   return found[0]
+}
+
+/** A write that was canceled while it queued behind a job leaves its value in a key that the job still delivers. */
+function withoutCancelledValues(
+  preparation: Preparation,
+  path: string,
+  pending: readonly JobContext[],
+  head: Entries,
+): Entries {
+  return pending
+    .filter(({ next }) => next !== undefined)
+    .reduce((result, job) => {
+      const queued = unionOf(
+        pending.filter(({ id }) => id === job.next).map(one => changeOfJob(preparation, one, path)),
+      )
+      const { keys, entries } = overwrittenValues(preparation, job, path, result)
+      return withValuesOf(
+        result,
+        entries,
+        keys.filter(key => !names(queued, key)),
+      )
+    }, head)
 }
 
 /** Returns the result of `baselineOf`, or undefined for the head if the groups have different baselines. */

@@ -138,8 +138,8 @@ function* compileUnordered(
       ((group, path, head) =>
         // An ordinary job that adds a layer waits for the upstream groups itself.
         immediate === undefined && groupNamed(view, group)?.committed
-          ? head
-          : pins.firstPinFor(group, upstreamAfter(view, groups, group), path, head)),
+          ? pins.ownHead(path, head)
+          : pins.firstPinFor(group, upstreamAfter(view, groups, group), path, pins.ownHead(path, head))),
     needsRevision: immediate && needsImmediateRevision(view, declaredGroupNames(request), request.withdrawn),
   }
   const needed = retry === undefined ? digestsNeeded(desired, observed) : digestsOfGroup(retry, observed)

@@ -48,6 +48,7 @@ function ofJob(record: ActorRecord<'job'>): Invariants {
       'locking',
       (held < locks.length || job.lost !== undefined) && outcomes.length === 0,
     ),
+    'queues without a lock': implies('queued', held === 0 && job.behind !== undefined),
     'follows without a lock': implies('following', locks.length === 0 && job.supersededBy !== null),
     'compiles with all locks': implies('compiling', held === locks.length),
     'at the gate with a plan': implies(

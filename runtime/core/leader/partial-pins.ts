@@ -9,14 +9,17 @@
  * Production gets a partial pin: its own entries with the keys of job 3. When job 2 arrives, it reaches the head.
  */
 import { type JobContext, outcomeIn } from '../../../actors/job/context.ts'
+import { jobAddress } from '../../../actors/domain/addresses.ts'
 import type { Digest } from '../../../actors/domain/canonical/digest.ts'
 import type { Pin } from '../../../actors/domain/revision.ts'
 import type { Blob } from '../../journal/journal.ts'
+import { contextAt } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { canonicalForm } from '../manifest/canonical-entries.ts'
 import { changedKeys } from '../manifest/edit-entries.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
 import { groupsBehindHead } from './baseline.ts'
+import { overwrittenValues } from './busy-keys.ts'
 import { pinnedEntries } from './committed-values.ts'
 import { declaredSet, versionOfKey } from './documents-to-changes.ts'
 import {
@@ -72,13 +75,14 @@ export class PartialPins {
   }
 
   /** Implements `Desired.pinFor`. */
-  readonly pinFor = (group: string, path: string, running: Pin, head: Pin): Pin => {
+  readonly pinFor = (group: string, path: string, running: Pin, newest: Pin): Pin => {
+    const head = this.ownHead(path, newest, running)
     if (running.digest === head.digest) return head
     const { view } = this.#preparation
     const pending = this.#otherJobsAt(path).filter(job => mayStillDeliver(view, job, group))
     const coalesces =
       pending.length > 0 && this.#delivery.coalesces(group) && this.#hasOwnPart(path, running, head)
-    const joining = coalesces ? pending.filter(job => job.plan?.order === undefined) : []
+    const joining = coalesces ? pending.filter(mayJoinOtherPlan) : []
     const key = JSON.stringify([path, running, coalesces, pending.map(({ id }) => id)])
     const pin = this.#pins.get(key) ?? this.#choose(path, running, head, pending, joining)
     this.#pins.set(key, pin)
@@ -106,6 +110,29 @@ export class PartialPins {
       if (!job.groups.includes(group) || outcomeIn(job.outcomes, group)?.reason === 'group-deleted')
         this.joins.set(`${job.id} ${group}`, { job, group })
     return this.#choose(path, oldest, head, passing, [])
+  }
+
+  /** Returns the head, with the job's own values in place of those that queue behind it. */
+  ownHead(path: string, head: Pin, running?: Pin): Pin {
+    const job = contextAt(this.#preparation.view, jobAddress(this.#delivery.job.id))
+    const own = job?.ownVersions?.find(one => one.path === path)
+    if (job === undefined || own === undefined) return head
+    const declared = this.#load(head)
+    const { keys, entries } = overwrittenValues(this.#preparation, job, path, declared)
+    // A scope without a list still names the keys that an undo or an urgent change has taken from it.
+    const isInexact = job.narrowedBy !== undefined && this.#delivery.changeOf(path)?.keys === undefined
+    const open = isInexact && running ? changedKeys(this.#load(running), declared) : undefined
+    const restored = withValuesOf(
+      declared,
+      entries,
+      keys.filter(key => open?.has(key) ?? true),
+    )
+    const stored = declaredSet(this.#preparation, path)
+    const later = [...changedKeys(entries, restored)].map(key => versionOfKey(stored, key))
+    const plus = [...new Set([...(running?.plus ?? []), ...later])]
+      .filter(one => one > own.version)
+      .sort((a, b) => a - b)
+    return this.pinOf(path, restored, own, plus)
   }
 
   /** A queued job whose values a group already runs carries no others. Their failure would be reported as its own. */
@@ -190,6 +217,11 @@ export class PartialPins {
   #load(pin: Pin): Entries {
     return this.#entries.get(pin.digest) ?? pinnedEntries(this.#preparation, pin)
   }
+}
+
+/** The head has values that must still wait for upstream groups, or for the job ahead. */
+function mayJoinOtherPlan({ plan, behind, next }: JobContext): boolean {
+  return plan?.order === undefined && behind === undefined && next === undefined
 }
 
 function pinBefore(view: StateView, job: JobContext, path: string): readonly Pin[] {

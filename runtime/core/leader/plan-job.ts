@@ -8,6 +8,7 @@ import { canonicalForm } from '../manifest/canonical-entries.ts'
 import { changedKeys } from '../manifest/edit-entries.ts'
 import type { Entries, ManifestDocument } from '../manifest/manifest-document.ts'
 import { NO_ENTRIES } from '../planner/observed.ts'
+import { jobsAhead, mustFinishFirst, streakField } from './busy-keys.ts'
 import { type DeclareBody, isOverwrittenBy, SEAL_ACTION } from './commands/declare-body.ts'
 import { sameAt, valueIn } from './committed-values.ts'
 import { type CompiledJob, compileJobSliced, type CompileRequest } from './compile-job.ts'
@@ -33,6 +34,7 @@ import {
 import type { JobRequest, Preparation } from './preparation.ts'
 import {
   type NewJob,
+  overlapping,
   type OwnChange,
   type Replacement,
   replacementFor,
@@ -53,7 +55,7 @@ export interface JobIntent {
 export interface PlannedJob {
   readonly compiled: CompiledJob
   readonly job: Partial<JobInput>
-  readonly body: Pick<DeclareBody, 'undone' | 'replans' | 'joins'>
+  readonly body: Pick<DeclareBody, 'undone' | 'replans' | 'joins' | 'ahead'>
 }
 
 /** Compares the documents with the heads. `removed` lists the paths that the job deletes. */
@@ -153,7 +155,18 @@ export function* planJob(
     compile.documents.filter(one => one.kind === 'Group').find(({ name }) => name === group)
   const isUndo = intent.immediate === undefined && isRevert(preparation, own, replacement, layersOf)
   const immediate = isUndo ? 'undo' : intent.immediate
-  const { ended, replans, changes, layers, repeatsWaiting } = replacement
+  const { view } = preparation
+  const { principal } = request.caller
+  // Only values can queue. A job cannot keep its layers or a deleted ConfigSet once they are redeclared.
+  const mayQueue =
+    immediate === undefined && !own.isSuperseding && own.layers.length + compile.removed.length === 0
+  const ahead = mayQueue
+    ? overlapping(preparation, own).filter(job => mustFinishFirst(view, job, principal))
+    : []
+  const queues = ahead.length > 0
+  const { ended, replans, changes, layers, repeatsWaiting } = queues
+    ? replacementFor(preparation, own, ahead)
+    : replacement
   // The callers of explicitly undone jobs must not see a success.
   const undone = intent.immediate === 'undo' ? ended.filter(job => isDiscarded(preparation, job, own)) : []
   const replaced = ended.filter(job => !undone.includes(job))
@@ -164,26 +177,30 @@ export function* planJob(
       (immediate === 'undo' || mayEndFreeze(preparation, request)) && { passesFreeze: true as const }),
     ...(request.undoes && { undoes: request.undoes }),
     ...(replaced.length > 0 && { replaces: replaced.map(({ id }) => id) }),
+    ...(queues && { behind: ahead.map(({ id }) => id) }),
+    ...(!queues && immediate === undefined && streakField(replaced, principal)),
   }
+  // This plan includes the jobs ahead, so that its digest does not depend on the caller. A queued job compiles another.
   const compiled = yield* compileWith(preparation, { id: request.id, ...fields }, replacement, compile, own)
   const hasVersions = [...own.changes].every(
     ([path, { keys }]) => keys?.size !== 0 || intent.edits.some(one => one.path === path),
   )
-  const isRegular = immediate === undefined && ended.length === 0 && hasVersions && !repeatsWaiting
+  const isRegular = immediate === undefined && ended.length === 0 && hasVersions && !repeatsWaiting && !queues
   const isAtomic = immediate === undefined && replaced.some(job => job.onFailure === 'rollback-all')
   const mayLoseGroup =
-    ended.length > 0 && compiled.plan.groups.some(({ group }) => isDeletionQueued(preparation.view, group))
+    ended.length > 0 && compiled.plan.groups.some(({ group }) => isDeletionQueued(view, group))
   return {
     compiled,
     job: {
       ...fields,
       ...(isAtomic && { onFailure: 'rollback-all' as const }),
-      ...(mayLoseGroup && { needsNewPlan: true as const }),
+      ...((mayLoseGroup || queues) && { needsNewPlan: true as const }),
       ...(!isRegular && { scope: { paths: pathScopesOf(changes), layers } }),
-      ...(immediate === 'undo' && settleField(preparation.view, compiled.plan.groups)),
+      ...(immediate === 'undo' && settleField(view, compiled.plan.groups)),
     },
     body: {
       ...(compiled.joins.length > 0 && { joins: compiled.joins }),
+      ...(queues && { ahead: jobsAhead(view, ahead) }),
       ...(undone.length > 0 && { undone: undone.map(({ id }) => id) }),
       ...(replans.size > 0 && { replans: [...replans].map(([job, replan]) => ({ job, ...replan })) }),
     },
@@ -223,6 +240,7 @@ function newJobOf(
     changes: new Map([...intent.changes].filter(([path]) => touched.has(path))),
     layers: intent.layers,
     isImmediate: intent.immediate !== undefined,
+    isSuperseding: request.options.supersede === true,
     stopsOrder: job =>
       intent.immediate === 'undo' &&
       request.undoes === undefined &&

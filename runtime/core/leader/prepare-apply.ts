@@ -11,6 +11,7 @@ import type { ManifestDocument } from '../manifest/manifest-document.ts'
 import type { Compiled } from '../planner/planning.ts'
 import { addedReferences, refuseHidden } from './added-references.ts'
 import { baselineOf, groupsBehindHead, jobDeliveringHead } from './baseline.ts'
+import { queueWarnings } from './busy-keys.ts'
 import { type CompiledJob, declaredPolicies, headOf } from './compile-job.ts'
 import { intentOf, planJob, type JobIntent } from './plan-job.ts'
 import { lockOf } from '../../../actors/job/locks.ts'
@@ -62,7 +63,7 @@ export interface PreparedApply extends Prepared {
     readonly orders?: readonly PreparedOrder[]
     /** The paths that `prune` deletes. */
     readonly removed?: readonly string[]
-    /** Schema violations that do not block the job. */
+    /** Schema violations that do not block the job, and warnings about its pace. */
     readonly warnings?: readonly string[]
   }
 }
@@ -129,12 +130,13 @@ export function* prepareApplySliced(
     skipsPolicyIfSame,
   }
   const { compiled, job, body } = yield* planJob(preparation, request, intent, compile)
-  const warnings = validateValues(
+  const violations = validateValues(
     preparation,
     request,
     { declared, compiled: compiled.compiled, pathRequests },
     changedPaths,
   )
+  const warnings = [...violations, ...queueWarnings(job)]
   refuseChangedPlan(compiled, request, regular => prepareApply(preparation, regular, given, pathRequests))
   const input = declareInput(request, {
     ...body,

@@ -13,6 +13,7 @@ import { isInState } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { changedKeys } from '../manifest/edit-entries.ts'
 import type { Entries } from '../manifest/manifest-document.ts'
+import { overwrittenValues, withQueueNeighbors } from './busy-keys.ts'
 import { waitsOf } from './commands/waits.ts'
 import { pinnedEntries } from './committed-values.ts'
 import { declaredSet } from './documents-to-changes.ts'
@@ -46,6 +47,7 @@ export interface NewJob {
   readonly layers: readonly string[]
   /** An immediate job must not deliver other changes, so it takes none over. */
   readonly isImmediate: boolean
+  readonly isSuperseding: boolean
   /** Whether it rolls back part of this job. No later group may then receive the rest, as after any rollback. */
   stopsOrder(job: JobContext): boolean
   /** Whether the job is ended by other means. */
@@ -64,12 +66,19 @@ export interface Replacement {
   readonly repeatsWaiting: boolean
 }
 
-export function replacementFor(preparation: Preparation, own: NewJob): Replacement {
-  const changes = new Map<string, Change>(own.changes)
+/** `ahead` lists the jobs that the new job queues behind. They continue with their own values. */
+export function replacementFor(
+  preparation: Preparation,
+  given: NewJob,
+  ahead: readonly JobContext[] = [],
+): Replacement {
+  const others = overlapping(preparation, given).filter(job => !ahead.some(({ id }) => id === job.id))
+  const own = given.isImmediate ? given : withQueuedValues(preparation, given, others)
+  const changes = new Map<string, Change>(given.changes)
   const layers = new Set(own.layers)
   const ended: JobContext[] = []
   const replans = new Map<string, Replan>()
-  for (const job of overlapping(preparation, own)) {
+  for (const job of others) {
     if (own.isImmediate || !mayTakeOver(preparation.view, own, job)) {
       const scope = remainingScope(preparation, job, own)
       const isEmpty = scope.paths.length + scope.layers.length === 0
@@ -83,11 +92,37 @@ export function replacementFor(preparation: Preparation, own: NewJob): Replaceme
       changes.set(path, unionOf([changeOfJob(preparation, job, path), changes.get(path) ?? []].flat()))
     for (const group of layersOfJob(job)) layers.add(group)
   }
-  if (own.isImmediate || ended.length + replans.size > 0) addDeliveringJobs(preparation, own, replans)
+  // No plan has a value of a job that queues behind another.
+  if (own.isImmediate || others.some(({ behind }) => behind === undefined))
+    addDeliveringJobs(preparation, withoutKeysOf(preparation, own, ahead), replans)
   for (const { id } of ended) replans.delete(id)
-  const reduced = own.isImmediate ? [] : withoutWaitingKeys(preparation, own, changes, ended)
+  const reduced = own.isImmediate ? [] : withoutWaitingKeys(preparation, own, changes, [...ended, ...ahead])
   const repeatsWaiting = reduced.length > 0
   return { ended, replans, changes: new Map([...changes, ...reduced]), layers: [...layers], repeatsWaiting }
+}
+
+/** A job that takes over queued values also replaces the values that those waited for. */
+function withQueuedValues(preparation: Preparation, own: NewJob, jobs: readonly JobContext[]): NewJob {
+  const changes = new Map(own.changes)
+  for (const job of jobs)
+    for (const { path } of job.ownVersions ?? []) {
+      const { entries } = declaredSet(preparation, path)
+      const { keys } = overwrittenValues(preparation, job, path, entries)
+      const change = changes.get(path) ?? { entries, keys: new Set(keys), replaced: [] }
+      if (keys.length > 0) changes.set(path, { ...change, replaced: new Set([...change.replaced, ...keys]) })
+    }
+  return { ...own, changes }
+}
+
+function withoutKeysOf(preparation: Preparation, own: NewJob, jobs: readonly JobContext[]): NewJob {
+  const changes = [...own.changes].map(([path, change]) => {
+    const kept = unionOf(jobs.map(job => changeOfJob(preparation, job, path)))
+    return [
+      path,
+      { ...change, replaced: new Set([...change.replaced].filter(key => !names(kept, key))) },
+    ] as const
+  })
+  return { ...own, changes: new Map(changes) }
 }
 
 /**
@@ -143,12 +178,15 @@ function withoutWaitingKeys(
 }
 
 /** Returns the jobs that may still deliver a value that the new job replaces, oldest first. */
-function overlapping(preparation: Preparation, own: NewJob): readonly JobContext[] {
+export function overlapping(preparation: Preparation, own: NewJob): readonly JobContext[] {
   const { view } = preparation
-  const byKey = [...own.changes].flatMap(([path, { replaced }]) =>
-    jobsDelivering(preparation, path, replaced),
-  )
-  const all = [...byKey, ...own.layers.flatMap(group => jobsRelayering(view, group))]
+  const byKey = [...own.changes].flatMap(([path, { replaced }]) => [
+    ...jobsDelivering(preparation, path, replaced),
+    // The repeat of a queued write with `supersede` changes no value.
+    ...(own.isSuperseding && !own.isImmediate ? jobsChanging(view, path).filter(({ behind }) => behind) : []),
+  ])
+  const direct = [...byKey, ...own.layers.flatMap(group => jobsRelayering(view, group))]
+  const all = own.isImmediate ? direct : withQueueNeighbors(view, direct)
   return [...new Map(all.map(job => [job.id, job])).values()]
     .filter(job => !own.isSuperseded(job) && job.groups.some(group => mayStillDeliver(view, job, group)))
     .sort((a, b) => a.createdSeq - b.createdSeq)

@@ -74,6 +74,7 @@ class Writes {
         : await this.pipeline.set(path, set, { urgent: as === 'urgent' })
     await core.quiet()
     this.all.push({ job, value, keys })
+    if (core.job(job).behind !== undefined) return
     for (const [index, name] of GROUPS.entries()) {
       const { candidate } = core.group(name)
       const values = await this.pipeline.values(name)
@@ -106,8 +107,14 @@ async function heal(pipeline: Pipeline): Promise<void> {
   checkFinalState(pipeline.core.kernel.state)
 }
 
+/** Four of these reach the bound on replacements. */
+const BUSY: Action = { do: 'write', path: '/base', keys: ['a', 'b'], as: 'edit' }
+const histories = fc
+  .tuple(fc.constantFrom([], [BUSY, BUSY, BUSY, BUSY]), fc.array(action, { minLength: 6, maxLength: 30 }))
+  .map((parts): Action[] => parts.flat())
+
 test('in any order of writes, undos and failures, every job ends, and a success has had its effect', async t => {
-  const property = fc.asyncProperty(fc.array(action, { minLength: 6, maxLength: 30 }), async actions => {
+  const property = fc.asyncProperty(histories, async actions => {
     const pipeline = await Pipeline.start()
     const writes = new Writes(pipeline)
     try {

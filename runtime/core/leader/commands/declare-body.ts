@@ -4,6 +4,7 @@ import {
   type JobContext,
   type JobInput,
   type JobPlan,
+  type OwnVersion,
   type Replan,
   WIDE_PLAN_GROUPS,
 } from '../../../../actors/job/context.ts'
@@ -136,6 +137,8 @@ export interface DeclareBody {
   readonly undone?: readonly string[]
   /** The unfinished jobs that continue without the values that this job replaces. */
   readonly replans?: readonly (Replan & { readonly job: string })[]
+  /** The unfinished jobs that this job queues behind. Since fold version 20. */
+  readonly ahead?: readonly { readonly job: string; readonly ownVersions: readonly OwnVersion[] }[]
   /** The unfinished jobs whose change a new group starts without, and then waits for. */
   readonly joins?: readonly { readonly job: string; readonly order: GroupOrder }[]
   /** The change request that this job publishes, and why. `force` is the admin's reason for bypassing approvals. */

@@ -85,6 +85,9 @@ export function declareCommand(hooks: readonly FoldHooks[]): CommandHandler {
         ...stopReplaced(body),
         ...updateOpenRequests(view, body, input.by),
         ...acceptJob(view, body.job),
+        ...(body.ahead ?? []).map(({ job, ownVersions }) =>
+          send(jobAddress(job), { type: 'QUEUED_BEHIND', by: body.job.id, ownVersions }),
+        ),
         ...(body.joins ?? []).map(({ job, order }) => send(jobAddress(job), { type: 'JOIN', order })),
         ...hooks.flatMap(hook => hook.afterJob?.(view, body) ?? []),
       ],

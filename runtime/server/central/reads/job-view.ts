@@ -37,6 +37,7 @@ import { keysText } from '../../../core/leader/committed-values.ts'
 
 const STATES: Readonly<Record<string, JobState>> = {
   accepted: 'accepted',
+  queued: 'queued',
   thawing: 'queued',
   admitting: 'queued',
   locking: 'queued',
@@ -212,7 +213,7 @@ function needsManualAction(at: PositionedState, record: ActorRecord<'job'>): boo
     })
     return open.length > 0 && haltedGroups(view, job).length + behindHalted.length === open.length
   }
-  const ahead = isInState(record, 'locking') ? lockHolderOf(view, job) : undefined
+  const ahead = isInState(record, 'locking') ? lockHolderOf(view, job) : job.behind?.[0]
   const holder = ahead === undefined ? undefined : view.get(jobAddress(ahead))
   return holder !== undefined && holder !== record && needsManualAction(at, holder)
 }

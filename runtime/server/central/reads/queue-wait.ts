@@ -34,6 +34,7 @@ export function lockHolderOf(view: StateView, { locks, held, lost }: JobContext)
  * never quotes a process, because the inspector turns commands in it into buttons.
  */
 export function queueWait(view: StateView, record: ActorRecord<'job'>): QueueWait | undefined {
+  if (isInState(record, 'queued')) return waitForJobAhead(view, contextOf(record))
   let wait = lockAwaited(view, record)
   if (wait === undefined) return undefined
   let reason = `waiting for the lock ${wait.resource}`
@@ -60,6 +61,16 @@ export function queueWait(view: StateView, record: ActorRecord<'job'>): QueueWai
     wait = next
   }
   return { reason }
+}
+
+function waitForJobAhead(view: StateView, { behind: [job = ''] = [] }: JobContext): QueueWait {
+  const { outcomes = [], groups = [] } = contextAt(view, jobAddress(job)) ?? {}
+  const group = outcomes.find(({ outcome }) => outcome === 'pending')?.group ?? groups[0] ?? ''
+  const command = `konor job cancel ${job} --abort`
+  return {
+    reason: `waiting for job ${job}, which delivers an earlier value of the same key (to end the wait, run ${command})`,
+    blockedBy: { job, group, command },
+  }
 }
 
 interface LockWait {

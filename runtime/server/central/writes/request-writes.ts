@@ -7,7 +7,7 @@ import { refuseUnexplainedUrgency } from '../../../core/leader/immediate-jobs.ts
 import { refuseChangedSpec } from '../../../core/leader/declared-spec.ts'
 import { inputOf } from '../../../core/leader/input-of.ts'
 import { pathRequestOf } from '../../../core/leader/edited-set.ts'
-import { prepareApply } from '../../../core/leader/prepare-apply.ts'
+import { type PreparedApply, prepareApply } from '../../../core/leader/prepare-apply.ts'
 import type { DeclareBody } from '../../../core/leader/commands/declare-body.ts'
 import { type RequestStepBody, whyPublisherRefused } from '../../../core/leader/commands/requests.ts'
 import type { DiffView } from '../../../core/contract/views.ts'
@@ -92,19 +92,21 @@ export function requestWrites(context: WritesContext): RequestWrites {
       const action = force === undefined ? 'request.publish' : 'request.break-glass'
       const submission = jobRequest(context, caller, action, { urgent })
       const read = await readStored(context, id)
+      let prepared: PreparedApply | undefined
       try {
-        await submitJob(context, submission, preparation =>
-          preparePublish(read, preparation, submission, {
+        await submitJob(context, submission, preparation => {
+          prepared = preparePublish(read, preparation, submission, {
             id,
             ...(why === undefined ? {} : { reason: why }),
             ...(force === undefined ? {} : { force }),
-          }),
-        )
+          })
+          return prepared
+        })
       } catch (thrown) {
         await markStale(context, caller, thrown)
         throw thrown
       }
-      return reads.request(id)
+      return withWarnings(await reads.request(id), prepared?.from?.warnings ?? [])
     },
     requestDiff: (id, principal) => requestDiff(context, id, principal),
     previewRequest: (content, caller) => previewRequest(context, content, caller),
@@ -233,7 +235,7 @@ function preparePublish(
   preparation: Preparation,
   submission: JobRequest,
   request: NonNullable<DeclareBody['request']>,
-): Prepared {
+): PreparedApply {
   const found = requestNamed(preparation, request.id)
   const isForced = request.force !== undefined
   const { principal } = submission.caller
@@ -248,7 +250,7 @@ function preparePublish(
   refuseUnexplainedUrgency(submission)
   const { plan } = context
   const options = { ...submission.options, ...(!isForced && plan !== null && { planDigest: plan }) }
-  const compile = (): Prepared => {
+  const compile = (): PreparedApply => {
     const content = contentOf(preparation, found)
     const documents = documentsOf(preparation, read, content)
     return prepareApply(
