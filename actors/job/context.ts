@@ -58,6 +58,17 @@ export interface JobDocument {
   readonly digest: Digest | null
 }
 
+/** The existing groups and policies that a job changed, by name. */
+export interface ChangedSpecs {
+  /** The groups that got another selector. */
+  readonly selectors: readonly string[]
+  /** The groups that name another policy. */
+  readonly choices: readonly string[]
+  readonly policies: readonly string[]
+  /** The blob with their earlier values. */
+  readonly before: Digest
+}
+
 /** The keys that a job edits at one path, if it does not replace the whole document. */
 export interface KeyEdit {
   readonly path: string
@@ -133,6 +144,8 @@ export interface JobContext {
   readonly relayered: readonly string[]
   /** Plain documents that the job declared or deleted. A plan that is compiled later also lists them. */
   readonly documents?: readonly JobDocument[]
+  /** Since fold version 20. */
+  readonly specs?: ChangedSpecs
   /**
    * Paths of the deployments that the job operates on. Operations run concurrently with rollouts, and the job waits
    * for both.
@@ -269,6 +282,7 @@ export interface JobInput extends Pick<
   | 'touched'
   | 'relayered'
   | 'documents'
+  | 'specs'
   | 'stacks'
   | 'edits'
   | 'broughtBack'

@@ -71,7 +71,7 @@ function declareUndo(job: CliCommand): void {
     .command('undo')
     .summary('undo the values of a job at once, everywhere')
     .description(
-      'Undo the values of a job, whether it is queued, running, committed or rolled back. Afterwards no node runs them and no ConfigSet declares them. The undo does not wait for group order, soak times, windows, waves or a freeze. Later changes of other keys stay. If a later job changed the same key, the command names that job and exits with code 4. Repeating the command changes nothing.',
+      'Undo the values of a job, whether it is queued, running, committed or rolled back. Afterwards no node runs them and no ConfigSet declares them. It also restores the selectors and policies that the job changed. The undo does not wait for group order, soak times, windows, waves or a freeze. Later changes of other keys stay. If a later job changed the same key, the command names that job and exits with code 4. Repeating the command changes nothing.',
     )
     .argument('<id>', 'job ID')
     .option('--wait', 'wait for the undo to finish')

@@ -53,6 +53,8 @@ import { validateValues } from './validate-values.ts'
 import { runAtOnce, type Sliced } from '../kernel/slices.ts'
 import { refuseInvalidFlags } from './refuse-invalid-flags.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
+import { recordEarlierSpecs } from './earlier-specs.ts'
+import { weakerPolicyWarnings } from './weaker-policies.ts'
 import { groupsLayering } from './state-queries.ts'
 
 /** An apply as one input, with its sources. `from` is absent if the caller may not see the declared resources. */
@@ -120,7 +122,10 @@ export function* prepareApplySliced(
   const planned = plannedDocuments(preparation.view, plain, declared)
   const skipsPolicyIfSame = request.skipsPolicyIfSame === true
   const compile = {
-    documents,
+    // An undo of a selector or policy must not deliver layers that another job declared.
+    documents: documents.filter(
+      one => request.undoes === undefined || one.kind !== 'Group' || intent.layers.includes(one.name),
+    ),
     touched: [],
     removed,
     relayered: [],
@@ -136,7 +141,13 @@ export function* prepareApplySliced(
     { declared, compiled: compiled.compiled, pathRequests },
     changedPaths,
   )
-  const warnings = [...violations, ...queueWarnings(job)]
+  // No policy judges an undo.
+  const weaker =
+    job.immediate === 'undo'
+      ? []
+      : weakerPolicyWarnings(preparation, request.caller.principal, declared, compiled.compiled)
+  const warnings = [...violations, ...queueWarnings(job), ...weaker]
+  const earlier = recordEarlierSpecs(preparation.view, declared)
   refuseChangedPlan(compiled, request, regular => prepareApply(preparation, regular, given, pathRequests))
   const input = declareInput(request, {
     ...body,
@@ -146,6 +157,7 @@ export function* prepareApplySliced(
       relayered: intent.layers,
       ...(planned.length === 0 ? {} : { documents: planned }),
       ...namedIn(pathRequests),
+      ...earlier.field,
       ...job,
     }),
     sets: [...withOrigin(preparation, request, changes), ...pruned],
@@ -159,7 +171,13 @@ export function* prepareApplySliced(
   })
   return {
     input,
-    blobs: [...blobs, ...offerBlobs(declared, plain), ...compiled.blobs, ...statesOf(orders)],
+    blobs: [
+      ...blobs,
+      ...offerBlobs(declared, plain),
+      ...compiled.blobs,
+      ...statesOf(orders),
+      ...earlier.blobs,
+    ],
     from: { declared, compiled: compiled.compiled, orders, removed, warnings },
   }
 }

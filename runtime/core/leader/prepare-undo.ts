@@ -1,4 +1,4 @@
-// Undoes one job: declares the values and layers that groups ran before it, as an immediate job.
+// Undoes one job: declares the values, layers, selectors and policies that groups had before it, as an immediate job.
 
 import { type JobContext, plannedGroups } from '../../../actors/job/context.ts'
 import { configSetAddress } from '../../../actors/domain/address.ts'
@@ -12,12 +12,13 @@ import type { Entries, GroupDocument } from '../manifest/manifest-document.ts'
 import { authorizeCommand } from './commands/authorize.ts'
 import { keysText, pinnedEntries, sameAt, valueIn } from './committed-values.ts'
 import { declaredSet } from './documents-to-changes.ts'
+import type { EarlierSpec } from './earlier-specs.ts'
 import { editedSet, pathRequestOf } from './edited-set.ts'
 import { declareInput } from './input-of.ts'
 import { declaredChange, editTo, entriesOfVersion, versionOfJob, versionsAt } from './job-scope.ts'
 import type { JobRequest, Preparation } from './preparation.ts'
 import { plainJob, type PreparedApply, prepareApply } from './prepare-apply.ts'
-import { specOfSelector } from './selection.ts'
+import { groupDocument, restoredSpecs, specText } from './restored-specs.ts'
 import { groupNamed, groupsLayering } from './state-queries.ts'
 import { entriesBefore, revisionBefore } from './values-before.ts'
 
@@ -37,6 +38,8 @@ interface UndoneKeys {
   readonly version: number
 }
 
+const OBSTACLES_NAMED_MAX = 20
+
 const BY_UNDONE: ActorIndex<'job'> = {
   kind: 'job',
   keysOf: record => [contextOf(record).undoes ?? []].flat(),
@@ -50,7 +53,7 @@ export function undoOf(view: StateView, id: string): JobContext | undefined {
     .sort((a, b) => b.createdSeq - a.createdSeq)[0]
 }
 
-/** Throws `KONOR_ENGINE_UNDO_CONFLICT` if a later job changed one of the keys, or the same group's layers. */
+/** Throws `KONOR_ENGINE_UNDO_CONFLICT` if a later job changed the same key, layers, selector or policy. */
 export function prepareUndo(
   preparation: Preparation,
   request: JobRequest & { readonly undoes: string },
@@ -70,7 +73,7 @@ export function prepareUndo(
   const relayered = job.relayered.filter(group => !created.includes(group))
   const paths = job.kind === 'retry' ? retriedKeys(preparation, job) : declaredKeys(preparation, job, created)
   const warnings = remainingParts(job, created)
-  if (paths.length + relayered.length === 0) throw cannotUndo(job, warnings)
+  if (paths.length + relayered.length === 0 && job.specs === undefined) throw cannotUndo(job, warnings)
   const edits = paths
     .map(one => ({
       path: one.path,
@@ -84,9 +87,20 @@ export function prepareUndo(
     ...editedSet(preparation, edit),
     labels: contextAt(view, configSetAddress(edit.path))?.labels ?? {},
   }))
-  const documents = [...sets, ...groups]
+  const specs = restoredSpecs(preparation, request, job, groups)
+  refuseLaterSpecChange(view, job, specs.restored)
+  const documents = [...sets, ...specs.documents]
+  const [obstacle] = specs.obstacles
+  if (documents.length === 0 && obstacle !== undefined && undoOf(view, job.id) === undefined) {
+    if (obstacle.denied !== undefined) return { input: obstacle.denied, warnings: [], isEmpty: false }
+    throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', `cannot undo job ${job.id}: ${obstacle.reason}`)
+  }
   const prepared = prepareApply(preparation, request, documents, edits.map(pathRequestOf))
-  return { ...prepared, warnings, isEmpty: documents.length === 0 }
+  return {
+    ...prepared,
+    warnings: [...warnings, ...specs.obstacles.slice(0, OBSTACLES_NAMED_MAX).map(({ reason }) => reason)],
+    isEmpty: documents.length === 0,
+  }
 }
 
 /** A ConfigSet that the job created together with a group has no earlier values that the group could run. */
@@ -212,25 +226,24 @@ function restoredGroup(view: StateView, job: JobContext, name: string): GroupDoc
         one.createdSeq > job.createdSeq && one.relayered.includes(name) && !isCancelledOut(view, job, one),
     )
   if (later !== undefined) throw conflict(job, later.id, `the layers of group ${name}`, { group: name })
-  const { namespace, labels, policy, absentAfter, processes, after, selector } = group
-  return {
-    kind: 'Group',
-    origin: { file: 'request', line: 1 },
-    name,
-    labels,
-    policy,
-    sets: before.sets,
-    ...(before.layering && { layering: before.layering }),
-    ...(namespace !== undefined && { namespace }),
-    ...(absentAfter !== undefined && { absentAfter }),
-    ...(processes && { processes }),
-    ...(after && { after }),
-    ...specOfSelector(selector),
+  return groupDocument(group, before)
+}
+
+function refuseLaterSpecChange(view: StateView, job: JobContext, restored: readonly EarlierSpec[]): void {
+  const later = (restored.length === 0 ? [] : view.list('job'))
+    .map(contextOf)
+    .filter(one => one.specs && one.createdSeq > job.createdSeq && !isCancelledOut(view, job, one))
+    .sort((a, b) => b.createdSeq - a.createdSeq)
+  for (const { id, specs } of later) {
+    const spec = restored.find(({ of, name }) => specs?.[of].includes(name))
+    if (spec !== undefined)
+      throw conflict(job, id, specText(spec), { [spec.of === 'policies' ? 'policy' : 'group']: spec.name })
   }
 }
 
 function remainingParts(job: JobContext, created: readonly string[]): readonly string[] {
   const { id, documents = [], stacks = [] } = job
+  const covered = new Set([...created, ...(job.specs?.selectors ?? [])].map(group => `group/${group}`))
   return [
     ...created.map(
       group => `job ${id} created group ${group}, which stays: to remove it, run konor delete group ${group}`,
@@ -240,10 +253,7 @@ function remainingParts(job: JobContext, created: readonly string[]): readonly s
         `deployment ${path} stays as job ${id} changed it: to roll it back, run konor rollout undo ${path}`,
     ),
     ...documents
-      .filter(
-        ({ address }) =>
-          !address.startsWith('deployment/') && !created.some(group => address === `group/${group}`),
-      )
+      .filter(({ address }) => !address.startsWith('deployment/') && !covered.has(address))
       .map(
         ({ address }) =>
           `${address} stays as job ${id} changed it: to change it back, apply its earlier manifest`,

@@ -120,7 +120,7 @@ export function departureWarningsOf(moves: readonly NodeMoves[]): readonly strin
   return moves.flatMap(({ group, leaving: { length } }) => {
     if (length === 0) return []
     const nodes = length === 1 ? '1 node' : `${length} nodes`
-    return `${nodes} will leave group ${group} immediately, even if this job fails: to undo that, apply the previous spec.nodes`
+    return `${nodes} will leave group ${group} immediately, even if this job fails: to undo that, run konor job undo`
   })
 }
 

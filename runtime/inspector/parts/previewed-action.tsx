@@ -75,7 +75,7 @@ function EffectiveChanges({
   diff,
   isSecret = () => false,
 }: Pick<PreviewProps, 'isSecret'> & { readonly diff: DiffView }) {
-  const { sets, hidden = [], warnings } = diff
+  const { sets, documents = [], nodes = [], hidden = [], warnings } = diff
   const isEffective = diff.groups.some(({ changes }) => changes.length > 0)
   // If no group gets other values, only the ConfigSets show what the write does.
   const declared = isEffective ? [] : sets
@@ -91,6 +91,17 @@ function EffectiveChanges({
           <h3>{path}</h3>
           <EntryChanges changes={changes} isSecret={isSecret} />
         </section>
+      ))}
+      {documents.map(({ address, changes }) => (
+        <section key={address}>
+          <h3>{address}</h3>
+          <EntryChanges changes={changes} />
+        </section>
+      ))}
+      {nodes.map(({ group, joining, leaving }) => (
+        <p
+          key={group}
+        >{`Nodes of ${group}: ${joining.length} will join, and ${leaving.length} will leave.`}</p>
       ))}
     </>
   )

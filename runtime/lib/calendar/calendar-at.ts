@@ -95,6 +95,41 @@ function blockerAt(calendar: Calendar, atMs: number, lastMs: number | null): Blo
   return { untilMs: next?.fromMs ?? atMs + DAY_MS, zone, reason: 'outside of its windows' }
 }
 
+/** Returns whether `after` is open at a time in the next week at which `before` is closed. No windows mean any time. */
+export function hasWiderWindows(before: readonly Window[], after: readonly Window[], nowMs: number): boolean {
+  const week = { fromMs: nowMs, toMs: nowMs + durationMs('168h') }
+  const openIn = (windows: readonly Window[]) =>
+    windows.length === 0 ? [week] : windows.flatMap(one => spansOf(one, nowMs))
+  return !isCovered(openIn(after), openIn(before), week)
+}
+
+/** Returns whether `before` freezes a future time that `after` does not. */
+export function hasShorterFreezes(
+  before: readonly CalendarFreeze[],
+  after: readonly CalendarFreeze[],
+  nowMs: number,
+): boolean {
+  const spanOf = ({ from, to, zone = 'UTC' }: CalendarFreeze) => ({
+    fromMs: startOf(from, zone),
+    toMs: endOf(to, zone),
+  })
+  return !isCovered(before.map(spanOf), after.map(spanOf), { fromMs: nowMs, toMs: Infinity })
+}
+
+interface Span {
+  readonly fromMs: number
+  readonly toMs: number
+}
+
+function isCovered(spans: readonly Span[], cover: readonly Span[], within: Span): boolean {
+  const sorted = cover.toSorted((a, b) => a.fromMs - b.fromMs)
+  return spans.every(({ fromMs, toMs }) => {
+    let reachedMs = Math.max(fromMs, within.fromMs)
+    for (const one of sorted) if (one.fromMs <= reachedMs) reachedMs = Math.max(reachedMs, one.toMs)
+    return reachedMs >= Math.min(toMs, within.toMs)
+  })
+}
+
 /** Returns a window's occurrences from yesterday (which may cross midnight) until a week from now. */
 function spansOf({ days, from, to, zone = 'UTC' }: Window, atMs: number) {
   const today = Temporal.Instant.fromEpochMilliseconds(atMs).toZonedDateTimeISO(zone).toPlainDate()

@@ -3,6 +3,7 @@
 import { type Address, addressNamed, kindOf, pathAfterKind } from '../../../../actors/domain/address.ts'
 import { groupAddress, policyAddress, deploymentStateAddress } from '../../../../actors/domain/addresses.ts'
 import type { InputRefusal } from '../../../../actors/domain/instruction.ts'
+import { isSameSelector } from '../../../../actors/domain/node-labels.ts'
 import { checksNamedBy } from '../../../../policies/kit/check-options.ts'
 import { findMap } from '../../../lib/collections/find-map.ts'
 import { hasOwnership, ownerOf } from '../../governance/access.ts'
@@ -114,8 +115,20 @@ export function checkApprovals(view: StateView, person: User, body: DeclareBody)
       if (isInstant && checkPaths(view, person, [path]) === undefined) return undefined
       return requestNeeded(view, path, `this changes ${subject}`, how)
     }) ??
+    (body.action === UNDO_ACTION ? checkRestoredSpecs(view, body) : undefined) ??
     findMap(body.orders ?? [], order => checkOutputs(view, order)) ??
     checkNotLowered(view, body)
+  )
+}
+
+/** An instant rollback covers values and layers. A selector or a policy needs the approvals of a direct change. */
+function checkRestoredSpecs(view: StateView, { groups, policies }: DeclareBody): MaybeRefusal {
+  const changed = groups.filter(({ name, policy, selector }) => {
+    const before = groupNamed(view, name)
+    return before?.policy !== policy || !isSameSelector(before.selector, selector)
+  })
+  return findMap([...affectedBy(view, { sets: [], groups: changed, policies })], ([path, subject]) =>
+    requestNeeded(view, path, `this changes ${subject}`, 'konor request create -f FILE'),
   )
 }
 

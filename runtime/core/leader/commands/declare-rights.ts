@@ -26,7 +26,7 @@ import { checkPaths, requireRole, needsRequest, operatorsOnly } from './role-che
 import { groupNamed } from '../state-queries.ts'
 import { checkApprovals } from './approvals.ts'
 import { changesWhatRuns, hasSameLayers, wasPublished } from './group-changes.ts'
-import { checkNewOwner, checkPolicy, checkOwnedDocument } from './owner-rights.ts'
+import { checkNewOwner, checkPolicy, checkPolicyOwner, checkOwnedDocument } from './owner-rights.ts'
 import type { FoldHooks } from './command.ts'
 import { jobsInGroup } from './waits.ts'
 import { type Address, kindOf, pathAfterKind } from '../../../../actors/domain/address.ts'
@@ -89,7 +89,12 @@ function checkRestore(view: StateView, person: User, path: string): InputRefusal
 
 /** Undoing a job needs the right to roll back each path and each group's layers that it changed. */
 export function checkUndo(view: StateView, person: User, id: string): InputRefusal | undefined {
-  const { touched = [], relayered = [] } = contextAt(view, jobAddress(id)) ?? {}
+  const { touched = [], relayered = [], specs } = contextAt(view, jobAddress(id)) ?? {}
+  if (specs !== undefined && touched.length + relayered.length === 0)
+    return (
+      findMap([...specs.selectors, ...specs.choices], group => checkGroup(view, person, group)) ??
+      findMap(specs.policies, policy => checkPolicyOwner(view, person, policy))
+    )
   return (
     findMap(touched, path => checkRestore(view, person, path)) ??
     findMap(relayered, group => checkGroup(view, person, group))

@@ -60,7 +60,7 @@ export function declareCommand(hooks: readonly FoldHooks[]): CommandHandler {
       (body.job.immediate === 'undo' ? undefined : checkOpenJobLimit(view, audit))
     if (refused !== undefined) return refused
     const moves = movesOf(view, body.groups)
-    const moveRefusal = whySelectorRefused(view, body, moves) ?? whyMoveRefused(view, moves)
+    const moveRefusal = whySelectorRefused(view, body, moves) ?? whyMoveRefused(view, moves, body.job)
     if (moveRefusal !== undefined) return { refuse: moveRefusal, audit }
     return {
       audit,

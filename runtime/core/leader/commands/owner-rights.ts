@@ -50,7 +50,7 @@ export function checkPolicyDeletion(
 }
 
 /** Without an owner, a policy belongs to the groups and offers that use it. An unused one belongs to its author. */
-function checkPolicyOwner(view: StateView, person: User, name: string): MaybeRefusal {
+export function checkPolicyOwner(view: StateView, person: User, name: string): MaybeRefusal {
   return checkOwner(view, person, policyAddress(name), () => {
     const { groups, offers } = usersOfPolicies(view, [name])
     const ofGroups = findMap(groups, group => checkGroup(view, person, group))

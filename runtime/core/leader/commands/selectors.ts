@@ -34,7 +34,7 @@ const NODE_MOVES_MAX = 5_000
  */
 export function whySelectorRefused(
   view: StateView,
-  { groups, documents = [] }: DeclareBody,
+  { job, groups, documents = [] }: Pick<DeclareBody, 'job' | 'groups' | 'documents'>,
   moves: readonly NodeMoves[],
 ): InputRefusal | undefined {
   for (const { name: group, sets, selector } of groupsWithChangedSelector(view, groups)) {
@@ -53,6 +53,8 @@ export function whySelectorRefused(
         'correct the labels, or join the new nodes first. To remove all selected nodes on purpose, omit spec.nodes'
       return { code: 'KONOR_ENGINE_INVALID', message, details: { group, count: lost } }
     }
+    // An undo commits its layers in this record.
+    if (job.undoes !== undefined && job.relayered.includes(group) && job.needsNewPlan !== true) continue
     // New nodes receive the running revision before any rollout removes a path from it, and also if that rollout
     // fails.
     const { committed, candidate } = groupNamed(view, group) ?? {}
@@ -65,11 +67,15 @@ export function whySelectorRefused(
   return undefined
 }
 
-/** Returns why these node moves are not allowed now. */
-export function whyMoveRefused(view: StateView, moves: readonly NodeMoves[]): InputRefusal | undefined {
+/** Returns why these node moves are not allowed now. An undo passes a freeze. */
+export function whyMoveRefused(
+  view: StateView,
+  moves: readonly NodeMoves[],
+  job: DeclareBody['job'],
+): InputRefusal | undefined {
   if (moves.length === 0) return undefined
   const running = moves.find(({ group }) => (groupNamed(view, group)?.committed ?? null) !== null)
-  if (running !== undefined && freezeOf(view) !== null) {
+  if (running !== undefined && freezeOf(view) !== null && job.undoes === undefined) {
     const message = `the cluster is frozen, and nodes would join or leave group ${running.group} immediately: change its spec.nodes after konor thaw`
     return { code: 'KONOR_ENGINE_NOT_POSSIBLE', message, details: { group: running.group } }
   }

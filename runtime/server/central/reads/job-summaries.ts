@@ -149,7 +149,7 @@ function oneLine(text: string, suffix: string): string {
 async function changesOfJob(sources: JobSources, job: JobContext): Promise<readonly JobChange[]> {
   const { view } = sources
   if (job.kind === 'rollback') return groupChanges(job.groups, group => rollbackText(view, job, group))
-  if (job.undoes !== undefined && job.touched.length + job.relayered.length === 0)
+  if (job.undoes !== undefined && job.touched.length + job.relayered.length === 0 && !job.specs)
     return [{ address: jobAddress(job.undoes), text: () => `nothing left to undo of job ${job.undoes}` }]
   if (job.kind === 'retry') return groupChanges(job.groups, group => `retried the rollout of ${group}`)
   if (job.kind === 'delete-group') return groupChanges(job.groups, group => `deleted group ${group}`)
@@ -266,6 +266,9 @@ function auditedChanges(job: JobContext, audit: JobAudit | undefined): readonly 
     ...deleted.map(address => resourceChange('deleted', address as Address)),
     ...(audit?.policies ?? []).map(name => resourceChange('applied', policyAddress(name))),
     ...groupChanges(audit?.reordered ?? [], group => `changed the rollout order of group ${group}`),
-    ...groupChanges(job.groups, group => `applied group ${group}`),
+    ...groupChanges(
+      [...new Set([...job.groups, ...(job.specs?.choices ?? [])])],
+      group => `applied group ${group}`,
+    ),
   ]
 }

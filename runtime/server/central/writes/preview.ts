@@ -38,6 +38,7 @@ import { evaluateInline } from '../../../core/manifest/evaluation.ts'
 import type { Preparation } from '../../../core/leader/preparation.ts'
 import { documentAt } from '../../../core/leader/edited-set.ts'
 import { declaredSpec, groupSpec, policySpec, sorted } from '../../../core/leader/declared-spec.ts'
+import { weakerPolicyWarnings } from '../../../core/leader/weaker-policies.ts'
 import { layerWarnings } from './layer-warnings.ts'
 import { overridingPaths } from '../../../core/planner/overriding-paths.ts'
 import { variantsOf } from '../../../../actors/domain/layering.ts'
@@ -55,7 +56,11 @@ export function previewDiff(
     const declared = sealedDocuments(preparation, given)
     const from = { declared, compiled: compileDocuments(preparation, declared) }
     const diff = diffOf(preparation, given, from)
-    const warnings = [...(diff.warnings ?? []), ...layerWarnings(from, preparation, principal)]
+    const warnings = [
+      ...(diff.warnings ?? []),
+      ...weakerPolicyWarnings(preparation, principal, declared, from.compiled),
+      ...layerWarnings(from, preparation, principal),
+    ]
     return warnings.length === 0 ? diff : { ...diff, warnings }
   })
 }
