@@ -162,6 +162,10 @@ export const SINCE = {
   // Version 20.
   /** A node that goes offline before the end of its bake keeps its place in the wave. */
   lostNodesKeepPlaces: 20,
+  /** A job can queue behind the job whose keys it overwrites. */
+  busyKeysQueue: 20,
+  /** A job records the selectors and policies that it overwrites, and its undo restores them. */
+  undoRestoresSpecs: 20,
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */
