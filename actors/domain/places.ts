@@ -16,6 +16,7 @@ export type RefillKind = 'vacant' | 'lost' | 'baked'
 
 /** A place in a wave. Only places whose node has gone offline at least once are recorded. */
 export interface Place {
+  /** The node's name. It gets the suffix `#SEQ` when the node is removed and a new one takes the name. */
   readonly node: string
   readonly state: PlaceState
   /** The node had finished its bake, so its departure is no loss. */
@@ -23,8 +24,8 @@ export interface Place {
   /** A process ran in this place. A node without one is then no evidence. */
   readonly needsProcess: boolean
   readonly refills: readonly RefillKind[]
-  /** The record in which the node took the place, and what the place was before. Set while the node is `joining`. */
-  readonly taken?: { readonly seq: number; readonly from: Place } | undefined
+  /** While a successor is `joining`: when it took the place, whether during a pause or freeze, and the place before. */
+  readonly taken?: { readonly seq: number; readonly isHeld: boolean; readonly from: Place }
 }
 
 /** How often new nodes may take one lost place. */
@@ -52,6 +53,10 @@ export interface Departure {
   readonly isGraceful: boolean
   /** The node has had no link since this record, so it cannot have received a later offer. */
   readonly unlinkedSeq?: number
+}
+
+export function nameOf({ node }: Place): string {
+  return node.replace(/#\d+$/, '')
 }
 
 /** Returns whether the place has no online node. */

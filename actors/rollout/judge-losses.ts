@@ -1,16 +1,17 @@
 // Decides from the places of a wave whether the rollout must wait.
 
 import { budgetOf, NO_COUNTS } from '../domain/counts.ts'
-import { isOpen, type LossStatus, type Place, type PlaceState } from '../domain/places.ts'
+import { isOpen, type LossStatus, nameOf, type Place, type PlaceState } from '../domain/places.ts'
 import type { RolloutContext } from './context.ts'
 import { isTracked, type TrackedRollout } from './track-places.ts'
 
 /** Returns the rollout with its `losses` up to date. A wait never ends while a selection is pending. */
 export function withLosses(context: TrackedRollout): TrackedRollout {
   const { roster, cohort } = context
-  const found = statusOf(context)
+  const tally = tallyOf(roster.places)
+  const found = statusOf(context, tally)
   const status = found === 'clear' && cohort.askedSeq !== null ? roster.losses.status : found
-  const losses = { status, lost: count(roster.places, 'lost'), left: count(roster.places, 'left') }
+  const losses = { status, lost: tally.lost, left: tally.left }
   const isReleased = status === 'clear' && cohort.withheld !== undefined
   return {
     ...context,
@@ -19,11 +20,20 @@ export function withLosses(context: TrackedRollout): TrackedRollout {
   }
 }
 
-function count(places: readonly Place[], state: PlaceState, isBaked = false): number {
-  return places.reduce((sum, one) => sum + Number(one.state === state && one.isBaked === isBaked), 0)
+/** The number of unbaked places in each state, of nodes that died after their bake, and of joining successors. */
+type Tally = Record<PlaceState | 'late' | 'successors', number>
+
+function tallyOf(places: readonly Place[]): Tally {
+  const tally = { left: 0, vacant: 0, lost: 0, joining: 0, filled: 0, replaced: 0, late: 0, successors: 0 }
+  for (const { state, isBaked, refills } of places) {
+    if (!isBaked) tally[state]++
+    else if (state === 'lost') tally.late++
+    if (state === 'joining' && refills.length > 0) tally.successors++
+  }
+  return tally
 }
 
-function statusOf(context: TrackedRollout): LossStatus {
+function statusOf(context: TrackedRollout, { lost, left, joining, late, successors }: Tally): LossStatus {
   const { roster, cohort, counts, policy, offeredAtMs } = context
   const { places } = roster
   if (roster.awaited !== undefined) return 'held'
@@ -32,14 +42,14 @@ function statusOf(context: TrackedRollout): LossStatus {
   if (places.length === 0 || offered === null || offeredAtMs === undefined) return 'clear'
   const budget = budgetOf(offered, policy?.options['failureBudget'] ?? 0)
   const tolerated = Math.max(0, budget - (offered.rejected - offered.rejectedOffline))
-  const [lost, joining] = [count(places, 'lost'), count(places, 'joining')]
-  const expected = joining + count(places, 'left')
+  const expected = joining + left
   const online = countWitnesses(context)
   if (lost > tolerated) return 'lost'
   if (expected > 0 && (lost + expected > tolerated || online <= joining)) return 'refilling'
+  if (successors > 0 && !roster.hasBaked) return 'refilling'
   if (online === 0 && (lost > 0 || (roster.hasLost && !roster.hasBaked))) return 'lost'
-  // One node that dies after its bake is no evidence against the candidate. Most of the updated nodes are.
-  return counts.nodes > 0 && count(places, 'lost', true) > online ? 'lost' : 'clear'
+  // A death after the bake is no evidence against the candidate, unless most of the updated nodes die.
+  return counts.nodes > 0 && late > online ? 'lost' : 'clear'
 }
 
 /** Counts the online members. If a node with a process is missing, only members with a process count. */
@@ -62,7 +72,7 @@ export function awaitedNodes(context: RolloutContext): readonly string[] {
     if (losses.status === 'refilling') return place.state === 'joining' || place.state === 'left'
     return losses.lost === 0 ? isOpen(place) : place.state === 'lost' && !place.isBaked
   }
-  return awaited ?? places.flatMap(place => (isAwaited(place) ? place.node : [])).sort()
+  return awaited ?? namesOf(places.filter(isAwaited))
 }
 
 /**
@@ -74,10 +84,16 @@ export function exposedNodes(context: RolloutContext): readonly string[] | undef
   if (!isTracked(context)) return undefined
   const { roster, cohort } = context
   if (roster.passed?.length !== 0) return []
-  if (roster.losses.status === 'lost') return awaitedNodes(context)
-  const gone = new Set(
-    roster.places.flatMap(one => (isOpen(one) || one.state === 'replaced' ? one.node : [])),
-  )
-  const members = cohort.members?.filter(node => !gone.has(node))
+  const gone = roster.places.filter(one => !one.isBaked && (isOpen(one) || one.state === 'replaced'))
+  const budget = budgetOf(cohort.counts ?? NO_COUNTS, context.policy?.options['failureBudget'] ?? 0)
+  // A successor that has not finished a bake does not make up for a loss.
+  if (roster.losses.status === 'lost' || (roster.hasLost && !roster.hasBaked && gone.length > budget))
+    return namesOf(gone)
+  const excused = new Set(gone.flatMap(({ node, state }) => (state === 'left' ? [] : node)))
+  const members = cohort.members?.filter(node => !excused.has(node))
   return members?.length === 0 ? undefined : (members ?? [])
+}
+
+function namesOf(places: readonly Place[]): readonly string[] {
+  return [...new Set(places.map(nameOf))].sort()
 }

@@ -3,11 +3,19 @@
 import type { On, Stamped } from '../domain/statechart.ts'
 import type { RolloutContext, RolloutEvent } from './context.ts'
 import { withLosses } from './judge-losses.ts'
-import { isTracked, withNodeChange, withPlacesReleased, withWavePassed } from './track-places.ts'
+import {
+  isTracked,
+  withNodeChange,
+  withoutNamesake,
+  withPlacesReleased,
+  withWavePassed,
+} from './track-places.ts'
 
 type Fields = Partial<RolloutContext>
 
 export const rosterUpdates = {
+  forgetRemovedNamesake: (context: RolloutContext, event: On<RolloutEvent, 'SUB_CHANGED'>): Fields =>
+    isTracked(context) ? withoutNamesake(context, event) : {},
   updatePlaceOfNode: (context: RolloutContext, event: On<RolloutEvent, 'SUB_CHANGED'>): Fields =>
     isTracked(context) ? withLosses(withNodeChange(context, event)) : {},
   markWavePassed(context: RolloutContext, { at }: Stamped): Fields {

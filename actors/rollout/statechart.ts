@@ -3,6 +3,7 @@ import { defineStatechart, type On } from '../domain/statechart.ts'
 import { type Cohort, isOffered, needsMoreMembers } from '../domain/cohort.ts'
 import { type Counts, NO_COUNTS, phaseFor, recount, recountProcesses } from '../domain/counts.ts'
 import { SINCE } from '../domain/fold-version.ts'
+import { nameOf } from '../domain/places.ts'
 import { reasonExcerpt } from '../domain/reason-excerpt.ts'
 import { emit, type Instruction, type Stamp, send, spawn } from '../domain/instruction.ts'
 import type { RolloutContext, RolloutEvent } from './context.ts'
@@ -62,6 +63,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
         on: {
           SUB_CHANGED: {
             actions: [
+              'forgetRemovedNamesake',
               'updateNodeCounts',
               'updatePlaceOfNode',
               'requestCohortIfPending',
@@ -244,7 +246,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
     markReplacedNodesAbsent: ({ group }, { places = [] }: On<RolloutEvent, 'CHOSEN'>) =>
       places
         .filter(({ state }) => state === 'replaced')
-        .map(({ node }) => send(subscriptionAddress(group, node), { type: 'ABSENT' })),
+        .map(place => send(subscriptionAddress(group, nameOf(place)), { type: 'ABSENT' })),
     requestCohortIfPending,
     stopPolicyRun: ({ group, revision }) => ({ do: 'stop', address: policyRunAddress(group, revision) }),
     reportCommitted: ({ group, revision }) =>

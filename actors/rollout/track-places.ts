@@ -22,7 +22,9 @@ export function newRoster(startedSeq: number): Roster {
 }
 
 /** Ends the bake of the current members. The next wave selects nodes for the places that nobody waits for. */
-export function withWavePassed({ roster, cohort }: TrackedRollout): Roster {
+export function withWavePassed({ roster, cohort, counts }: TrackedRollout): Roster {
+  // A wave of an empty group proves nothing. Its places keep their refills for the nodes that may still join.
+  if (counts.nodes === 0) return roster
   const isKept = (place: Place): boolean => !isOpen(place) || (place.state !== 'vacant' && !place.isBaked)
   return { ...roster, passed: cohort.members, places: roster.places.filter(isKept), hasBaked: true }
 }
@@ -36,6 +38,23 @@ export function withPlacesReleased({ roster }: TrackedRollout): Roster {
   return { ...roster, places: roster.places.map(release), isResumed: true }
 }
 
+/** A pod of a StatefulSet joins under the name of a removed one. It is a new node, and inherits no membership. */
+export function withoutNamesake(
+  context: TrackedRollout,
+  { node, before, after, at }: SubscriptionChanged,
+): TrackedRollout {
+  const { cohort, roster } = context
+  if (before !== null || after?.active !== null || after.progress !== null) return context
+  const without = (names: Cohort['members']): Cohort['members'] =>
+    names !== null && includesSorted(names, node) ? names.filter(name => name !== node) : names
+  const places = roster.places.map(one => (one.node === node ? { ...one, node: `${node}#${at.seq}` } : one))
+  return {
+    ...context,
+    cohort: { ...cohort, members: without(cohort.members) },
+    roster: { ...roster, places, passed: without(roster.passed) },
+  }
+}
+
 /** Applies the change of one node. The counts of `context` already include it. */
 export function withNodeChange(context: TrackedRollout, event: SubscriptionChanged): TrackedRollout {
   const { cohort, roster } = context
@@ -44,7 +63,8 @@ export function withNodeChange(context: TrackedRollout, event: SubscriptionChang
   const next = isOffered(cohort, node) ? placeAfter(context, place, event) : place
   const places =
     next === place ? roster.places : roster.places.filter(one => one !== place).concat(next ?? [])
-  const hasMoved = before?.offline !== after?.offline
+  const hasStarted = (before?.programs ?? 'none') === 'none' && (after?.programs ?? 'none') !== 'none'
+  const hasMoved = before?.offline !== after?.offline || hasStarted
   const mustSelect = (hasMoved && places.some(isOpen)) || roster.awaited?.includes(node) === true
   // The last wave includes nodes that join later. Those would be replacements without a limit.
   const isWithheld =
@@ -80,10 +100,15 @@ function placeAfter(
   if (place?.state === 'replaced') return place
   if (after === null || after.offline)
     return before === null || before.offline ? place : placeAfterDeparture(context, place, before, event)
-  if (place === undefined || place.state === 'filled') return place
+  // A node returns with its status from before it went offline, so a later report can reopen the wait.
+  if (place === undefined || (place.state === 'filled' && hasWavePassed(context, place.node))) return place
   // `node forget` ends the wait for a process.
   const isForgotten = before?.programs === 'missing' && after.programs === 'none'
   return occupied(context, isForgotten ? { ...place, needsProcess: false } : place, after)
+}
+
+function hasWavePassed({ roster: { passed } }: TrackedRollout, node: string): boolean {
+  return passed === null || includesSorted(passed, node)
 }
 
 /** Returns the place with its node online. */
@@ -93,8 +118,9 @@ export function occupied(rollout: RolloutContext, place: Place, status: CountedN
     phase === 'rejected' ||
     (phase === 'staged' && !rollout.activate) ||
     (phase === 'applied' && (!place.needsProcess || status.programs === 'running'))
-  if (hasResponded || place.isBaked) return { ...place, state: 'filled', taken: undefined }
-  return place.state === 'joining' ? place : { ...place, state: 'joining' }
+  const state = hasResponded || place.isBaked || status.baked === rollout.revision ? 'filled' : 'joining'
+  const { taken: _, ...settled } = place
+  return state === place.state ? place : { ...(state === 'filled' ? settled : place), state }
 }
 
 /** A node that a user drains or removes while it is online has no `departure`, and leaves gracefully. */
@@ -104,11 +130,12 @@ function placeAfterDeparture(
   status: CountedNode,
   { node, departure = { isGraceful: true } }: SubscriptionChanged,
 ): Place | undefined {
-  const { passed, startedSeq, waveSeq } = context.roster
-  const hasPassed = passed === null || includesSorted(passed, node)
+  const { startedSeq, waveSeq } = context.roster
+  const hasPassed = hasWavePassed(context, node)
   const phase = status.progress?.revision === context.revision ? status.progress.phase : undefined
   const offeredSeq = place?.taken?.seq ?? (hasPassed ? startedSeq : waveSeq)
-  const wasUnreachable = phase === undefined && (departure.unlinkedSeq ?? Infinity) < offeredSeq
+  const wasHeld = place?.taken?.isHeld === true && departure.isGraceful
+  const wasUnreachable = phase === undefined && (wasHeld || (departure.unlinkedSeq ?? Infinity) < offeredSeq)
   if (wasUnreachable && place === undefined) return undefined
   // The place keeps its refills, because this node never received the candidate.
   const from = wasUnreachable ? place?.taken?.from : undefined

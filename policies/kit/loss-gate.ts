@@ -52,7 +52,8 @@ function observeLosses(run: Run, facts: Facts): void {
   if (!isClear(losses)) return
   const { options, gate } = run.context
   const doAgentsMeasure = bakeRulesOf(options) !== undefined && (facts.programs?.known ?? 0) > 0
-  if (doAgentsMeasure || !gate?.rebakeMs) open(run)
+  // A policy with a deferred event has shown that it does not wait for the agents.
+  if (!gate?.rebakeMs || (doAgentsMeasure && gate.deferred.length === 0)) open(run)
   else run.setTimer(GATE_TIMERS.rebake, gate.rebakeMs)
 }
 

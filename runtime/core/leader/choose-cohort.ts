@@ -2,7 +2,7 @@
 
 import { nodeAddress, rolloutAddress } from '../../../actors/domain/addresses.ts'
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
-import type { Cohort, CohortSelection } from '../../../actors/domain/cohort.ts'
+import { type Cohort, type CohortSelection, isOffered } from '../../../actors/domain/cohort.ts'
 import { type Counts, NO_COUNTS, phaseFor, recount, recountProcesses } from '../../../actors/domain/counts.ts'
 import { bundleFor } from '../../../actors/domain/layering.ts'
 import { isOpen } from '../../../actors/domain/places.ts'
@@ -13,7 +13,7 @@ import { chooseNodes } from '../../../policies/kit/choose-nodes.ts'
 import { contextAt, contextOf, isInState, liveAt, stateValueOf } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { type Fleet, refillPlaces, type WaveNode } from './refill-places.ts'
-import { groupNamed } from './state-queries.ts'
+import { groupNamed, isFrozenFor } from './state-queries.ts'
 import type { StepExecutor } from './step-runner.ts'
 
 export const cohortStep: StepExecutor = {
@@ -22,13 +22,14 @@ export const cohortStep: StepExecutor = {
     Promise.resolve(({ view }) => {
       const { group, revision } = effect.data as { readonly group: string; readonly revision: number }
       const record = liveAt(view, rolloutAddress(group, revision))
-      const selection = record && chooseCohort(contextOf(record), fleetOf(view, group))
+      const selection = record && chooseCohort(contextOf(record), fleetOf(view, contextOf(record)))
       return { event: { type: 'CHOSEN', ...(selection as unknown as Readonly<Record<string, CborValue>>) } }
     }),
   failed: () => ({ type: 'NOT_CHOSEN' }),
 }
 
-function fleetOf(view: StateView, group: string): Fleet {
+function fleetOf(view: StateView, rollout: RolloutContext): Fleet {
+  const { group } = rollout
   const { committed, candidate, lostWaves } = groupNamed(view, group) ?? {}
   return {
     nodes: view
@@ -36,6 +37,7 @@ function fleetOf(view: StateView, group: string): Fleet {
       .filter(one => isInState(one, 'following'))
       .map(one => contextOf(one)),
     lostWaves,
+    isFrozen: isFrozenFor(view, rollout),
     labelsOf: node => contextAt(view, nodeAddress(node))?.labels ?? {},
     isSuspect(node) {
       const record = view.get(nodeAddress(node))
@@ -89,18 +91,26 @@ function chooseWithPlaces(
   const places = new Map([...roster.places, ...changed].map(place => [place.node, place]))
   // An offline member without a place or a report never received the candidate.
   const skipped = new Set(nodes.flatMap(({ name, counts }) => (counts || places.has(name) ? [] : name)))
+  const successors = changed.flatMap(({ node, state }) =>
+    state === 'joining' || state === 'filled' ? node : [],
+  )
   const members =
     cohort.members &&
-    [...new Set([...cohort.members.filter(name => !skipped.has(name)), ...places.keys()])].sort()
+    [...new Set([...cohort.members.filter(name => !skipped.has(name)), ...successors])].sort()
   const awaited =
-    members?.length === 0 && roster.isResumed !== true ? lostByEarlierRollouts(nodes, fleet) : undefined
+    members?.length === 0 && places.size === 0 && roster.isResumed !== true
+      ? lostByEarlierRollouts(nodes, fleet)
+      : undefined
   if (awaited !== undefined) return { members, controls: [], wanted: 0, awaited }
+  const open = [...places.values()].filter(isOpen)
+  // A new node that may still start a process must take an open place, and with it the limit on refills.
+  const isStarting = ({ name, isNew, status: { programs = 'none' } }: WaveNode): boolean =>
+    open.length > 0 && isNew && programs === 'none' && !places.has(name) && !isOffered(cohort, name)
   const counted = nodes
-    .filter(({ name, offline }) => !offline || places.get(name)?.state !== 'replaced')
+    .filter(one => (one.offline ? places.get(one.name)?.state !== 'replaced' : !isStarting(one)))
     .map(one => ({ ...one, counts: !one.offline || places.has(one.name) }))
   // Growing the wave would replace a node that is no longer in the group.
-  const isFull =
-    cohort.counts !== null && [...places.values()].some(one => isOpen(one) && one.state !== 'vacant')
+  const isFull = cohort.counts !== null && open.some(({ state }) => state !== 'vacant')
   const chosen = chooseNodes(counted, { ...cohort, members, ...(isFull && { to: 0 }) })
   const size: Partial<Pick<Cohort, 'members' | 'wanted'>> = isFull ? { members, wanted: cohort.wanted } : {}
   return { ...chosen, ...size, ...(changed.length > 0 && { places: changed }) }

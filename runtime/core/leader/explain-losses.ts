@@ -1,3 +1,4 @@
+import { isOpen } from '../../../actors/domain/places.ts'
 import type { RolloutContext } from '../../../actors/rollout/context.ts'
 import { awaitedNodes } from '../../../actors/rollout/judge-losses.ts'
 import { isTracked } from '../../../actors/rollout/track-places.ts'
@@ -25,11 +26,14 @@ export function explainLosses(rollout: RolloutContext | undefined): LossExplanat
       nodes,
       text: `the last two rollouts lost their first wave (${named}), so this one has not started. It starts when a lost node returns. If this change is safe, run ${resume}`,
     }
-  const lost = `${named} ${awaited.length === 1 ? 'was' : 'were'} lost after the change was offered, and the change may be the cause`
+  const open = roster.places.filter(isOpen)
+  const lost = open.every(({ isBaked }) => isBaked)
+    ? `${named} went offline after the bake, and most updated nodes are now offline`
+    : `${named} ${awaited.length === 1 ? 'was' : 'were'} lost after the change was offered, and the change may be the cause`
   const otherwise =
-    counts.nodes > counts.offline
+    counts.nodes > counts.offline && open.some(({ state }) => state !== 'vacant')
       ? `To try the change on other nodes, run ${resume}`
-      : 'The rollout cannot commit until a node has finished a bake'
+      : 'No other node fits this wave, so the rollout continues when one joins or returns'
   return { nodes, text: `${lost}. To roll back, run ${stop}. ${otherwise}` }
 }
 

@@ -1,8 +1,9 @@
 import { rolloutAddress } from '../../../actors/domain/addresses.ts'
+import { digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
 import { watchRollouts } from '../../monitoring/health/watch-rollouts.ts'
 import { desiredStateOf } from '../../server/central/link-host/desired-state.ts'
 import { contextOf } from '../kernel/actor-record.ts'
-import { ADMIN, SYSTEM, TestCore } from './core.test.kit.ts'
+import { NODE, ROOT, SYSTEM, TestCore } from './core.test.kit.ts'
 
 export const MINUTE_MS = 60_000
 
@@ -43,6 +44,7 @@ export class TestFleet {
   readonly core: TestCore
   readonly online = new Set<string>()
   #writes = 0
+  #joins = 0
 
   private constructor(core: TestCore) {
     this.core = core
@@ -96,10 +98,22 @@ export class TestFleet {
     return this.offered[0] ?? ''
   }
 
-  async join(node: string): Promise<void> {
-    await this.core.join('fleet', node)
+  async join(node: string, process: object | null = {}, labels = {}): Promise<void> {
+    const token = `fleet-${++this.#joins}`
+    const key = digestOfBytes(Buffer.from(token))
+    const expiresAtMs = this.core.clock.wallMs() + MINUTE_MS
+    await this.core.submit(ROOT, 'create-token', {
+      id: token,
+      group: 'fleet',
+      uses: 1,
+      expiresAtMs,
+      secretDigest: key,
+      idempotency: null,
+    })
+    await this.core.submit(NODE, 'redeem', { token, secretDigest: key, key, name: node })
+    await this.core.submit(NODE, 'hello', { key, labels, platform: {}, version: '1' })
     this.online.add(node)
-    await this.report(node, this.core.group('fleet').committed?.revision ?? 0, {})
+    await this.report(node, this.core.group('fleet').committed?.revision ?? 0, process)
   }
 
   /** Reports that a node has applied a revision. With null, it has no process. */
@@ -152,7 +166,7 @@ export class TestFleet {
   }
 
   async control(action: string): Promise<void> {
-    await this.core.submit(ADMIN, 'control', { group: 'fleet', action })
+    await this.core.submit(ROOT, 'control', { group: 'fleet', action })
     await this.core.quiet()
   }
 

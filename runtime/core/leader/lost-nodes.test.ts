@@ -209,14 +209,16 @@ test('a value that evicts pods after their bake does not walk through a waiting 
   t.is(fleet.online.size, 2)
 })
 
-test('a new pod proves nothing before its process has started', async t => {
+test('a new pod takes a place only when its process has started', async t => {
   const fleet = await start(t)
   const canary = await fleet.write()
   await fleet.load(canary)
   await fleet.kill(canary)
-  await fleet.join('new')
-  await fleet.report('new', fleet.revision, null)
+  await fleet.join('idle', null)
+  await fleet.join('new', null)
   await fleet.wait(5 * MINUTE_MS)
+  t.deepEqual(fleet.offered, [])
+  await fleet.report('new', 1, {})
   t.deepEqual(fleet.offered, ['new'])
 })
 
@@ -240,4 +242,74 @@ test('a replaced node that returns and leaves again frees no second place', asyn
   await fleet.revive(canary)
   await fleet.leave(canary)
   t.deepEqual(fleet.offered, offered)
+})
+
+for (const waves of [[1, '100%'], ['100%']])
+  test(`pods that reuse one name use up its refills in the waves ${waves.join()}`, async t => {
+    const fleet = await start(t, gradualWith({ waves }), 1)
+    const node = await fleet.write()
+    let evictions = 0
+    for (; fleet.offered.length > 0 && evictions < 9; evictions++) {
+      await fleet.load(node)
+      await fleet.leave(node)
+      await fleet.core.submit(ADMIN, 'remove-node', { node })
+      await fleet.join(node)
+    }
+    t.is(evictions, 4)
+  })
+
+for (const isNewFirst of [true, false])
+  test(`the last wave survives a machine whose replacement starts ${isNewFirst ? 'first' : 'later'}`, async t => {
+    const fleet = await start(t, gradualWith({ waves: isNewFirst ? ['100%'] : [1, '100%'] }), 1)
+    const node = await fleet.write()
+    await (isNewFirst ? fleet.join('new').then(() => fleet.load(node, 'new')) : fleet.bake())
+    await fleet.kill(node)
+    if (!isNewFirst) await fleet.join('new')
+    t.is(await fleet.finish(), 'committed')
+  })
+
+test('a timed policy waits for the process of a canary that returns', async t => {
+  const fleet = await start(t, timedWith({ bake: '1m', maxRestarts: 1 }))
+  const canary = await fleet.write()
+  await fleet.load(canary)
+  await fleet.kill(canary)
+  await fleet.wait(2 * MINUTE_MS)
+  await fleet.revive(canary)
+  await fleet.report(canary, fleet.revision, { state: 'gone' })
+  await fleet.wait(2 * MINUTE_MS)
+  t.deepEqual(fleet.offered, [canary])
+})
+
+test('a wave does not pass after every node that it added was evicted', async t => {
+  const fleet = await start(
+    t,
+    gradualWith({ waves: [{ where: { zone: 'a' } }, { where: { zone: 'b' } }, '100%'] }),
+  )
+  for (const zone of ['a', 'b']) await fleet.join(zone, {}, { zone })
+  await fleet.write()
+  await fleet.bake()
+  await fleet.load('b')
+  await fleet.leave('b')
+  t.deepEqual([await fleet.finish(), fleet.offered], ['pending', ['a']])
+  await fleet.control('resume')
+  t.is(await fleet.finish(), 'committed')
+})
+
+test('a replaced machine does not hide a lost first wave from the next write', async t => {
+  const fleet = await start(t)
+  for (const node of ['new-1', 'new-2']) {
+    await fleet.kill(await fleet.write())
+    await fleet.join(node)
+  }
+  t.is(await fleet.write(), '')
+})
+
+test('a scale-down during a freeze loses no node that never received the change', async t => {
+  const fleet = await start(t)
+  const canary = await fleet.write()
+  await fleet.core.submit(ADMIN, 'freeze', {})
+  await fleet.leave(canary)
+  await fleet.leave(...(fleet.rollout.cohort?.members ?? []))
+  await fleet.core.submit(ADMIN, 'thaw', {})
+  t.is(await fleet.finish(), 'committed')
 })

@@ -2,7 +2,14 @@
 
 import { isOffered, type WaveSize } from '../../../actors/domain/cohort.ts'
 import type { CountedNode } from '../../../actors/domain/counts.ts'
-import { isOpen, LOST_REFILLS_MAX, type Place, type RefillKind } from '../../../actors/domain/places.ts'
+import { includesSorted } from '../../../actors/domain/lower-bound.ts'
+import {
+  isOpen,
+  LOST_REFILLS_MAX,
+  nameOf,
+  type Place,
+  type RefillKind,
+} from '../../../actors/domain/places.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
 import { occupied, type TrackedRollout } from '../../../actors/rollout/track-places.ts'
 import type { SubscriptionContext } from '../../../actors/subscription/statechart.ts'
@@ -12,6 +19,7 @@ import { type EligibleNode, orderOf } from '../../../policies/kit/choose-nodes.t
 export interface Fleet extends Pick<GroupContext, 'lostWaves'> {
   /** The nodes that the group counts, each with the status last sent to it. The rollout receives all later changes. */
   readonly nodes: readonly Pick<SubscriptionContext, 'node' | 'told' | 'joinedSeq'>[]
+  readonly isFrozen?: boolean
   labelsOf(node: string): Readonly<Record<string, string>>
   /** In a group with overrides, whether the candidate changes the node's values. */
   isAffected?(node: string): boolean
@@ -33,7 +41,15 @@ export function refillPlaces(
   const { cohort, roster } = rollout
   const present = new Map(nodes.map(one => [one.name, one]))
   const spare = new Set(roster.places.some(isOpen) ? spareNodes(rollout, nodes) : [])
-  const spareNew = new Set([...spare].filter(({ isNew }) => isNew))
+  const unmet = new Set<string>()
+  const takeSpare = (needs: Needs): WaveNode | undefined => {
+    const key = JSON.stringify(needs)
+    for (const node of unmet.has(key) ? [] : spare) if (fits(node, needs) && spare.delete(node)) return node
+    // Many places have the same needs, and a failed search reads every spare node.
+    unmet.add(key)
+    return undefined
+  }
+  const mayStayVacant = !isWaveUntested(rollout, nodes)
   return roster.places.toSorted(byUrgency).flatMap(recorded => {
     const own = present.get(recorded.node)
     if (!isOpen(recorded)) {
@@ -41,25 +57,32 @@ export function refillPlaces(
       return next === recorded ? [] : next
     }
     const place: Place = recorded.state === 'left' && !own ? { ...recorded, state: 'vacant' } : recorded
-    const pool = place.state === 'vacant' ? spare : spareNew
-    const successor = mayRefill(rollout, place)
-      ? find(pool, one => fits(one, place, cohort.to, fleet))
-      : undefined
-    if (successor === undefined) return place === recorded ? [] : place
-    spare.delete(successor)
-    spareNew.delete(successor)
-    const taken = isOffered(cohort, successor.name)
-      ? {}
-      : { taken: { seq: cohort.askedSeq ?? 0, from: place } }
+    const successor = mayRefill(rollout, place) ? takeSpare(needsOf(place, cohort.to, fleet)) : undefined
+    if (successor === undefined) return place !== recorded && (mayStayVacant || place.isBaked) ? place : []
+    const taken = {
+      seq: cohort.askedSeq ?? 0,
+      isHeld: rollout.paused || fleet.isFrozen === true,
+      from: place,
+    }
     const next = {
       ...place,
-      ...taken,
+      ...(!isOffered(cohort, successor.name) && { taken }),
       node: successor.name,
       isBaked: false,
       refills: refillsAfter(place, successor),
     }
     return [{ ...place, state: 'replaced' }, occupied(rollout, next, successor.status)]
   })
+}
+
+/** Returns whether every node that this wave added is gone, although a later wave has processes to harm. */
+function isWaveUntested({ cohort, roster: { passed } }: TrackedRollout, nodes: readonly WaveNode[]): boolean {
+  const ahead = nodes.filter(
+    ({ name, offline }) => !offline && passed !== null && !includesSorted(passed, name),
+  )
+  return (
+    ahead.some(({ programs }) => programs === 'running') && !ahead.some(({ name }) => isOffered(cohort, name))
+  )
 }
 
 /** Lost places come first, because fewer nodes may take them. */
@@ -83,20 +106,38 @@ function spareNodes({ cohort, roster }: TrackedRollout, nodes: readonly WaveNode
   ).sort((one, other) => rankOf(one) - rankOf(other))
 }
 
-function mayRefill({ cohort }: TrackedRollout, { state, isBaked, refills }: Place): boolean {
+function mayRefill({ cohort, roster }: TrackedRollout, { state, isBaked, refills }: Place): boolean {
   // The last wave already includes every node. A new one is kept for a place that needs it.
-  if (isBaked) return cohort.members !== null
+  if (isBaked) return cohort.members !== null || roster.losses.status === 'lost'
   return state !== 'lost' || refills.filter(kind => kind === 'lost').length < LOST_REFILLS_MAX
 }
 
-/** A successor must test what its predecessor did. The process of a new node may start later. */
-function fits(node: WaveNode, place: Place, to: WaveSize, fleet: Fleet): boolean {
-  if (!node.isNew && (place.needsProcess ? node.programs !== 'running' : node.programs === 'missing'))
-    return false
-  if (node.isAffected !== true && fleet.isAffected?.(place.node) === true) return false
-  if (typeof to !== 'object') return true
-  const [own, wanted] = [node.labels(), fleet.labelsOf(place.node)]
-  return ('where' in to ? Object.keys(to.where) : [to.perLabel]).every(label => own[label] === wanted[label])
+/** A successor must test what its predecessor did. */
+interface Needs {
+  readonly isNew: boolean
+  readonly hasProcess: boolean
+  readonly isAffected: boolean
+  /** The predecessor's values of the labels that the wave names. */
+  readonly labels: readonly (readonly [string, string | undefined])[]
+}
+
+function needsOf(place: Place, to: WaveSize, fleet: Fleet): Needs {
+  const node = nameOf(place)
+  const named = typeof to !== 'object' ? [] : 'where' in to ? Object.keys(to.where) : [to.perLabel]
+  return {
+    isNew: place.state !== 'vacant',
+    hasProcess: place.needsProcess,
+    isAffected: fleet.isAffected?.(node) === true,
+    labels: named.map(label => [label, fleet.labelsOf(node)[label]]),
+  }
+}
+
+/** The missing process of a new node is still starting, or needs the candidate to start. */
+function fits(node: WaveNode, { isNew, hasProcess, isAffected, labels }: Needs): boolean {
+  const { programs = 'none' } = node.status
+  if (!node.isNew && (isNew || programs === 'missing')) return false
+  if ((hasProcess && programs === 'none') || (isAffected && node.isAffected !== true)) return false
+  return labels.every(([label, value]) => node.labels()[label] === value)
 }
 
 /** A finished bake renews the place. Old nodes take it only once, or a slow eviction would reach them all in turn. */
@@ -104,9 +145,4 @@ function refillsAfter({ state, isBaked, refills }: Place, { isNew }: WaveNode): 
   if (isBaked) return isNew && !refills.includes('baked') ? [] : ['baked']
   if (state === 'lost') return [...refills, 'lost']
   return refills.includes('vacant') ? refills : [...refills, 'vacant']
-}
-
-function find(nodes: Iterable<WaveNode>, matches: (node: WaveNode) => boolean): WaveNode | undefined {
-  for (const node of nodes) if (matches(node)) return node
-  return undefined
 }
