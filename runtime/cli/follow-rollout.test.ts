@@ -91,6 +91,14 @@ test('prints the resume hint for a paused rollout once, and again in the timeout
   })
 })
 
+test('a steady group that is failing is no success', async t => {
+  const { follow } = setUp({ ...steady, failure: { summary: 'run konor job undo j' } })
+  await t.throwsAsync(follow(60_000), {
+    code: 'KONOR_CLI_ROLLOUT_FAILED',
+    message: 'payments: the group is failing: run konor job undo j',
+  })
+})
+
 test('reports the held paths of a steady group', async t => {
   const { notes, follow } = setUp({
     ...steady,

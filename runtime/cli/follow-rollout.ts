@@ -23,7 +23,7 @@ const POLL_MS = 200
 
 /**
  * Follows a group until no rollout is running or queued, then prints it. Throws `KONOR_CLI_ROLLOUT_FAILED` if the
- * followed revision was not committed, the latest change was already rolled back, or the group is degraded.
+ * followed revision was not committed, the latest change was already rolled back, or the group is degraded or failing.
  */
 export async function followRollout(
   session: Pick<Session, 'io' | 'timeoutMs' | 'print'>,
@@ -53,7 +53,18 @@ export async function followRollout(
   }
   const isFollowed = (follow || watch) && rolled !== undefined
   const undone = isFollowed ? await undoneRevision(client, route, group, rolled) : undefined
-  const { wentBack } = group
+  const { wentBack, failure } = group
+  if (failure !== undefined) {
+    if (wentBack !== undefined) io.note(`${name}: ${rolledBackText(wentBack)}`)
+    const state = group.state === 'degraded' ? 'degraded' : 'failing'
+    const help = `Run \`konor describe group ${name}\` to see the processes.`
+    const advice = state === 'failing' ? { help } : hungProcessHelp([group.cause])
+    throw new KonorError(
+      'KONOR_CLI_ROLLOUT_FAILED',
+      `${name}: the group is ${state}: ${failure.summary}`,
+      advice,
+    )
+  }
   if (undone !== undefined) throw failed(name, `revision ${rolled} was not committed`, undone)
   if (group.state === 'degraded') throw failed(name, 'the group is degraded', group)
   if (wentBack !== undefined) throw failed(name, rolledBackText(wentBack), causeField(wentBack.cause))

@@ -598,6 +598,18 @@ export interface Group {
     readonly reason?: string
     readonly cause?: Cause
   }
+  /** set while the group is degraded, or most nodes crash repeatedly or stay unhealthy */
+  readonly failure?: {
+    /** the problem, the suspected job with its age, and how to undo it */
+    readonly summary: string
+    /** the last job that changed the values before the failure */
+    readonly job?: string
+    readonly revision?: number
+    /** ISO 8601, UTC */
+    readonly committedAt?: string
+    /** the command that undoes the job; omitted if the job is an undo or cannot be undone */
+    readonly undo?: string
+  }
   /** a sentence that describes since when a freeze has blocked this group's rollouts */
   readonly frozen?: string
 }
@@ -1830,7 +1842,7 @@ export interface GetHealthAnswer {
 
 export interface GetNeedsAnswer {
   readonly items: ReadonlyArray<{
-    readonly kind: "critical-alert" | "group-degraded" | "rollout-refused" | "deployment-unknown" | "deployment-failed" | "deployment-conflict" | "frozen" | "rollout-waits" | "deployment-waits" | "upgrade-waits" | "request-to-review" | "request-to-publish" | "went-back" | "group-drifted" | "deployment-drifted" | "source-behind" | "alert" | "group-held" | "deployment-held"
+    readonly kind: "critical-alert" | "group-failing" | "group-degraded" | "rollout-refused" | "deployment-unknown" | "deployment-failed" | "deployment-conflict" | "frozen" | "rollout-waits" | "deployment-waits" | "upgrade-waits" | "request-to-review" | "request-to-publish" | "went-back" | "group-drifted" | "deployment-drifted" | "source-behind" | "alert" | "group-held" | "deployment-held"
     readonly count: number
     readonly cases: ReadonlyArray<{
       /** a name, path or ID, or the subject of an alert */

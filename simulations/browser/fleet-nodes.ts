@@ -49,6 +49,7 @@ export class FleetNodes {
   #timer: NodeJS.Timeout | undefined
   #polling: Promise<void> | undefined
   #seenSeq = 0
+  #exits = 0
 
   constructor(leader: Leader, group: string, behavior: NodeBehavior) {
     this.#leader = leader
@@ -78,6 +79,12 @@ export class FleetNodes {
   async lose(names: readonly string[]): Promise<void> {
     for (const name of names) this.#nodes.delete(name)
     await this.#leader.submitFact(livenessInput(names.map(node => ({ node, to: 'offline' }))))
+  }
+
+  async crashLoop(): Promise<void> {
+    this.#exits += 3
+    for (const node of this.#nodes.values())
+      if (node.runs !== null) await this.#report(node, node.runs, 'applied')
   }
 
   async #joinOne({ id, secret }: Token, index: number): Promise<void> {
@@ -150,7 +157,16 @@ export class FleetNodes {
       },
       fallback: null,
       processes: 1,
-      programs: [{ process: 'billing', instance: '1', revision, sinceMs: Date.now(), ...how }],
+      programs: [
+        {
+          process: 'billing',
+          ...(this.#exits > 0 && { exits: this.#exits }),
+          instance: '1',
+          revision,
+          sinceMs: Date.now(),
+          ...how,
+        },
+      ],
     }
     await this.#leader.submitFact(
       reportInput({ t: 'report', seq: node.reports, groups: [report] }, node.name),

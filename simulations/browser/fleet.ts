@@ -39,6 +39,8 @@ export interface Fleet {
   change(limit: number): Promise<GroupView>
   /** Starts the next wave, and resolves as `change` does. */
   promote(): Promise<GroupView>
+  /** Makes the process on every node report three crashes. */
+  crashLoop(): Promise<void>
   /** Takes these nodes offline. */
   lose(...names: readonly string[]): Promise<void>
   /** The nodes that have rejected a revision. */
@@ -82,6 +84,7 @@ export async function startFleet(t: TeardownContext, options: FleetOptions): Pro
     control: { url, apiKey: () => key },
     request: callApi,
     refusing: nodes.refusing,
+    crashLoop: () => nodes.crashLoop(),
     lose: (...names) => nodes.lose(names),
     async change(value) {
       const { id } = await callApi<{ id: string }>('PUT', 'config/shop/checkout/rate-limit', { value })

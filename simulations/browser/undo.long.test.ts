@@ -132,3 +132,19 @@ testInBrowser(
     t.deepEqual(person.pageErrors, [])
   },
 )
+
+testInBrowser(
+  'the overview offers to undo the job after which a group began to fail',
+  async (t, chromium) => {
+    const { fleet, person, page, commit, values, succeeds } = await startShop(t, chromium)
+    const bad = await commit({ 'rate-limit': 3 })
+    await fleet.crashLoop()
+    await commit({ currency: 'USD' })
+    await person.goTo('/')
+    await page.getByRole('heading', { name: 'checkout is failing' }).waitFor()
+    t.is(await page.locator('.need').count(), 1)
+    t.regex(await person.clickAndConfirm('Undo'), new RegExp(`konor job undo ${bad}`))
+    await succeeds()
+    t.deepEqual(await values(), { 'rate-limit': 100, currency: 'USD' })
+  },
+)

@@ -59,7 +59,7 @@ function declareStatus(rollout: CliCommand): void {
     .command('status')
     .summary('follow a rollout until it finishes')
     .description(
-      "Follow a rollout until it finishes. The command exits with code 8 if the latest change failed or was rolled back. If a deployment's plan needs approval, it prints the plan and exits with code 1.",
+      "Follow a rollout until it finishes. The command exits with code 8 if the latest change failed or was rolled back, or if the group is degraded or failing. If a deployment's plan needs approval, it prints the plan and exits with code 1.",
     )
     .argument('<group>', GROUP_OR_PATH)
     .option('--no-follow', 'print the current status and exit')

@@ -1,7 +1,7 @@
 import type { Column } from '../../core/kinds/column.ts'
 import { namesText } from './render-diff.ts'
 import type { RunView, EvidenceView } from '../../core/contract/promotion-views.ts'
-import { ageText } from './age.ts'
+import { ageText } from '../../lib/text/age.ts'
 import { titledTable } from './print.ts'
 
 interface Row {

@@ -3,7 +3,7 @@ import { type CliIo, outputWidth, wrapLine } from '../cli-io.ts'
 import type { Column } from '../../core/kinds/column.ts'
 import { visibleText } from '../../lib/text/printable-text.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
-import { ageText } from './age.ts'
+import { ageText } from '../../lib/text/age.ts'
 import { usageError } from '../arguments.ts'
 import { layOutTable } from './lay-out-table.ts'
 

@@ -178,6 +178,18 @@ export const groupSchema = object(
       ...rolledBack,
       description: 'the latest change of the group, if it was rolled back or failed',
     }),
+    failure: {
+      ...object(
+        { summary: text('the problem, the suspected job with its age, and how to undo it') },
+        {
+          job: text('the last job that changed the values before the failure'),
+          revision: integer,
+          committedAt: time,
+          undo: text('the command that undoes the job; omitted if the job is an undo or cannot be undone'),
+        },
+      ),
+      description: 'set while the group is degraded, or most nodes crash repeatedly or stay unhealthy',
+    },
     frozen: text("a sentence that describes since when a freeze has blocked this group's rollouts"),
   },
 )

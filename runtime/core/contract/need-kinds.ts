@@ -1,6 +1,7 @@
 /** The severity of each kind of attention item, in display order. */
 export const NEED_TONES = {
   'critical-alert': 'bad',
+  'group-failing': 'bad',
   'group-degraded': 'bad',
   'rollout-refused': 'bad',
   'deployment-unknown': 'bad',

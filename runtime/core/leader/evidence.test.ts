@@ -10,7 +10,7 @@ import { MINUTE, Pipeline } from './pipeline.test.kit.ts'
 function attention({ core }: Pipeline) {
   const reads = createReads(readsOf(core))
   return {
-    alerts: watchRollouts(core.leader.view, []).map(({ summary }) => summary),
+    alerts: watchRollouts(core.leader.view, [], new Map(), 0).map(({ summary }) => summary),
     overview: groupCase(reads, reads.group('prod'))?.view.reason,
   }
 }

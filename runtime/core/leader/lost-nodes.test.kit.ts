@@ -78,7 +78,7 @@ export class TestFleet {
   }
 
   get alerts(): string {
-    return watchRollouts(this.core.leader.view, [])
+    return watchRollouts(this.core.leader.view, [], new Map(), 0)
       .flatMap(({ kind, summary }) => (kind === 'waiting-rollout' ? summary : []))
       .join('\n')
   }

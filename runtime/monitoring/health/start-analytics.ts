@@ -15,6 +15,7 @@ import {
   CLEAR_REASONS,
 } from './anomalies/anomaly.ts'
 import { type Condition, watchConditions } from './watch-conditions.ts'
+import { FailureWatch } from './watch-failures.ts'
 import { type GroupMember, GroupWatch } from './watch-groups.ts'
 import { NodeWatch } from './watch-nodes.ts'
 import { watchProcesses } from './watch-processes.ts'
@@ -60,6 +61,7 @@ class RunningAnalytics implements Analytics {
   readonly #config: AnomalyConfig
   readonly #nodes: NodeWatch
   readonly #groups: GroupWatch
+  readonly #failures: FailureWatch
   readonly #alerts: AlertReconciler
   #rollouts: readonly Anomaly[]
   #programs: readonly Anomaly[]
@@ -86,11 +88,15 @@ class RunningAnalytics implements Analytics {
     this.#alerts = new AlertReconciler({ leader, logger, targets, clearReasons })
     const open = this.#alerts.open()
     for (const alert of open) this.#adopt(alert as Anomaly)
-    this.#rollouts = watchRollouts(leader.view, open)
+    this.#failures = new FailureWatch(leader.view, this.#startedAtMs)
+    this.#rollouts = this.#watchChanges(open)
     // Retain these alerts unchanged until the first evaluation.
     this.#programs = open.filter(({ kind }) => kind === 'missing-program') as Anomaly[]
     this.#conditions = open.filter(alert => conditions.some(({ kind }) => kind === alert.kind))
-    this.#unsubscribe = leader.onFolded(folded => this.#recordLiveness(folded))
+    this.#unsubscribe = leader.onFolded(folded => {
+      this.#recordLiveness(folded)
+      this.#failures.observe(leader.view, folded.changed, clock.monotonicMs())
+    })
     this.#scheduleNext()
   }
 
@@ -129,10 +135,17 @@ class RunningAnalytics implements Analytics {
     const canJudge = listenedMs >= Math.max(silenceFromMs, this.#config.silent.silentAfterMs)
     this.#groups.evaluate(this.#members(nowMs), nowMs, canJudge)
     const open = this.#alerts.open()
-    this.#rollouts = watchRollouts(leader.view, open)
+    this.#rollouts = this.#watchChanges(open)
     this.#conditions = watchConditions(conditions, leader.view, open, logger)
     this.#programs = watchProcesses(leader.view, clock.wallMs())
     this.#settling = this.#alerts.reconcile(this.raised)
+  }
+
+  #watchChanges(open: readonly AlertContent[]): readonly Anomaly[] {
+    const { leader, clock } = this.#options
+    const wallMs = clock.wallMs()
+    const { alerts, byGroup } = this.#failures.evaluate(leader.view, clock.monotonicMs(), wallMs)
+    return [...alerts, ...watchRollouts(leader.view, open, byGroup, wallMs)]
   }
 
   /** Writes the current bucket to the store and returns its rows. */

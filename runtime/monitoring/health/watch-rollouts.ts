@@ -10,6 +10,13 @@ import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { type Anomaly, anomalyKey } from './anomalies/anomaly.ts'
 import { isUserRollback } from '../../core/contract/cause.ts'
 import { parseCause } from '../../core/leader/parse-cause.ts'
+import {
+  alreadyFailingText,
+  type GroupFailure,
+  lastChange,
+  suspectOf,
+  withSuspect,
+} from '../../core/leader/suspected-change.ts'
 
 /** Maximum length of a reason in an alert. Reasons contain text from processes and are sent to webhooks. */
 const ALERT_REASON_LENGTH_MAX = 500
@@ -18,12 +25,17 @@ const ALERT_REASON_LENGTH_MAX = 500
  * Derives rollout alerts from the state: a group's last change was rolled back or needs manual action, or the group is
  * degraded. `open` holds the currently active alerts.
  */
-export function watchRollouts(view: StateView, open: readonly AlertContent[]): readonly Anomaly[] {
+export function watchRollouts(
+  view: StateView,
+  open: readonly AlertContent[],
+  failures: ReadonlyMap<string, GroupFailure>,
+  wallMs: number,
+): readonly Anomaly[] {
   const groups = view.list('group').filter(record => !isDone(record))
   const ofGroups = groups.flatMap(record => [
-    ...failedRollout(view, record, open),
+    ...failedRollout(view, record, open, failures.get(contextOf(record).name)),
     ...waitingRollout(view, record),
-    ...degradedGroup(view, record),
+    ...degradedGroup(view, record, failures.get(contextOf(record).name), wallMs),
   ])
   return [...ofGroups, ...pausedWaits(view)]
 }
@@ -49,6 +61,7 @@ function failedRollout(
   view: StateView,
   record: ActorRecord<'group'>,
   open: readonly AlertContent[],
+  failure: GroupFailure | undefined,
 ): Anomaly[] {
   const { name, revisions, committed } = contextOf(record)
   const last = revisions.find(({ kind }) => kind !== 'restore')
@@ -63,12 +76,20 @@ function failedRollout(
       .map(alert => ({ ...alert, ...about }))
   const reason = contextOf(rollout).reason ?? ''
   if (isUserRollback(parseCause(reason))) return []
+  const alreadyFailing = alreadyFailingText(failure, revision)
+  const summary = `revision ${revision} of ${name} was rolled back: ${bounded(reason)}`
   return [
     {
       ...about,
       severity: 'warning',
-      summary: `revision ${revision} of ${name} was rolled back: ${bounded(reason)}`,
-      evidence: { group: name, revision, job, reason: bounded(reason) },
+      summary: alreadyFailing === undefined ? summary : `${summary}. ${alreadyFailing}`,
+      evidence: {
+        group: name,
+        revision,
+        job,
+        reason: bounded(reason),
+        ...(alreadyFailing && { alreadyFailing }),
+      },
     },
   ]
 }
@@ -103,18 +124,28 @@ function waitingRollout(view: StateView, record: ActorRecord<'group'>): Anomaly[
   ]
 }
 
-function degradedGroup(view: StateView, record: ActorRecord<'group'>): Anomaly[] {
+function degradedGroup(
+  view: StateView,
+  record: ActorRecord<'group'>,
+  failure: GroupFailure | undefined,
+  wallMs: number,
+): Anomaly[] {
   if (!isInState(record, 'degraded')) return []
   const { name, reason, committed, tracked } = contextOf(record)
   const rollout = tracked === null ? undefined : view.get(rolloutAddress(name, tracked))
   const refusals = rollout === undefined ? [] : contextOf(rollout).refusals
+  const change = failure === undefined ? lastChange(view, contextOf(record)) : suspectOf(failure)
   return [
     {
       kind: 'degraded-group',
       subject: groupAddress(name),
       severity: 'warning',
-      summary: `${name} is degraded: ${bounded([reason ?? '', ...refusals].join('; '))}`,
-      evidence: { group: name, revision: committed?.revision ?? null, reasons: refusals },
+      summary: withSuspect(
+        `${name} is degraded: ${bounded([reason ?? '', ...refusals].join('; '))}`,
+        change,
+        wallMs,
+      ),
+      evidence: { ...change, group: name, revision: committed?.revision ?? null, reasons: refusals },
     },
   ]
 }

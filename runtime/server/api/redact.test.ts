@@ -23,3 +23,10 @@ test('a cause is visible only with its reason', t => {
   t.is(causesFor(readerWho(true)), 6)
   t.is(causesFor(readerWho(false)), 0)
 })
+
+test("a group's failure is withheld from a reader who cannot see its alerts", t => {
+  const failure = { summary: 'run konor job undo j1', job: 'j1' }
+  const group = { name: 'web', committed: null, held: [], failure } as unknown as GroupView
+  t.deepEqual(redactGroup(readerWho(true), group).failure, failure)
+  t.notRegex(JSON.stringify(redactGroup(readerWho(false), group)), /j1/)
+})

@@ -47,6 +47,7 @@ export function redactGroup(reader: Reader, group: GroupView): GroupView {
   return {
     ...(reader.mayReadText(groupAddress(name)) ? visible : redactFields(visible, 'reason')),
     ...(rolledBack && !isReader && { wentBack: redactFields(rolledBack, 'reason') }),
+    ...(group.failure && !reader.mayReadText(groupAddress(name)) && { failure: { summary: WITHHELD } }),
     ...(waiting && !reader.mayReadText(groupAddress(name)) && { waiting: redactFields(waiting, 'reason') }),
     ...(rollout &&
       !reader.mayReadText(groupAddress(name)) && {

@@ -213,14 +213,17 @@ test('a thousand open alerts neither block nor delay the next one', async t => {
 
 test('a degraded group raises an alert', async t => {
   const { core, sendHeartbeats, raised, reads } = await startAnalytics()
-  await core.apply(declare('two'))
+  const job = await core.apply(declare('two'))
   await core.quiet()
   await core.applied('web', 2, ...ALL)
   await core.rejected('web', 2, 'n3')
   await sendHeartbeats(1, ALL)
   t.deepEqual(raised(), ['degraded-group group/web'])
   const [alert] = reads.alerts(PAGE, { state: 'raised' }).items
-  t.is(alert?.summary, 'web is degraded: 1 node rejected the committed revision; n3: bad')
+  t.is(
+    alert?.summary,
+    `web is degraded: 1 node rejected the committed revision; n3: bad. The last change before the failure was job ${job}, 10s ago. To undo it, run konor job undo ${job}`,
+  )
   await core.applied('web', 2, 'n3')
   await sendHeartbeats(1, ALL)
   t.deepEqual(raised(), [])

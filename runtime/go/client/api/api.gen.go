@@ -938,6 +938,7 @@ const (
 	GetNeedsAnswerItemsKindFrozen             GetNeedsAnswerItemsKind = "frozen"
 	GetNeedsAnswerItemsKindGroupDegraded      GetNeedsAnswerItemsKind = "group-degraded"
 	GetNeedsAnswerItemsKindGroupDrifted       GetNeedsAnswerItemsKind = "group-drifted"
+	GetNeedsAnswerItemsKindGroupFailing       GetNeedsAnswerItemsKind = "group-failing"
 	GetNeedsAnswerItemsKindGroupHeld          GetNeedsAnswerItemsKind = "group-held"
 	GetNeedsAnswerItemsKindRequestToPublish   GetNeedsAnswerItemsKind = "request-to-publish"
 	GetNeedsAnswerItemsKindRequestToReview    GetNeedsAnswerItemsKind = "request-to-review"
@@ -972,6 +973,8 @@ func (e GetNeedsAnswerItemsKind) Valid() bool {
 	case GetNeedsAnswerItemsKindGroupDegraded:
 		return true
 	case GetNeedsAnswerItemsKindGroupDrifted:
+		return true
+	case GetNeedsAnswerItemsKindGroupFailing:
 		return true
 	case GetNeedsAnswerItemsKindGroupHeld:
 		return true
@@ -3169,7 +3172,8 @@ type Cause struct {
 	Code string `json:"code"`
 
 	// Job the job that superseded or interrupted the change
-	Job   *string `json:"job,omitempty"`
+	Job   *string  `json:"job,omitempty"`
+	Lost  []string `json:"lost,omitempty"`
 	Nodes []struct {
 		// Code why the node rejected the revision
 		Code string `json:"code"`
@@ -4493,6 +4497,22 @@ type Group struct {
 		// Programs the number of nodes with a known process that reads the group
 		Programs int64 `json:"programs"`
 	} `json:"counts"`
+
+	// Failure set while the group is degraded, or most nodes crash repeatedly or stay unhealthy
+	Failure *struct {
+		// CommittedAt ISO 8601, UTC
+		CommittedAt *time.Time `json:"committedAt,omitempty"`
+
+		// Job the last job that changed the values before the failure
+		Job      *string `json:"job,omitempty"`
+		Revision *int64  `json:"revision,omitempty"`
+
+		// Summary the problem, the suspected job with its age, and how to undo it
+		Summary string `json:"summary"`
+
+		// Undo the command that undoes the job; omitted if the job is an undo or cannot be undone
+		Undo *string `json:"undo,omitempty"`
+	} `json:"failure,omitempty"`
 
 	// Frozen a sentence that describes since when a freeze has blocked this group's rollouts
 	Frozen *string `json:"frozen,omitempty"`

@@ -42,7 +42,8 @@ export function GroupPage({ name }: { readonly name: string }) {
       <Loaded of={group}>
         {found => (
           <>
-            {found.rollout === undefined && found.reason !== undefined && (
+            {found.failure !== undefined && <p class="note bad">{found.failure.summary}</p>}
+            {found.failure === undefined && found.rollout === undefined && found.reason !== undefined && (
               <p class="note warn">{found.reason}</p>
             )}
             {found.rollout === undefined && found.frozen !== undefined && (

@@ -27,6 +27,7 @@ const WAITS = encodeURIComponent('waits for a person')
 
 const NEED_TEXTS: Readonly<Record<NeedKind, NeedTexts>> = {
   'critical-alert': { one: 'has a critical alert', many: 'critical alerts are active' },
+  'group-failing': { one: 'is failing', many: 'groups are failing' },
   'group-degraded': { one: 'is degraded', many: 'groups are degraded', list: '/groups?state=degraded' },
   'rollout-refused': {
     one: 'has nodes that rejected a change',
@@ -169,7 +170,7 @@ function GroupedNeeds({ need: { kind, count, cases, isRemainder } }: { readonly 
           {others > 0 && ` and ${others.toLocaleString()} more`}
         </summary>
         {cases.map(one => (
-          <div key={one.name + one.reason} class="case">
+          <div key={one.name + (one.job ?? one.reason)} class="case">
             <div>
               <strong>
                 <Subject kind={kind} of={one} />
@@ -244,6 +245,7 @@ function Origin({ of: { revision, by, message, request, job, at } }: { readonly 
 
 /** The items whose cause may be a bad change. */
 const UNDOABLE: ReadonlySet<NeedKind> = new Set([
+  'group-failing',
   'group-degraded',
   'rollout-refused',
   'rollout-waits',

@@ -9,6 +9,7 @@ import { SKEW, type SkewConfig } from './skewed-versions.ts'
 export const CLEAR_REASONS = {
   'degraded-group': 'the group is no longer degraded',
   'failed-rollout': 'the group has a newer change or was deleted',
+  'failing-group': 'most nodes are no longer failing, or the change was undone',
   flapping: 'measurements are back to normal',
   'missing-program': 'its processes are running again or are no longer expected',
   'rising-round-trip': 'measurements are back to normal',

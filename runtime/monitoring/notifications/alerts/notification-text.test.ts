@@ -10,8 +10,7 @@ function adviceFor(kind: string, ...jobs: readonly string[]): string | undefined
 }
 
 test('the advice for a bad change names the undo of its job, and does not choose among several', t => {
-  for (const kind of ['degraded-group', 'failed-rollout']) {
-    t.regex(adviceFor(kind, 'j1') ?? '', /konor job undo j1\./, kind)
-    t.regex(adviceFor(kind, 'j1', 'j2') ?? '', /konor job undo ID\./, kind)
-  }
+  t.regex(adviceFor('failed-rollout', 'j1') ?? '', /konor job undo j1\./)
+  t.regex(adviceFor('failed-rollout', 'j1', 'j2') ?? '', /konor job undo ID\./)
+  t.notRegex(adviceFor('degraded-group', 'j1') ?? 'undo', /undo/, 'j1 may be an undo, so the summary decides')
 })

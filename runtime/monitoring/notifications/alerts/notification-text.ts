@@ -47,8 +47,7 @@ const KINDS: Readonly<Record<string, KindText>> = {
   },
   'degraded-group': {
     title: 'group is degraded',
-    advice:
-      'Run konor describe group NAME to see which nodes rejected the revision. Fix the value, or run konor job undo JOB.',
+    advice: 'Run konor describe group NAME to see which nodes rejected the revision.',
   },
   'drifted-deployment': {
     title: 'deployment has drifted',
@@ -66,6 +65,11 @@ const KINDS: Readonly<Record<string, KindText>> = {
     title: 'change was rolled back',
     advice:
       'Fix the value and apply it again, or discard it with konor job undo JOB. If the value was not the cause, run konor rollout retry NAME.',
+  },
+  'failing-group': {
+    title: 'group is failing',
+    advice:
+      'Nothing rolls back automatically, because a failed dependency looks the same. Run konor describe group NAME to see the processes.',
   },
   flapping: {
     title: 'node is flapping',

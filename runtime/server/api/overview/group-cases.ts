@@ -30,9 +30,9 @@ export function groupCase(reads: StateReads, group: GroupView): Case | undefined
   })
   const afterRollback = canKeepRunning(group) ? (['retry', 'keep'] as const) : (['retry'] as const)
   if (state === 'degraded') {
-    const job = rolledBack?.job ?? committed?.job
+    const job = undoableJob(group) ?? rolledBack?.job
     return one('group-degraded', {
-      reason: group.reason ?? '',
+      reason: group.failure?.summary ?? group.reason ?? '',
       nodes: nodesOf(group.cause),
       verbs: afterRollback,
       ...(job && { job }),
@@ -76,6 +76,23 @@ export function groupCase(reads: StateReads, group: GroupView): Case | undefined
   if (committed === null || group.counts.has >= group.counts.live) return undefined
   const drift = listNodeFindings(reads, name, driftOf(committed.revision))
   return drift === undefined ? undefined : one('group-drifted', drift)
+}
+
+/** A failure on committed values is a case of its own, because a later rollout may need a user at the same time. */
+export function failingCase(group: GroupView): Case | undefined {
+  const { name, state, failure } = group
+  if (failure === undefined || state === 'degraded') return undefined
+  const job = undoableJob(group)
+  return {
+    kind: 'group-failing',
+    cause: job ?? name,
+    view: { name, reason: failure.summary, ...(job && { job }) },
+  }
+}
+
+/** The overview offers to undo the job of a case. */
+function undoableJob({ failure }: GroupView): string | undefined {
+  return failure?.undo === undefined ? undefined : failure.job
 }
 
 /** Describes the rollout's progress, for a user who decides whether to continue it. */

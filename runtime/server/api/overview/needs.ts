@@ -9,7 +9,7 @@ import type { UpgradeView } from '../../../core/contract/upgrade-views.ts'
 import type { GroupView } from '../../../core/contract/views.ts'
 import type { DeploymentState } from '../../../core/contract/deployment-states.ts'
 import { NEED_TONES, type NeedKind } from '../../../core/contract/need-kinds.ts'
-import { ALL, type Case, groupCase, withDetails } from './group-cases.ts'
+import { ALL, type Case, failingCase, groupCase, withDetails } from './group-cases.ts'
 
 /** Maximum items per kind. The last item collects all further causes. */
 export const ITEMS_OF_KIND_MAX = 4
@@ -43,6 +43,7 @@ export async function collectNeeds({ reads, requests, upgrades, now }: NeedsInpu
   const { cases: deployments, uncompared } = await deploymentCases(reads)
   const own = [
     ...groups.flatMap(group => groupCase(reads, group) ?? []),
+    ...groups.flatMap(group => failingCase(group) ?? []),
     ...deployments,
     ...(now?.isFrozen === true ? [] : upgrades.flatMap(upgradeCases)),
     ...requests.flatMap(requestCases),
@@ -177,6 +178,7 @@ function alertCases(
     return (
       kind === 'waiting-rollout' ||
       kind === 'degraded-group' ||
+      kind === 'failing-group' ||
       kind === 'drifted-deployment' ||
       kind === 'conflicting-deployment' ||
       (kind === 'source-behind' && reported.has(subject))

@@ -18,15 +18,19 @@ import { rejectionCode } from '../../../core/leader/parse-cause.ts'
 export type GroupReads = Pick<Control, 'group' | 'groups' | 'groupRevisions' | 'groupNodes' | 'divergedNodes'>
 
 /** Reads groups. `now` maps journal time to wall clock time, for deadlines. */
-export function createGroupReads(leader: PositionedState, now: () => TimeReference): GroupReads {
+export function createGroupReads(
+  leader: PositionedState,
+  now: () => TimeReference,
+  wallMs = (): number => now().wallMs,
+): GroupReads {
   return {
-    group: name => groupView(leader.view, groupRecord(leader, name), now()),
+    group: name => groupView(leader.view, groupRecord(leader, name), now(), wallMs()),
     groups: (page, keep = () => true) =>
       pageOf(
         {
           items: leader.view.list('group').filter(record => !isDone(record) && keep(contextOf(record).name)),
           keyOf: record => contextOf(record).name,
-          view: record => groupView(leader.view, record, now()),
+          view: record => groupView(leader.view, record, now(), wallMs()),
         },
         page,
       ),

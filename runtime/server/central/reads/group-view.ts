@@ -30,8 +30,15 @@ import { FOLD_VERSION } from '../../../../actors/domain/fold-version.ts'
 import { storedText } from '../../../../actors/domain/stored-text.ts'
 import { causeField } from '../../../core/contract/cause.ts'
 import { rejectionCode } from '../../../core/leader/parse-cause.ts'
+import { alertedFailure, lastChange, suspectOf, withSuspect } from '../../../core/leader/suspected-change.ts'
 
-export function groupView(view: StateView, record: ActorRecord<'group'>, now: TimeReference): GroupView {
+/** @param wallMs the current time, for ages. `now` may be as old as the newest record. */
+export function groupView(
+  view: StateView,
+  record: ActorRecord<'group'>,
+  now: TimeReference,
+  wallMs = now.wallMs,
+): GroupView {
   const group = contextOf(record)
   const state = groupState(record)
   const { committed, candidate, previous } = group
@@ -41,6 +48,7 @@ export function groupView(view: StateView, record: ActorRecord<'group'>, now: Ti
   const held = heldSets(view, group)
   const undone = rolledBackChange(view, group, held.length > 0)
   const rollout = isMoving ? rolloutView(view, group, now, counts.absent ?? 0) : undefined
+  const why = group.reason === null ? {} : reasonOf(view, group, group.reason)
   const waiting = waitView(view, group.name, now)
   return {
     name: group.name,
@@ -50,7 +58,8 @@ export function groupView(view: StateView, record: ActorRecord<'group'>, now: Ti
     labels: group.labels,
     specDigest: specDigestOf(view, 'Group', group.name),
     state,
-    ...(group.reason === null ? {} : reasonOf(view, group, group.reason)),
+    ...why,
+    ...failureOf(view, group, state === 'degraded' ? why.reason : undefined, wallMs),
     committed: committed && revisionView(view, group.name, committed),
     ...(candidate === null ? {} : { candidate: revisionView(view, group.name, candidate) }),
     ...(previous === null ? {} : { previous: revisionView(view, group.name, previous) }),
@@ -65,6 +74,20 @@ export function groupView(view: StateView, record: ActorRecord<'group'>, now: Ti
     ...(group.after && { after: group.after }),
     ...(waiting && { waiting }),
   }
+}
+
+/** @param degraded the reason, if the group is degraded. */
+function failureOf(
+  view: StateView,
+  group: GroupContext,
+  degraded: string | undefined,
+  wallMs: number,
+): Pick<GroupView, 'failure'> {
+  const alerted = alertedFailure(view, group)
+  const problem = degraded ?? alerted?.symptom
+  if (problem === undefined) return {}
+  const change = alerted === undefined ? lastChange(view, group) : suspectOf(alerted)
+  return { failure: { summary: withSuspect(problem, change, wallMs), ...change } }
 }
 
 /** Maximum rejections named in a group's reason. */

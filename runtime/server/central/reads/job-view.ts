@@ -1,6 +1,7 @@
 import { orderOfGroup } from '../../../../actors/job/order.ts'
 import { type JobContext, type JobOutcome, outcomeIn, plannedGroups } from '../../../../actors/job/context.ts'
 import {
+  alertAddress,
   groupAddress,
   jobAddress,
   policyRunAddress,
@@ -30,6 +31,7 @@ import { isWaitPaused } from '../../../core/leader/stalled-waits.ts'
 import { undoOf } from '../../../core/leader/prepare-undo.ts'
 import { type Cause, causeField } from '../../../core/contract/cause.ts'
 import { parseCause, parseRejections } from '../../../core/leader/parse-cause.ts'
+import { alertedFailure, alreadyFailingText } from '../../../core/leader/suspected-change.ts'
 import { revisionCause } from './rollout-view.ts'
 import { requestField } from './published-request.ts'
 import type { GroupRevision } from '../../../../actors/group/context.ts'
@@ -411,6 +413,7 @@ function jobNote(view: StateView, job: JobContext): string | undefined {
   const isUndo = job.finishedAtMs !== null && (job.kind === 'rollback' || job.immediate === 'undo')
   const notes = [
     replacedNote(view, job),
+    alreadyFailingNote(view, job),
     ...(isUndo ? [candidateNote(view, job), laggingNote(view, job)] : []),
   ]
   return notes.filter(note => note !== undefined).join('. ') || undefined
@@ -425,6 +428,20 @@ function replacedNote(view: StateView, { id, supersededBy, narrowedBy }: JobCont
     narrowedBy &&
     `job ${narrowedBy} replaced a value of this job, and this job delivers only its other changes`
   )
+}
+
+/** Names the first group that was failing before it rolled the job back. The rollback's alert outlasts the failure. */
+function alreadyFailingNote(view: StateView, { id, outcomes }: JobContext): string | undefined {
+  for (const { group, outcome } of outcomes) {
+    const revision = outcome === 'rolled-back' ? undoneRevision(view, id, group, outcome) : undefined
+    const context = revision === undefined ? undefined : groupNamed(view, group)
+    if (revision === undefined || context === undefined) continue
+    const alert = contextAt(view, alertAddress('failed-rollout', rolloutAddress(group, revision)))
+    const text =
+      alert?.evidence['alreadyFailing'] ?? alreadyFailingText(alertedFailure(view, context), revision)
+    if (typeof text === 'string') return text
+  }
+  return undefined
 }
 
 /** A rollback during a rollout stops the candidate, and leaves the committed change in place. */

@@ -56,7 +56,7 @@ export function createStateReads(sources: StateSources): StateReads {
     ...createJobReads(positioned, blobs, wallMs, sources.seals),
     jobSummary: (id, keep) => summaries.of(positioned.view, id, keep),
     ...createConfigReads(positioned, blobs, wallMs, sources),
-    ...createGroupReads(positioned, now),
+    ...createGroupReads(positioned, now, wallMs),
     ...createEffectiveReads(
       blobs,
       name => contextOf(groupRecord(positioned, name)),

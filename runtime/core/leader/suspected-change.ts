@@ -1,0 +1,101 @@
+// Finds the change to suspect when a group fails on committed values. Alerts and views share this answer.
+
+import { alertAddress, groupAddress, jobAddress } from '../../../actors/domain/addresses.ts'
+import type { Revision } from '../../../actors/domain/revision.ts'
+import type { GroupContext, GroupRevision } from '../../../actors/group/context.ts'
+import { REVISIONS_KEPT_MAX } from '../../../actors/group/revisions.ts'
+import { ageText } from '../../lib/text/age.ts'
+import { isoTime } from '../../lib/text/iso-time.ts'
+import { undoCommand } from '../contract/stop-command.ts'
+import { contextAt, contextOf, isInState } from '../kernel/actor-record.ts'
+import type { StateView } from '../kernel/kernel-state.ts'
+
+export interface SuspectedChange {
+  readonly job: string
+  readonly revision: Revision
+  readonly committedAt: string
+  /** The command that undoes the job. Absent for an undo, a group's first values and a job that is not retained. */
+  readonly undo?: string
+}
+
+/** The evidence of a `failing-group` alert. It has the suspected change, if one is known. */
+export interface GroupFailure extends Partial<SuspectedChange> {
+  readonly group: string
+  /** The revision on which most nodes began to fail. */
+  readonly onset: Revision
+  /** For example, `processes crash repeatedly on 3 of 4 nodes`. It never quotes a process. */
+  readonly symptom: string
+  /** The longest time between two crashes of one process. */
+  readonly crashIntervalMs: number
+}
+
+/** Returns the last job that changed the group's values, up to revision `upTo`. Skips restores and reissues. */
+export function lastChange(
+  view: StateView,
+  group: GroupContext,
+  upTo = Infinity,
+): SuspectedChange | undefined {
+  const committed = group.revisions.filter(one => one.outcome === 'committed' && one.revision <= upTo)
+  const last = committed.find((one, index) => one.digest !== committed[index + 1]?.digest)
+  if (last === undefined) return undefined
+  if (last.kind === 'restore') return lastChange(view, group, Math.min(last.restores ?? 0, last.revision - 1))
+  if (last.job === '') return undefined
+  const isFirst = last === committed.at(-1) && group.revisions.length < REVISIONS_KEPT_MAX
+  const canUndo = !isFirst && !isUndo(view, last) && view.get(jobAddress(last.job)) !== undefined
+  const undo = canUndo ? undoCommand(last) : undefined
+  return { job: last.job, revision: last.revision, committedAt: isoTime(last.atMs), ...(undo && { undo }) }
+}
+
+function isUndo(view: StateView, { kind, job }: GroupRevision): boolean {
+  const { undoes, immediate, broughtBack = [] } = contextAt(view, jobAddress(job)) ?? {}
+  return kind === 'rollback' || undoes !== undefined || immediate === 'undo' || broughtBack.length > 0
+}
+
+/** Whether the group has committed an undo of the change, or values from before it. */
+export function isReverted(
+  view: StateView,
+  { revisions }: GroupContext,
+  { job, revision }: Partial<SuspectedChange>,
+): boolean {
+  if (revision === undefined) return false
+  const committed = revisions.filter(({ outcome }) => outcome === 'committed')
+  const before = committed.find(one => one.revision < revision)
+  return committed.some(
+    one =>
+      one.revision > revision &&
+      (one.digest === before?.digest ||
+        (one.restores ?? Infinity) < revision ||
+        contextAt(view, jobAddress(one.job))?.undoes === job),
+  )
+}
+
+/** Returns the failure that the group's alert reports. An undo ends it at once, before the alert clears. */
+export function alertedFailure(view: StateView, group: GroupContext): GroupFailure | undefined {
+  const record = view.get(alertAddress('failing-group', groupAddress(group.name)))
+  if (record === undefined || !isInState(record, 'raised')) return undefined
+  const { evidence, raisedSeq, raisedAgain } = contextOf(record)
+  const isOfDeletedGroup = (raisedAgain?.seq ?? raisedSeq) < (group.createdSeq ?? 0)
+  const failure = evidence as unknown as GroupFailure
+  return isOfDeletedGroup || isReverted(view, group, failure) ? undefined : failure
+}
+
+export function suspectOf({ job, revision, committedAt, undo }: GroupFailure): SuspectedChange | undefined {
+  if (job === undefined || revision === undefined || committedAt === undefined) return undefined
+  return { job, revision, committedAt, ...(undo && { undo }) }
+}
+
+/** Appends the suspected job, its age and its undo command to the description of a problem. */
+export function withSuspect(problem: string, change: SuspectedChange | undefined, wallMs: number): string {
+  if (change === undefined) return problem
+  const { job, committedAt, undo } = change
+  const advice = undo === undefined ? '' : `. To undo it, run ${undo}`
+  return `${problem}. The last change before the failure was job ${job}, ${ageText(committedAt, wallMs)} ago${advice}`
+}
+
+/** Returns the explanation for a later revision that failed, or undefined if the failure did not precede it. */
+export function alreadyFailingText(failure: GroupFailure | undefined, later: Revision): string | undefined {
+  if (failure === undefined || failure.onset >= later) return undefined
+  const { group, job, undo } = failure
+  const since = job === undefined ? '' : `, after job ${job}`
+  return `${group} was already failing before this change${since}${undo === undefined ? '' : `: run ${undo}`}`
+}

@@ -1,0 +1,143 @@
+import test, { type ExecutionContext } from 'ava'
+import { groupAddress, jobAddress } from '../../../actors/domain/addresses.ts'
+import type { ProcessReport } from '../../../actors/domain/report.ts'
+import { prepareUndo } from '../../core/leader/prepare-undo.ts'
+import { groupNamed } from '../../core/leader/state-queries.ts'
+import { silentLogger } from '../../lib/ports/logger.ts'
+import { startAnalytics } from './analytics.test.kit.ts'
+import { openAnalytics } from './open-analytics.ts'
+import { groupView } from './reads/group-view.ts'
+import { jobView } from './reads/job-view.ts'
+
+const ALL = ['n1', 'n2', 'n3']
+
+/** Starts a group whose three nodes run one process each, and commits the job `bad` to it. */
+async function setup(t: ExecutionContext) {
+  const { core, sendHeartbeats, reads, started } = await startAnalytics()
+  t.teardown(() => core.stop())
+  const exits = new Map<string, number>()
+  const newest = () => groupNamed(core.leader.view, 'web')?.lastRevision ?? 0
+  const report = async (nodes = ALL, fields: Partial<ProcessReport> = {}) => {
+    await core.quiet()
+    const app = { process: 'app', instance: '1', revision: newest(), sinceMs: 0, state: 'running' } as const
+    for (const node of nodes) core.programs.set(node, [{ ...app, exits: exits.get(node) ?? 0, ...fields }])
+    await core.applied('web', app.revision, ...nodes)
+  }
+  const pass = (seconds: number) => sendHeartbeats(seconds / 10, ALL)
+  const crash = async (times: number, nodes = ALL, intervalS = 10) => {
+    for (let left = times; left > 0; left--) {
+      for (const node of nodes) exits.set(node, (exits.get(node) ?? 0) + 1)
+      await report(nodes)
+      await pass(intervalS)
+    }
+  }
+  const commit = async (key: string) => {
+    const job = await core.set({ [key]: 1 })
+    await report()
+    return job
+  }
+  const undo = async (undoes: string) => {
+    const request = { ...core.request('job.undo'), undoes }
+    await core.leader.submit(preparation => prepareUndo(preparation, request))
+    await report()
+    return request.id
+  }
+  const alert = (kind = 'failing-group') => reads.alerts({ limit: 9 }, { kind, state: 'raised' }).items[0]
+  const failure = () => {
+    const record = core.leader.view.get(groupAddress('web'))
+    return record && groupView(core.leader.view, record, { timeMs: 0, wallMs: core.clock.wallMs() }).failure
+  }
+  const restart = async () => {
+    await started.stop()
+    openAnalytics({ clock: core.clock, logger: silentLogger, analytics: {} }).start(core.leader, 0, [])
+  }
+  await report()
+  return { core, bad: await commit('bad'), report, pass, crash, commit, undo, alert, failure, restart }
+}
+
+for (const intervalS of [10, 120])
+  test(`a crash every ${intervalS} s raises one alert, which outlasts changes and a restart`, async t => {
+    const { bad, crash, commit, pass, alert, failure, restart } = await setup(t)
+    await crash(1, ALL, intervalS)
+    await commit('innocent')
+    await crash(2, ALL, intervalS)
+    const raised = alert()
+    t.regex(raised?.summary ?? '', RegExp(`3 of 3 nodes.* job ${bad}, \\w+ ago.* konor job undo ${bad}$`))
+    await restart()
+    await commit('later')
+    await pass(intervalS)
+    await crash(3, ALL, intervalS)
+    t.deepEqual(alert(), raised)
+    t.like(failure(), { job: bad, undo: `konor job undo ${bad}` })
+    await pass(5 * intervalS)
+    t.deepEqual([alert(), failure()], [undefined, undefined])
+    await restart()
+    await crash(1)
+    t.is(alert(), undefined, 'old crashes do not count again')
+  })
+
+test('only the undo of the suspected job ends a failure, and nothing advises undoing an undo', async t => {
+  const { bad, crash, commit, undo, pass, alert, failure } = await setup(t)
+  await crash(3)
+  await undo(await commit('innocent'))
+  t.is(failure()?.job, bad)
+  const job = await undo(bad)
+  t.is(failure(), undefined)
+  await pass(10)
+  t.is(alert(), undefined)
+  await crash(3)
+  t.like(failure(), { job, undo: undefined })
+  t.notRegex(alert()?.summary ?? 'undo', /undo/)
+})
+
+test('a change that fails on an unhealthy group names the earlier job', async t => {
+  const { core, bad, report, pass, alert } = await setup(t)
+  await report(ALL, { unhealthy: true })
+  const later = await core.set({ innocent: 1 })
+  await core.quiet()
+  await core.rejected('web', 3, ...ALL)
+  await report(ALL, { unhealthy: true })
+  await pass(30)
+  const note = `web was already failing before this change, after job ${bad}: run konor job undo ${bad}`
+  t.true(alert('failed-rollout')?.summary.endsWith(note))
+  const record = core.leader.view.get(jobAddress(later))
+  t.is(record && jobView(core.leader, record).note, note)
+  await core.liveness('offline', ...ALL)
+  await pass(20)
+  t.like(alert()?.evidence, { job: bad }, 'offline nodes have not recovered')
+})
+
+test('neither a restore nor an earlier crash changes the suspect', async t => {
+  const { core, crash, commit, report, failure } = await setup(t)
+  await crash(1, ALL, 300)
+  const job = await commit('worse')
+  await core.set({ rejected: 1 })
+  await report(['n1'])
+  await core.rejected('web', 4, ...ALL)
+  await report()
+  await crash(3)
+  t.like(failure(), { job, revision: 3 })
+})
+
+test('a minority, a slow start and two crashes are no failing group', async t => {
+  const { crash, report, pass, alert } = await setup(t)
+  await crash(5, ['n1'])
+  t.is(alert(), undefined)
+  await report(ALL, { unhealthy: true, revision: null })
+  await pass(50)
+  t.is(alert(), undefined)
+  await crash(2)
+  t.is(alert(), undefined)
+})
+
+test('crashes on a candidate do not count against the committed job', async t => {
+  const { core, crash, report, pass, alert } = await setup(t)
+  await crash(3, ['n2'])
+  await core.set({ fatal: 1 })
+  await crash(3, ['n1'], 0)
+  await core.rejected('web', 3, ...ALL)
+  await report()
+  await pass(10)
+  t.is(alert(), undefined)
+  t.notRegex(alert('failed-rollout')?.summary ?? 'already', /already/)
+})
