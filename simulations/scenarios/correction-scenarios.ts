@@ -40,6 +40,16 @@ export const CORRECTION_SCENARIOS: readonly Scenario[] = [
     lastsS: 30,
   },
   {
+    name: 'busy-key-arrives',
+    shows: 'a key that is written faster than it rolls out still reaches every node',
+    about:
+      'Alice writes one key seven times. After three replacements, her fourth value soaks and reaches prod. ' +
+      'Her later writes queue, and only the newest of them rolls out.',
+    topology: PIPELINE,
+    events: [2, 4, 6, 8, 10, 20, 30].map(atS => setKeys(atS, 'alice', 'limit')),
+    lastsS: 35,
+  },
+  {
     name: 'undo-is-immediate',
     shows: 'an undo passes order, soak, waves and a freeze',
     about:

@@ -14,6 +14,7 @@ import { CONNECTIONS_MAX as LINKS_MAX } from '../../runtime/server/central/link-
 import { TOKEN_EXPIRES_MS } from '../../runtime/server/central/writes/token-writes.ts'
 import * as rest from '../../runtime/core/contract/rest-terms.ts'
 import { SET_GROUPS_MAX } from '../../runtime/core/leader/job-limits.ts'
+import { REPLACEMENTS_MAX } from '../../runtime/core/leader/busy-keys.ts'
 import { JOBS_OPEN_MAX } from '../../runtime/core/leader/commands/declare.ts'
 import { OFFER_BYTES_MAX, OFFER_FILES_MAX } from '../../runtime/platform/offers/kind.ts'
 import { PLAN_TIMEOUT_MS } from '../../runtime/network/links/runner-protocol.ts'
@@ -41,6 +42,7 @@ const ROWS: Readonly<Record<string, string>> = {
   'Total size of the manifests in one job': mebibytes(manifest.MANIFEST_BYTES_MAX),
   'Documents per job': count(manifest.DOCUMENTS_MAX),
   'Unfinished jobs': count(JOBS_OPEN_MAX),
+  'Replacements of one rollout in a row': count(REPLACEMENTS_MAX),
   'Agent connections per central': count(LINKS_MAX),
   'Groups per node': count(GROUPS_MAX),
   'Uses of one join token': count(TOKEN_USES_MAX),

@@ -25,7 +25,7 @@ import { isWaitPaused } from './stalled-waits.ts'
 import { freezeOf } from './state-queries.ts'
 
 /** Maximum number of replacements in a row before further writes by the same callers queue. */
-const REPLACEMENTS_MAX = 3
+export const REPLACEMENTS_MAX = 3
 /** Maximum number of callers that a streak records. The most recent are retained. */
 const CALLERS_KEPT_MAX = 64
 
