@@ -21,7 +21,7 @@ export function newRoster(startedSeq: number): Roster {
   return { startedSeq, waveSeq: startedSeq, passed: [], places: [], losses, hasLost: false, hasBaked: false }
 }
 
-/** Ends the bake of the current members. The next wave selects nodes for the places that nobody waits for. */
+/** Ends the bake of the current members. The next wave selects nodes for the vacant and the baked places. */
 export function withWavePassed({ roster, cohort, counts }: TrackedRollout): Roster {
   // A wave of an empty group proves nothing. Its places keep their refills for the nodes that may still join.
   if (counts.nodes === 0) return roster

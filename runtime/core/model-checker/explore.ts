@@ -165,7 +165,7 @@ export interface ModelMove {
 export const VERDICTS: readonly ChecksVerdict[] = ['passed', 'failed', 'inconclusive', 'unknown']
 const CONTROLS = { PAUSE: 'pauses', RESUME: 'resumes', PROMOTE: 'promotes' } as const
 const WAIT_MS = 60_000
-/** Users pause and refill a wave with lost nodes only in groups up to this size. Larger ones would triple the search. */
+/** Users pause and refill a wave with lost nodes only in groups up to this size. More would triple the search. */
 const REFILL_NODES_MAX = 2
 
 /** Returns all enabled moves in a state. Abort is checked separately, because it must work in every state. */
