@@ -41,7 +41,7 @@ test("an undo of a selector does not commit another job's layers", async t => {
   const fields = 'policy: eventual, nodes: { zone: a }'
   const job = await pipeline.core.apply(manifests(BAD, dev(fields)))
   await pipeline.accept('dev')
-  await pipeline.core.apply(manifests(dev(fields, '/dev, /base')))
+  await pipeline.core.apply(manifests(dev(fields, '/base')))
   await pipeline.undo(job)
   t.deepEqual(pipeline.core.group('dev').committed?.sets, ['/base', '/dev'])
   t.like(await pipeline.committed('dev'), { name: 'dev' })
