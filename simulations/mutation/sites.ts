@@ -4,7 +4,8 @@ import { SourceMap, type SourceMapPayload } from 'node:module'
 import { isTestOnly } from '../tidy/layers.ts'
 import { type Mutation, mutationsOf, NOTHING } from './operators.ts'
 
-const PLANNER = 'runtime/core/planner'
+/** These have no statechart. Their `after` and `on` are ordinary fields. */
+const PLAIN_FOLDERS = ['runtime/core/planner', 'runtime/core/leader', 'agent/groups']
 
 /** The code that decides rollouts. */
 export const FOLDERS: readonly string[] = [
@@ -13,7 +14,7 @@ export const FOLDERS: readonly string[] = [
   'actors/rollout',
   'actors/wait',
   'policies',
-  PLANNER,
+  ...PLAIN_FOLDERS,
 ]
 
 /** These files only describe the vocabulary, or help to write and validate custom statecharts. */
@@ -44,8 +45,7 @@ export function allSites(): MutationSite[] {
       .map(name => `${folder}/${name.replace(/\.js$/, '.ts')}`)
       .filter(file => !isTestOnly(file) && !AUTHORING_FILES.has(file))
       .flatMap(file => sitesOf(file, compiledText(file)))
-      // The planner has no statechart. Its `after` is the order of groups.
-      .filter(({ operator }) => folder !== PLANNER || operator !== 'drop-transition'),
+      .filter(({ operator }) => !PLAIN_FOLDERS.includes(folder) || operator !== 'drop-transition'),
   )
 }
 
