@@ -26,7 +26,7 @@ export function declareRehearse(program: CliCommand): void {
     .option('--faults <profile>', 'none, light, heavy or swarm (default light, or none with --inject)')
     .option(
       '--inject <fault>',
-      'inject a fault into every run, as KIND=NODE,at=DURATION,for=DURATION (repeatable). KIND is agent-restart, process-crash, node-lost, partition, central-crash, crash-loop, restart-loop or unhealthy. Omit =NODE for central-crash. The last three affect every node without it',
+      'inject a fault into every run, as KIND=NODE,at=DURATION,for=DURATION (repeatable). KIND is agent-restart, process-crash, node-lost, partition, central-crash, crash-loop, restart-loop or unhealthy. Omit =NODE for central-crash. Without it, node-lost, partition and the last three affect every node that loads the change',
       repeated,
     )
     .option('--strike <fault>', 'deprecated: use --inject', repeated)

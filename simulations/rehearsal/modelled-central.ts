@@ -178,7 +178,7 @@ export class ModelledCentral {
     this.#links.delete(node.name)
     this.#feed.remove(link)
     this.#liveness.down(node.name, link.lastSeenAtMs)
-    node.linkDown()
+    node.linkDown(this.#time.nowMs() - link.lastSeenAtMs)
   }
 
   /** Sends the status of all the node's groups in one message, after any of them changes. */

@@ -5,6 +5,7 @@ import { CENTRAL_BACKOFF } from '../../agent/central-link/central-link.ts'
 import { REPORT_DETAILS_MS, REPORT_TRANSIENT_MS } from '../../agent/central-link/reporter.ts'
 import { GroupRuntime } from '../../agent/groups/group-runtime.ts'
 import type { GroupAction } from '../../agent/groups/group-input.ts'
+import { leaseMsOf } from '../../agent/groups/group-state.ts'
 import { reportOfGroup, type UpdateKind, updateKindOf } from '../../agent/groups/group-views.ts'
 import { emptyRecord, type GroupRecord } from '../../agent/store/group-record.ts'
 import type { NodeShape } from '../../runtime/core/rehearsals/rehearsal-spec.ts'
@@ -121,10 +122,17 @@ export class ModelledNode {
     for (const cell of this.#cells.values()) cell.dispatch({ type: 'LINK_UP' })
   }
 
-  linkDown(): void {
+  /** Renews the leases of candidates, as an answered gossip probe does. */
+  peerReached(): void {
+    for (const cell of this.#cells.values())
+      if (leaseMsOf(cell.state) !== undefined) cell.dispatch({ type: 'PEER_REACHED' })
+  }
+
+  /** @param isolatedMs how long the node has already been cut off. */
+  linkDown(isolatedMs = 0): void {
     const wasLinked = [...this.#cells.values()].some(({ state }) => state.linked)
     if (wasLinked) this.#unlinkedSinceMs = this.#options.world.nowMs
-    for (const cell of this.#cells.values()) cell.dispatch({ type: 'LINK_DOWN' })
+    for (const cell of this.#cells.values()) cell.dispatch({ type: 'LINK_DOWN', isolatedMs })
   }
 
   desired(desire: DesiredState): void {

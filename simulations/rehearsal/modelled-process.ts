@@ -6,7 +6,7 @@ import { SETTLE_MS } from '../../agent/sdk/connect.ts'
 import { RECONNECTS } from '../../agent/sdk/group-feed.ts'
 import type { Snapshot } from '../../agent/sdk/snapshot.ts'
 import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
-import { type InjectedFault, isLoop } from '../../runtime/core/rehearsals/rehearsal-spec.ts'
+import { harmsHost, type InjectedFault, isLoop } from '../../runtime/core/rehearsals/rehearsal-spec.ts'
 import type { World } from '../world/world.ts'
 import { type Backoff, backoffMs } from '../../runtime/lib/io/backoff.ts'
 
@@ -22,6 +22,8 @@ export interface ProcessModel {
   readonly slowP99Ms: number
   /** The injected faults that apply to the process's node. */
   readonly injected: readonly InjectedFault[]
+  /** Called when the change takes the process's node down. */
+  readonly onHostHarmed: (fault: InjectedFault) => void
 }
 
 export interface ProcessOptions {
@@ -83,6 +85,7 @@ export class ModelledProcess {
     })
     core.onChange(({ next }) => {
       this.#loop(lifetime, next)
+      this.#harmHost(lifetime, next)
       this.#scheduleHealth(lifetime, next)
       return this.#apply(next)
     })
@@ -122,6 +125,16 @@ export class ModelledProcess {
       this.#end(isCrash ? 'DISCONNECTED' : 'BYE')
       world.after(loop.forMs, () => this.start())
     })
+  }
+
+  /** Takes the node down some time after the change, unless a rollback comes first. */
+  #harmHost(lifetime: Lifetime, { digest }: Pick<Snapshot, 'digest'>): void {
+    const { world, model, known } = this.#options
+    if (digest === known) return
+    for (const fault of model.injected.filter(harmsHost))
+      world.after(fault.atMs, () => {
+        if (this.#lifetime === lifetime && lifetime.core.snapshot.digest === digest) model.onHostHarmed(fault)
+      })
   }
 
   /** Ends the `unhealthy` faults of the previous revision, and schedules them if this revision is the change. */
@@ -189,6 +202,8 @@ export class ModelledProcess {
     core.handleHello(this.#snapshotOf(active), cell.pendingAckOf(registration).owesAck, isNew)
     if (!isNew) return
     this.#loop(lifetime, active)
+    // The agent records a new instance on disk before it serves the candidate.
+    void Promise.resolve(cell.whenRecorded()).then(() => this.#harmHost(lifetime, active))
     this.#scheduleHealth(lifetime, active)
     if (this.#rejects(active.digest)) core.refuse(REJECTION_REASON)
   }

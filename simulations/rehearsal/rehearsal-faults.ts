@@ -58,14 +58,10 @@ export function drawRehearsalFaults(
  * Converts a user's injected fault to rehearsal faults. A fault that the change causes yields none, because the
  * modelled processes implement it.
  */
-export function rehearsalFaultsOf({
-  kind,
-  node = '',
-  atMs,
-  forMs,
-}: InjectedFault): readonly RehearsalFault[] {
+export function rehearsalFaultsOf({ kind, node, atMs, forMs }: InjectedFault): readonly RehearsalFault[] {
   if (kind === 'crash-loop' || kind === 'restart-loop' || kind === 'unhealthy') return []
   if (kind === 'central-crash') return [{ kind, atMs, forMs }]
+  if (node === undefined) return []
   return [kind === 'partition' ? { kind, atMs, forMs, nodes: [node] } : { kind, atMs, forMs, node }]
 }
 

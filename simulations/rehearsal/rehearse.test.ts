@@ -330,3 +330,53 @@ test("a custom policy's wave omits the total if it exceeds it", t => {
   t.is(traceLine('rollout.wave', { group: 'web', wave: 2, of: 1 }), 'starts wave 2 in web')
   t.is(traceLine('rollout.wave', { group: 'web', wave: 2, of: 2 }), 'starts wave 2 of 2 in web')
 })
+
+for (const uses of ['gradual', 'canary'])
+  for (const [kind, atMs] of [
+    ['node-lost', 0],
+    ['partition', 5_000],
+  ] as const)
+    test(`a change that causes ${kind} reaches one node under ${uses}, and the report names it`, async t => {
+      const options = { bake: '30s', progressTimeout: '2m' }
+      const strikes = [{ kind, atMs, forMs: 3_600_000 }]
+      const [outcome] = await play({ uses, options, offline: ['n9'] }, { strikes })
+      t.like(outcome, { end: 'paused', blastRadius: 1 / 9, faults: 1 })
+      t.regex(outcome?.because ?? '', /^n[1-8] was lost after the change was offered$/)
+    })
+
+test('a change that reboots its host after each load rolls back, and one reboot does not stop a change', async t => {
+  const policy = { uses: 'gradual', options: { waves: [{ where: { zone: 'a' } }, '100%'], bake: '1m' } }
+  const reboot = { kind: 'node-lost', atMs: 0, forMs: 30_000 } as const
+  const [always] = await play(policy, { strikes: [reboot] })
+  t.like(always, { end: 'rolled-back', blastRadius: 1 / 9 })
+  const [once] = await play(policy, { strikes: [{ ...reboot, atMs: 3_000, node: 'n1' }] })
+  t.like(once, { end: 'committed', faults: 1 })
+})
+
+test('a rollout that paused for a lost node commits when the node returns', async t => {
+  const options = { waves: [{ where: { zone: 'a' } }, '100%'], bake: '10s', progressTimeout: '1m' }
+  const [outcome] = await play(
+    { uses: 'gradual', options },
+    { strikes: [injectedFault('node-lost', 'n1', 3_000, 180_000)] },
+  )
+  t.like(outcome, { end: 'committed', blastRadius: 0 })
+  t.regex(String(outcome?.story), /pauses web.*resumes web/)
+})
+
+const LARGE_FLEET = { uses: 'gradual', options: { bake: '30s' }, nodes: 1_000 }
+/** Returns the `turn`th hundredth of the large fleet. */
+const hundredth = (turn: number): string[] =>
+  Array.from({ length: 10 }, (_, index) => `n${index * 100 + turn + 1}`)
+
+test('a change commits on 1,000 nodes of which the same 1% are always unreachable', async t => {
+  const [outcome] = await play({ ...LARGE_FLEET, offline: hundredth(0) })
+  t.like(outcome, { end: 'committed' })
+})
+
+test('a change commits on 1,000 nodes of which another 1% are unreachable each minute', async t => {
+  const strikes = Array.from({ length: 60 }, (_, turn) =>
+    hundredth(turn).map(node => injectedFault('node-lost', node, turn * 60_000, 60_000)),
+  ).flat()
+  const [outcome] = await play(LARGE_FLEET, { strikes })
+  t.like(outcome, { end: 'committed' })
+})

@@ -20,7 +20,7 @@ import {
   rehearsalFaultsOf,
 } from './rehearsal-faults.ts'
 import { ModelledNode } from './modelled-node.ts'
-import { describeLaggingNodes, RolloutWatch } from './rollout-watch.ts'
+import { RolloutWatch } from './rollout-watch.ts'
 import { durationMs } from '../../actors/domain/duration.ts'
 
 const JOB = 'rehearsed'
@@ -41,11 +41,13 @@ export async function rehearse(
   spec: RehearsalSpec,
   seed: number,
 ): Promise<RehearsalOutcome> {
-  return new Rehearsal(base, spec, seed).run()
+  const disk = await ForkedDisk.at(base.journal, base.state.position.seq)
+  return new Rehearsal(base, disk, spec, seed).run()
 }
 
 class Rehearsal {
   readonly #base: BaseCluster
+  readonly #disk: ForkedDisk
   readonly #spec: RehearsalSpec
   readonly #seed: number
   readonly #world: World
@@ -53,6 +55,8 @@ class Rehearsal {
   readonly #nodes: readonly ModelledNode[]
   /** Number of active partitions and power losses per node. */
   readonly #outageCounts = new Map<string, number>()
+  /** When the last outage of each node ends. */
+  readonly #returnsAtMs = new Map<string, number>()
   /** Nodes whose agent died while central still considers their link open. */
   readonly #halfOpenLinks = new Set<string>()
   readonly #absent: ReadonlySet<string>
@@ -62,8 +66,9 @@ class Rehearsal {
   #central: ModelledCentral | undefined
   #appliedAtMs = 0
 
-  constructor(base: BaseCluster, spec: RehearsalSpec, seed: number) {
+  constructor(base: BaseCluster, disk: ForkedDisk, spec: RehearsalSpec, seed: number) {
     this.#base = base
+    this.#disk = disk
     this.#spec = spec
     this.#seed = seed
     this.#world = new World(`rehearsal ${seed}`)
@@ -84,6 +89,9 @@ class Rehearsal {
           model: {
             ...spec,
             injected: (spec.strikes ?? []).filter(({ node = shape.name }) => node === shape.name),
+            onHostHarmed: fault => {
+              for (const one of rehearsalFaultsOf({ ...fault, node: shape.name })) this.#inject(one)
+            },
           },
           onReport: node => this.#central?.report(node),
           onActivated: (node, group, revision) => this.#activated(node.name, group, revision),
@@ -92,9 +100,7 @@ class Rehearsal {
   }
 
   async run(): Promise<RehearsalOutcome> {
-    const { seq } = this.#base.state.position
-    const disk = await ForkedDisk.at(this.#base.journal, seq)
-    await this.#during(this.#startCentral(disk))
+    await this.#during(this.#startCentral())
     for (const node of this.#nodes) {
       if (this.#absent.has(node.name)) continue
       node.startAgent()
@@ -110,8 +116,15 @@ class Rehearsal {
     ]
     const refusal = await this.#apply()
     if (refusal !== undefined) return this.#outcome('failed', refusal, null, 0)
-    for (const fault of planned) this.#world.after(fault.atMs, () => this.#inject(fault, disk))
-    await this.#world.run(this.#spec.horizonMs + soaksMs(this.#spec), () => this.#watch.verdict !== undefined)
+    for (const fault of planned) this.#world.after(fault.atMs, () => this.#inject(fault))
+    const limitMs = this.#spec.horizonMs + soaksMs(this.#spec)
+    // A paused rollout continues without a person when its lost nodes return.
+    const returns = (node: string): boolean =>
+      (this.#returnsAtMs.get(node) ?? Infinity) < this.#appliedAtMs + limitMs
+    await this.#world.run(
+      limitMs,
+      () => this.#watch.verdict !== undefined && !this.#watch.awaited.some(returns),
+    )
     const endMs = this.#world.nowMs - this.#appliedAtMs
     await this.#awaitSettled()
     const { verdict } = this.#watch
@@ -134,14 +147,14 @@ class Rehearsal {
     return this.#during(answer ?? Promise.resolve('central is not the leader'))
   }
 
-  async #startCentral(disk: ForkedDisk): Promise<void> {
+  async #startCentral(): Promise<void> {
     const program = new Program(this.#machine, 'central', ++this.#runs)
     const { gossip = 'lan', nodes, clusterNodes = nodes.length } = this.#base.topology
     const central = new ModelledCentral({
       program,
       gossip: { config: PRESETS[gossip], members: clusterNodes + 1 },
-      kernel: await kernelOf(this.#base, disk),
-      journal: slowJournal(disk, program),
+      kernel: await kernelOf(this.#base, this.#disk),
+      journal: slowJournal(this.#disk, program),
       isFirst: this.#runs === 1,
       reportSeqs: this.#reportSeqs,
       onFolded: folded => this.#folded(folded, central),
@@ -202,13 +215,17 @@ class Rehearsal {
     return this.#base.topology.nodes.filter(({ groups }) => groups[group] !== undefined).length
   }
 
-  #inject(fault: RehearsalFault, disk: ForkedDisk): void {
+  #inject(fault: RehearsalFault): void {
     const { kind, forMs } = fault
     this.#world.record('fault', describeRehearsalFault(fault))
-    if (kind === 'central-crash') return this.#crashCentral(forMs, disk)
+    if (kind === 'central-crash') return this.#crashCentral(forMs)
     const names = new Set(kind === 'partition' ? fault.nodes : [fault.node])
     for (const node of this.#nodes) {
       if (!names.has(node.name)) continue
+      this.#returnsAtMs.set(
+        node.name,
+        Math.max(this.#returnsAtMs.get(node.name) ?? 0, this.#world.nowMs + forMs),
+      )
       if (kind === 'partition' || kind === 'node-lost') this.#cutOff(node, forMs, kind === 'node-lost')
       else if (kind === 'agent-restart') this.#restart(node, forMs)
       else if (kind === 'process-crash') {
@@ -257,20 +274,30 @@ class Rehearsal {
     })
   }
 
-  #crashCentral(forMs: number, disk: ForkedDisk): void {
+  #crashCentral(forMs: number): void {
     const crashed = this.#central
     if (crashed === undefined) return
     this.#central = undefined
     crashed.program.kill('crash')
     for (const node of this.#nodes) node.linkDown()
+    this.#probePeers()
     this.#world.after(forMs, () => {
-      void this.#startCentral(disk).then(() => {
+      void this.#startCentral().then(() => {
         for (const node of this.#nodes.filter(({ name }) => !this.#absent.has(name))) {
           this.#updateGossip(node)
           this.#connect(node)
         }
       })
     })
+  }
+
+  /** While central is down, nodes that reach each other keep their candidates. */
+  #probePeers(): void {
+    if (this.#central !== undefined) return
+    const { nodes, clusterNodes = nodes.length } = this.#base.topology
+    const peers = this.#nodes.filter(node => node.isUp && this.#isReachable(node))
+    if (peers.length > 1 || clusterNodes > nodes.length) for (const node of peers) node.peerReached()
+    this.#world.after(POLL_MS, () => this.#probePeers())
   }
 
   #connect(node: ModelledNode): void {
@@ -310,7 +337,7 @@ class Rehearsal {
     const { view } = this.#central?.leader ?? {}
     if (view === undefined) return 'central is unreachable'
     const waiting = this.#base.topology.groups.flatMap(
-      ({ name }) => describeLaggingNodes(view, name, undefined) ?? [],
+      ({ name }) => this.#watch.describeWait(view, name) ?? [],
     )
     return waiting[0] ?? null
   }
@@ -371,6 +398,7 @@ const LINES: Readonly<Record<string, (data: Data) => string>> = {
     `pauses before ${text(group)}, because no upstream process runs the change`,
   'rollout.stopped': ({ group, reason }) => `stops the change before ${text(group)}: ${text(reason)}`,
   'rollout.paused': ({ group, reason }) => `pauses ${text(group)}: ${text(reason)}`,
+  'rollout.resumed': ({ group }) => `resumes ${text(group)}`,
   'rollout.undone': ({ group, revision, reason }) =>
     `rolls back revision ${text(revision)} of ${text(group)}: ${text(reason)}`,
   'group.committed': ({ group, revision }) => `commits revision ${text(revision)} of ${text(group)}`,

@@ -1,6 +1,7 @@
+import { awaitedNodes } from '../../actors/rollout/judge-losses.ts'
 import type { FoldedRecord } from '../../runtime/core/leader/leader.ts'
 import { groupNamed } from '../../runtime/core/leader/state-queries.ts'
-import { contextOf } from '../../runtime/core/kernel/actor-record.ts'
+import { contextOf, liveContexts } from '../../runtime/core/kernel/actor-record.ts'
 import type { StateView } from '../../runtime/core/kernel/kernel-state.ts'
 import type { RehearsalEnd, Rejection } from '../../runtime/core/rehearsals/rehearsal-outcome.ts'
 import { namesOf } from './rehearsal-faults.ts'
@@ -37,6 +38,10 @@ export class RolloutWatch {
   readonly #paused = new Set<string>()
   /** Why a waiting group never received the change. The job's own reason names a node, so it differs between runs. */
   #stop: Pick<Verdict, 'reason' | 'because'> | undefined
+  /** The lost nodes that each group's rollout waits for. A rollback erases them from the state. */
+  readonly #lost = new Map<string, readonly string[]>()
+  /** The group whose pause is the verdict. */
+  #pausedGroup: string | undefined
   #verdict: Verdict | undefined
   #committedAtMs: number | null = null
 
@@ -53,6 +58,18 @@ export class RolloutWatch {
   /** The current verdict. A commit may still be rolled back. */
   get verdict(): Verdict | undefined {
     return this.#verdict
+  }
+
+  /** The nodes whose return would end the pause that is the verdict. */
+  get awaited(): readonly string[] {
+    return this.#lost.get(this.#pausedGroup ?? '') ?? []
+  }
+
+  /** Describes the nodes that a group's rollout waits for. */
+  describeWait(view: StateView, group: string, revision?: number): string | null {
+    const lost = this.#lost.get(group)
+    if (lost === undefined) return describeLaggingNodes(view, group, revision)
+    return `${namesOf(lost)} ${lost.length === 1 ? 'was' : 'were'} lost after the change was offered`
   }
 
   get committedAtMs(): number | null {
@@ -74,6 +91,8 @@ export class RolloutWatch {
     for (const { type, data } of outputs) {
       const { group, revision } = data as { group?: string; revision?: number }
       const key = `${group} ${revision}`
+      if (group === this.#pausedGroup && (type === 'rollout.resumed' || type === 'rollout.undone'))
+        this.#verdict = this.#pausedGroup = undefined
       if (type === 'subscription.rejected') this.#refused(key, data)
       if (type === 'subscription.rejected' && group !== undefined && revision !== undefined)
         this.#rejected(group, revision, text(data['node']))
@@ -83,7 +102,8 @@ export class RolloutWatch {
       }
       if (type === 'rollout.paused' && group !== undefined) {
         this.#paused.add(`${group} ${groupNamed(view, group)?.candidate?.revision}`)
-        this.#end('paused', data['reason'], describeLaggingNodes(view, group, undefined), nowMs)
+        if (this.#verdict === undefined) this.#pausedGroup = group
+        this.#end('paused', data['reason'], this.describeWait(view, group), nowMs)
       }
       if (type === 'rollout.stalled' && data['job'] === this.#job)
         this.#end('paused', `${text(group)} waits, because no upstream process runs the change`, null, nowMs)
@@ -95,6 +115,9 @@ export class RolloutWatch {
       if (type === 'group.committed') this.#paused.delete(key)
       if (type === 'job.ended' && data['job'] === this.#job) this.#ended(data, nowMs)
     }
+    this.#lost.clear()
+    for (const rollout of liveContexts(view.list('rollout')))
+      if (rollout.roster?.losses.status === 'lost') this.#lost.set(rollout.group, awaitedNodes(rollout))
   }
 
   /** Largest share of a group's nodes that ran a candidate that was rolled back or is paused. */
@@ -144,7 +167,7 @@ export class RolloutWatch {
 
   #causeOf(view: StateView, group: string, revision: number): string | null {
     const rejections = this.#rejections.get(`${group} ${revision}`)
-    return rejections === undefined ? describeLaggingNodes(view, group, revision) : rejections.join('; ')
+    return rejections === undefined ? this.describeWait(view, group, revision) : rejections.join('; ')
   }
 
   /**
@@ -162,11 +185,7 @@ export class RolloutWatch {
  * Describes the nodes that a rollout waits for. In order of priority: offline nodes, nodes whose process restarted or
  * is missing, and slow nodes.
  */
-export function describeLaggingNodes(
-  view: StateView,
-  group: string,
-  revision: number | undefined,
-): string | null {
+function describeLaggingNodes(view: StateView, group: string, revision: number | undefined): string | null {
   const subscriptions = view.listBelow(`sub/${group}/`).map(record => contextOf(record))
   const wanted = revision ?? Math.max(0, ...subscriptions.map(({ progress }) => progress?.revision ?? 0))
   const behind = subscriptions.filter(

@@ -1,6 +1,7 @@
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import {
   type FaultProfile,
+  harmsHost,
   isCausedByChange,
   isLoop,
   type NodeShape,
@@ -43,7 +44,8 @@ function problemOf(fault: InjectedFault, { nodes }: RehearsalTopology): string |
   const { kind, node, atMs, forMs } = fault
   const hasProcess = ({ groups, liveness }: NodeShape): boolean =>
     liveness === 'alive' && Object.values(groups).some(count => count > 0)
-  if (isLoop(fault) && atMs + forMs < LOOP_MS_MIN) return '`at` and `for` of a loop must add up to 1s or more'
+  if ((isLoop(fault) || harmsHost(fault)) && atMs + forMs < LOOP_MS_MIN)
+    return '`at` and `for` of a loop must add up to 1s or more'
   if (isCausedByChange(fault) && node === undefined)
     return nodes.some(hasProcess) ? undefined : 'no node reports a process'
   if (kind === 'central-crash') return node === undefined ? undefined : 'central-crash does not accept a node'

@@ -22,7 +22,7 @@ export type FaultProfile = (typeof FAULT_PROFILES)[number]
 
 /**
  * `central-crash` accepts no node. A fault that the change causes affects every node, unless it names one. The other
- * kinds affect one node.
+ * kinds affect one node. Without a node, `node-lost` and `partition` are faults that the change causes.
  */
 export const INJECTED_FAULT_KINDS = [
   'agent-restart',
@@ -56,9 +56,14 @@ export function isLoop(fault: InjectedFault): fault is LoopFault {
   return fault.kind === 'crash-loop' || fault.kind === 'restart-loop'
 }
 
-/** Whether the fault starts `atMs` after a process loads the change, and ends with a rollback. */
+/** Whether the fault takes down each node that loads the change. It does so if it names no node. */
+export function harmsHost({ kind, node }: InjectedFault): boolean {
+  return node === undefined && (kind === 'node-lost' || kind === 'partition')
+}
+
+/** Whether the fault starts `atMs` after a process loads the change, unless a rollback comes first. */
 export function isCausedByChange(fault: InjectedFault): boolean {
-  return isLoop(fault) || fault.kind === 'unhealthy'
+  return isLoop(fault) || fault.kind === 'unhealthy' || harmsHost(fault)
 }
 
 export interface PolicyShape {

@@ -50,7 +50,7 @@ test('an injected fault replaces the random faults, and an invalid one is reject
     'flood=n2,at=0s,for=1s': /expected agent-restart, .*got "flood"/,
     'node-lost=n2,at=soon,for=1s': /expected a duration .*got "soon"/,
     'node-lost=n7,at=0s,for=1s': /has a node n7/,
-    'node-lost,at=0s,for=1s': /specify the node/,
+    'agent-restart,at=0s,for=1s': /specify the node/,
     'central-crash=n1,at=0s,for=1s': /does not accept a node/,
   }
   for (const [fault, pattern] of Object.entries(refusals)) {
