@@ -22,6 +22,7 @@ import {
   liveContexts,
 } from '../../runtime/core/kernel/actor-record.ts'
 import type { StateView } from '../../runtime/core/kernel/kernel-state.ts'
+import type { Facts } from '../../policies/vocabulary/context.ts'
 import { nodesIn } from './policy-terms.ts'
 import { violatedRules, hasSameItems, type Rules } from './rules.ts'
 
@@ -32,7 +33,7 @@ const PROMOTABLE = ['baking', 'watching', 'rebaking', 'asking', 'closed', 'undec
  * Guarantee 21, between any two records: each actor has the fields that the comment of its context lists for its
  * state, and what it knows of other actors is current. A lost message thus fails a run before it misleads a decision.
  */
-export function impossibleStates(view: StateView): string[] {
+export function impossibleStates(view: StateView, customGroups: readonly string[] = []): string[] {
   const check = <Kind extends string>(
     kind: Kind,
     rulesOf: (view: StateView, record: ActorRecord<Kind>) => Rules,
@@ -45,7 +46,10 @@ export function impossibleStates(view: StateView): string[] {
     ...check('group', groupCountRules),
     ...check('rollout', rolloutRules),
     ...check('policy-run', policyRules),
-    ...check('policy-run', controlRules),
+    // A custom statechart need not handle every control.
+    ...check('policy-run', (_, record) =>
+      customGroups.includes(contextOf(record).group) ? {} : controlRules(view, record),
+    ),
     ...check('wait', waitRules),
     ...check('job', jobRules),
     ...check('job', jobLockRules),
@@ -176,18 +180,22 @@ function policyRules(view: StateView, record: ActorRecord<'policy-run'>): Rules 
     offeredPrograms,
     pauseReason,
     heard = 0,
+    gate,
     options,
   } = contextOf(record)
   const rollout = liveContextAt(view, rolloutAddress(group, revision))
   if (rollout === undefined) return { 'ends with its rollout': false }
   const { cohort } = rollout
   const isSelecting = typeof cohort?.askedSeq === 'number'
+  // A policy that waits for lost nodes sets aside the counts on which it would advance.
+  const deferred = gate?.facts as Facts | undefined
+  const known = deferred ? [deferred.counts, deferred.programs] : [counts, programs]
   const wave = cohort?.members ? cohort : rollout
   return {
     'is paused together with its rollout':
       isInState(record, 'paused') === rollout.paused && (pauseReason ?? null) === rollout.reason,
     'knows the progress of all nodes':
-      isSelecting || isDeepStrictEqual([counts, programs], [rollout.counts, rollout.programs]),
+      isSelecting || isDeepStrictEqual(known, [rollout.counts, rollout.programs]),
     'has restarted its silence timeout for each node that made progress':
       !isInState(record, 'listening') ||
       heard >= counts.staged + counts.activated + counts.applied + counts.rejected,
@@ -198,7 +206,10 @@ function policyRules(view: StateView, record: ActorRecord<'policy-run'>): Rules 
     'knows the progress of its wave':
       isSelecting ||
       offered === undefined ||
-      isDeepStrictEqual([offered, offeredPrograms], [{ ...wave.counts }, { ...wave.programs }]),
+      isDeepStrictEqual(
+        deferred ? [deferred.offered?.counts, deferred.offered?.programs] : [offered, offeredPrograms],
+        [{ ...wave.counts }, { ...wave.programs }],
+      ),
   }
 }
 

@@ -66,13 +66,15 @@ function progressRules(
   const { wave, waitsFor = '', phase, needsPerson = false, until, counts } = rollout
   const isPaused = isPausedAfter(step, seq)
   const [, done, required] = (/on (\S+) of (\S+) required/.exec(waitsFor) ?? []).map(Number)
+  const lost = rollout.waitCause?.code === 'blocked' ? rollout.waitCause.lost : undefined
   const isWaitingForNodes = ['staging', 'applying', 'listening'].includes(phase) && wave?.nodes !== 0
   return {
     'shows the reason of its pause':
       !isPaused || reason === step.pauses.findLast(one => one.seq <= seq)?.data['reason'],
     'needs a person while it is paused': !isPaused || needsPerson,
-    'needs a person only if its policy asks for one':
-      !needsPerson || isPaused || needsPromotion(step) || 'checks' in step.policy.with,
+    'names only nodes as lost that went away': (lost ?? []).every(node => history.hasDeparted(node, seq)),
+    'needs a person only for lost nodes, or if its policy asks for one':
+      !needsPerson || lost !== undefined || isPaused || needsPromotion(step) || 'checks' in step.policy.with,
     'has a deadline while it waits for nodes': !isWaitingForNodes || until !== undefined,
     'explains what it waits for':
       waitsFor !== '' ||

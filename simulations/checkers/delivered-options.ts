@@ -58,6 +58,8 @@ function wrongSelections(history: RolloutHistory, { inputs, record, atMs }: Read
     const [, group, revision, asked] = /^rollout\/(.+)\/(\d+)#cohort\.(\d+)$/.exec(String(body['key'])) ?? []
     const step = history.stepAt(group ?? '', record.seq - 1)
     if (step?.revision !== Number(revision) || step.wave === 0 || step.from.seq > Number(asked)) return []
+    if (Object(body['event']).type !== 'CHOSEN')
+      return `${stepName(step)} failed to select nodes ${timeOf(atMs)}`
     const selection = body['event'] as unknown as CohortSelection
     return violatedRules(
       `${stepName(step)}, which selected nodes ${timeOf(atMs)},`,

@@ -16,6 +16,7 @@ export function evidenceOf(given: Partial<Evidence>): Evidence {
   }
   const world = {
     reactions: [],
+    drillValues: [],
     blobs: new Map(),
     views: [],
     received: [],

@@ -9,6 +9,7 @@ import type { FailedStart } from '../cluster/simulated-central.ts'
 import type { Reaction, Observation } from '../cluster/simulated-process.ts'
 import type { Received } from '../cluster/simulated-receiver.ts'
 import type { Topology } from '../cluster/topology.ts'
+import type { DrillValue } from '../drills/drill.ts'
 import type { FaultSpan } from '../faults/fault.ts'
 import type { OperationResult } from '../workload/admins.ts'
 import type { Repetition } from '../workload/edge-operations.ts'
@@ -67,6 +68,7 @@ export interface Evidence {
   readonly rebuilt: readonly { readonly node: string; readonly atMs: number }[]
   readonly observations: readonly Observation[]
   readonly reactions: readonly Reaction[]
+  readonly drillValues: readonly DrillValue[]
   /** The stored values, plans and bundles, by digest. */
   readonly blobs: ReadonlyMap<string, Uint8Array>
   /** What the API showed during the run. */
@@ -105,6 +107,7 @@ export type ExternalEvidence = Pick<
   | 'foldsFrom'
   | 'isFork'
   | 'views'
+  | 'drillValues'
 >
 
 export function gatherEvidence(cluster: Cluster, external: ExternalEvidence): Evidence {

@@ -18,6 +18,7 @@ import { immediateUndos } from './immediate-undos.ts'
 import { followedPlans } from './followed-plans.ts'
 import { quorumCommits } from './quorum-commits.ts'
 import { liveNodes } from './live-nodes.ts'
+import { lostNodes } from './lost-nodes.ts'
 import { needlessStops } from './needless-stops.ts'
 import { newGroups } from './new-groups.ts'
 import { oneWriter } from './one-writer.ts'
@@ -40,6 +41,7 @@ import type { KernelState } from '../../runtime/core/kernel/kernel-state.ts'
 import { REGISTRY } from '../../runtime/modules.ts'
 import { groupView } from '../../runtime/server/central/reads/group-view.ts'
 import { jobView } from '../../runtime/server/central/reads/job-view.ts'
+import { customGroups } from '../cluster/topology.ts'
 import type { ViewSample } from '../workload/on-call.ts'
 
 type Checker = (evidence: Evidence) => Violation[]
@@ -84,6 +86,7 @@ const EXTERNAL_CHECKERS: readonly Checker[] = [
   accurateReasons,
   followedPlans,
   deliveredOptions,
+  lostNodes,
 ]
 
 const CHANGE_EVENT = /^(?:job|group|rollout|cluster)\./
@@ -97,12 +100,14 @@ export function checkGuarantees(gathered: Evidence): {
   readonly violations: Violation[]
 } {
   const views = [...gathered.views]
+  const custom = customGroups(gathered.topology)
   let states: string[] = []
   const folded = deterministicFold(gathered, (state, read) => {
     // The journal of a fork may have actors of older versions.
     if (gathered.isFork) return
     views.push(...viewsAfter(state, read))
-    if (states.length === 0) states = impossibleStates(state).map(what => `${what}, ${timeOf(read.atMs)}`)
+    if (states.length === 0)
+      states = impossibleStates(state, custom).map(what => `${what}, ${timeOf(read.atMs)}`)
   })
   const evidence = { ...gathered, views: views.sort((a, b) => a.seq - b.seq) }
   const checkers = evidence.isFork ? JOURNAL_CHECKERS : [...JOURNAL_CHECKERS, ...EXTERNAL_CHECKERS]

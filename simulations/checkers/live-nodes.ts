@@ -3,6 +3,8 @@ import type { FaultKind } from '../faults/fault.ts'
 import { type Evidence, type Violation, asViolations } from './evidence.ts'
 import type { ProgramLifetime } from '../world/program.ts'
 
+/** Members that die within one probe period count as dying together. */
+const TOGETHER_MS = 1_000
 /** Time after a fault during which a member may exceed the bound, because its local health recovers gradually. */
 const RECOVERY_MS = 30_000
 /** Time for a new member's join to reach all members. */
@@ -84,7 +86,10 @@ class GossipChecker {
       const present = gossip.lifetimes.filter(
         ({ atMs, program }) => atMs <= goneMs && (program.toMs ?? Infinity) >= fromMs,
       )
-      if (present.filter(({ program }) => program.toMs === goneMs).length * 2 > present.length) return []
+      const together = present.filter(
+        ({ program }) => Math.abs((program.toMs ?? Infinity) - goneMs) < TOGETHER_MS,
+      )
+      if (together.length * 2 > present.length) return []
       return gossip.lifetimes
         .filter(other => other.id !== lifetime.id && isHealthy(other, goneMs - SETTLED_MS, dueMs))
         .filter(

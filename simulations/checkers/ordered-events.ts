@@ -1,3 +1,4 @@
+import { customGroups } from '../cluster/topology.ts'
 import { durationMs } from '../../actors/domain/duration.ts'
 import { groupsBefore, policyChain } from '../cluster/topology.ts'
 import { type JournalEvent, timeOf } from './change-history.ts'
@@ -92,7 +93,9 @@ function waveRules(history: RolloutHistory, event: JournalEvent, earlier: readon
     'belongs to the rollout in progress': openRollout(earlier)?.revision === event.revision,
     'has the next wave number': event.data['wave'] === Number(before?.data['wave'] ?? 0) + 1,
     "is one of its policy's waves":
-      Number(event.data['wave']) <= Number(event.data['of']) &&
+      // Central does not know how many waves a custom statechart has.
+      (Number(event.data['wave']) <= Number(event.data['of']) ||
+        customGroups(history.evidence.topology).includes(event.group)) &&
       (Array.isArray(waves)
         ? event.data['of'] === waves.length
         : policy?.uses !== 'canary' || event.data['of'] === 1),
@@ -110,8 +113,24 @@ function pauseRules(history: RolloutHistory, event: JournalEvent, earlier: reado
     ) !== undefined
   return {
     'changes the state of a rollout in progress': isOpen && wasPaused === isResume,
-    'follows a request': !isResume || history.isRequested(event),
+    'follows a request, or a change of nodes after a timeout':
+      !isResume || history.isRequested(event) || followsNodeChange(history, event, earlier),
   }
+}
+
+/** A rollout that timed out while it waited for a node continues when that node returns or is replaced. */
+function followsNodeChange(
+  history: RolloutHistory,
+  { seq }: JournalEvent,
+  earlier: readonly JournalEvent[],
+): boolean {
+  const [start, pause] = [lastOf(earlier, 'rollout.started'), lastOf(earlier, 'rollout.paused')]
+  return (
+    pause?.data['reason'] === 'progress-timeout' &&
+    history
+      .ofType('node.liveness', 'subscription.left')
+      .some(one => one.seq > (start?.seq ?? 0) && one.seq <= seq)
+  )
 }
 
 function waitingRules({ evidence }: RolloutHistory, { group, data }: JournalEvent): Rules {

@@ -23,7 +23,7 @@ export function returningNodes(evidence: Evidence): Violation[] {
   return asViolations(2, problems)
 }
 
-function skippedPolicy(history: ChangeHistory, write: Write, { group, seq }: JournalEvent): string[] {
+function skippedPolicy(history: ChangeHistory, write: Write, { group, seq, atMs }: JournalEvent): string[] {
   // Nodes had nothing else to run before a group's first revision.
   if (history.commitBefore(group, seq) === undefined) return []
   const membership = history.ofType(...MEMBERSHIP).filter(one => one.group === group)
@@ -35,6 +35,8 @@ function skippedPolicy(history: ChangeHistory, write: Write, { group, seq }: Jou
       snapshot.group === group && write.keys.some(key => snapshot.values[key] === write.value),
   )
   if (!isEmpty || first === undefined || before.get(first.node) !== 'subscription.absent') return []
+  // The node got the value from this rollout, before it left.
+  if (first.atMs < atMs) return []
   // A new node gets the committed revision, and may have run it without a process.
   if (next === undefined || membership.some(one => one.type === 'subscription.joined' && one.seq > seq))
     return []

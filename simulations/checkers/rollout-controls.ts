@@ -2,7 +2,14 @@ import type { OperationResult } from '../workload/admins.ts'
 import { type JournalEvent, PROMPT_MS, timeOf } from './change-history.ts'
 import { asViolations, type Evidence, type Violation } from './evidence.ts'
 import { isLastWave } from './policy-terms.ts'
-import { hasWaves, isPausedAt, RolloutHistory, type Step, stepName } from './rollout-history.ts'
+import {
+  hasWaves,
+  isPausedAfter,
+  isPausedAt,
+  RolloutHistory,
+  type Step,
+  stepName,
+} from './rollout-history.ts'
 
 /** The events of which each accepted control must cause one, in the record that accepts it. */
 const EFFECTS: Readonly<Record<string, readonly string[]>> = {
@@ -31,8 +38,19 @@ function withoutEffect(history: RolloutHistory, { seq, atMs, data }: JournalEven
   )
   if (effects === undefined || step === undefined || data['outcome'] !== 'accepted') return []
   if (action === 'rollout.promote' && isLastWave(step) && !isBaking(history, step, atMs)) return []
+  if (action === 'rollout.resume' && refillsWave(history, step, seq)) return []
   const hasEffect = history.ofType(...effects).some(one => one.seq === seq && one.group === step.group.name)
   return hasEffect ? [] : [`${stepName(step)} accepted ${action} ${timeOf(atMs)}, which had no effect`]
+}
+
+/** A resume of a rollout that is not paused has no event. It selects nodes for the places of lost ones. */
+function refillsWave({ evidence }: RolloutHistory, step: Step, seq: number): boolean {
+  const key = `rollout/${step.group.name}/${step.revision}#cohort.`
+  const selects = evidence.records.some(
+    ({ record, inputs }) =>
+      record.seq >= seq && inputs.some(({ body }) => String(body['key']).startsWith(key)),
+  )
+  return selects && !isPausedAfter(step, seq - 1)
 }
 
 /** A canceled job starts in no further group. An abort also ends its rollouts at once. */

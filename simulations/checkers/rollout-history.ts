@@ -55,7 +55,8 @@ export class RolloutHistory extends ChangeHistory {
     this.steps = this.ofType('rollout.started').flatMap(start => {
       const group = evidence.topology.groups.find(({ name }) => name === start.group)
       const isOwn = start.data['policy'] === `p-${start.group}` && !this.immediate.has(start.job)
-      return group !== undefined && isOwn ? this.#stepsOf(start, group) : []
+      // The options of a custom policy promise nothing about its steps.
+      return group !== undefined && isOwn && group.policy.uses !== 'custom' ? this.#stepsOf(start, group) : []
     })
   }
 
@@ -100,6 +101,13 @@ export class RolloutHistory extends ChangeHistory {
     const events = this.ofType(...MEMBERSHIP).filter(one => one.group === group && one.seq <= seq)
     const last = new Map(events.map(({ type, data }) => [String(data['node']), type]))
     return [...last].filter(([, type]) => /joined|returned/.test(type)).map(([node]) => node)
+  }
+
+  /** Returns whether a node had gone offline or left in some record up to this one. */
+  hasDeparted(node: string, seq: number): boolean {
+    return this.ofType('node.liveness', 'subscription.left').some(
+      one => one.seq <= seq && one.data['node'] === node && one.data['liveness'] !== 'alive',
+    )
   }
 
   /** Returns the members on which a process had read the group when a step began. */

@@ -12,7 +12,13 @@ import { Centrals } from './centrals.ts'
 import { adminCaller } from './simulated-central.ts'
 import { SimulatedReceiver } from './simulated-receiver.ts'
 import { SimulatedAgent } from './simulated-agent.ts'
-import { type Behaviour, type Reaction, SimulatedProcess, type Observation } from './simulated-process.ts'
+import {
+  type Behaviour,
+  type ProcessOptions,
+  type Reaction,
+  SimulatedProcess,
+  type Observation,
+} from './simulated-process.ts'
 import { STALE_MACHINE, StaleCentral } from './stale-central.ts'
 import { namespaceDocuments, USERS } from './teams.ts'
 import {
@@ -22,6 +28,7 @@ import {
   groupDocument,
   layersOf,
   policyChain,
+  policyDocument,
   markerKeyOf,
   manifestDocument,
 } from './topology.ts'
@@ -64,6 +71,8 @@ export class Cluster {
   readonly fallbacks: Fallback[] = []
   /** Machines that restarted with an empty disk. */
   readonly rebuilt: { readonly node: string; readonly atMs: number }[] = []
+  /** Called when a process reads values, before it acknowledges them. */
+  onRead: NonNullable<ProcessOptions['onReaction']> = () => {}
 
   constructor(world: World, topology: Topology) {
     this.world = world
@@ -123,9 +132,11 @@ export class Cluster {
   /** Creates join tokens and adds the node. */
   async join(node: NodePlan): Promise<void> {
     const tokens: string[] = []
+    // A machine that reuses a name needs its own token.
+    const build = this.machines.get(node.name)?.build ?? ''
     for (const group of node.groups) {
       const made = await this.requestWithRetry(control =>
-        control.createToken(group, tokenRequestOf(node), caller(`join ${node.name} ${group}`)),
+        control.createToken(group, tokenRequestOf(node), caller(`join${build} ${node.name} ${group}`)),
       )
       tokens.push(made.token)
     }
@@ -160,7 +171,10 @@ export class Cluster {
         reportsHealth: node.isOlder !== true,
         reportsErrors: this.#hasChecks(group),
         onObservation: observation => this.observations.push(observation),
-        onReaction: reaction => this.reactions.push(reaction),
+        onReaction: (reaction, values) => {
+          this.reactions.push(reaction)
+          this.onRead(reaction, values)
+        },
       })
       this.processes.set(`${node.name}/${name}`, process)
       process.start()
@@ -248,9 +262,7 @@ export class Cluster {
   #manifests(): string {
     const sets = new Set(this.topology.groups.flatMap(layersOf))
     const documents = [
-      ...this.topology.groups.map(({ name, policy }) =>
-        manifestDocument('Policy', { name: `p-${name}` }, policy),
-      ),
+      ...this.topology.groups.map(policyDocument),
       ...[...sets].map(path =>
         manifestDocument('ConfigSet', { path }, { entries: { [markerKeyOf(path)]: 0 } }),
       ),

@@ -63,7 +63,7 @@ export interface ProcessOptions {
   /** Called with every snapshot that the process sees, in order. */
   readonly onObservation: (observation: Observation) => void
   /** Called when each reaction starts. */
-  readonly onReaction?: (reaction: Reaction) => void
+  readonly onReaction?: (reaction: Reaction, values: Snapshot['values']) => void
   /** Delay before the supervisor restarts a crashed process. */
   readonly restartMs: number
 }
@@ -224,13 +224,13 @@ export class SimulatedProcess {
 
   #recordReaction(
     program: Program,
-    { group, revision }: Snapshot,
+    { group, revision, values }: Snapshot,
     behaviour: Behaviour,
     phase: Reaction['phase'] = 'change',
   ): void {
     const { world, name: node } = program.machine
     const about = { node, process: this.options.name, group, revision, behaviour, phase }
-    if (program.isAlive) this.options.onReaction?.({ atMs: world.nowMs, ...about })
+    if (program.isAlive) this.options.onReaction?.({ atMs: world.nowMs, ...about }, values)
   }
 
   #recordObservation(program: Program, snapshot: Snapshot): void {

@@ -23,8 +23,10 @@ export interface GroupPlan {
 }
 
 export interface PolicyPlan {
-  readonly uses: 'strong' | 'eventual' | 'gradual' | 'canary' | 'constrained'
+  readonly uses: 'strong' | 'eventual' | 'gradual' | 'canary' | 'constrained' | 'custom'
   readonly with: Readonly<Record<string, unknown>>
+  /** The statechart of a `custom` policy. */
+  readonly machine?: object
 }
 
 /** A path that several groups may share. */
@@ -45,6 +47,11 @@ export function policyChain(policy: PolicyPlan): PolicyPlan[] {
   // In a real journal, `then` can be a name, or a policy without options.
   const described = typeof next === 'string' ? { uses: next } : next
   return [policy, ...policyChain({ with: {}, ...described } as PolicyPlan)]
+}
+
+/** Returns the names of the groups whose policy is a custom statechart. */
+export function customGroups({ groups }: Topology): string[] {
+  return groups.flatMap(({ name, policy }) => (policy.uses === 'custom' ? name : []))
 }
 
 /** Returns a group's direct and indirect upstream groups. */
@@ -78,6 +85,8 @@ export interface NodePlan {
   readonly laterLabels?: Override['where']
   /** The agent speaks the link protocol of an earlier release, and its processes report no health. */
   readonly isOlder?: true
+  /** The node joins with an ephemeral token, as a pod does. */
+  readonly isEphemeral?: true
   readonly processes: readonly ProcessPlan[]
 }
 
@@ -100,8 +109,12 @@ export interface Topology {
 }
 
 /** Returns the request for a token that adds this node to a group. */
-export function tokenRequestOf({ labels }: NodePlan): { readonly uses: number; readonly binds?: NodeLabels } {
-  return { uses: 1, ...(labels && { binds: { labels } }) }
+export function tokenRequestOf({ labels, isEphemeral }: NodePlan): {
+  readonly uses: number
+  readonly ephemeral?: true
+  readonly binds?: NodeLabels
+} {
+  return { uses: 1, ...(isEphemeral && { ephemeral: true }), ...(labels && { binds: { labels } }) }
 }
 
 /** Returns the key that only the ConfigSet at this path has from the start. */
@@ -128,6 +141,13 @@ export function groupDocument({
 }: GroupPlan): string {
   const spec = { sets, overrides, merge, nodes, policy: `p-${name}`, after, absentAfter }
   return manifestDocument('Group', { name }, spec)
+}
+
+/** Returns the manifest of a group's policy. */
+export function policyDocument({ name, policy }: GroupPlan): string {
+  const { machine, with: options } = policy
+  const custom = { machine, with: options, unverified: 'the model checker does not run in virtual time' }
+  return manifestDocument('Policy', { name: `p-${name}` }, machine ? custom : policy)
 }
 
 /** Returns one document of a manifest file. */

@@ -21,7 +21,7 @@ export class Injector {
   }
 
   schedule(faults: readonly Fault[]): void {
-    for (const fault of faults) this.#later(fault.atMs, () => this.#inject(fault))
+    for (const fault of faults) this.#later(fault.atMs, () => this.inject(fault))
   }
 
   /** Ends all faults and starts all programs. No fault excuses a failure after this call. */
@@ -31,7 +31,9 @@ export class Injector {
     this.#cluster.startAll()
   }
 
-  #inject(fault: Fault): void {
+  /** Injects a fault now, unless the cluster is healed. */
+  inject(fault: Fault): void {
+    if (this.#isHealed) return
     const { world } = this.#cluster
     definitionOf(fault.kind).inject(
       {

@@ -1,5 +1,7 @@
 import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { Topology } from '../cluster/topology.ts'
+import { drawDrills } from '../drills/draw-drills.ts'
+import type { Drill } from '../drills/drill.ts'
 import { drawFaults, type Fault } from '../faults/fault.ts'
 import type { Origin } from '../fork/start-fork.ts'
 import { drawBulk } from '../workload/bulk.ts'
@@ -28,6 +30,8 @@ export interface RunPlan {
   /** Sorted by time, as are the operations. Times are relative to the end of cluster startup. */
   readonly faults: readonly Fault[]
   readonly operations: readonly AdminOperation[]
+  /** These run in order, and the fault phase lasts until they have ended. */
+  readonly drills?: readonly Drill[]
   /** Idle time before the fault phase. Defaults to 0. */
   readonly restMs?: number
   readonly stormMs: number
@@ -46,6 +50,21 @@ export interface RunPlan {
   readonly settleTimeoutMs?: number
 }
 
+/** Returns a plan with only drills, because another fault or a person would excuse a stalled rollout. */
+export function drillPlan(label: string, topology: Topology, drills: readonly Drill[]): RunPlan {
+  return {
+    label,
+    topology,
+    drills,
+    faults: [],
+    operations: [],
+    restMs: IDLE_MS,
+    stormMs: 0,
+    lost: [],
+    finale: 'settle',
+  }
+}
+
 /** Draws the plan of a seed. The topology, each fault and each operation use separate random streams. */
 export function drawPlan(options: SimulationOptions): RunPlan {
   const { seed, stormMs, only } = options
@@ -53,6 +72,8 @@ export function drawPlan(options: SimulationOptions): RunPlan {
   const random = new SeededRandom(label)
   const topology = drawTopology(random.fork('topology'), options)
   const isIn = ({ id }: { readonly id: string }): boolean => only === null || only.includes(id)
+  if (options.drills)
+    return drillPlan(label, topology, drawDrills(random.fork('drills'), topology).filter(isIn))
   const faults = { kinds: options.faults, count: options.faultCount, withinMs: stormMs }
   const { largeOneIn } = options
   const drawn = { kinds: options.deeds, count: options.deedCount, withinMs: stormMs, largeOneIn }

@@ -98,7 +98,7 @@ class Shrinker {
 
   /** Reduces each option separately while the same faults and operations still violate the guarantee. */
   async simplify(): Promise<void> {
-    const { nodes, groups, processes } = this.best.options
+    const { nodes, groups, processes, drills } = this.best.options
     const fewer = (name: 'nodes' | 'groups' | 'processes', from: number, least: number) =>
       Array.from({ length: Math.max(0, from - least) }, (_, index) => ({ [name]: least + index }))
     const ladders: readonly (readonly Partial<SimulationOptions>[])[] = [
@@ -107,7 +107,7 @@ class Shrinker {
       [{ lost: 0 }],
       fewer('nodes', nodes, 1),
       fewer('groups', groups, 1),
-      fewer('processes', processes, 0),
+      fewer('processes', processes, drills ? 1 : 0),
     ]
     for (const ladder of ladders)
       for (const option of ladder) {

@@ -1,5 +1,6 @@
 import type { GroupView, JobView } from '../../runtime/core/contract/views.ts'
 import type { Caller } from '../../runtime/core/contract/caller.ts'
+import { hasLostNodes } from '../../runtime/core/contract/cause.ts'
 import type { Control } from '../../runtime/core/contract/control.ts'
 import { exceededLimits } from '../checkers/bounds-and-damage.ts'
 import {
@@ -16,6 +17,7 @@ import { type StateSample, statesOf } from '../checkers/deterministic-fold.ts'
 import { recordWire, type WireEntry } from '../checkers/wire-history.ts'
 import { Cluster } from '../cluster/cluster.ts'
 import { adminCaller } from '../cluster/simulated-central.ts'
+import { DrillRunner, DRILLS_MS_MAX } from '../drills/drill-runner.ts'
 import type { Fault, FaultKind } from '../faults/fault.ts'
 import { startFork } from '../fork/start-fork.ts'
 import { Injector } from '../faults/injector.ts'
@@ -102,6 +104,7 @@ class Simulation {
   readonly #injector: Injector
   readonly #admins: Admins
   readonly #onCall: OnCall
+  readonly #drills: DrillRunner
   /** Acts after the fault phase. With Namespaces, only the root key may do everything. */
   readonly #operator: Caller
   readonly #wire: readonly WireEntry[]
@@ -122,6 +125,7 @@ class Simulation {
     this.#injector = new Injector(this.#cluster)
     this.#admins = new Admins(this.#cluster)
     this.#onCall = new OnCall(this.#cluster, this.#admins)
+    this.#drills = new DrillRunner(this.#cluster, this.#admins, this.#injector)
     this.#operator = adminCaller(plan.topology.teams === undefined ? 'calm' : 'admin')
     for (const central of this.#cluster.central.all) central.onLeads = () => this.#sampleStates()
   }
@@ -136,7 +140,7 @@ class Simulation {
       options: this.#options,
       violations,
       faults: this.#plan.faults,
-      operations: this.#plan.operations,
+      operations: [...this.#plan.operations, ...(this.#plan.drills ?? [])],
       traceHash: this.#world.trace.hash,
       traceMarks: this.#world.trace.marks,
       faultPhaseAtMs: this.#faultPhaseAtMs,
@@ -199,12 +203,13 @@ class Simulation {
     if (this.#plan.hasOnCall === true) this.#onCall.watch()
     this.#sampleStatesLater()
     await this.#world.run(stormMs)
+    await this.#runDrills()
     if (this.#plan.finale === 'one-more-change')
       this.#world.record('world', 'all faults ended, and all stopped components restarted', 'turn')
     this.#admins.stop()
     this.#onCall.interferes = false
     this.#injector.heal()
-    const lost = new Set(this.#plan.lost)
+    const lost = new Set([...this.#plan.lost, ...this.#drills.fleet.ended])
     for (const machine of lost) this.#cluster.losePermanently(machine)
     await this.#world.run(
       RESPONSES_MS_MAX,
@@ -217,6 +222,15 @@ class Simulation {
       return [{ promise: 1, what: `${unanswered} admins never got a response` }, ...this.#check()]
     const stuck = await this.#runRecoveryPhase(lost)
     return [...stuck, ...this.#check()]
+  }
+
+  async #runDrills(): Promise<void> {
+    if (this.#plan.drills === undefined) return
+    let hasEnded = false
+    const running = this.#drills.run(this.#plan.drills)
+    void Promise.allSettled([running]).then(() => (hasEnded = true))
+    if (!(await this.#world.run(DRILLS_MS_MAX, () => hasEnded))) throw new Error('the drills did not end')
+    await running
   }
 
   /** Waits for the cluster to settle, applies one more change to every group, and waits again. */
@@ -276,10 +290,10 @@ class Simulation {
     })
   }
 
-  /** Resumes paused rollouts, which would block other jobs forever. */
+  /** Resumes paused and held rollouts, which would block other jobs forever. */
   async #resumeAll(isDue: (group: GroupView) => boolean): Promise<void> {
     const groups = this.#cluster.central.control?.groups({ limit: 100 }).items ?? []
-    const paused = groups.filter(group => group.state === 'paused' && isDue(group))
+    const paused = groups.filter(group => isHeld(group) || (group.state === 'paused' && isDue(group)))
     await Promise.all(
       paused.map(({ name }) =>
         this.#request(name, control => control.rollout(name, 'resume', this.#operator)),
@@ -345,6 +359,7 @@ class Simulation {
       operations,
       repetitions,
       wire: this.#wire,
+      drillValues: this.#drills.values,
       spans: this.#injector.spans,
       jobs: composed?.control.jobs({ limit: 1_000 }).items ?? [],
       states: this.#states,
@@ -366,6 +381,11 @@ class Simulation {
       ...violations,
     ]
   }
+}
+
+/** A rollout that waits for lost nodes without a deadline, as after two others have lost their first wave. */
+function isHeld({ state, rollout }: GroupView): boolean {
+  return state === 'rolling' && hasLostNodes(rollout?.waitCause) && rollout?.until === undefined
 }
 
 /** A job that has passed its upstream groups is `running` while it queues for a group behind a paused job. */

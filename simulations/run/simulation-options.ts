@@ -41,6 +41,8 @@ export interface SimulationOptions {
   readonly releaseCount: number
   /** The features of the cluster and of the releases. A run without releases uses none. */
   readonly features: readonly Feature[]
+  /** Runs a harmless and a harmful write on one group, instead of the faults and operations above. */
+  readonly drills: boolean
   /** Gossip preset for central and agents, or `off`. */
   readonly gossip: (typeof GOSSIP_CHOICES)[number]
   /** One more in this many values is large enough to be sent in chunks. */
@@ -94,6 +96,17 @@ const RELEASES_MS = 100_000
 const FLEET_ONE_IN = 12
 const FLEET_NODES_MAX = 30
 const SMALL_SHARE = 0.33
+const DRILLS_ONE_IN = 5
+const DRILLS_REMAINDER = 4
+/** A user who sets any other option wants a run in which it has an effect. */
+const DRILL_OPTIONS: ReadonlySet<string> = new Set([
+  'nodes',
+  'centrals',
+  'log',
+  'gossip',
+  'checkpointRecords',
+  'only',
+])
 /** The options that a small run scales down. */
 const SCALED_OPTIONS = [
   'stormMs',
@@ -131,11 +144,39 @@ export function optionsOfSeed(seed: number, given: Partial<SimulationOptions> = 
     correctionCount: 0,
     releaseCount: 0,
     features: [],
+    drills: false,
     only: null,
   }
+  const allowsDrills = Object.keys(given).every(name => DRILL_OPTIONS.has(name))
+  if (given.drills ?? (allowsDrills && seed % DRILLS_ONE_IN === DRILLS_REMAINDER))
+    return { ...drawn, ...drawDrillOptions(new SeededRandom(`drills ${seed}`)), ...given }
   const corrections = drawCorrectionOptions(new SeededRandom(`corrections ${seed}`))
   const base = { ...mostlySmall(drawn, random), ...corrections }
   return { ...base, ...drawReleaseOptions(new SeededRandom(`releases ${seed}`), base), ...given }
+}
+
+/** Gossip and several centrals are rare, because they multiply the cost of a drill's long waits. */
+function drawDrillOptions(random: SeededRandom): Partial<SimulationOptions> {
+  const unused = {
+    stormMs: 0,
+    faults: [],
+    faultCount: 0,
+    deeds: [],
+    deedCount: 0,
+    contentionCount: 0,
+    lost: 0,
+  }
+  return {
+    ...unused,
+    drills: true,
+    nodes: 4 + random.integer(3),
+    groups: 1,
+    processes: 1,
+    receivers: 0,
+    checkpointRecords: random.pick([60, CHECKPOINT_RECORDS]),
+    gossip: random.integer(16) === 0 ? 'lan' : 'off',
+    centrals: random.integer(8) === 0 ? 2 : 1,
+  }
 }
 
 /**
@@ -288,7 +329,7 @@ export function readOption(text: string): Partial<SimulationOptions> | undefined
   }
   if (name === 'gossip') return GOSSIP_CHOICES.flatMap(gossip => (gossip === value ? [{ gossip }] : []))[0]
   if (name === 'log') return LOG_CHOICES.flatMap(log => (log === value ? [{ log }] : []))[0]
-  if (name === 'restartsInCalm' && (value === 'true' || value === 'false'))
+  if ((name === 'restartsInCalm' || name === 'drills') && (value === 'true' || value === 'false'))
     return { [name]: value === 'true' }
   const kinds = value === 'none' ? [] : value.split('+').map(parseKind)
   if (name === 'features') return listOf(FEATURES, kinds, 'features')

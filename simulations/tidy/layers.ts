@@ -176,6 +176,7 @@ const SHIPPED_SIMULATIONS = [
   'cluster',
   'faults',
   'workload',
+  'drills',
   'checkers',
   'run',
   'trace',

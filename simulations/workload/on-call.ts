@@ -1,3 +1,4 @@
+import { hasLostNodes } from '../../runtime/core/contract/cause.ts'
 import type { GroupView, JobView } from '../../runtime/core/contract/views.ts'
 import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { Cluster } from '../cluster/cluster.ts'
@@ -86,7 +87,8 @@ export class OnCall {
 /** Mostly lets the change continue. The occasional abort ends a rollout that would pause forever. */
 function actionFor(view: GroupView, random: SeededRandom): OperationDetail {
   if (view.rollout?.needsPerson !== true) return { kind: 'skip-wait', group: view.name }
-  return control(view, random.pick(view.state === 'paused' ? PAUSED_ACTIONS : WAITING_ACTIONS))
+  const isStopped = view.state === 'paused' || hasLostNodes(view.rollout.waitCause)
+  return control(view, random.pick(isStopped ? PAUSED_ACTIONS : WAITING_ACTIONS))
 }
 
 function control({ name: group }: GroupView, action: OperationOf<'control'>['action']): OperationDetail {

@@ -3,10 +3,7 @@ import type { RunSummary } from '../../run/run-summary.ts'
 import { describeOptions, type SimulationOptions } from '../../run/simulation-options.ts'
 import { programVersion } from '../../../runtime/cli/program-version.ts'
 
-/**
- * The guarantees, indexed by their numbers in the architecture document. The last is the API's guarantee for fresh
- * reads.
- */
+/** The guarantees, indexed by their numbers in the architecture document. */
 const GUARANTEES: readonly string[] = [
   'the run completes',
   'an accepted job is never lost and always finishes',
@@ -32,6 +29,7 @@ const GUARANTEES: readonly string[] = [
   'the API shows what happened',
   'a rollback restores the earlier values, and its value does not return unasked',
   'fresh reads and writes of a key are linearizable',
+  'a value that takes its nodes down stops there, and a harmless one commits without a person',
 ]
 
 /** Maximum number of violations to print per guarantee. */

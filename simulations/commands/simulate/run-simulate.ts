@@ -123,7 +123,8 @@ async function runMany(session: Session, flags: SimulateFlags): Promise<boolean>
     onRun,
   })
   const elapsedMs = nodeClock.monotonicMs() - startedMs
-  const coverageGaps = sweep.coverageGaps(givenOptions(flags).faults, givenOptions(flags).deeds)
+  const { drills, faults, deeds } = givenOptions(flags)
+  const coverageGaps = drills === true ? [] : sweep.coverageGaps(faults, deeds)
   const { runs, failed, events, virtualMs, commits, struck, done } = sweep
   const data = {
     commit,

@@ -1,0 +1,190 @@
+import type { Snapshot } from '../../agent/sdk/snapshot.ts'
+import type { Cluster } from '../cluster/cluster.ts'
+import type { Reaction } from '../cluster/simulated-process.ts'
+import type { FaultDetail } from '../faults/fault.ts'
+import type { Injector } from '../faults/injector.ts'
+import type { Admins } from '../workload/admins.ts'
+import type { Machine } from '../world/machine.ts'
+import { type Disturbance, type Drill, type DrillValue, drillWrite, type Harm } from './drill.ts'
+import { Fleet } from './fleet.ts'
+
+/** Longer than all drills of a run. A harm lasts this long, unless the machine is repaired. */
+export const DRILLS_MS_MAX = 3_600_000
+/** Covers the policy's timeout, and the time after which central forgets an ephemeral node. */
+const HARM_OBSERVED_MS = 120_000
+const COMMIT_MS_MAX = 300_000
+const POLL_MS = 500
+/** Time for new machines to join, so that the next write meets a steady fleet. */
+const REST_MS = 3_000
+const CENTRAL_DOWN_MS = 4_000
+
+/** Runs drills one after another, and records which machines read each value. */
+export class DrillRunner {
+  readonly values: DrillValue[] = []
+  readonly fleet: Fleet
+  readonly #cluster: Cluster
+  readonly #admins: Admins
+  readonly #injector: Injector
+  /** For each value, the machines whose process ran at its write, and those that have read it. */
+  readonly #machines = new Map<string, { readonly old: Set<Machine>; readonly read: Set<Machine> }>()
+  readonly #harmed = new Set<Machine>()
+  #faults = 0
+  #deadCount = 0
+
+  constructor(cluster: Cluster, admins: Admins, injector: Injector) {
+    this.#cluster = cluster
+    this.#admins = admins
+    this.#injector = injector
+    this.fleet = new Fleet(cluster)
+  }
+
+  /** A harmful drill must be the last, because it leaves its machines harmed. */
+  async run(drills: readonly Drill[]): Promise<void> {
+    this.#cluster.onRead = (reaction, values) => this.#read(reaction, values)
+    for (const drill of drills) {
+      if ('harm' in drill) await this.#runHarmful(drill.id, drill.harm)
+      else await this.#runHarmless(drill.id, drill.disturbance)
+      await this.#wait(REST_MS)
+    }
+    this.#cluster.onRead = () => {}
+  }
+
+  async #runHarmless(id: string, disturbance: Disturbance): Promise<void> {
+    const value = await this.#write(id)
+    await this.#untilWave(value, disturbance.wave)
+    await this.#wait(disturbance.afterMs)
+    this.#cluster.world.record('fault', `${id}: ${disturbance.kind} in the ${disturbance.wave} wave`, 'turn')
+    await this.#disturb(disturbance, value.readers.at(-1)?.node ?? '')
+    await this.#until(() => this.#hasEnded(value), COMMIT_MS_MAX)
+    value.untilMs = this.#cluster.world.nowMs
+    while (this.fleet.members.size < value.fleetSize) await this.fleet.add()
+  }
+
+  /** `node` is baking the value. */
+  async #disturb({ kind, stepMs }: Disturbance, node: string): Promise<void> {
+    const { fleet } = this
+    const members = [...fleet.members]
+    switch (kind) {
+      case 'failover':
+        return this.#crashLeader()
+      case 'reboot':
+        this.#inject({ kind: 'power', machine: node, downMs: stepMs })
+        return this.#wait(stepMs)
+      case 'spot-replacement':
+        fleet.terminate(node)
+        this.#deadCount++
+        await this.#wait(stepMs)
+        return fleet.add()
+      case 'scale-to-zero':
+        return void (await Promise.all(members.map(name => fleet.evict(name))))
+      case 'scale-to-zero-and-back':
+        await Promise.all(members.map(name => fleet.evict(name)))
+        await this.#wait(stepMs)
+        return void (await Promise.all(members.map(() => fleet.add())))
+      default:
+        for (const name of [node, ...members.filter(one => one !== node)]) {
+          await (kind === 'deploy-new-first' ? fleet.add() : fleet.evict(name))
+          await this.#wait(stepMs)
+          if (kind === 'deploy-new-first') await fleet.evict(name)
+          else await fleet.add(kind === 'deploy-same-names' ? name : undefined)
+        }
+    }
+  }
+
+  async #runHarmful(id: string, harm: Harm): Promise<void> {
+    const { world } = this.#cluster
+    if (harm.replacesHarmless === true) {
+      await this.#untilWave(await this.#write(`${id}-before`), 'last')
+      // A replaced value does not have to commit.
+      this.values.pop()
+    }
+    if (harm.failoverAfterMs !== undefined) world.after(harm.failoverAfterMs, () => this.#crashLeader())
+    const values = [await this.#write(id, harm)]
+    while (values.length < harm.writes) {
+      await this.#wait(harm.gapMs)
+      values.push(await this.#write(`${id}-${values.length + 1}`, harm))
+    }
+    await this.#until(() => values.every(value => this.#hasEnded(value)), HARM_OBSERVED_MS)
+    for (const value of values) value.untilMs = world.nowMs
+    await this.#admins.run({ ...drillWrite(`${id}-fix`), by: 'on-call' })
+  }
+
+  async #write(id: string, harm?: Harm): Promise<DrillValue> {
+    const fleetSize = this.#cluster.topology.nodes.length
+    const value = {
+      id,
+      ...(harm && { harm }),
+      fleetSize,
+      deadCount: this.#deadCount,
+      readers: [],
+      untilMs: Infinity,
+    }
+    this.values.push(value)
+    const running = [...this.#cluster.processes.values()].filter(({ snapshot }) => snapshot !== undefined)
+    this.#machines.set(id, { old: new Set(running.map(({ machine }) => machine)), read: new Set() })
+    await this.#admins.run(drillWrite(id))
+    return value
+  }
+
+  #read({ node, revision, phase }: Reaction, values: Snapshot['values']): void {
+    const { world, machines } = this.#cluster
+    const value = this.values.find(({ id }) => id === values['drill'])
+    const [machine, known] = [machines.get(node), this.#machines.get(value?.id ?? '')]
+    if (value === undefined || machine === undefined || known === undefined) return
+    if (!known.read.has(machine)) value.readers.push({ node, revision, isNew: !known.old.has(machine) })
+    known.read.add(machine)
+    const { harm } = value
+    if (harm === undefined || this.#harmed.has(machine) || (phase === 'prepare' && harm.at === 'load')) return
+    this.#harmed.add(machine)
+    const start = (): void => {
+      world.record('fault', `${value.id}: harms ${node} (${harm.effect})`, 'turn')
+      void this.#harm(machine, harm)
+    }
+    if (harm.afterMs === 0) start()
+    else world.after(harm.afterMs, start)
+  }
+
+  async #harm(machine: Machine, { effect, downMs, replacement }: Harm): Promise<void> {
+    const { name } = machine
+    const forMs = DRILLS_MS_MAX
+    if (effect === 'reboot') {
+      this.#harmed.delete(machine)
+      return this.#inject({ kind: 'power', machine: name, downMs })
+    }
+    if (effect === 'evict') await this.fleet.evict(name)
+    else if (effect === 'kill') this.#inject({ kind: 'power', machine: name, downMs: forMs })
+    else if (effect === 'cut-off') this.#inject({ kind: 'partition', machines: [name], stops: 'both', forMs })
+    else for (const one of ['agent', 'app']) this.#inject({ kind: 'pause', program: `${name}/${one}`, forMs })
+    if (replacement === undefined) return
+    this.#deadCount++
+    await this.#wait(downMs)
+    if (this.values.every(({ untilMs }) => untilMs < Infinity)) return
+    this.fleet.terminate(name)
+    await this.fleet.add(replacement === 'same-name' ? name : undefined)
+  }
+
+  #crashLeader(): void {
+    this.#inject({ kind: 'leader-crash', forMs: CENTRAL_DOWN_MS })
+  }
+
+  #inject(detail: FaultDetail): void {
+    this.#injector.inject({ id: `f${++this.#faults}`, atMs: 0, ...detail })
+  }
+
+  #hasEnded({ id }: DrillValue): boolean {
+    const { job } = this.#admins.results.find(({ operation }) => operation.id === id) ?? {}
+    return job === undefined || Boolean(this.#cluster.central.control?.job(job).finishedAt)
+  }
+
+  #untilWave({ readers, fleetSize }: DrillValue, wave: Disturbance['wave']): Promise<void> {
+    return this.#until(() => readers.length >= (wave === 'first' ? 1 : fleetSize), COMMIT_MS_MAX)
+  }
+
+  async #until(isDone: () => boolean, timeoutMs: number): Promise<void> {
+    for (let waitedMs = 0; waitedMs < timeoutMs && !isDone(); waitedMs += POLL_MS) await this.#wait(POLL_MS)
+  }
+
+  #wait(ms: number): Promise<void> {
+    return this.#cluster.admin.wait(ms)
+  }
+}
