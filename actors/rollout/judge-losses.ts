@@ -86,8 +86,9 @@ export function exposedNodes(context: RolloutContext): readonly string[] | undef
   if (roster.passed?.length !== 0) return []
   const gone = roster.places.filter(one => !one.isBaked && (isOpen(one) || one.state === 'replaced'))
   const budget = budgetOf(cohort.counts ?? NO_COUNTS, context.policy?.options['failureBudget'] ?? 0)
+  const isWaveLost = gone.length > budget || gone.length >= Math.max(1, cohort.wanted)
   // A successor that has not finished a bake does not make up for a loss.
-  if (roster.losses.status === 'lost' || (roster.hasLost && !roster.hasBaked && gone.length > budget))
+  if (roster.losses.status === 'lost' || (roster.hasLost && !roster.hasBaked && isWaveLost))
     return namesOf(gone)
   const excused = new Set(gone.flatMap(({ node, state }) => (state === 'left' ? [] : node)))
   const members = cohort.members?.filter(node => !excused.has(node))

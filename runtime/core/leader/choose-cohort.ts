@@ -109,8 +109,10 @@ function chooseWithPlaces(
   const counted = nodes
     .filter(one => (one.offline ? places.get(one.name)?.state !== 'replaced' : !isStarting(one)))
     .map(one => ({ ...one, counts: !one.offline || places.has(one.name) }))
+  // Replacements raise a percentage while dead nodes still count, so each loss would add places.
+  const isUnproven = roster.hasLost && !roster.hasBaked && roster.isResumed !== true
   // Growing the wave would replace a node that is no longer in the group.
-  const isFull = cohort.counts !== null && open.some(({ state }) => state !== 'vacant')
+  const isFull = cohort.counts !== null && (isUnproven || open.some(({ state }) => state !== 'vacant'))
   const chosen = chooseNodes(counted, { ...cohort, members, ...(isFull && { to: 0 }) })
   const size: Partial<Pick<Cohort, 'members' | 'wanted'>> = isFull ? { members, wanted: cohort.wanted } : {}
   return { ...chosen, ...size, ...(changed.length > 0 && { places: changed }) }

@@ -313,3 +313,20 @@ test('a scale-down during a freeze loses no node that never received the change'
   await fleet.core.submit(ADMIN, 'thaw', {})
   t.is(await fleet.finish(), 'committed')
 })
+
+test('a failure budget does not hide an entirely lost first wave from the next write', async t => {
+  const fleet = await start(t, gradualWith({ failureBudget: 1 }))
+  for (const node of ['new-1', 'new-2']) {
+    await fleet.kill(await fleet.write())
+    await fleet.join(node)
+  }
+  t.is(await fleet.write(), '')
+})
+
+test('a percentage wave that lost a node does not grow before a node has finished a bake', async t => {
+  const fleet = await start(t, gradualWith({ waves: ['25%', '100%'] }))
+  await fleet.kill(await fleet.write())
+  for (const node of ['new-1', 'new-2']) await fleet.join(node)
+  t.is(fleet.offered.length, 1)
+  t.is(await fleet.finish(), 'committed')
+})
