@@ -42,6 +42,8 @@ test("an undo of a selector does not commit another job's layers", async t => {
   const job = await pipeline.core.apply(manifests(BAD, dev(fields)))
   await pipeline.accept('dev')
   await pipeline.core.apply(manifests(dev(fields, '/base')))
+  await pipeline.reject('dev')
+  await pipeline.accept('dev')
   await pipeline.undo(job)
   t.deepEqual(pipeline.core.group('dev').committed?.sets, ['/base', '/dev'])
   t.like(await pipeline.committed('dev'), { name: 'dev' })
