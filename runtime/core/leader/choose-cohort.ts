@@ -103,9 +103,18 @@ function chooseWithPlaces(
       : undefined
   if (awaited !== undefined) return { members, controls: [], wanted: 0, awaited }
   const open = [...places.values()].filter(isOpen)
+  // A percentage applies separately to nodes without a process, so it would select each pod that joins.
+  const hasShare =
+    typeof cohort.to === 'string' &&
+    cohort.counts !== null &&
+    nodes.some(({ name, offline, programs }) => !offline && programs === 'running' && isOffered(cohort, name))
   // A new node that may still start a process must take an open place, and with it the limit on refills.
   const isStarting = ({ name, isNew, status: { programs = 'none' } }: WaveNode): boolean =>
-    open.length > 0 && isNew && programs === 'none' && !places.has(name) && !isOffered(cohort, name)
+    (hasShare || open.length > 0) &&
+    isNew &&
+    programs === 'none' &&
+    !places.has(name) &&
+    !isOffered(cohort, name)
   const counted = nodes
     .filter(one => (one.offline ? places.get(one.name)?.state !== 'replaced' : !isStarting(one)))
     .map(one => ({ ...one, counts: !one.offline || places.has(one.name) }))

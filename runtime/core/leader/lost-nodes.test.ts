@@ -330,3 +330,11 @@ test('a percentage wave that lost a node does not grow before a node has finishe
   t.is(fleet.offered.length, 1)
   t.is(await fleet.finish(), 'committed')
 })
+
+test('a percentage wave does not add each pod that joins before its process starts', async t => {
+  const fleet = await start(t, gradualWith({ waves: ['10%', '100%'] }))
+  const canary = await fleet.write()
+  for (const node of ['new-1', 'new-2']) await fleet.join(node, null)
+  t.deepEqual(fleet.offered, [canary])
+  t.is(await fleet.finish(), 'committed')
+})
