@@ -9,7 +9,8 @@ export const FOLD_VERSION = 20
 
 /**
  * Maps each behaviour change to the first fold version that has it. Code that preserves old behaviour compares against
- * these names, never against a number. Add a new change under a new version.
+ * these names, never against a number. Add a new change under a new version. Each entry needs a journal of an older
+ * build that depends on it (`runtime/core/kernel/README.md`).
  */
 export const SINCE = {
   // Version 2 is the oldest in any journal. Rollouts count nodes that are fetching a candidate, a job rolls back a
@@ -23,15 +24,9 @@ export const SINCE = {
   /** The open job limit does not apply to rollbacks. */
   rollbackAlwaysFits: 3,
 
-  // Version 4. Also: policies that hand over to another.
-  /** Rollouts can proceed in waves. */
-  waves: 4,
+  // Version 4. Also: waves, policies that hand over to another, SSO users and webhooks of change requests.
   /** The audit log names the subject of a rejected input. */
   auditNamesRefused: 4,
-  /** Users can sign in through an identity provider. */
-  ssoUsers: 4,
-  /** Change requests notify webhooks. */
-  requestNotifications: 4,
 
   // Version 5.
   /** A freeze stops the deadlines of the rollouts that it blocks. */
@@ -48,8 +43,6 @@ export const SINCE = {
   groupTraitsNeedRights: 5,
   /** `--supersede` requires permission to roll back other callers' rollouts. */
   supersedeNeedsRights: 5,
-  /** Deleting the only Namespace above a ConfigSet requires force. */
-  onlyNamespaceStays: 5,
   /** Abandoned change requests are evicted to admit new ones. */
   abandonedRequestsEvicted: 5,
   /** A change request without paths is restricted to its authors. */
@@ -108,8 +101,6 @@ export const SINCE = {
   // Version 12: process health during a bake.
   /** Rollouts count hung and baking processes, and emit an event for each wave. Policies know why they paused. */
   processHealth: 12,
-  /** A promotion that names a wave is rejected in any other wave. */
-  promotionNamesWave: 12,
   /** Tokens and offer versions are bound to one group, not to its name. A token needs its creator's rights. */
   groupIdentity: 12,
   /** Open requests and valid tokens are limited per user. */
@@ -130,8 +121,6 @@ export const SINCE = {
   clearingNamesRaise: 14,
 
   // Version 15: ordered rollouts (`after`), overrides by label and deep merges. Older records fold unchanged.
-  /** A promoted ConfigSet version and its audit entry name their origin. */
-  promotionNamesOrigin: 15,
   /** Under `rollback-all`, a group that a user already rolled back is not rolled back again. */
   siblingsKeepManualRollback: 15,
   /** A node's rejection reason that a rollout truncates ends with an ellipsis. */

@@ -1,7 +1,6 @@
 import type { CborValue } from '../domain/canonical/cbor-value.ts'
 import { pathAfterKind } from '../domain/address.ts'
 import { defineStatechart } from '../domain/statechart.ts'
-import { SINCE } from '../domain/fold-version.ts'
 import { emit } from '../domain/instruction.ts'
 
 /**
@@ -45,7 +44,6 @@ export const requestNotificationStatechart = defineStatechart<
 >()({
   kind: 'notice',
   name: 'notice@1',
-  sinceFold: SINCE.requestNotifications,
   initialContext: (input, _, self) => ({ ...input, id: pathAfterKind(self) }),
   config: {
     initial: 'owed',

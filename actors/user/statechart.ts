@@ -1,5 +1,4 @@
 import { defineStatechart, type On } from '../domain/statechart.ts'
-import { SINCE } from '../domain/fold-version.ts'
 import { emit } from '../domain/instruction.ts'
 
 /** How long a user is retained without a sign-in that changes their permissions: 90 days of journal time. */
@@ -56,7 +55,6 @@ declare module '../domain/instruction.ts' {
 export const userStatechart = defineStatechart<UserContext>()({
   kind: 'person',
   name: 'person@1',
-  sinceFold: SINCE.ssoUsers,
   initialContext: input => input,
   config: {
     initial: 'known',

@@ -2,7 +2,6 @@ import test from 'ava'
 import { addressNamed } from '../../../actors/domain/address.ts'
 import { isInState } from '../kernel/actor-record.ts'
 import { ADMIN, declare, TestCore } from './core.test.kit.ts'
-import { foldedAs } from './folded-as.test.kit.ts'
 import { plainJob, prepareDeleteDocument, prepareDeleteSet } from './prepare-apply.ts'
 
 test('deleting a resource that processes still use requires force', async t => {
@@ -33,7 +32,7 @@ test('deleting a resource that processes still use requires force', async t => {
   await core.stop()
 })
 
-test("old journals that deleted a ConfigSet's only Namespace replay unchanged", async t => {
+test("deleting a ConfigSet's only Namespace requires force", async t => {
   const core = await TestCore.start()
   await core.apply(declare('one'))
   const spec = { approvals: 0, roles: { admin: ['everyone'] } }
@@ -44,10 +43,6 @@ test("old journals that deleted a ConfigSet's only Namespace replay unchanged", 
     prepareDeleteDocument(preparation, request, { kind: 'namespace', name: '/a' }, 1, false),
   )
   await t.throwsAsync(remove, { code: 'KONOR_ENGINE_IN_USE' })
-  const isDeleted = async (foldVersion: number) => {
-    const record = (await foldedAs(foldVersion, core)).state.get(addressNamed('namespace', '/a'))
-    return record !== undefined && isInState(record, 'deleted')
-  }
-  t.deepEqual([await isDeleted(4), await isDeleted(5)], [true, false])
+  t.false(isInState(core.record(addressNamed('namespace', '/a')), 'deleted'))
   await core.stop()
 })

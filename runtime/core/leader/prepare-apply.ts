@@ -44,7 +44,6 @@ import {
 import { authorizeCommand } from './commands/authorize.ts'
 import { refuseFailedChecks } from '../manifest/deferred-checks.ts'
 import type { Preparation, Prepared, PreparedOrder, JobRequest } from './preparation.ts'
-import { SINCE } from '../../../actors/domain/fold-version.ts'
 import { refuseBadOrder } from './group-order.ts'
 import { refuseChangedSpec } from './declared-spec.ts'
 import { prunedSets } from './pruned-sets.ts'
@@ -160,7 +159,7 @@ export function* prepareApplySliced(
       ...earlier.field,
       ...job,
     }),
-    sets: [...withOrigin(preparation, request, changes), ...pruned],
+    sets: [...withOrigin(request, changes), ...pruned],
     groups: declaredGroups(documents),
     policies: declaredPolicies(preparation, documents),
     ...(references.length > 0 && { references }),
@@ -236,12 +235,8 @@ function newVersions(
   return { changes, blobs, unchanged, changedPaths }
 }
 
-function withOrigin(
-  { position }: Preparation,
-  { promotedFrom }: JobRequest,
-  changes: readonly SetChange[],
-): readonly SetChange[] {
-  if (promotedFrom === undefined || position.foldVersion < SINCE.promotionNamesOrigin) return changes
+function withOrigin({ promotedFrom }: JobRequest, changes: readonly SetChange[]): readonly SetChange[] {
+  if (promotedFrom === undefined) return changes
   return changes.map(change => ({
     ...change,
     declare: change.declare && { ...change.declare, promotedFrom },

@@ -213,10 +213,7 @@ function checkUnused(
   const { sets, documents = [], onlyUnused } = body
   if (onlyUnused !== true) return undefined
   const set = sets.find(({ declare }) => declare === null)
-  const namespace =
-    foldVersion < SINCE.onlyNamespaceStays
-      ? undefined
-      : documents.find(({ kind, declare }) => kind === 'namespace' && declare === null)
+  const namespace = documents.find(({ kind, declare }) => kind === 'namespace' && declare === null)
   return (
     (set && refuseListedSet(view, set.path, audit)) ??
     (namespace && refuseOnlyNamespace(view, namespace.name, audit, foldVersion)) ??

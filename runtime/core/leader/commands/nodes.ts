@@ -4,7 +4,6 @@ import {
   rolloutAddress,
   subscriptionAddress,
 } from '../../../../actors/domain/addresses.ts'
-import { SINCE } from '../../../../actors/domain/fold-version.ts'
 import type { NodeReport } from '../../../../actors/domain/report.ts'
 import { type Instruction, send } from '../../../../actors/domain/instruction.ts'
 import type { LinkFault, LivenessState, NodeContext } from '../../../../actors/node/statechart.ts'
@@ -27,7 +26,7 @@ interface HelloBody {
 }
 
 /** Handles a new link from a known node. Rejects an unknown or removed key. */
-export const helloCommand: CommandHandler = (view, input, _, { foldVersion }) => {
+export const helloCommand: CommandHandler = (view, input) => {
   const { key, labels, platform, version, refusedName } = input.body as unknown as HelloBody
   const identity = view.get(identityAddress(key))
   if (identity === undefined) return refuse('KONOR_ENGINE_UNKNOWN_IDENTITY', 'no node has this public key')
@@ -45,7 +44,7 @@ export const helloCommand: CommandHandler = (view, input, _, { foldVersion }) =>
         groups,
         ...(refusedName !== undefined && { refusedName }),
       }),
-      ...(foldVersion < SINCE.waves ? [] : notifyRollouts(view, groups)),
+      ...notifyRollouts(view, groups),
     ],
   }
 }

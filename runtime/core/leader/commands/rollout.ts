@@ -68,10 +68,7 @@ export const controlCommand: CommandHandler = (view, input, at, position) => {
     const message = `group ${group} is ${typeof state === 'string' ? state : 'rolling'}: it has no rollout to ${action}`
     return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { group, state }, audit)
   }
-  const otherWave =
-    wave !== undefined && position.foldVersion >= SINCE.promotionNamesWave
-      ? refuseOtherWave(view, { group, revision, wave }, audit)
-      : undefined
+  const otherWave = wave === undefined ? undefined : refuseOtherWave(view, { group, revision, wave }, audit)
   if (otherWave !== undefined) return otherWave
   const whenAccepted = storeReceipt(view, input, position, holder === null ? {} : { job: holder })
   const run = policyRunAddress(group, revision)
