@@ -148,13 +148,9 @@ export const SINCE = {
   /** A group reports to its waits that no node runs the revision that it has just committed. */
   commitsStallSoaks: 19,
 
-  // Version 20.
+  // Version 20. Also: a job can queue behind a busy key, and records the selectors and policies that it overwrites.
   /** A node that goes offline before the end of its bake keeps its place in the wave. */
   lostNodesKeepPlaces: 20,
-  /** A job can queue behind the job whose keys it overwrites. */
-  busyKeysQueue: 20,
-  /** A job records the selectors and policies that it overwrites, and its undo restores them. */
-  undoRestoresSpecs: 20,
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

@@ -5,7 +5,6 @@ import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { decodeCanonical } from '../../../actors/domain/canonical/decode-cbor.ts'
 import { digestOf, digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
 import { encodeCanonical } from '../../../actors/domain/canonical/encode-canonical.ts'
-import { SINCE } from '../../../actors/domain/fold-version.ts'
 import { isSameSelector, type NodeLabels } from '../../../actors/domain/node-labels.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
 import type { Blob } from '../../journal/journal.ts'
@@ -28,11 +27,11 @@ export type EarlierSpec = { readonly name: string } & (
 
 /** Returns the `specs` field of the job that declares these documents, and its blob. */
 export function recordEarlierSpecs(
-  { view, position }: Preparation,
+  view: StateView,
   documents: readonly ManifestDocument[],
 ): { readonly field: Pick<JobInput, 'specs'>; readonly blobs: readonly Blob[] } {
   const earlier = documents.flatMap(document => overwrittenBy(view, document))
-  if (earlier.length === 0 || position.foldVersion < SINCE.undoRestoresSpecs) return { field: {}, blobs: [] }
+  if (earlier.length === 0) return { field: {}, blobs: [] }
   const bytes = encodeCanonical(earlier as unknown as CborValue)
   const digest = digestOfBytes(bytes)
   const namesOf = (list: EarlierSpec['of']) => earlier.filter(({ of }) => of === list).map(({ name }) => name)

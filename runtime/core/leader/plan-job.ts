@@ -2,7 +2,6 @@
 
 import type { JobContext, JobInput } from '../../../actors/job/context.ts'
 import { jobAddress } from '../../../actors/domain/addresses.ts'
-import { SINCE } from '../../../actors/domain/fold-version.ts'
 import { isSameLayering } from '../../../actors/domain/layering.ts'
 import { isInState } from '../kernel/actor-record.ts'
 import { canonicalForm } from '../manifest/canonical-entries.ts'
@@ -160,10 +159,7 @@ export function* planJob(
   const { principal } = request.caller
   // Only values can queue. A job cannot keep its layers or a deleted ConfigSet once they are redeclared.
   const mayQueue =
-    preparation.position.foldVersion >= SINCE.busyKeysQueue &&
-    immediate === undefined &&
-    !own.isSuperseding &&
-    own.layers.length + compile.removed.length === 0
+    immediate === undefined && !own.isSuperseding && own.layers.length + compile.removed.length === 0
   const ahead = mayQueue
     ? overlapping(preparation, own).filter(job => mustFinishFirst(view, job, principal))
     : []

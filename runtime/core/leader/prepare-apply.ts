@@ -146,7 +146,7 @@ export function* prepareApplySliced(
       ? []
       : weakerPolicyWarnings(preparation, request.caller.principal, declared, compiled.compiled)
   const warnings = [...violations, ...queueWarnings(job), ...weaker]
-  const earlier = recordEarlierSpecs(preparation, declared)
+  const earlier = recordEarlierSpecs(preparation.view, declared)
   refuseChangedPlan(compiled, request, regular => prepareApply(preparation, regular, given, pathRequests))
   const input = declareInput(request, {
     ...body,
