@@ -163,7 +163,7 @@ export const alertStatechart = defineStatechart<AlertContext & { readonly target
       emit('alert.cleared', {
         ...contentOf(context),
         reason: context.reason ?? '',
-        ...((at.fold ?? 0) >= SINCE.clearingNamesRaise && { raisedSeq: context.raisedSeq }),
+        ...(at.fold >= SINCE.clearingNamesRaise && { raisedSeq: context.raisedSeq }),
       }),
     announceUndelivered: ({ kind, subject }, { reason, effectKey: key }: On<AlertEvent, 'UNDELIVERED'>) =>
       emit('alert.undelivered', { kind, subject, reason, target: key.slice(key.lastIndexOf('/') + 1) }),

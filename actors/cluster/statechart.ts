@@ -119,7 +119,7 @@ export const clusterStatechart = defineStatechart<ClusterContext>()({
       frozen: {
         by,
         atMs: at.wallMs,
-        ...((at.fold ?? 0) < SINCE.freezeStopsDeadlines ? {} : { sinceMs: at.timeMs }),
+        ...(at.fold < SINCE.freezeStopsDeadlines ? {} : { sinceMs: at.timeMs }),
       },
     }),
     // The first record of fold version 5 is a claim. An older freeze stops rollout deadlines from that record on.

@@ -134,7 +134,7 @@ function versionEntryOf(
 function pushVersion(
   context: ConfigSetContext,
   head: VersionEntry,
-  { fold = 0 }: Stamp,
+  { fold }: Stamp,
 ): Pick<ConfigSetContext, 'head' | 'versions' | 'times'> {
   const versions = [head, ...context.versions]
   const dropped = versions[VERSIONS_KEPT_MAX]

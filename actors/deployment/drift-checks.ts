@@ -42,7 +42,7 @@ export const driftCheckGuards = {
   isFullyApplied,
   // The inputs are unchanged but the plan has changes, so the resources were modified externally.
   isDrift: (context: DeploymentContext, { plan, at }: On<DeploymentEvent, 'PLANNED'>) =>
-    (isFullyApplied(context) || ((at.fold ?? 0) >= SINCE.driftOutlastsFailedPlan && isUntouched(context))) &&
+    (isFullyApplied(context) || (at.fold >= SINCE.driftOutlastsFailedPlan && isUntouched(context))) &&
     context.order?.to === 'change' &&
     context.order.flags === undefined &&
     context.order.inputs === context.applied?.inputs &&

@@ -121,7 +121,7 @@ export const documentStatechart = defineStatechart<DocumentContext>()({
 })
 
 /** An offer version trusts only the runner groups that existed when it was declared. */
-function seqOf(kind: string, { seq, fold = 0 }: Stamp): Pick<DocumentVersion, 'seq'> {
+function seqOf(kind: string, { seq, fold }: Stamp): Pick<DocumentVersion, 'seq'> {
   return kind === 'offer' && fold >= SINCE.groupIdentity ? { seq } : {}
 }
 

@@ -154,7 +154,7 @@ export const SINCE = {
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */
-export function createdSeqField({ seq, fold = 0 }: { readonly seq: number; readonly fold?: number }): {
+export function createdSeqField({ seq, fold }: { readonly seq: number; readonly fold: number }): {
   readonly createdSeq?: number
 } {
   return fold >= SINCE.creationIsRecorded ? { createdSeq: seq } : {}

@@ -8,15 +8,19 @@ export interface ActorEvent {
   readonly [field: string]: CborValue | undefined
 }
 
-/** The record that is being folded. It is an actor's only clock. */
-export interface Stamp {
+/** The sequence number and times of a record. */
+export interface RecordTime {
   readonly seq: number
   /** Journal time, which advances only while a leader is running. */
   readonly timeMs: number
   /** The leader's wall clock, for calendars and display. */
   readonly wallMs: number
-  /** The fold version, for actors that outlive upgrades. The fold sets it. */
-  readonly fold?: number
+}
+
+/** The record that is being folded. It is an actor's only clock. */
+export interface Stamp extends RecordTime {
+  /** The record's fold version, for actors that outlive upgrades. */
+  readonly fold: number
 }
 
 /** The error returned to the sender of an input. */

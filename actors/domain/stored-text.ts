@@ -66,6 +66,6 @@ const BEFORE_VERSION_14: StoredText = {
 }
 
 /** Returns the wording for a record's fold version. */
-export function storedText({ fold = 0 }: { readonly fold?: number }): StoredText {
+export function storedText({ fold }: { readonly fold: number }): StoredText {
   return fold >= SINCE.standardWording ? CURRENT : BEFORE_VERSION_14
 }

@@ -46,7 +46,7 @@ export function reportRestoreResult(
   { rejected = 0, unanswered = 0, at }: Partial<On<GroupEvent, 'ROLLOUT_SETTLED'>> & Stamped,
 ): Instruction[] {
   const { restoreRejected, restoreUnanswered } = storedText(at)
-  const isFailed = (at.fold ?? 0) >= SINCE.rollbackNeedsEvidence && (rejected > 0 || unanswered > 0)
+  const isFailed = at.fold >= SINCE.rollbackNeedsEvidence && (rejected > 0 || unanswered > 0)
   const reason = rejected > 0 ? restoreRejected(rejected) : restoreUnanswered(unanswered)
   const ends = waiting.map(one =>
     isFailed && one.outcome === 'committed' ? { ...one, outcome: 'failed' as const, reason } : one,

@@ -146,10 +146,7 @@ function kindOfRestored({ waiting, revisions }: GroupContext, { adopted, digest 
   return waiting.some(one => one.outcome === 'committed') ? 'rollback' : 'restore'
 }
 
-function decidedSeqField(
-  { fold = 0 }: Stamp,
-  decidedSeq: number | undefined,
-): Pick<GroupRevision, 'decidedSeq'> {
+function decidedSeqField({ fold }: Stamp, decidedSeq: number | undefined): Pick<GroupRevision, 'decidedSeq'> {
   return fold < SINCE.takeOver || decidedSeq === undefined ? {} : { decidedSeq }
 }
 

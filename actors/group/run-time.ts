@@ -23,7 +23,7 @@ export function isRunning({ runTime }: GroupContext): boolean {
 }
 
 export function ranBeforeField(context: GroupContext, at: Stamp): Pick<GroupRevision, 'ranBeforeMs'> {
-  return (at.fold ?? 0) < SINCE.groupsMeasureRuns ? {} : { ranBeforeMs: runTimeMs(context, at.timeMs) }
+  return at.fold < SINCE.groupsMeasureRuns ? {} : { ranBeforeMs: runTimeMs(context, at.timeMs) }
 }
 
 /** Returns the `running` counters after one node joined, left or changed. */

@@ -315,10 +315,10 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     // The plan was compiled against the committed revision, or against the one that it reissues.
     isPlanBaseCurrent: ({ committed }, { plan, at }: RollEvent) =>
       plan.base === (committed?.revision ?? null) ||
-      ((at.fold ?? 0) >= SINCE.waitsHoldNoLock && plan.base === committed?.restores),
-    mustReplanWhileRolling: (_, { at }: RollEvent) => (at.fold ?? 0) >= SINCE.waitsHoldNoLock,
+      (at.fold >= SINCE.waitsHoldNoLock && plan.base === committed?.restores),
+    mustReplanWhileRolling: (_, { at }: RollEvent) => at.fold >= SINCE.waitsHoldNoLock,
     isForCurrentJob: ({ holder }, { job, at }: On<GroupEvent, 'UNDO'>) =>
-      job === undefined || job === holder || (at.fold ?? 0) < SINCE.waitsHoldNoLock,
+      job === undefined || job === holder || at.fold < SINCE.waitsHoldNoLock,
     isCandidateOfJob: ({ holder, candidate }, { job }: On<GroupEvent, 'WITHDRAW'>) =>
       job === holder && candidate !== null,
     isForCandidate: ({ candidate }, { revision }: On<GroupEvent, 'ROLLOUT_COMMITTED'>) =>
@@ -339,7 +339,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
       tracked === revision && rejected > 0,
     // Earlier content may still be reaching nodes when the following change is rolled back.
     hasSettledWithRejections: ({ tracked }, { revision, rejected, at }: On<GroupEvent, 'ROLLOUT_SETTLED'>) =>
-      (at.fold ?? 0) >= SINCE.degradedOutlastsUndo && tracked === revision && rejected > 0,
+      at.fold >= SINCE.degradedOutlastsUndo && tracked === revision && rejected > 0,
     hasCommittedRecovered: ({ tracked }, { revision, rejected }: On<GroupEvent, 'ROLLOUT_TRACKED'>) =>
       tracked === revision && rejected === 0,
     mustRestore: (
@@ -456,7 +456,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     ],
     // If a node rejected the committed revision before or during this rollout, the group must become degraded.
     requestRejectionCount: ({ name, tracked }, { at }: UndoneEvent) =>
-      tracked === null || (at.fold ?? 0) < SINCE.degradedOutlastsUndo
+      tracked === null || at.fold < SINCE.degradedOutlastsUndo
         ? []
         : send(rolloutAddress(name, tracked), { type: 'RECALL' }),
     reportCommitted: ({ name, holder, committed }) =>

@@ -28,7 +28,7 @@ export const watcherInstructions = {
     context.runTime?.changedSeq === at.seq ? notify(context, context.watchers) : [],
   /** Under `strong`, no node runs a revision when it commits. */
   notifyIfCommittedNotRunning: (context: GroupContext, { at }: Stamped): readonly Instruction[] =>
-    (at.fold ?? 0) >= SINCE.commitsStallSoaks && !isRunning(context) ? notify(context, context.watchers) : [],
+    at.fold >= SINCE.commitsStallSoaks && !isRunning(context) ? notify(context, context.watchers) : [],
   notifyOfCrash: (
     { name, watchers = [] }: GroupContext,
     { node, process, times }: On<GroupEvent, 'CRASHED'>,

@@ -38,7 +38,7 @@ export function release(context: JobContext, group: string): readonly Instructio
 }
 
 /** Until all groups have started, an older job may have to replan all of them. */
-function mayRelease({ onFailure, outcomes, sharesGroups }: JobContext, { fold = 0 }: Stamp): boolean {
+function mayRelease({ onFailure, outcomes, sharesGroups }: JobContext, { fold }: Stamp): boolean {
   const isIndependent = onFailure === 'keep' || sharesGroups === true
   return fold >= SINCE.groupsReleasedEarly && isIndependent && tallyOf(outcomes).unstarted === 0
 }

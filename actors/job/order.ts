@@ -101,7 +101,7 @@ export function waitForLock(
 export const orderGuards = {
   hasUpstreamGroups: (context: JobContext, { group }: Waiting): boolean =>
     orderOfGroup(context, group) !== undefined,
-  locksGroupsAfterWait: (_: JobContext, { at }: Stamped): boolean => (at.fold ?? 0) >= SINCE.waitsHoldNoLock,
+  locksGroupsAfterWait: (_: JobContext, { at }: Stamped): boolean => at.fold >= SINCE.waitsHoldNoLock,
   isLockOfUnstartedGroup: ({ outcomes }: JobContext, { resource }: LockGranted): boolean =>
     isUnstarted(outcomes, groupOfLock(resource)),
 }

@@ -21,7 +21,7 @@ export function allDeploymentsEndedAs(
  * Shrinks a finished job with a wide plan to its group names, because the state retains thousands of jobs. The plan's
  * blob keeps the details.
  */
-export function compactWidePlan(context: JobContext, { fold = 0 }: Stamp): Partial<JobContext> {
+export function compactWidePlan(context: JobContext, { fold }: Stamp): Partial<JobContext> {
   const { plan } = context
   if (fold < SINCE.wideJobsKeepNames || plan === null || plan.groups.length < WIDE_PLAN_GROUPS) return {}
   return { plan: { ...plan, groups: [], ...(plan.order && { order: [] }) }, planned: plannedGroups(context) }

@@ -339,8 +339,8 @@ export const jobStatechart = defineStatechart<Context>()({
       error: { code, message },
     }),
     enableGroupSharingWithOtherJobs: ({ plan }, { at }: Stamped) => ({
-      ...((at.fold ?? 0) >= SINCE.waitsHoldNoLock && { hasOwnWaits: true as const }),
-      ...((at.fold ?? 0) >= SINCE.waitsHoldNoLock && plan?.order && { sharesGroups: true as const }),
+      ...(at.fold >= SINCE.waitsHoldNoLock && { hasOwnWaits: true as const }),
+      ...(at.fold >= SINCE.waitsHoldNoLock && plan?.order && { sharesGroups: true as const }),
     }),
     initGroupOutcomes: ({ plan, outcomes, groups }) => ({
       outcomes: [
@@ -364,7 +364,7 @@ export const jobStatechart = defineStatechart<Context>()({
       { outcomes, sharesGroups },
       { group, at }: On<JobEvent, 'GROUP_ENDED'>,
     ) => ({
-      ...((at.fold ?? 0) < SINCE.siblingsRollBackOnce ? {} : { isGoingBack: true as const }),
+      ...(at.fold < SINCE.siblingsRollBackOnce ? {} : { isGoingBack: true as const }),
       outcomes: outcomes.map(one => {
         if (one.group === group || one.outcome !== 'committed') return one
         return sharesGroups === true ? replanningOutcome(one.group) : { ...one, outcome: 'pending' as const }
@@ -436,7 +436,7 @@ export const jobStatechart = defineStatechart<Context>()({
         // Other jobs may have changed the group since, so only this job's keys can be restored.
         if (context.sharesGroups === true)
           return waitForLock(context, sibling, null, { restoresAs: 'rolled-back' })
-        return (at.fold ?? 0) < SINCE.siblingsKeepManualRollback
+        return at.fold < SINCE.siblingsKeepManualRollback
           ? send(groupAddress(sibling), { type: 'ROLLBACK', job: id, to: null, outcome: 'rolled-back' })
           : send(groupAddress(sibling), { type: 'REVERT', job: id, revision: revision ?? 0 })
       }

@@ -81,8 +81,7 @@ export const lockStatechart = defineStatechart<LockContext>()({
     isNotQueued: ({ queue }, event: ByJob) => !queue.includes(event.job),
     preempts({ holder, immediate = [] }, event: Acquire) {
       // Two undos would otherwise take the lock from each other without end.
-      const wasInterrupted =
-        (event.at.fold ?? 0) >= SINCE.interruptedUndoWaits && immediate.includes(event.job)
+      const wasInterrupted = event.at.fold >= SINCE.interruptedUndoWaits && immediate.includes(event.job)
       if (event.immediate === 'undo' && !wasInterrupted) return true
       return event.immediate !== undefined && !immediate.includes(holder ?? '')
     },

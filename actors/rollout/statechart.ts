@@ -41,10 +41,8 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
     return {
       ...initial,
       counts: { ...NO_COUNTS, nodes, offline },
-      ...((at.fold ?? 0) < SINCE.processesDecide
-        ? {}
-        : { programs: { ...NO_COUNTS, nodes, offline, ...programs } }),
-      ...(!restored && (at.fold ?? 0) >= SINCE.lostNodesKeepPlaces && { roster: newRoster(at.seq) }),
+      ...(at.fold < SINCE.processesDecide ? {} : { programs: { ...NO_COUNTS, nodes, offline, ...programs } }),
+      ...(!restored && at.fold >= SINCE.lostNodesKeepPlaces && { roster: newRoster(at.seq) }),
       stage: restored,
       activate: restored,
       paused: false,
@@ -221,9 +219,9 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
     announceStarted: ({ group, revision, job, policy }) =>
       emit('rollout.started', { group, revision, job, policy: policy?.name ?? '' }),
     announceWave: ({ group, revision }, { wave, of, at }: On<RolloutEvent, 'OFFER'>) =>
-      (at.fold ?? 0) < SINCE.processHealth ? [] : emit('rollout.wave', { group, revision, wave, of }),
+      at.fold < SINCE.processHealth ? [] : emit('rollout.wave', { group, revision, wave, of }),
     announceNextPolicy: ({ group, revision, policy }, { at }: On<RolloutEvent, 'PROCEED'>) =>
-      (at.fold ?? 0) < SINCE.processHealth
+      at.fold < SINCE.processHealth
         ? []
         : emit('rollout.handed-over', { group, revision, policy: policy?.name ?? '' }),
     spawnPolicyRun: ({ group, revision, policy, counts, programs, cohort }) =>
@@ -317,10 +315,7 @@ function firstMembers({ firstWave = [] }: RolloutContext): Cohort['members'] {
   return firstWave === 'all' ? null : firstWave
 }
 
-function recordFirstOffer(
-  { offeredAtMs }: RolloutContext,
-  { fold = 0, wallMs }: Stamp,
-): Partial<RolloutContext> {
+function recordFirstOffer({ offeredAtMs }: RolloutContext, { fold, wallMs }: Stamp): Partial<RolloutContext> {
   return offeredAtMs !== undefined || fold < SINCE.timeOfFirstOffer ? {} : { offeredAtMs: wallMs }
 }
 
@@ -368,7 +363,7 @@ function recordRejection(
   if (after === null || phaseFor(after, context) !== 'rejected' || refusals.length >= REJECTIONS_KEPT_MAX)
     return {}
   const reason = after.progress?.reason ?? 'no reason given'
-  const text = `${node}: ${shortened(reason, at.fold ?? 0)}`
+  const text = `${node}: ${shortened(reason, at.fold)}`
   return { refusals: refusals.includes(text) ? refusals : [...refusals, text] }
 }
 

@@ -82,7 +82,7 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
     ...INITIAL_STATUS,
     ...input,
     told: { ...INITIAL_STATUS, offline: input.offline ?? false },
-    ...((at.fold ?? 0) >= SINCE.lostNodesKeepPlaces && { joinedSeq: at.seq }),
+    ...(at.fold >= SINCE.lostNodesKeepPlaces && { joinedSeq: at.seq }),
     activation: 0,
     fallback: null,
     processes: 0,
@@ -194,13 +194,13 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
       fallback: received.fallback,
       processes: received.processes,
       sinceMs: at.wallMs,
-      ...((at.fold ?? 0) < SINCE.processesDecide ? {} : processesOf(received, forgotten, at)),
+      ...(at.fold < SINCE.processesDecide ? {} : processesOf(received, forgotten, at)),
       ...rebakeRequirement(rebakeMs),
       ...exitsAfter(exits, received),
     }),
     // An agent that never reported a running bake may not measure one.
     recordFinishedBake: ({ told: lastSent, owes, runs }, { at }: Report) =>
-      (at.fold ?? 0) >= SINCE.lostNodesKeepPlaces &&
+      at.fold >= SINCE.lostNodesKeepPlaces &&
       lastSent.owes === 'uptime' &&
       owes === undefined &&
       runs === lastSent.progress?.revision
@@ -286,7 +286,7 @@ export function isAbsent({ state }: ProcessReport): boolean {
 function processesOf(
   report: Pick<GroupReport, 'active' | 'progress' | 'processes' | 'programs'>,
   forgotten: SubscriptionContext['forgotten'] = [],
-  { fold = 0 }: Stamp,
+  { fold }: Stamp,
 ): Partial<SubscriptionContext> {
   const isForgotten = (one: ProcessReport): boolean =>
     isAbsent(one) &&

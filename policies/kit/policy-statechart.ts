@@ -44,7 +44,7 @@ function statechartOfMachine(
       'check-wave': () => ({ verdict: null }),
       'ask-calendar': () => ({ calendar: null }),
       pause: (_, { at }: { readonly at: Stamp }, { reason }: { readonly reason: string }) =>
-        (at.fold ?? 0) < SINCE.processHealth ? {} : { pauseReason: reason },
+        at.fold < SINCE.processHealth ? {} : { pauseReason: reason },
       resume: ({ pauseReason }) => (pauseReason === undefined ? {} : { pauseReason: undefined }),
     },
     instructions: policyIntents,

@@ -1,7 +1,7 @@
 import { type Address, kindOf } from '../../../actors/domain/address.ts'
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { SINCE } from '../../../actors/domain/fold-version.ts'
-import type { ActorEvent, Instruction, Stamp } from '../../../actors/domain/instruction.ts'
+import type { ActorEvent, Instruction, Stamp, RecordTime } from '../../../actors/domain/instruction.ts'
 import { type ActorRecord, type Deadline, isDone, stateValueOf } from './actor-record.ts'
 import type { StatechartRegistry } from './machine.ts'
 import { Draft } from './draft.ts'
@@ -47,7 +47,7 @@ export function* foldInput(
   context: FoldContext,
   below: Draft,
   input: Input,
-  at: Stamp,
+  at: RecordTime,
   position: Position,
 ): Sliced<FoldResult> {
   const draft = new Draft(below)
@@ -94,7 +94,7 @@ class Fold {
   /** The current actor and event, for the fault report. */
   where = { address: '', event: '' }
 
-  constructor(context: FoldContext, draft: Draft, at: Stamp, position: Position) {
+  constructor(context: FoldContext, draft: Draft, at: RecordTime, position: Position) {
     this.#context = context
     this.#draft = draft
     this.#at = { ...at, fold: position.foldVersion }

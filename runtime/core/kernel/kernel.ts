@@ -1,6 +1,6 @@
 import { digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
-import type { Stamp } from '../../../actors/domain/instruction.ts'
+import type { RecordTime } from '../../../actors/domain/instruction.ts'
 import type { JournalRecord } from '../../journal/journal.ts'
 import type { StatechartRegistry } from './machine.ts'
 import { Draft } from './draft.ts'
@@ -74,7 +74,7 @@ export class Kernel {
   fold(
     draft: Draft,
     input: Input,
-    at: Stamp,
+    at: RecordTime,
     position: Position,
     onMessage?: (message: SentMessage) => void,
   ): FoldResult {
@@ -83,7 +83,7 @@ export class Kernel {
   }
 
   /** Like `fold`, in slices. Nothing may be committed between them. */
-  foldSliced(draft: Draft, input: Input, at: Stamp, position: Position): Sliced<FoldResult> {
+  foldSliced(draft: Draft, input: Input, at: RecordTime, position: Position): Sliced<FoldResult> {
     return foldInput(this.#context, draft, input, at, position)
   }
 
@@ -117,7 +117,7 @@ export class Kernel {
       timeMs: record.timeMs,
       foldVersion: fold,
     }
-    const at: Stamp = { seq: record.seq, timeMs: record.timeMs, wallMs: record.wallMs }
+    const at: RecordTime = { seq: record.seq, timeMs: record.timeMs, wallMs: record.wallMs }
     const draft = this.draft()
     const outputs = inputs.flatMap(input => [...this.fold(draft, input, at, position, onMessage).outputs])
     const encoded = encodeOutputs(outputs)

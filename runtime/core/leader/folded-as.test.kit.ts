@@ -1,4 +1,4 @@
-import type { Stamp } from '../../../actors/domain/instruction.ts'
+import type { RecordTime } from '../../../actors/domain/instruction.ts'
 import type { Input } from '../kernel/input.ts'
 import { Kernel } from '../kernel/kernel.ts'
 import { decodeInputs } from '../kernel/record-codec.ts'
@@ -22,7 +22,7 @@ export function foldNext(kernel: Kernel, foldVersion: number, route: CommandName
   foldInputs(kernel, [inputOf({ ...SYSTEM, scopes: ['system', 'admin'] }, route, {})], at, foldVersion)
 }
 
-function foldInputs(kernel: Kernel, inputs: readonly Input[], at: Stamp, foldVersion: number): void {
+function foldInputs(kernel: Kernel, inputs: readonly Input[], at: RecordTime, foldVersion: number): void {
   const { seq, timeMs, wallMs } = at
   const position = { timeline: 1, epoch: 1, seq, timeMs, foldVersion }
   const draft = kernel.draft()
