@@ -216,8 +216,8 @@ export const groupStatechart = defineStatechart<GroupContext>()({
             },
             { guard: 'isForCurrentJob', actions: 'withdrawRollout' },
           ],
-          // The previous holder's rollout has not ended yet.
-          ROLL: { guard: 'mustReplanWhileRolling', actions: 'reportStalePlan' },
+          // The previous holder's rollout has not ended yet. Before fold version 16, the group ignores the event.
+          ROLL: { guard: 'isNotLegacyRecord', actions: 'reportStalePlan' },
           RESTORE: { actions: 'reportStalePlan' },
           SUB_CHANGED: [
             {
@@ -316,7 +316,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     isPlanBaseCurrent: ({ committed }, { plan, at }: RollEvent) =>
       plan.base === (committed?.revision ?? null) ||
       (at.fold >= SINCE.waitsHoldNoLock && plan.base === committed?.restores),
-    mustReplanWhileRolling: (_, { at }: RollEvent) => at.fold >= SINCE.waitsHoldNoLock,
+    isNotLegacyRecord: (_, { at }: RollEvent) => at.fold >= SINCE.waitsHoldNoLock,
     isForCurrentJob: ({ holder }, { job, at }: On<GroupEvent, 'UNDO'>) =>
       job === undefined || job === holder || at.fold < SINCE.waitsHoldNoLock,
     isCandidateOfJob: ({ holder, candidate }, { job }: On<GroupEvent, 'WITHDRAW'>) =>

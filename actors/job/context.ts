@@ -31,6 +31,27 @@ export interface JobOutcome {
   readonly reason: string | null
 }
 
+/**
+ * A group's progress within a job.
+ *
+ * - `starting`: the group or its wait has not answered the job yet.
+ * - `waiting`: a wait holds the group back, for its upstream groups, its lock or a new plan.
+ * - `rolling`: the group has a revision, which is rolling out or being rolled back.
+ */
+export type GroupPhase = 'starting' | 'waiting' | 'rolling' | 'succeeded' | 'failed'
+
+/** Derives the phase from the stored fields. */
+export function phaseOf({ outcome, revision, reason }: JobOutcome): GroupPhase {
+  if (outcome !== 'pending') return isFailure(outcome) ? 'failed' : 'succeeded'
+  if (revision !== null) return 'rolling'
+  return reason === null ? 'starting' : 'waiting'
+}
+
+export function isBeforeRollout(outcome: JobOutcome): boolean {
+  const phase = phaseOf(outcome)
+  return phase === 'starting' || phase === 'waiting'
+}
+
 /** The result of a job's operation on one deployment. `rollout` is the job that rolls out its outputs. */
 export interface DeploymentOutcome {
   readonly path: string
@@ -193,7 +214,7 @@ export interface JobContext {
   readonly lost?: readonly string[] | undefined
   /** Other jobs may change this job's groups before it ends. */
   readonly sharesGroups?: true
-  /** The job started under fold version 16 or later, so its waits are at `wait/GROUP/JOB`. */
+  /** Set when the job starts its plan, since fold version 16. See `usesLegacyWaits` and `hasFixedLocks`. */
   readonly hasOwnWaits?: true | undefined
   readonly plan: JobPlan | null
   /** The groups of a wide plan after the job has finished. `plan.groups` is then empty, but the blob is complete. */
@@ -219,6 +240,11 @@ export interface JobContext {
 /** Returns the groups that the job's plan rolls out, in plan order. */
 export function plannedGroups({ plan, planned }: JobContext): readonly string[] {
   return planned ?? plan?.groups.map(({ group }) => group) ?? []
+}
+
+/** Whether the job's waits are at `wait/GROUP` and keep the group's lock, as they did before fold version 16. */
+export function usesLegacyWaits({ hasOwnWaits }: Pick<JobContext, 'hasOwnWaits'>): boolean {
+  return hasOwnWaits !== true
 }
 
 export type CancelMode = 'stop-after-current' | 'abort-and-observe'
@@ -319,8 +345,8 @@ declare module '../domain/instruction.ts' {
 /** Counts of a job's groups by outcome. */
 export interface OutcomeTally {
   readonly pending: number
-  /** Pending, and neither given a revision nor waiting for upstream groups. */
-  readonly unstarted: number
+  /** The pending groups in the phase `starting`. */
+  readonly starting: number
   readonly failed: number
 }
 
@@ -366,22 +392,22 @@ function indexedTallyOf(outcomes: readonly JobOutcome[]): IndexedTally {
   let found = tallyCache.get(outcomes)
   if (found !== undefined) return found
   const places = new Map(outcomes.map(({ group }, index) => [group, index]))
-  found = { places, pending: 0, unstarted: 0, failed: 0 }
+  found = { places, pending: 0, starting: 0, failed: 0 }
   for (const one of outcomes) found = adjustTally(found, one, 1)
   tallyCache.set(outcomes, found)
   return found
 }
 
 function adjustTally(
-  { places, pending, unstarted, failed }: IndexedTally,
+  { places, pending, starting, failed }: IndexedTally,
   one: JobOutcome,
   by: 1 | -1,
 ): IndexedTally {
-  const isPending = one.outcome === 'pending'
+  const phase = phaseOf(one)
   return {
     places,
-    pending: pending + (isPending ? by : 0),
-    unstarted: unstarted + (isPending && one.revision === null && one.reason === null ? by : 0),
-    failed: failed + (!isPending && isFailure(one.outcome) ? by : 0),
+    pending: pending + (one.outcome === 'pending' ? by : 0),
+    starting: starting + (phase === 'starting' ? by : 0),
+    failed: failed + (phase === 'failed' ? by : 0),
   }
 }

@@ -2,8 +2,8 @@
 import { CLUSTER, jobAddress, lockAddress } from '../domain/addresses.ts'
 import { SINCE } from '../domain/fold-version.ts'
 import { type Instruction, type Stamp, send } from '../domain/instruction.ts'
-import type { On } from '../domain/statechart.ts'
-import { type JobContext, type JobEvent, tallyOf } from './context.ts'
+import type { On, Stamped } from '../domain/statechart.ts'
+import { type JobContext, type JobEvent, tallyOf, usesLegacyWaits } from './context.ts'
 
 type LockGranted = On<JobEvent, 'LOCK_GRANTED'>
 type GroupEnded = On<JobEvent, 'GROUP_ENDED'>
@@ -25,6 +25,11 @@ export function locksAtStart({ locks }: Pick<JobContext, 'locks'>, group: string
   return all.has(lockOf(group))
 }
 
+/** Whether the job can hold only the locks in `locks`, because it runs no plan or has legacy waits. */
+function hasFixedLocks({ hasOwnWaits }: JobContext): boolean {
+  return hasOwnWaits !== true
+}
+
 /** A rollback under `rollback-all` is immediate, like any undo. */
 export function acquire({ id, immediate, isGoingBack }: JobContext, resource: string): Instruction {
   const pace = isGoingBack === true ? 'undo' : immediate
@@ -32,21 +37,29 @@ export function acquire({ id, immediate, isGoingBack }: JobContext, resource: st
 }
 
 export function release(context: JobContext, group: string): readonly Instruction[] {
-  return context.hasOwnWaits === true || locksAtStart(context, group)
+  return !hasFixedLocks(context) || locksAtStart(context, group)
     ? [send(lockAddress(lockOf(group)), { type: 'RELEASE', job: context.id })]
     : []
 }
 
-/** Until all groups have started, an older job may have to replan all of them. */
+/** Until all groups have started, a legacy job may have to replan all of them. */
 function mayRelease({ onFailure, outcomes, sharesGroups }: JobContext, { fold }: Stamp): boolean {
   const isIndependent = onFailure === 'keep' || sharesGroups === true
-  return fold >= SINCE.groupsReleasedEarly && isIndependent && tallyOf(outcomes).unstarted === 0
+  return fold >= SINCE.groupsReleasedEarly && isIndependent && tallyOf(outcomes).starting === 0
 }
 
-export function requestFreezeCheck({ id, passesFreeze, isGoingBack, sharesGroups }: JobContext): Instruction {
+/**
+ * A freeze does not block a job that was allowed to pass it, or a rollback under `rollback-all`. That rollback reaches
+ * the freeze check only if the job shares its groups, because it must then lock them again.
+ */
+function mayPassFreeze({ passesFreeze, isGoingBack, sharesGroups }: JobContext): boolean {
   return passesFreeze === true || (isGoingBack === true && sharesGroups === true)
-    ? send(jobAddress(id), { type: 'ADMITTED' })
-    : send(CLUSTER, { type: 'ENTER', job: id })
+}
+
+export function requestFreezeCheck(context: JobContext): Instruction {
+  return mayPassFreeze(context)
+    ? send(jobAddress(context.id), { type: 'ADMITTED' })
+    : send(CLUSTER, { type: 'ENTER', job: context.id })
 }
 
 export const lockGuards = {
@@ -73,15 +86,15 @@ export const lockInstructions = {
     return resource === undefined ? [] : [acquire(context, resource)]
   },
   releaseLocks(context: JobContext): readonly Instruction[] {
-    const { id, locks, held, groups, hasOwnWaits } = context
+    const { id, locks, held, groups } = context
     // Include the next lock, because the job may still be in its queue.
-    const resources = hasOwnWaits === true ? groups.map(lockOf) : locks.slice(0, held + 1)
+    const resources = hasFixedLocks(context) ? locks.slice(0, held + 1) : groups.map(lockOf)
     return resources.map(resource => send(lockAddress(resource), { type: 'RELEASE', job: id }))
   },
   // Release early, so that other jobs need not wait for the slowest group.
   releaseGroupLock: (context: JobContext, { group, at }: GroupEnded): readonly Instruction[] =>
     mayRelease(context, at) ? release(context, group) : [],
-  releaseEndedGroupLocks: (context: JobContext, { at }: GroupEnded): readonly Instruction[] =>
+  releaseEndedGroupLocks: (context: JobContext, { at }: Stamped): readonly Instruction[] =>
     mayRelease(context, at)
       ? context.outcomes
           .filter(({ outcome }) => outcome !== 'pending')
@@ -91,5 +104,5 @@ export const lockInstructions = {
     context: JobContext,
     { group }: On<JobEvent, 'GROUP_WAITING'>,
   ): readonly Instruction[] =>
-    context.hasOwnWaits === true && locksAtStart(context, group) ? release(context, group) : [],
+    !usesLegacyWaits(context) && locksAtStart(context, group) ? release(context, group) : [],
 }

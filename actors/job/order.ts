@@ -8,7 +8,16 @@ import { type Instruction, send, spawn } from '../domain/instruction.ts'
 import type { On, Stamped } from '../domain/statechart.ts'
 import { storedText } from '../domain/stored-text.ts'
 import { type StartOptions, startGroup } from '../domain/start-group.ts'
-import { type JobContext, type JobEvent, type JobOutcome, outcomeIn, withOutcome } from './context.ts'
+import {
+  type JobContext,
+  type JobEvent,
+  type JobOutcome,
+  outcomeIn,
+  withOutcome,
+  isBeforeRollout,
+  phaseOf,
+  usesLegacyWaits,
+} from './context.ts'
 import { acquire, requestFreezeCheck, groupOfLock, lockOf, locksAtStart } from './locks.ts'
 
 type GroupEnded = On<JobEvent, 'GROUP_ENDED'>
@@ -31,8 +40,8 @@ export function orderOfGroup({ plan }: JobContext, group: string): GroupOrder | 
 }
 
 /** Returns the name in the address of a job's wait. */
-export function waitName({ id, hasOwnWaits }: Pick<JobContext, 'id' | 'hasOwnWaits'>, group: string): string {
-  return hasOwnWaits === true ? `${group}/${id}` : group
+export function waitName(job: Pick<JobContext, 'id' | 'hasOwnWaits'>, group: string): string {
+  return usesLegacyWaits(job) ? group : `${group}/${job.id}`
 }
 
 /** Sends an event to the waits of the groups that have not started. */
@@ -43,9 +52,7 @@ export function sendToWaits(
     | { readonly type: 'DISMISS' }
     | { readonly type: 'DISCARD_PLAN' },
 ): Instruction[] {
-  const groups = context.outcomes.filter(
-    one => one.outcome === 'pending' && one.revision === null && one.reason !== null,
-  )
+  const groups = context.outcomes.filter(one => phaseOf(one) === 'waiting')
   const waiting = new Set([...unstarted(context), ...groups].map(({ group }) => group))
   return [...waiting].map(group => send(waitAddress(waitName(context, group)), { ...event, job: context.id }))
 }
@@ -56,7 +63,7 @@ function unstarted({ plan, outcomes }: Waits): readonly GroupOrder[] {
 
 function isUnstarted(outcomes: readonly JobOutcome[], group: string): boolean {
   const found = outcomeIn(outcomes, group)
-  return found?.outcome === 'pending' && found.revision === null
+  return found !== undefined && isBeforeRollout(found)
 }
 
 function upstreamEnded(
@@ -98,10 +105,16 @@ export function waitForLock(
   })
 }
 
+/** Before fold version 16, a job locks all its groups at its start, and replans all of them together. */
+export function legacyHoldsAllLocks(_: JobContext, { at }: Stamped): boolean {
+  return at.fold < SINCE.waitsHoldNoLock
+}
+
 export const orderGuards = {
   hasUpstreamGroups: (context: JobContext, { group }: Waiting): boolean =>
     orderOfGroup(context, group) !== undefined,
-  locksGroupsAfterWait: (_: JobContext, { at }: Stamped): boolean => at.fold >= SINCE.waitsHoldNoLock,
+  legacyHoldsAllLocks,
+  isNotLegacyRecord: (context: JobContext, event: Stamped): boolean => !legacyHoldsAllLocks(context, event),
   isLockOfUnstartedGroup: ({ outcomes }: JobContext, { resource }: LockGranted): boolean =>
     isUnstarted(outcomes, groupOfLock(resource)),
 }
@@ -127,7 +140,7 @@ export const orderUpdates = {
     sharesGroups: true,
   }),
   countReplan: ({ staleCount }: JobContext): Partial<JobContext> => ({ staleCount: staleCount + 1 }),
-  markGroupDue: ({ due = [] }: JobContext, { group }: Waiting): Partial<JobContext> => ({
+  legacyMarkGroupDue: ({ due = [] }: JobContext, { group }: Waiting): Partial<JobContext> => ({
     due: [...due, group],
   }),
   markLockedGroupDue: ({ due = [] }: JobContext, { resource }: LockGranted): Partial<JobContext> => ({
@@ -147,7 +160,12 @@ export const orderInstructions = {
           ? startGroup(start, plan)
           : waitForLock(context, plan.group, plan)
       const name = waitName(context, plan.group)
-      return spawn(waitAddress(name), { ...order, ...start, plan, ...(context.hasOwnWaits && { name }) })
+      return spawn(waitAddress(name), {
+        ...order,
+        ...start,
+        plan,
+        ...(!usesLegacyWaits(context) && { name }),
+      })
     })
   },
   spawnWaitForNewGroup(context: JobContext, { order }: Join): Instruction {
@@ -188,6 +206,5 @@ export const orderInstructions = {
     ),
   cancelWaits: (context: JobContext): readonly Instruction[] =>
     sendToWaits(context, { type: 'STOP', reason: 'cancelled' }),
-  endWaitsSilently: (context: JobContext): readonly Instruction[] =>
-    sendToWaits(context, { type: 'DISMISS' }),
+  legacyEndWaits: (context: JobContext): readonly Instruction[] => sendToWaits(context, { type: 'DISMISS' }),
 }

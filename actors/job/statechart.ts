@@ -19,6 +19,7 @@ import {
   replanningOutcome,
   sendToWaits,
   waitForLock,
+  legacyHoldsAllLocks,
 } from './order.ts'
 import {
   allDeploymentsEndedAs,
@@ -169,8 +170,8 @@ const jobConfig = {
           ],
         },
         GROUP_DUE: [
-          { guard: 'locksGroupsAfterWait', actions: 'lockDueGroup' },
-          { actions: ['markGroupDue', 'requestFreezeCheckOnce'] },
+          { guard: 'legacyHoldsAllLocks', actions: ['legacyMarkGroupDue', 'requestFreezeCheckOnce'] },
+          { actions: 'lockDueGroup' },
         ],
         LOCK_GRANTED: {
           guard: 'isLockOfUnstartedGroup',
@@ -192,18 +193,21 @@ const jobConfig = {
           { actions: ['recordGroupOutcome', 'reportEndToDownstreamWaits', 'releaseGroupLock'] },
         ],
         JOIN: { actions: ['addGroup', 'addGroupToOrder', 'spawnWaitForNewGroup'] },
-        LOCK_LOST: { actions: ['markJobSharesGroupsAndRemoveDueGroup', 'withdrawRolloutAndDeferWait'] },
+        LOCK_LOST: { actions: ['markGroupsShared', 'removeDueGroup', 'withdrawRolloutAndDeferWait'] },
         GROUP_WITHDRAWN: { target: '.running', actions: ['markGroupReplanning', 'replanGroup'] },
         GROUP_STALE: [
-          { guard: 'mayReplanGroup', actions: ['countReplan', 'markGroupReplanning', 'replanGroup'] },
-          { guard: 'locksGroupsAfterWait', actions: 'failStaleGroup' },
-          // Before fold version 16, the job replans all its groups.
           {
-            guard: 'isReplanLimitReached',
-            target: 'failed',
-            actions: ['endWaitsSilently', 'setReplanLimitReason'],
+            guard: 'legacyMayReplanJob',
+            target: 'compiling',
+            actions: ['legacyEndWaits', 'legacyResetForReplan'],
           },
-          { target: 'compiling', actions: ['endWaitsSilently', 'resetForReplan'] },
+          {
+            guard: 'legacyHoldsAllLocks',
+            target: 'failed',
+            actions: ['legacyEndWaits', 'legacySetReplanLimitReason'],
+          },
+          { guard: 'mayReplanGroup', actions: ['countReplan', 'markGroupReplanning', 'replanGroup'] },
+          { actions: 'failStaleGroup' },
         ],
         CANCEL: [
           {
@@ -213,7 +217,7 @@ const jobConfig = {
           { actions: ['cancelWaits', 'replyToCaller'] },
         ],
         REPLACED: {
-          guard: 'locksGroupsAfterWait',
+          guard: 'isNotLegacyRecord',
           actions: ['withdrawRolloutsAndEndWaits', 'markPendingGroupsAborted', 'markSuperseded'],
         },
       },
@@ -294,8 +298,7 @@ export const jobStatechart = defineStatechart<Context>()({
     hasOnlyCancelledDeployments: context =>
       allDeploymentsEndedAs(context, 'cancelled') && context.outcomes.length === 0,
     isGroupDeletion: ({ kind }) => kind === 'delete-group',
-    isPlanCurrent: ({ plan, planSeq }, { at }: On<JobEvent, 'LOCK_GRANTED'>) =>
-      plan !== null && planSeq === at.seq,
+    isPlanCurrent: ({ plan, planSeq }, { at }: Stamped) => plan !== null && planSeq === at.seq,
     differsFromExpectedPlan: ({ planDigest }, { plan }: On<JobEvent, 'COMPILED'>) =>
       planDigest !== null && plan.digest !== planDigest,
     allGroupsEnded: ({ outcomes }) => tallyOf(outcomes).pending === 0,
@@ -312,10 +315,9 @@ export const jobStatechart = defineStatechart<Context>()({
       outcome === 'committed' &&
       reason === null &&
       tallyOf(outcomes).failed > 0,
-    isReplanLimitReached: ({ staleCount }) => staleCount >= REPLANS_MAX,
-    mayReplanGroup: (context, event: Stamped) =>
-      orderGuards.locksGroupsAfterWait(context, event) &&
-      context.staleCount < REPLANS_MAX + context.groups.length,
+    legacyMayReplanJob: (context, event: Stamped) =>
+      legacyHoldsAllLocks(context, event) && context.staleCount < REPLANS_MAX,
+    mayReplanGroup: ({ staleCount, groups }) => staleCount < REPLANS_MAX + groups.length,
     isAbort: (_, { mode }: On<JobEvent, 'CANCEL'>) => mode === 'abort-and-observe',
   },
   updates: {
@@ -338,10 +340,10 @@ export const jobStatechart = defineStatechart<Context>()({
       reason: message,
       error: { code, message },
     }),
-    enableGroupSharingWithOtherJobs: ({ plan }, { at }: Stamped) => ({
-      ...(at.fold >= SINCE.waitsHoldNoLock && { hasOwnWaits: true as const }),
-      ...(at.fold >= SINCE.waitsHoldNoLock && plan?.order && { sharesGroups: true as const }),
-    }),
+    enableGroupSharingWithOtherJobs: (context, event: Stamped) =>
+      legacyHoldsAllLocks(context, event)
+        ? {}
+        : { hasOwnWaits: true, ...(context.plan?.order && { sharesGroups: true }) },
     initGroupOutcomes: ({ plan, outcomes, groups }) => ({
       outcomes: [
         ...outcomes,
@@ -370,13 +372,13 @@ export const jobStatechart = defineStatechart<Context>()({
         return sharesGroups === true ? replanningOutcome(one.group) : { ...one, outcome: 'pending' as const }
       }),
     }),
-    resetForReplan: ({ staleCount }) => ({
+    legacyResetForReplan: ({ staleCount }) => ({
       staleCount: staleCount + 1,
       plan: null,
       outcomes: [],
       isGoingBack: undefined,
     }),
-    setReplanLimitReason: (_, { at }: Stamped) => ({ reason: storedText(at).groupKeptChanging }),
+    legacySetReplanLimitReason: (_, { at }: Stamped) => ({ reason: storedText(at).groupKeptChanging }),
     setPauseReason: (_, { reason }: On<JobEvent, 'GROUP_PAUSED'>) => ({ reason }),
     setGroupFailureReason: ({ outcomes }, { at }: Stamped) => ({
       reason: failureText(outcomes, storedText(at)),
@@ -410,7 +412,7 @@ export const jobStatechart = defineStatechart<Context>()({
     ...supersedingInstructions,
     announceAccepted: ({ id, kind, by }) => emit('job.accepted', { job: id, kind, by }),
     replyToCaller: () => ({ do: 'reply', body: null }),
-    requestPlan: ({ id, kind, plan, planSeq }, { at }: On<JobEvent, 'LOCK_GRANTED'>) =>
+    requestPlan: ({ id, kind, plan, planSeq }, { at }: Stamped) =>
       kind === 'delete-group' || (plan !== null && planSeq === at.seq)
         ? []
         : { do: 'effect', key: `job/${id}#compile.${at.seq}`, kind: 'compile', data: { job: id } },
@@ -479,8 +481,6 @@ export const jobStatechart = defineStatechart<Context>()({
 function hasNoRollout({ locks, plan }: JobContext): boolean {
   return locks.length === 0 && plan?.order === undefined
 }
-
-// The job's states and transitions. `statechart.ts` implements the guards and actions.
 
 function finalActions(state: string) {
   const params = { state }

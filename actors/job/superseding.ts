@@ -65,13 +65,9 @@ export const supersedingUpdates = {
   },
   narrowScope: (_: JobContext, { scope, by }: Replan): Partial<JobContext> =>
     scope === undefined ? {} : { scope, narrowedBy: by },
-  markJobSharesGroupsAndRemoveDueGroup: (
-    { due }: JobContext,
-    { resource }: LockLost,
-  ): Partial<JobContext> => ({
-    sharesGroups: true,
-    ...(due && { due: due.filter(group => group !== groupOfLock(resource)) }),
-  }),
+  markGroupsShared: (): Partial<JobContext> => ({ sharesGroups: true }),
+  removeDueGroup: ({ due }: JobContext, { resource }: LockLost): Partial<JobContext> =>
+    due === undefined ? {} : { due: due.filter(group => group !== groupOfLock(resource)) },
 }
 
 export const supersedingInstructions = {

@@ -1,5 +1,12 @@
 import { orderOfGroup } from '../../../../actors/job/order.ts'
-import { type JobContext, type JobOutcome, outcomeIn, plannedGroups } from '../../../../actors/job/context.ts'
+import {
+  type JobContext,
+  type JobOutcome,
+  outcomeIn,
+  plannedGroups,
+  isBeforeRollout,
+  phaseOf,
+} from '../../../../actors/job/context.ts'
 import {
   alertAddress,
   groupAddress,
@@ -168,9 +175,8 @@ function ownCause(record: ActorRecord, { reason }: JobContext): Cause | undefine
 
 /** Describes the first rollout that waits for its window. */
 function windowText(view: StateView, { outcomes }: JobContext): string | undefined {
-  for (const { group, outcome, revision } of outcomes) {
-    const run =
-      outcome === 'pending' && revision !== null ? view.get(policyRunAddress(group, revision)) : undefined
+  for (const { group, revision } of outcomes.filter(one => phaseOf(one) === 'rolling')) {
+    const run = view.get(policyRunAddress(group, revision ?? 0))
     const text =
       run && !isDone(run) && contextOf(run).calendar?.open === false
         ? explainRolloutWait(view, run, 0)?.text
@@ -182,8 +188,8 @@ function windowText(view: StateView, { outcomes }: JobContext): string | undefin
 
 /** Describes the first soak or queue. A group that waits for an upstream rollout needs no explanation. */
 function waitingText(view: StateView, { id, outcomes }: JobContext): string | undefined {
-  const first = outcomes.find(({ group, outcome, revision }) => {
-    const wait = outcome === 'pending' && revision === null ? waitRecordOf(view, id, group) : undefined
+  const first = outcomes.filter(isBeforeRollout).find(({ group }) => {
+    const wait = waitRecordOf(view, id, group)
     return (
       wait !== undefined &&
       (isInState(wait, 'soaking') || isInState(wait, 'stalled') || holderBefore(view, wait) !== undefined)
@@ -336,7 +342,7 @@ function stateOf(
 /** A rollback starts with its job. Any other rollout starts when its group assigns a revision. */
 function hasStarted({ kind }: JobContext, outcome: JobOutcome | undefined): boolean {
   if (outcome === undefined) return false
-  return outcome.outcome !== 'pending' || outcome.revision !== null || kind === 'rollback'
+  return !isBeforeRollout(outcome) || kind === 'rollback'
 }
 
 function errorOf(
