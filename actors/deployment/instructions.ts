@@ -7,6 +7,7 @@ import { isOnlyCommitted } from '../domain/delivery.ts'
 import { diagnosticText } from '../domain/engine-plan.ts'
 import { emit, type Instruction, send } from '../domain/instruction.ts'
 import type { DeploymentOperation, DeploymentContext, DeploymentEvent } from './context.ts'
+import type { OutputNames } from '../domain/output-type.ts'
 
 type Context = DeploymentContext
 type Event<Type extends DeploymentEvent['type']> = On<DeploymentEvent, Type>
@@ -85,6 +86,6 @@ function reportOutcome(
   ]
 }
 
-function announce({ path, job, trouble }: Context, what: string): Instruction {
+function announce({ path, job, trouble }: Context, what: OutputNames['deployment']): Instruction {
   return emit(`deployment.${what}`, { path, job, ...(trouble?.is === what && { reason: trouble.reason }) })
 }

@@ -2,7 +2,7 @@ import type { CborValue } from '../domain/canonical/cbor-value.ts'
 import type { Digest } from '../domain/canonical/digest.ts'
 import { defineStatechart, type On } from '../domain/statechart.ts'
 import { createdSeqField, SINCE } from '../domain/fold-version.ts'
-import { emit, type Stamp } from '../domain/instruction.ts'
+import { type Stamp } from '../domain/instruction.ts'
 
 /** The statechart for plain documents of every kind. A document's address contains its own kind, not this name. */
 export const DOCUMENT_STATECHART = 'document@1'
@@ -115,8 +115,12 @@ export const documentStatechart = defineStatechart<DocumentContext>()({
     }),
   },
   instructions: {
-    announceVersion: ({ kind, name, head: { version, deleted, by, job } }) =>
-      emit(`${kind}.${deleted ? 'deleted' : 'declared'}`, { name, version, by, job }),
+    // Modules add kinds, so `OutputType` cannot list these events.
+    announceVersion: ({ kind, name, head: { version, deleted, by, job } }) => ({
+      do: 'emit',
+      event: `${kind}.${deleted ? 'deleted' : 'declared'}`,
+      data: { name, version, by, job },
+    }),
   },
 })
 

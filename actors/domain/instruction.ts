@@ -1,6 +1,7 @@
 import type { Address } from './address.ts'
 import type { CborValue } from './canonical/cbor-value.ts'
 import type { ErrorCode } from './errors/index.ts'
+import type { OutputType } from './output-type.ts'
 
 /** A plain-data message to an actor: a fact (`ROLLOUT_SETTLED`) or a command (`PAUSE`). */
 export interface ActorEvent {
@@ -30,6 +31,18 @@ export interface InputRefusal {
   readonly details?: Readonly<Record<string, CborValue>>
 }
 
+/** The work that actors request from the leader. Each kind has a `StepExecutor`. */
+export type EffectKind =
+  | 'bulletin'
+  | 'calendar'
+  | 'check'
+  | 'cohort'
+  | 'compile'
+  | 'hidden-keys'
+  | 'notice'
+  | 'replan'
+  | 'webhook'
+
 /**
  * A statechart's request to the kernel, and its only output. The kernel executes instructions while it folds the
  * input. The exception is `effect`, which enters the outbox and runs after the record is durable.
@@ -44,7 +57,7 @@ export type Instruction =
   | { readonly do: 'reply'; readonly body: CborValue }
   | { readonly do: 'refuse'; readonly refusal: InputRefusal }
   | { readonly do: 'emit'; readonly event: string; readonly data: Readonly<Record<string, CborValue>> }
-  | { readonly do: 'effect'; readonly key: string; readonly kind: string; readonly data: CborValue }
+  | { readonly do: 'effect'; readonly key: string; readonly kind: EffectKind; readonly data: CborValue }
   | { readonly do: 'effect-done'; readonly key: string }
   /** Consumes a due timer and delivers its event to the actor. Only the kernel's own command issues this. */
   | { readonly do: 'fire'; readonly address: Address; readonly timer: string }
@@ -78,6 +91,6 @@ export function spawn<Kind extends string>(
   return chart === undefined ? instruction : { ...instruction, chart }
 }
 
-export function emit(event: string, data: Readonly<Record<string, CborValue>>): Instruction {
+export function emit(event: OutputType, data: Readonly<Record<string, CborValue>>): Instruction {
   return { do: 'emit', event, data }
 }

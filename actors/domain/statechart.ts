@@ -17,18 +17,18 @@ export type NamedRef<Name extends string = string> =
 
 type Actions<Names extends ConfigNames> = NamedRef<Names['action']> | readonly NamedRef<Names['action']>[]
 
-export interface TransitionConfig<Names extends ConfigNames = ConfigNames> {
-  readonly target?: string | readonly string[]
+export interface TransitionConfig<Names extends ConfigNames = ConfigNames, Target = string> {
+  readonly target?: Target | readonly Target[]
   readonly guard?: NamedRef<Names['guard']>
   readonly actions?: Actions<Names>
   readonly reenter?: boolean
   readonly description?: string
 }
 
-export type Transitions<Names extends ConfigNames = ConfigNames> =
-  | string
-  | TransitionConfig<Names>
-  | readonly TransitionConfig<Names>[]
+export type Transitions<Names extends ConfigNames = ConfigNames, Target = string> =
+  | Target
+  | TransitionConfig<Names, Target>
+  | readonly TransitionConfig<Names, Target>[]
 
 /** A table with some of the keys. The case without keys is separate, because the type `{}` accepts any object. */
 type Table<Key extends string, Value> = [Key] extends [never]
@@ -121,35 +121,123 @@ export interface Statechart<Context> {
 /** A statechart with its context type erased. The registry passes it only its own contexts. */
 export type AnyStatechart = Statechart<never>
 
+/** A statechart whose type lists the paths of its states. `statePath` does not exist at run time. */
+export type StatechartWith<Path extends string> = AnyStatechart & { readonly statePath?: Path }
+
+/** The type of a field, or a type without keys if the field is absent. */
+type Field<State, Key extends string> = Key extends keyof State ? State[Key] : unknown
+
+/** The paths of the states below a state, such as `rolling` and `rolling.paused`. */
+type PathsBelow<State> = State extends { readonly states: infer Children }
+  ? { [Name in keyof Children & string]: Name | `${Name}.${PathsBelow<Children[Name]>}` }[keyof Children &
+      string]
+  : never
+
+/** The fields of the event that a guard or action declares. It declares none if its event has no type annotation. */
+type FieldsRead<Fn> = Fn extends (context: never, event: infer Event, params: never) => unknown
+  ? [Event] extends [never]
+    ? unknown
+    : Omit<Event, 'type'> & Stamped
+  : never
+
+/** The names of the functions that find all their fields in an event. */
+type Accepting<Functions, Event> = {
+  [Name in keyof Functions & string]: [Event] extends [FieldsRead<Functions[Name]>] ? Name : never
+}[keyof Functions & string]
+
+/** The parts of a statechart that its config refers to. */
+interface Parts {
+  readonly event: { readonly type: string }
+  readonly guards: object
+  readonly updates: object
+  readonly instructions: object
+  readonly delay: string
+}
+
+/** The guards and actions that can handle an event. */
+interface NamesFor<Chart extends Parts, Event> extends ConfigNames {
+  readonly guard: Accepting<Chart['guards'], Event>
+  readonly action: Accepting<Chart['updates'], Event> | Accepting<Chart['instructions'], Event>
+}
+
+/** The events that can have this type. An actor of unknown kind has untyped events, which satisfy every function. */
+type Received<Event extends Parts['event'], Type> = Event extends unknown
+  ? string extends Event['type']
+    ? never
+    : Type extends Event['type']
+      ? Event & Stamped
+      : never
+  : never
+
 /**
- * Type-checks a statechart and erases its types, so that the registry can store all kinds together. `kind` selects the
- * events and the input. The config may name only the keys of `guards`, `updates`, `instructions` and `delays`.
+ * The type that a state must have, given the keys that it was written with. A target is a sibling or a `.child`. Only
+ * `on` determines the event, so the guards and actions in other places may require only its stamp.
+ */
+interface CheckedState<
+  Chart extends Parts,
+  State,
+  Sibling,
+  Target = Sibling | `.${PathsBelow<State>}`,
+> extends Pick<StateConfig, 'type' | 'description'> {
+  readonly initial?: keyof Field<State, 'states'>
+  readonly states?: {
+    readonly [Name in keyof Field<State, 'states'>]: CheckedState<
+      Chart,
+      Field<State, 'states'>[Name],
+      PathsBelow<State>
+    >
+  }
+  readonly on?: {
+    readonly [Type in keyof Field<State, 'on'>]: Type extends Chart['event']['type']
+      ? Transitions<NamesFor<Chart, Received<Chart['event'], Type>>, Target>
+      : { readonly unknownEvent: Type }
+  }
+  readonly after?: Table<Chart['delay'], Transitions<NamesFor<Chart, Stamped>, Target>>
+  readonly always?: Transitions<NamesFor<Chart, Stamped>, Target>
+  readonly entry?: Actions<NamesFor<Chart, Stamped>>
+  readonly exit?: Actions<NamesFor<Chart, Stamped>>
+}
+
+/** Infers `Written` from a value, and checks the value against `Expected`. An intersection would allow unknown keys. */
+type InferThenCheck<Written, Expected> = [Written] extends [never] ? Written : NoInfer<Expected>
+
+/**
+ * Type-checks a statechart and erases its context type, so that the registry can store all kinds together. `kind`
+ * selects the events and the input. The config may name only its own states, and the keys of `guards`, `updates`,
+ * `instructions` and `delays`.
  *
  * It takes two calls, because TypeScript infers no type argument in a call that states one.
  */
 export function defineStatechart<Context>() {
   return <
     Kind extends string,
-    GuardName extends string,
-    UpdateName extends string,
-    InstructionName extends string,
-    DelayName extends string = never,
+    Config,
+    Guards extends Statechart<Context>['guards'],
+    Updates extends Statechart<Context>['updates'],
+    Instructions extends Statechart<Context>['instructions'],
+    Delay extends string = never,
   >(
     chart: Pick<Statechart<Context>, 'name' | 'sinceFold' | 'retain' | 'intercept'> & {
       readonly kind: Kind
       readonly initialContext: (input: NoInfer<InputOf<Kind>>, at: Stamp, self: Address) => Context
-      readonly config: NoInfer<
-        StateConfig<{
-          event: EventOf<Kind>['type']
-          guard: GuardName
-          action: UpdateName | InstructionName
-          delay: DelayName
-        }>
+      readonly config: InferThenCheck<
+        Config,
+        CheckedState<
+          {
+            event: EventOf<Kind>
+            guards: Guards
+            updates: Updates
+            instructions: Instructions
+            delay: Delay
+          },
+          Config,
+          never
+        >
       >
-      readonly guards: Readonly<Record<GuardName, Guard<Context>>>
-      readonly updates: Readonly<Record<UpdateName, Update<Context>>>
-      readonly instructions: Readonly<Record<InstructionName, InstructionAction<Context>>>
-      readonly delays?: Readonly<Record<DelayName, (context: Context) => number>>
+      readonly guards: Guards
+      readonly updates: Updates
+      readonly instructions: Instructions
+      readonly delays?: Readonly<Record<Delay, (context: Context) => number>>
     },
-  ): AnyStatechart => chart as unknown as AnyStatechart
+  ): StatechartWith<PathsBelow<Config>> => chart as unknown as AnyStatechart
 }

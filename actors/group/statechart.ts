@@ -50,7 +50,7 @@ type SubscriptionChanged = On<GroupEvent, 'SUB_CHANGED'>
 type RollbackEvent = On<GroupEvent, 'ROLLBACK'>
 
 const ROLL = [
-  { guard: 'isPlanBaseCurrent', target: 'rolling', actions: 'createCandidate' },
+  { guard: 'isPlanBaseCurrent', target: 'rolling', actions: ['createCandidate', 'spawnRollout'] },
   { actions: 'reportStalePlan' },
 ] as const
 const RESTORE = [
@@ -156,7 +156,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
       },
       rolling: {
         initial: 'advancing',
-        entry: ['spawnRollout', 'reportStarted'],
+        entry: 'reportStarted',
         on: {
           ROLLOUT_COMMITTED: {
             guard: 'isForCandidate',
@@ -313,7 +313,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
   },
   guards: {
     // The plan was compiled against the committed revision, or against the one that it reissues.
-    isPlanBaseCurrent: ({ committed }, { plan, at }: RollEvent) =>
+    isPlanBaseCurrent: ({ committed }, { plan, at }: On<GroupEvent, 'ROLL' | 'RESTORE'>) =>
       plan.base === (committed?.revision ?? null) ||
       (at.fold >= SINCE.waitsHoldNoLock && plan.base === committed?.restores),
     isNotLegacyRecord: (_, { at }: RollEvent) => at.fold >= SINCE.waitsHoldNoLock,
@@ -393,7 +393,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
       holder: null,
       waiting: holder === null ? waiting : [...waiting, { job: holder, outcome: outcomeOf(reason), reason }],
     }),
-    setDegradedReason: (_, { rejected, at }: On<GroupEvent, 'ROLLOUT_SETTLED'>) => ({
+    setDegradedReason: (_, { rejected, at }: On<GroupEvent, 'ROLLOUT_SETTLED' | 'ROLLOUT_TRACKED'>) => ({
       reason: storedText(at).committedRejected(rejected),
     }),
     setFirstRevisionFailedReason: (_, { reason, at }: UndoneEvent) => ({
@@ -444,7 +444,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
       sendToJob(holder, { type: 'GROUP_STARTED', group: name, revision: candidate?.revision ?? 0 }),
     reportWithdrawn: ({ name, holder, reason }) =>
       sendToJob(holder, { type: 'GROUP_WITHDRAWN', group: name, ...(reason !== null && { isPaused: true }) }),
-    reportStalePlan: ({ name }, { job }: RollEvent) =>
+    reportStalePlan: ({ name }, { job }: On<GroupEvent, 'ROLL' | 'RESTORE'>) =>
       send(jobAddress(job), { type: 'GROUP_STALE', group: name }),
     reportPaused: ({ name, holder }, { reason }: On<GroupEvent, 'ROLLOUT_PAUSED'>) => [
       ...sendToJob(holder, { type: 'GROUP_PAUSED', group: name, reason }),

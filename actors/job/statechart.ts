@@ -55,206 +55,6 @@ const AT_BARRIER = {
   REPLACED: { target: 'cancelled', actions: ['cancelFreezeCheck', 'markSuperseded'] },
 } as const
 
-const jobConfig = {
-  initial: 'accepted',
-  on: {
-    STACK_ENDED: { actions: 'recordDeploymentOutcome' },
-    LOGGED: { actions: 'recordLogPart' },
-    FOLLOW: {
-      target: '.following',
-      actions: [
-        'cancelFreezeCheck',
-        'withdrawRolloutsAndEndWaits',
-        'releaseLocks',
-        'clearScopeAndProgress',
-        'markSuperseded',
-      ],
-    },
-    QUEUED_BEHIND: { actions: 'recordNextJob' },
-    JOIN: { actions: 'addGroup' },
-    REPLAN: { actions: ['narrowScope', 'discardWaitPlansAndWithdrawRollouts'] },
-  },
-  states: {
-    accepted: {
-      entry: 'announceAccepted',
-      always: [
-        { guard: 'isRollback', target: 'rolling', actions: ['initRollbackOutcomes', 'startRollbacks'] },
-        { guard: 'hasJobsAhead', target: 'queued' },
-        { guard: 'hasOnlyDeployments', target: 'deploying' },
-        { guard: 'hasNothingToRollOut', target: 'succeeded' },
-        { guard: 'needsFreezeCheckFirst', target: 'thawing' },
-        { target: 'locking' },
-      ],
-    },
-    queued: {
-      description:
-        'Its keys were replaced too often, so the jobs that deliver their earlier values end first.',
-      always: { guard: 'hasNoJobsAhead', target: 'locking' },
-      on: { ...QUEUED, AHEAD_ENDED: { actions: 'removeJobAhead' } },
-    },
-    thawing: {
-      description:
-        'The job is urgent, and must not interrupt other jobs until it has passed the freeze check.',
-      entry: 'requestFreezeCheck',
-      exit: 'clearReason',
-      on: { ...AT_BARRIER, ADMITTED: 'locking' },
-    },
-    locking: {
-      entry: 'requestNextLock',
-      always: { guard: 'hasAllLocks', target: 'compiling' },
-      on: {
-        ...QUEUED,
-        LOCK_GRANTED: [
-          { guard: 'isLostLock', actions: 'removeLostLock' },
-          { actions: ['countGrantedLock', 'requestNextLock'] },
-        ],
-        LOCK_LOST: { actions: 'addLostLock' },
-      },
-    },
-    compiling: {
-      always: [
-        { guard: 'isGroupDeletion', target: 'admitting' },
-        { guard: 'isPlanCurrent', target: 'admitting' },
-      ],
-      entry: ['clearReason', 'requestPlan'],
-      on: {
-        ...QUEUED,
-        COMPILED: [
-          {
-            guard: 'differsFromExpectedPlan',
-            target: 'failed',
-            actions: ['setPlanAndSharedOutcomes', 'setPlanMismatchError'],
-          },
-          { target: 'admitting', actions: ['setPlanAndSharedOutcomes', 'redeclareConfigSets'] },
-        ],
-        COMPILE_FAILED: { target: 'failed', actions: 'setCompileError' },
-        LOCK_LOST: { target: 'locking', actions: 'addLostLock' },
-      },
-    },
-    admitting: {
-      description: 'Waiting for the freeze check, the last step before staging.',
-      entry: 'requestFreezeCheck',
-      on: {
-        ...AT_BARRIER,
-        ADMITTED: [
-          { guard: 'isGroupDeletion', target: 'succeeded', actions: 'deleteGroups' },
-          {
-            guard: 'isPlanCurrent',
-            target: 'rolling',
-            actions: ['enableGroupSharingWithOtherJobs', 'initGroupOutcomes', 'startRollouts'],
-          },
-          { target: 'compiling', description: 'The plan expired during the freeze.' },
-        ],
-        LOCK_LOST: { target: 'locking', actions: ['cancelFreezeCheck', 'clearReason', 'addLostLock'] },
-      },
-    },
-    rolling: {
-      initial: 'running',
-      exit: ['cancelDueFreezeCheck', 'clearDueGroups'],
-      always: [
-        { guard: 'areOnlyDeploymentsLeft', target: 'deploying', actions: 'releaseLocks' },
-        { guard: 'allGroupsSucceeded', target: 'succeeded' },
-        { guard: 'allGroupsEnded', target: 'failed', actions: 'setGroupFailureReason' },
-      ],
-      on: {
-        GROUP_STARTED: [
-          { guard: 'hasUpstreamGroups', actions: 'recordGroupRevision' },
-          { actions: ['recordGroupRevision', 'releaseEndedGroupLocks'] },
-        ],
-        GROUP_WAITING: {
-          actions: [
-            'markGroupWaiting',
-            'releaseWaitingGroupLock',
-            'reportEndedUpstreamToWait',
-            'releaseEndedGroupLocks',
-          ],
-        },
-        GROUP_DUE: [
-          { guard: 'legacyHoldsAllLocks', actions: ['legacyMarkGroupDue', 'requestFreezeCheckOnce'] },
-          { actions: 'lockDueGroup' },
-        ],
-        LOCK_GRANTED: {
-          guard: 'isLockOfUnstartedGroup',
-          actions: ['markLockedGroupDue', 'requestFreezeCheckOnce'],
-        },
-        ADMITTED: { actions: ['startDueGroups', 'clearDueGroups'] },
-        GROUP_ENDED: [
-          {
-            guard: 'mustRollBackOtherGroups',
-            actions: [
-              'recordGroupOutcome',
-              'reportEndToDownstreamWaits',
-              'rollBackOtherGroups',
-              'markGoingBackAndReopenCommitted',
-            ],
-          },
-          // The group settled in the same record in which a sibling failed, before it received the rollback.
-          { guard: 'committedAfterOtherGroupFailed', actions: 'rollBackLateGroup' },
-          { actions: ['recordGroupOutcome', 'reportEndToDownstreamWaits', 'releaseGroupLock'] },
-        ],
-        JOIN: { actions: ['addGroup', 'addGroupToOrder', 'spawnWaitForNewGroup'] },
-        LOCK_LOST: { actions: ['markGroupsShared', 'removeDueGroup', 'withdrawRolloutAndDeferWait'] },
-        GROUP_WITHDRAWN: { target: '.running', actions: ['markGroupReplanning', 'replanGroup'] },
-        GROUP_STALE: [
-          {
-            guard: 'legacyMayReplanJob',
-            target: 'compiling',
-            actions: ['legacyEndWaits', 'legacyResetForReplan'],
-          },
-          {
-            guard: 'legacyHoldsAllLocks',
-            target: 'failed',
-            actions: ['legacyEndWaits', 'legacySetReplanLimitReason'],
-          },
-          { guard: 'mayReplanGroup', actions: ['countReplan', 'markGroupReplanning', 'replanGroup'] },
-          { actions: 'failStaleGroup' },
-        ],
-        CANCEL: [
-          {
-            guard: 'isAbort',
-            actions: ['cancelWaits', 'rollBackPendingGroups', 'abortDeployments', 'replyToCaller'],
-          },
-          { actions: ['cancelWaits', 'replyToCaller'] },
-        ],
-        REPLACED: {
-          guard: 'isNotLegacyRecord',
-          actions: ['withdrawRolloutsAndEndWaits', 'markPendingGroupsAborted', 'markSuperseded'],
-        },
-      },
-      states: {
-        running: { on: { GROUP_PAUSED: { target: 'paused', actions: 'setPauseReason' } } },
-        paused: { exit: 'clearReason', on: { GROUP_RESUMED: 'running' } },
-      },
-    },
-    following: {
-      description:
-        'A later job replaced a value of this job and took over its other changes. This job ends with it.',
-      entry: 'releaseNextJob',
-      on: {
-        SUCCESSOR_ENDED: [
-          { guard: 'hasDeployments', target: 'deploying', actions: 'copySuccessorOutcomes' },
-          { guard: 'successorSucceeded', target: 'succeeded', actions: 'copySuccessorOutcomes' },
-          { guard: 'successorFailed', target: 'failed', actions: 'copySuccessorOutcomes' },
-          { target: 'cancelled', actions: 'copySuccessorOutcomes' },
-        ],
-      },
-    },
-    deploying: {
-      description: 'Waiting for the results of its deployment operations.',
-      entry: 'releaseNextJob',
-      always: [
-        { guard: 'allDeploymentsAndGroupsSucceeded', target: 'succeeded' },
-        { guard: 'hasOnlyCancelledDeployments', target: 'cancelled', actions: 'setDeploymentFailureReason' },
-        { guard: 'allDeploymentsEnded', target: 'failed', actions: 'setDeploymentFailureReason' },
-      ],
-      on: { CANCEL: { actions: ['abortDeployments', 'replyToCaller'] } },
-    },
-    succeeded: { type: 'final', entry: finalActions('succeeded') },
-    failed: { type: 'final', entry: finalActions('failed') },
-    cancelled: { type: 'final', entry: ['abortDeployments', ...finalActions('cancelled')] },
-  },
-} as const
-
 /**
  * Tracks a change from acceptance to completion. The job acquires locks in name order, compiles a plan, passes the
  * freeze barrier and runs one rollout per group. It succeeds, fails or is canceled. While it waits, its state shows
@@ -281,7 +81,209 @@ export const jobStatechart = defineStatechart<Context>()({
       finishedAtMs: null,
     }
   },
-  config: jobConfig,
+  config: {
+    initial: 'accepted',
+    on: {
+      STACK_ENDED: { actions: 'recordDeploymentOutcome' },
+      LOGGED: { actions: 'recordLogPart' },
+      FOLLOW: {
+        target: '.following',
+        actions: [
+          'cancelFreezeCheck',
+          'withdrawRolloutsAndEndWaits',
+          'releaseLocks',
+          'clearScopeAndProgress',
+          'markSuperseded',
+        ],
+      },
+      QUEUED_BEHIND: { actions: 'recordNextJob' },
+      JOIN: { actions: 'addGroup' },
+      REPLAN: { actions: ['narrowScope', 'discardWaitPlansAndWithdrawRollouts'] },
+    },
+    states: {
+      accepted: {
+        entry: 'announceAccepted',
+        always: [
+          { guard: 'isRollback', target: 'rolling', actions: ['initRollbackOutcomes', 'startRollbacks'] },
+          { guard: 'hasJobsAhead', target: 'queued' },
+          { guard: 'hasOnlyDeployments', target: 'deploying' },
+          { guard: 'hasNothingToRollOut', target: 'succeeded' },
+          { guard: 'needsFreezeCheckFirst', target: 'thawing' },
+          { target: 'locking' },
+        ],
+      },
+      queued: {
+        description:
+          'Its keys were replaced too often, so the jobs that deliver their earlier values end first.',
+        always: { guard: 'hasNoJobsAhead', target: 'locking' },
+        on: { ...QUEUED, AHEAD_ENDED: { actions: 'removeJobAhead' } },
+      },
+      thawing: {
+        description:
+          'The job is urgent, and must not interrupt other jobs until it has passed the freeze check.',
+        entry: 'requestFreezeCheck',
+        exit: 'clearReason',
+        on: { ...AT_BARRIER, ADMITTED: 'locking' },
+      },
+      locking: {
+        entry: 'requestNextLock',
+        always: { guard: 'hasAllLocks', target: 'compiling' },
+        on: {
+          ...QUEUED,
+          LOCK_GRANTED: [
+            { guard: 'isLostLock', actions: 'removeLostLock' },
+            { actions: ['countGrantedLock', 'requestNextLock'] },
+          ],
+          LOCK_LOST: { actions: 'addLostLock' },
+        },
+      },
+      compiling: {
+        always: [
+          { guard: 'isGroupDeletion', target: 'admitting' },
+          { guard: 'isPlanCurrent', target: 'admitting' },
+        ],
+        entry: ['clearReason', 'requestPlan'],
+        on: {
+          ...QUEUED,
+          COMPILED: [
+            {
+              guard: 'differsFromExpectedPlan',
+              target: 'failed',
+              actions: ['setPlanAndSharedOutcomes', 'setPlanMismatchError'],
+            },
+            { target: 'admitting', actions: ['setPlanAndSharedOutcomes', 'redeclareConfigSets'] },
+          ],
+          COMPILE_FAILED: { target: 'failed', actions: 'setCompileError' },
+          LOCK_LOST: { target: 'locking', actions: 'addLostLock' },
+        },
+      },
+      admitting: {
+        description: 'Waiting for the freeze check, the last step before staging.',
+        entry: 'requestFreezeCheck',
+        on: {
+          ...AT_BARRIER,
+          ADMITTED: [
+            { guard: 'isGroupDeletion', target: 'succeeded', actions: 'deleteGroups' },
+            {
+              guard: 'isPlanCurrent',
+              target: 'rolling',
+              actions: ['enableGroupSharingWithOtherJobs', 'initGroupOutcomes', 'startRollouts'],
+            },
+            { target: 'compiling', description: 'The plan expired during the freeze.' },
+          ],
+          LOCK_LOST: { target: 'locking', actions: ['cancelFreezeCheck', 'clearReason', 'addLostLock'] },
+        },
+      },
+      rolling: {
+        initial: 'running',
+        exit: ['cancelDueFreezeCheck', 'clearDueGroups'],
+        always: [
+          { guard: 'areOnlyDeploymentsLeft', target: 'deploying', actions: 'releaseLocks' },
+          { guard: 'allGroupsSucceeded', target: 'succeeded' },
+          { guard: 'allGroupsEnded', target: 'failed', actions: 'setGroupFailureReason' },
+        ],
+        on: {
+          GROUP_STARTED: [
+            { guard: 'hasUpstreamGroups', actions: 'recordGroupRevision' },
+            { actions: ['recordGroupRevision', 'releaseEndedGroupLocks'] },
+          ],
+          GROUP_WAITING: {
+            actions: [
+              'markGroupWaiting',
+              'releaseWaitingGroupLock',
+              'reportEndedUpstreamToWait',
+              'releaseEndedGroupLocks',
+            ],
+          },
+          GROUP_DUE: [
+            { guard: 'legacyHoldsAllLocks', actions: ['legacyMarkGroupDue', 'requestFreezeCheckOnce'] },
+            { actions: 'lockDueGroup' },
+          ],
+          LOCK_GRANTED: {
+            guard: 'isLockOfUnstartedGroup',
+            actions: ['markLockedGroupDue', 'requestFreezeCheckOnce'],
+          },
+          ADMITTED: { actions: ['startDueGroups', 'clearDueGroups'] },
+          GROUP_ENDED: [
+            {
+              guard: 'mustRollBackOtherGroups',
+              actions: [
+                'recordGroupOutcome',
+                'reportEndToDownstreamWaits',
+                'rollBackOtherGroups',
+                'markGoingBackAndReopenCommitted',
+              ],
+            },
+            // The group settled in the same record in which a sibling failed, before it received the rollback.
+            { guard: 'committedAfterOtherGroupFailed', actions: 'rollBackLateGroup' },
+            { actions: ['recordGroupOutcome', 'reportEndToDownstreamWaits', 'releaseGroupLock'] },
+          ],
+          JOIN: { actions: ['addGroup', 'addGroupToOrder', 'spawnWaitForNewGroup'] },
+          LOCK_LOST: { actions: ['markGroupsShared', 'removeDueGroup', 'withdrawRolloutAndDeferWait'] },
+          GROUP_WITHDRAWN: { target: '.running', actions: ['markGroupReplanning', 'replanGroup'] },
+          GROUP_STALE: [
+            {
+              guard: 'legacyMayReplanJob',
+              target: 'compiling',
+              actions: ['legacyEndWaits', 'legacyResetForReplan'],
+            },
+            {
+              guard: 'legacyHoldsAllLocks',
+              target: 'failed',
+              actions: ['legacyEndWaits', 'legacySetReplanLimitReason'],
+            },
+            { guard: 'mayReplanGroup', actions: ['countReplan', 'markGroupReplanning', 'replanGroup'] },
+            { actions: 'failStaleGroup' },
+          ],
+          CANCEL: [
+            {
+              guard: 'isAbort',
+              actions: ['cancelWaits', 'rollBackPendingGroups', 'abortDeployments', 'replyToCaller'],
+            },
+            { actions: ['cancelWaits', 'replyToCaller'] },
+          ],
+          REPLACED: {
+            guard: 'isNotLegacyRecord',
+            actions: ['withdrawRolloutsAndEndWaits', 'markPendingGroupsAborted', 'markSuperseded'],
+          },
+        },
+        states: {
+          running: { on: { GROUP_PAUSED: { target: 'paused', actions: 'setPauseReason' } } },
+          paused: { exit: 'clearReason', on: { GROUP_RESUMED: 'running' } },
+        },
+      },
+      following: {
+        description:
+          'A later job replaced a value of this job and took over its other changes. This job ends with it.',
+        entry: 'releaseNextJob',
+        on: {
+          SUCCESSOR_ENDED: [
+            { guard: 'hasDeployments', target: 'deploying', actions: 'copySuccessorOutcomes' },
+            { guard: 'successorSucceeded', target: 'succeeded', actions: 'copySuccessorOutcomes' },
+            { guard: 'successorFailed', target: 'failed', actions: 'copySuccessorOutcomes' },
+            { target: 'cancelled', actions: 'copySuccessorOutcomes' },
+          ],
+        },
+      },
+      deploying: {
+        description: 'Waiting for the results of its deployment operations.',
+        entry: 'releaseNextJob',
+        always: [
+          { guard: 'allDeploymentsAndGroupsSucceeded', target: 'succeeded' },
+          {
+            guard: 'hasOnlyCancelledDeployments',
+            target: 'cancelled',
+            actions: 'setDeploymentFailureReason',
+          },
+          { guard: 'allDeploymentsEnded', target: 'failed', actions: 'setDeploymentFailureReason' },
+        ],
+        on: { CANCEL: { actions: ['abortDeployments', 'replyToCaller'] } },
+      },
+      succeeded: { type: 'final', entry: finalActions('succeeded') },
+      failed: { type: 'final', entry: finalActions('failed') },
+      cancelled: { type: 'final', entry: ['abortDeployments', ...finalActions('cancelled')] },
+    },
+  },
   guards: {
     ...lockGuards,
     ...orderGuards,

@@ -1,6 +1,6 @@
 import type { NodeLabels } from '../domain/node-labels.ts'
 import { identityAddress, subscriptionAddress } from '../domain/addresses.ts'
-import { defineStatechart, type On } from '../domain/statechart.ts'
+import { defineStatechart, type On, type Stamped } from '../domain/statechart.ts'
 import { emit, type EventOf, type Instruction, spawn, send } from '../domain/instruction.ts'
 import type { NodeReport } from '../domain/report.ts'
 import { createdSeqField } from '../domain/fold-version.ts'
@@ -213,7 +213,7 @@ export const nodeStatechart = defineStatechart<NodeContext>()({
     setLinkFault: (_, { fault, at }: On<NodeEvent, 'LINK_CHANGED'>) => ({
       linkFault: fault === null ? undefined : { kind: fault, sinceMs: at.wallMs },
     }),
-    setLivenessTime: (_, { at }: Liveness) => ({ sinceMs: at.wallMs }),
+    setLivenessTime: (_, { at }: Stamped) => ({ sinceMs: at.wallMs }),
   },
   instructions: {
     announceJoined: context => emit('node.joined', { node: context.name, groups: groupsOf(context) }),

@@ -3,6 +3,7 @@ import type { Digest } from '../domain/canonical/digest.ts'
 import { defineStatechart, type On, type Stamped } from '../domain/statechart.ts'
 import { emit, type InputOf, type Instruction, spawn } from '../domain/instruction.ts'
 import { storedText } from '../domain/stored-text.ts'
+import type { OutputNames } from '../domain/output-type.ts'
 
 /** Maximum number of closed change requests that stay readable. Older ones remain only in the journal. */
 const REQUESTS_KEPT_MAX = 2_000
@@ -61,7 +62,7 @@ type Approved = Pick<Approval, 'digest'> & { readonly instead: readonly string[]
  */
 type Edited = RequestDraft & { readonly title?: string; readonly isAsWritten?: true }
 
-const announce = (as: string) => ({ type: 'announce', params: { as } }) as const
+const announce = (as: OutputNames['request']) => ({ type: 'announce', params: { as } }) as const
 const SUBMIT = { target: 'pending-review', actions: ['replaceContent', 'replyToCaller'] } as const
 const REJECT = { target: 'rejected', actions: ['dropApprovals', 'setReason', 'replyToCaller'] } as const
 const MOVED = { target: 'stale', actions: ['dropApprovals', 'setReason'] } as const
@@ -85,8 +86,8 @@ interface NotifyingEvent extends Attributed {
 
 function spawnNotifications(
   context: RequestContext,
-  { notify = [], isCrowded = false, by, at }: NotifyingEvent & Stamped,
-  as: string,
+  { notify = [], isCrowded = false, by = '', at }: Partial<NotifyingEvent> & Stamped,
+  as: OutputNames['request'],
 ): Instruction[] {
   const { id, title, authors, reason, base, approvals, needed } = context
   const payload = {
@@ -247,7 +248,11 @@ export const requestStatechart = defineStatechart<RequestContext>()({
   },
   instructions: {
     replyToCaller: ({ id }) => ({ do: 'reply', body: { request: id } }),
-    announce: (context, event: NotifyingEvent & Stamped, { as }: { readonly as: string }) => {
+    announce: (
+      context,
+      event: Partial<NotifyingEvent> & Stamped,
+      { as }: { readonly as: OutputNames['request'] },
+    ) => {
       const { id, title, authors, job } = context
       const announced = emit(`request.${as}`, { request: id, title, author: authors[0] ?? '', job })
       return [announced, ...spawnNotifications(context, event, as)]

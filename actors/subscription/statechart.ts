@@ -327,7 +327,7 @@ function rebakeRequirement(rebakeMs: number | undefined): Partial<SubscriptionCo
   return rebakeMs === undefined ? {} : { owes: 'uptime' }
 }
 
-function report(phase: string) {
+function report<Phase extends string>(phase: Phase) {
   return {
     guard: { type: 'isPhase', params: { phase } },
     target: `.${phase}`,

@@ -1,6 +1,7 @@
 import { defineStatechart, type On } from '../domain/statechart.ts'
 import { emit } from '../domain/instruction.ts'
 import type { OfferPin } from '../domain/offer-pin.ts'
+import type { OutputNames } from '../domain/output-type.ts'
 
 /** Reasons are truncated. The job's log has the full text. */
 const REASON_LENGTH_MAX = 500
@@ -31,7 +32,7 @@ interface OperationEnded {
 }
 
 const endedAs = (outcome: OperationEnded['outcome']) => ({ type: 'endedAs', params: { outcome } }) as const
-const announce = (what: string) => ({ type: 'announce', params: { what } }) as const
+const announce = (what: OutputNames['turn']) => ({ type: 'announce', params: { what } }) as const
 
 type UpgradeStepEvent =
   | ({ readonly type: 'ENDED' } & OperationEnded)
@@ -114,7 +115,11 @@ export const upgradeStepStatechart = defineStatechart<UpgradeStepContext>()({
     }),
   },
   instructions: {
-    announce: ({ path, offer, to, job, failure, reason }, _, { what }: { readonly what: string }) =>
+    announce: (
+      { path, offer, to, job, failure, reason },
+      _,
+      { what }: { readonly what: OutputNames['turn'] },
+    ) =>
       emit(`turn.${what}`, {
         path,
         offer,

@@ -5,6 +5,7 @@ import { NO_COUNTS } from '../domain/counts.ts'
 import { emit, type Instruction, spawn, type Stamp, send } from '../domain/instruction.ts'
 import type { UpgradeCounts, UpgradeContext, UpgradeEvent, UpgradePlan } from './context.ts'
 import { storedText } from '../domain/stored-text.ts'
+import type { OutputNames } from '../domain/output-type.ts'
 
 type Context = UpgradeContext
 type Event<Type extends UpgradeEvent['type']> = On<UpgradeEvent, Type>
@@ -14,7 +15,7 @@ export const TIMED_OUT = 'progress-timeout'
 
 const BEGIN = { target: 'rolling', actions: 'startNextUpgrade' } as const
 const UNDO = { target: 'returning', actions: 'recordRequestedUndo' } as const
-const announce = (what: string) => ({ type: 'announce', params: { what } }) as const
+const announce = (what: OutputNames['upgrade']) => ({ type: 'announce', params: { what } }) as const
 
 /**
  * Rolls a new offer version out to its deployments, as a rollout does for a group. The `gradual` policy makes the
@@ -133,7 +134,11 @@ export const upgradeStatechart = defineStatechart<Context>()({
     // A plan may wait at its approval gate for days. Promoting it also resumes the upgrade, so the owner need not.
     resumeTimedOut: context =>
       context.hold === TIMED_OUT ? send(policyRunOf(context), { type: 'RESUME' }) : [],
-    announce: ({ offer, number, to, wave, hold, back }, _, { what }: { readonly what: string }) => {
+    announce: (
+      { offer, number, to, wave, hold, back },
+      _,
+      { what }: { readonly what: OutputNames['upgrade'] },
+    ) => {
       const reason = hold ?? back?.reason
       return emit(`upgrade.${what}`, {
         offer,

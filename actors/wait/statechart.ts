@@ -199,7 +199,7 @@ export const waitStatechart = defineStatechart<WaitContext>()({
   },
   delays: { slice: sliceMs, pause: ({ evidence }) => evidence?.pauseAfterMs ?? 0 },
   guards: {
-    isOwnJob: ({ job }, event: On<WaitEvent, 'STOP'>) => event.job === job,
+    isOwnJob: ({ job }, event: { readonly job: string }) => event.job === job,
     hasNoPlan: ({ plan }) => plan === null,
     needsOnlyPlan: ({ plan, upstream }) => plan === null && upstream.length === 0,
     isReadyButUntested: ({ upstream, ready, isHeld }) => ready.length === upstream.length && isHeld === true,
@@ -286,7 +286,7 @@ export const waitStatechart = defineStatechart<WaitContext>()({
       const crashes = `${event.process} on ${event.node} crashed ${times === 1 ? 'once' : `${times} times`}`
       return stopped(context, `${crashes} during the soak in upstream group ${event.group}`)
     },
-    requestPlan: ({ job, group, restoresAs }, { at }: On<WaitEvent, 'START'>) => ({
+    requestPlan: ({ job, group, restoresAs }, { at }: Stamped) => ({
       do: 'effect',
       key: `wait/${group}/${job}#plan.${at.seq}`,
       kind: 'replan',
@@ -305,7 +305,7 @@ export const waitStatechart = defineStatechart<WaitContext>()({
       const outcome = restoresAs === 'rolled-back' ? restoresAs : 'unchanged'
       return send(jobAddress(job), { type: 'GROUP_ENDED', group, revision: null, outcome, reason: null })
     },
-    reportStop: (context, { reason }: On<WaitEvent, 'STOP'>) => stopped(context, reason),
+    reportStop: (context, { reason }: On<WaitEvent, 'STOP' | 'PLAN_FAILED'>) => stopped(context, reason),
     reportBadStatus: (context, status: Status) => stopped(context, problemOf(context, status) ?? ''),
     reportUpstreamFailure: (context, { group, outcome }: Ended) =>
       stopped(

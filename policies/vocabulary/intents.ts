@@ -43,8 +43,8 @@ export const policyIntents = {
     return checkEffect(context, event, isDuration(bake) ? { lastMs: durationMs(bake) } : {})
   },
   /** Checks whether a rollout may start now. The result arrives as `CALENDAR`. */
-  'ask-calendar': ({ group, revision, options }: PolicyContext, { at }: TriggerEvent) => ({
-    do: 'effect' as const,
+  'ask-calendar': ({ group, revision, options }: PolicyContext, { at }: TriggerEvent): Instruction => ({
+    do: 'effect',
     key: `${policyRunAddress(group, revision)}#calendar.${at.seq}`,
     kind: 'calendar',
     data: { group, revision, options },

@@ -5,18 +5,14 @@ import { stackFactsCommand, controlStackCommand } from './deployments/commands.t
 import { syncCommand } from './sources/commands.ts'
 import { controlUpgradeCommand, upgradeStepCommand } from './deployments/upgrades/commands.ts'
 import type { CommandHandler } from '../core/kernel/input.ts'
-import type { Command } from '../core/leader/commands/command.ts'
+import type { Command, BodiesOf } from '../core/leader/commands/command.ts'
+import type { DeclareBody } from '../core/leader/commands/declare-body.ts'
 
-export type PlatformCommand =
-  | 'preview'
-  | 'pull-state'
-  | 'steer-stack'
-  | 'steer-upgrade'
-  | 'stack-facts'
-  | 'sync'
-  | 'upgrade-step'
+declare module '../core/leader/commands/commands.ts' {
+  interface CommandBodies extends BodiesOf<ReturnType<typeof platformCommands>> {}
+}
 
-export function platformCommands(declare: CommandHandler): Readonly<Record<PlatformCommand, Command>> {
+export function platformCommands(declare: CommandHandler<DeclareBody>) {
   return {
     preview: { scope: 'admin', authorize: checkPreview, apply: previewCommand },
     'pull-state': { scope: 'admin', authorize: checkReveal, apply: pullStateCommand },
@@ -31,5 +27,5 @@ export function platformCommands(declare: CommandHandler): Readonly<Record<Platf
     'stack-facts': { scope: 'system', apply: stackFactsCommand(declare) },
     sync: { scope: 'system', apply: syncCommand },
     'upgrade-step': { scope: 'system', apply: upgradeStepCommand(declare) },
-  }
+  } as const satisfies Readonly<Record<string, Command>>
 }

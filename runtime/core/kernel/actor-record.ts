@@ -4,6 +4,7 @@ import type { ActorEvent } from '../../../actors/domain/instruction.ts'
 import type { ActorKind, Contexts } from './contexts.ts'
 import { type StatechartMachine, toStoredSnapshot } from './machine.ts'
 import type { Snapshot } from './step.ts'
+import type { ChildStateName, StateName } from './state-names.ts'
 
 /** A journaled timer. The actor receives `event` when journal time reaches `dueMs`. */
 export interface Deadline {
@@ -80,8 +81,12 @@ export function stateValueOf(record: ActorRecord): CborValue {
   return record.snapshot.value as CborValue
 }
 
-/** Whether the actor is in the named top-level state. */
-export function isInState(record: ActorRecord, state: string, child?: string): boolean {
+/** Whether the actor is in the named top-level state, and in its child state if one is named. */
+export function isInState<Kind extends string, State extends StateName<Kind>>(
+  record: ActorRecord<Kind>,
+  state: State,
+  child?: NoInfer<ChildStateName<Kind, State>>,
+): boolean {
   const value = stateValueOf(record)
   if (child !== undefined) return (value as Readonly<Record<string, unknown>> | null)?.[state] === child
   return typeof value === 'string'

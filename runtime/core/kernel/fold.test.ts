@@ -194,7 +194,7 @@ test('an effect is queued once per key and stays until its result arrives', t =>
   kernel.send(A, 'OWE', { key: 'k1' })
   t.deepEqual(
     [...kernel.kernel.state.effects().values()],
-    [{ key: 'k1', kind: 'pay', data: { key: 'k1' }, from: A, sinceSeq: 2 }],
+    [{ key: 'k1', kind: 'webhook', data: { key: 'k1' }, from: A, sinceSeq: 2 }],
   )
   const resumed = new TestKernel(encodeState(kernel.kernel.state))
   t.deepEqual([...resumed.kernel.state.effects().keys()], ['k1'], 'a new leader finds it')

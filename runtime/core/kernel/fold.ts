@@ -25,7 +25,7 @@ const MESSAGES_PER_SLICE = 1_000
 
 export interface FoldContext {
   readonly statecharts: StatechartRegistry
-  readonly commands: Readonly<Record<string, CommandHandler>>
+  readonly commands: Readonly<Record<string, CommandHandler<never>>>
   /** Called for each message between actors, for inspection tools. */
   readonly onMessage?: ((message: SentMessage) => void) | undefined
 }
@@ -107,7 +107,8 @@ class Fold {
   *run(input: Input): Sliced<FoldResult> {
     const handler = this.#context.commands[input.route]
     if (handler === undefined) throw new TypeError(`no route ${input.route}`)
-    const result = handler(this.#draft, input, this.#at, this.#position)
+    // The compiler checked the body against its handler where the input was built.
+    const result = handler(this.#draft, input as Input<never>, this.#at, this.#position)
     this.#audit = result.audit
     if ('refuse' in result) return this.#resultOf(input, { ok: false, refusal: result.refuse })
     if (result.reply !== undefined) this.#reply = { ok: true, body: result.reply }
@@ -299,17 +300,27 @@ function stateText(value: CborValue): string {
   return typeof value === 'string' ? value : JSON.stringify(value)
 }
 
+export interface TimerDueBody {
+  readonly address: Address
+  readonly timer: string
+}
+
 /** The command that delivers a due timer to its actor. It ignores a timer that was canceled meanwhile. */
-export const timerDueCommand: CommandHandler = (view, input, at) => {
-  const { address, timer } = input.body as { address: Address; timer: string }
+export const timerDueCommand: CommandHandler<TimerDueBody> = (view, input, at) => {
+  const { address, timer } = input.body
   const deadline = view.get(address)?.deadlines[timer]
   if (deadline === undefined || deadline.dueMs > at.timeMs) return { instructions: [] }
   return { instructions: [{ do: 'fire', address, timer }] }
 }
 
+export interface EffectDoneBody {
+  readonly key: string
+  readonly event: { readonly type: string }
+}
+
 /** The command that removes an effect from the outbox and delivers its result to the requesting actor. */
-export const effectDoneCommand: CommandHandler = (view: StateView, input) => {
-  const { key, event } = input.body as unknown as { key: string; event: ActorEvent }
+export const effectDoneCommand: CommandHandler<EffectDoneBody> = (view: StateView, input) => {
+  const { key, event } = input.body
   const effect = view.effect(key)
   if (effect === undefined) return { instructions: [] }
   return {

@@ -7,11 +7,11 @@ import type { Position, StateView } from './kernel-state.ts'
  * One input of the fold. `route` names the command that handles it, `by` is the principal, and `body` is plain data.
  * Every external change to the state is an input, so the journal records all of them.
  */
-export interface Input {
+export interface Input<Body = CborValue> {
   readonly route: string
   readonly by: string
   readonly scopes: readonly string[]
-  readonly body: CborValue
+  readonly body: Body
   /** W3C trace ID of the request that caused the input. */
   readonly trace?: string
   /** The caller's address, for the audit log. */
@@ -39,7 +39,12 @@ export interface Audit {
 }
 
 /** A pure function that reads the state and decides on an input. An exception faults only this input. */
-export type CommandHandler = (view: StateView, input: Input, at: Stamp, position: Position) => CommandResult
+export type CommandHandler<Body = CborValue> = (
+  view: StateView,
+  input: Input<Body>,
+  at: Stamp,
+  position: Position,
+) => CommandResult
 
 /** One public output of a fold. Audit entries are outputs of type `audit`. */
 export interface Output {

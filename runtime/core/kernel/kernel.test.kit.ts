@@ -2,7 +2,7 @@ import type { Address } from '../../../actors/domain/address.ts'
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { defineStatechart } from '../../../actors/domain/statechart.ts'
 import { FOLD_VERSION } from '../../../actors/domain/fold-version.ts'
-import { emit, type Instruction, spawn, send } from '../../../actors/domain/instruction.ts'
+import { type Instruction, spawn, send } from '../../../actors/domain/instruction.ts'
 import { stateValueOf } from './actor-record.ts'
 import { createStatechartRegistry } from './machine.ts'
 import type { Draft } from './draft.ts'
@@ -65,8 +65,8 @@ export const tallyStatechart = defineStatechart<Tally>()({
     },
   },
   instructions: {
-    announceBirth: ({ name }) => emit('tally.born', { name }),
-    announce: ({ count }) => emit('tally.added', { count }),
+    announceBirth: ({ name }) => ({ do: 'emit', event: 'tally.born', data: { name } }),
+    announce: ({ count }) => ({ do: 'emit', event: 'tally.added', data: { count } }),
     relay: (_, { to, say }: { readonly to: readonly string[] } & TextEvent) =>
       to.map(one => send(one as Address, { type: 'HEAR', say })),
     runOn: ({ name }) => send(name as Address, { type: 'RUN' }),
@@ -77,7 +77,7 @@ export const tallyStatechart = defineStatechart<Tally>()({
       spawn(child as Address, 10),
       send(child as Address, { type: 'ADD' }),
     ],
-    owe: (_, { key }: { readonly key: string }) => ({ do: 'effect', key, kind: 'pay', data: { key } }),
+    owe: (_, { key }: { readonly key: string }) => ({ do: 'effect', key, kind: 'webhook', data: { key } }),
     answer: ({ count }) => ({ do: 'reply', body: count }),
   },
 })
@@ -111,10 +111,10 @@ export class TestKernel {
 
   constructor(stateBytes?: Uint8Array) {
     this.kernel = new Kernel(createStatechartRegistry([tallyStatechart, ovenStatechart]), {
-      do: (_, input) => ({ instructions: input.body as unknown as Instruction[] }),
-      ask: (_, input) => ({
+      do: (_, input: Input<readonly Instruction[]>) => ({ instructions: input.body }),
+      ask: (_, input: Input<readonly Instruction[]>) => ({
         audit: { action: 'test.ask', resource: 'tally/a', detail: {} },
-        instructions: input.body as unknown as Instruction[],
+        instructions: input.body,
       }),
       refuse: () => ({ refuse: { code: 'KONOR_ENGINE_DENIED', message: 'no' } }),
       timer: timerDueCommand,

@@ -26,7 +26,7 @@ export class Kernel {
   /** With `trail`, the kernel retains earlier states for `past`. */
   constructor(
     statecharts: StatechartRegistry,
-    commands: Readonly<Record<string, CommandHandler>>,
+    commands: Readonly<Record<string, CommandHandler<never>>>,
     trail?: StateHistory,
   ) {
     this.#context = { statecharts, commands }

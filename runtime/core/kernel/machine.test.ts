@@ -5,6 +5,7 @@ import type { Address } from '../../../actors/domain/address.ts'
 import { type Statechart, defineStatechart } from '../../../actors/domain/statechart.ts'
 import { createMachineOf, toStoredSnapshot } from './machine.ts'
 import type { ActorStep } from './step.ts'
+import { FOLD_VERSION } from '../../../actors/domain/fold-version.ts'
 
 /** Regular runs use a tenth of the inputs. `KONOR_TEST=full` uses all. */
 const RUN_MULTIPLIER = process.env['KONOR_TEST'] === 'full' ? 10 : 1
@@ -12,18 +13,21 @@ const RUN_MULTIPLIER = process.env['KONOR_TEST'] === 'full' ? 10 : 1
 // These tests pin the XState internals that `machine.ts` depends on. If one fails after an upgrade, first review how
 // statecharts are compiled and stepped.
 
-const at = { seq: 1, timeMs: 10, wallMs: 20 }
+const at = { seq: 1, timeMs: 10, wallMs: 20, fold: FOLD_VERSION }
 const self = 'thing/1' as Address
 
 interface Seen {
   readonly seen: readonly string[]
 }
 
-function statechart(config: Statechart<Seen>['config'], more: Partial<Statechart<Seen>> = {}) {
+function statechart(
+  config: Statechart<Seen>['config'],
+  more: Partial<Omit<Statechart<Seen>, 'config'>> = {},
+) {
   return defineStatechart<Seen>()({
     kind: 'thing',
     name: 'thing@1',
-    config,
+    config: config as never,
     initialContext: () => ({ seen: [] }),
     guards: { never: () => false },
     updates: {

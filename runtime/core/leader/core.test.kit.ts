@@ -29,14 +29,13 @@ import type { Caller } from '../contract/caller.ts'
 import type { ApplyOptions } from '../contract/writes.ts'
 import { openKernel } from './open-kernel.ts'
 import { pureSteps } from './pure-steps.ts'
-import { inputOf } from './input-of.ts'
+import { inputOf, uncheckedInput } from './input-of.ts'
 import { plainJob, prepareApply, prepareEntries } from './prepare-apply.ts'
 import { prepareRetry } from './prepare-held.ts'
 import { startStepRunner, type StepRunner } from './step-runner.ts'
 import type { CommandName } from './commands/commands.ts'
 import { KINDS } from '../../kinds.ts'
 import { REGISTRY } from '../../modules.ts'
-import type { PlatformCommand } from '../../platform/commands.ts'
 import type { JobRequest } from './preparation.ts'
 
 export const ADMIN: Caller = { principal: 'key/admin', scopes: ['admin'] }
@@ -139,8 +138,8 @@ export class TestCore {
     while (this.leader.waiting > 0 || this.leader.view.effects().size > 0)
   }
 
-  submit(caller: Caller, route: CommandName | PlatformCommand, body: object) {
-    return this.leader.submit(() => ({ input: inputOf<string>(caller, route, body) }))
+  submit(caller: Caller, route: CommandName, body: object) {
+    return this.leader.submit(() => ({ input: uncheckedInput(caller, route, body) }))
   }
 
   /** Applies manifests, and returns the job's ID once it is accepted. */

@@ -5,15 +5,20 @@ import type { Input } from '../kernel/input.ts'
 import type { Caller } from '../contract/caller.ts'
 import type { DeclareBody } from './commands/declare-body.ts'
 import type { Idempotency } from './commands/idempotency.ts'
-import type { CommandName } from './commands/commands.ts'
+import type { CommandName, CommandBody } from './commands/commands.ts'
 import type { JobRequest } from './preparation.ts'
 
 /** Builds the input for a caller's command. */
-export function inputOf<Name extends string = CommandName>(
+export function inputOf<Name extends CommandName>(
   caller: Caller,
-  route: NoInfer<Name>,
-  body: object,
+  route: Name,
+  body: NoInfer<CommandBody<Name>>,
 ): Input {
+  return uncheckedInput(caller, route, body)
+}
+
+/** Builds an input whose command is known only at run time, or whose handler will not read the whole body. */
+export function uncheckedInput(caller: Caller, route: string, body: object): Input {
   const trace = traceIdOf(caller.traceparent)
   return {
     route,
@@ -33,8 +38,8 @@ export function idempotencyOf({ principal, idempotencyKey, requestDigest }: Call
 }
 
 /** Builds the input of a command that central itself submits. */
-export function systemInput<Name extends string = CommandName>(route: NoInfer<Name>, body: object): Input {
-  return inputOf<Name>({ principal: 'system', scopes: ['system'] }, route, body)
+export function systemInput<Name extends CommandName>(route: Name, body: NoInfer<CommandBody<Name>>): Input {
+  return inputOf({ principal: 'system', scopes: ['system'] }, route, body)
 }
 
 /** Builds the `declare` input of a request. It changes only what `declared` lists. */
@@ -45,4 +50,9 @@ export function declareInput(
   const unchanged = { sets: [], groups: [], policies: [], retry: [] }
   const body: DeclareBody = { ...unchanged, idempotency: idempotencyOf(caller), action, ...declared }
   return inputOf(caller, 'declare', body)
+}
+
+/** Returns the body of a prepared `declare` input. */
+export function declarationOf({ body }: Input): DeclareBody {
+  return body as unknown as DeclareBody
 }

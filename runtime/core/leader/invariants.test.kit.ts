@@ -1,5 +1,6 @@
 import { type ActorRecord, contextOf, isDone, isInState, stateValueOf } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
+import type { StateName } from '../kernel/state-names.ts'
 
 type Invariants = Readonly<Record<string, boolean>>
 
@@ -37,7 +38,7 @@ function ofGroup(record: ActorRecord<'group'>): Invariants {
 
 function ofJob(record: ActorRecord<'job'>): Invariants {
   const { kind, held, locks, plan, outcomes, ...job } = contextOf(record)
-  const implies = (state: string, holds: boolean): boolean => !isInState(record, state) || holds
+  const implies = (state: StateName<'job'>, holds: boolean): boolean => !isInState(record, state) || holds
   return {
     'no more held than asked for': held >= 0 && held <= locks.length,
     'no group twice': new Set(outcomes.map(({ group }) => group)).size === outcomes.length,

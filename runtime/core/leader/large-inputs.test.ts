@@ -5,7 +5,7 @@ import { APPEND_BYTES_MAX, type Blob } from '../../journal/journal.ts'
 import { MemoryJournal } from '../../journal/memory-journal.ts'
 import { BLOB_CACHE_BYTES_MAX, NEEDED_BYTES_MAX } from './blobs.ts'
 import { ADMIN, TestCore } from './core.test.kit.ts'
-import { inputOf } from './input-of.ts'
+import { inputOf, uncheckedInput } from './input-of.ts'
 import type { Preparation } from './preparation.ts'
 
 const MIB = 1024 * 1024
@@ -65,7 +65,7 @@ test('a change whose blobs exceed one append is rejected without affecting other
 test('an oversized fact is rejected without affecting the facts in its batch', async t => {
   const core = await TestCore.start()
   const small = Array.from({ length: 4 }, () => core.leader.submitFact(barrier))
-  const large = core.leader.submitFact(inputOf(ADMIN, 'barrier', { text: 'x'.repeat(9 * MIB) }))
+  const large = core.leader.submitFact(uncheckedInput(ADMIN, 'barrier', { text: 'x'.repeat(9 * MIB) }))
   const later = Array.from({ length: 4 }, () => core.leader.submitFact(barrier))
   await assertOnlyThisRejected(t, core, large, 'KONOR_JOURNAL_TOO_LARGE')
   await t.notThrowsAsync(Promise.all([...small, ...later]))

@@ -112,8 +112,9 @@ test('controls and rollbacks are accepted despite a full queue or too many open 
     ended: () => [],
   }
   const job = plainJob(core.request('rollback'), 'rollback', ['web'], [])
-  const input = inputOf(ADMIN, 'rollback', { job, group: 'web', to: null, idempotency: null })
-  const at = { seq: position.seq + 1, timeMs: position.timeMs, wallMs: 0 }
+  const body = { job, group: 'web', to: null }
+  const input = { ...inputOf(ADMIN, 'rollback', body), body }
+  const at = { seq: position.seq + 1, timeMs: position.timeMs, wallMs: 0, fold: position.foldVersion }
   t.like(rollbackCommand(crowded, input, at, position), { reply: { job: job.id } })
   t.like(rollbackCommand(crowded, input, at, { ...position, foldVersion: 2 }), {
     refuse: { code: 'KONOR_ENGINE_QUEUE_FULL' },

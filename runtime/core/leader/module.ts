@@ -9,6 +9,7 @@ import type { Kind } from '../kinds/kind.ts'
 import type { Command, FoldHooks } from './commands/command.ts'
 import type { ApplyHooks } from './preparation.ts'
 import { StateHistory, Kernel } from '../kernel/kernel.ts'
+import type { DeclareBody } from './commands/declare-body.ts'
 
 /** A journal replays only with every module that wrote to it, so a released module must stay registered. */
 export interface CoreModule {
@@ -18,7 +19,7 @@ export interface CoreModule {
    * Returns commands by their name in the journal. A name must never change. A command can call `declare` to create a
    * job within its own record.
    */
-  commands?(declare: CommandHandler): Readonly<Record<string, Command>>
+  commands?(declare: CommandHandler<DeclareBody>): Readonly<Record<string, Command>>
   readonly fold?: FoldHooks
   readonly apply?: ApplyHooks
   /** Returns the steps of a job that the module runs, for the job's view. */
@@ -39,7 +40,7 @@ export interface Registry<Module extends CoreModule = CoreModule> {
   readonly applyHooks: readonly ApplyHooks[]
   readonly commands: ReadonlyMap<string, Command>
   /** The commands as the kernel runs them: each is authorized before it is applied. */
-  readonly handlers: Readonly<Record<string, CommandHandler>>
+  readonly handlers: Readonly<Record<string, CommandHandler<never>>>
   /** Creates a kernel with an empty state. */
   createKernel(trail?: StateHistory): Kernel
 }

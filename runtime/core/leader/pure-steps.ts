@@ -22,6 +22,7 @@ import { documentAt } from './edited-set.ts'
 import { changeOfJob, jobsRelayering, layersOfJob, names, pathsOfJob, withValuesOf } from './job-scope.ts'
 import type { Preparation } from './preparation.ts'
 import { revisionBefore } from './values-before.ts'
+import type { EffectKind } from '../../../actors/domain/instruction.ts'
 
 /** Compiles a whole job once it has its locks. The plan includes the changes of the jobs that queue behind it. */
 const compileStep: StepExecutor = {
@@ -130,7 +131,7 @@ export const pureSteps = {
   'hidden-keys': hiddenKeysStep,
   cohort: cohortStep,
   calendar: calendarStep,
-} as const
+} as const satisfies Partial<Record<EffectKind, StepExecutor>>
 
 function jobOf({ view }: Preparation, data: CborValue): JobContext {
   const job = contextAt(view, jobAddress((data as { readonly job: string }).job))

@@ -8,6 +8,7 @@ import type { Input } from '../kernel/input.ts'
 import { ADMIN, NODE, SYSTEM, type TestCore } from './core.test.kit.ts'
 import { inputOf } from './input-of.ts'
 import { plainJob, prepareDeleteSet, prepareEntries } from './prepare-apply.ts'
+import type { LivenessState } from '../../../actors/node/statechart.ts'
 
 /** A digest that no group has. */
 const OTHER = 'd'.repeat(64) as Digest
@@ -45,7 +46,7 @@ export type ClusterAction =
       readonly of: 'candidate' | 'committed' | 'last' | 'ahead' | 'old'
       readonly active: 'committed' | 'candidate' | 'none'
     }
-  | { readonly do: 'liveness'; readonly nodes: readonly string[]; readonly to: string }
+  | { readonly do: 'liveness'; readonly nodes: readonly string[]; readonly to: LivenessState }
   | { readonly do: 'drain' | 'remove'; readonly node: string }
   | { readonly do: 'advance'; readonly ms: number }
 

@@ -4,8 +4,8 @@ import { addressNamed } from '../../../actors/domain/address.ts'
 import { deploymentStateAddress } from '../../../actors/domain/addresses.ts'
 
 /** Audits a read of a deployment's engine state, without changing any actor. */
-export const pullStateCommand: CommandHandler = (view, input) => {
-  const { path } = input.body as { readonly path: string }
+export const pullStateCommand: CommandHandler<{ readonly path: string }> = (view, input) => {
+  const { path } = input.body
   const audit = { action: 'deployment.pull-state', resource: addressNamed('deployment', path), detail: {} }
   if (view.get(deploymentStateAddress(path)) === undefined) return notFound('deployment', path, audit)
   return { audit, instructions: [], reply: null }
@@ -23,8 +23,8 @@ export interface PreviewBody {
 }
 
 /** Audits a preview before a runner starts the engine, without changing any actor. */
-export const previewCommand: CommandHandler = (_, input) => {
-  const { path, ...detail } = input.body as unknown as PreviewBody
+export const previewCommand: CommandHandler<PreviewBody> = (_, input) => {
+  const { path, ...detail } = input.body
   const audit = { action: 'deployment.preview', resource: deploymentStateAddress(path), detail }
   return { audit, instructions: [], reply: null }
 }

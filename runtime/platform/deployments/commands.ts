@@ -2,7 +2,6 @@ import type { DeploymentContext, DeploymentEvent } from '../../../actors/deploym
 import { addressNamed } from '../../../actors/domain/address.ts'
 import { CLUSTER, jobAddress, deploymentStateAddress } from '../../../actors/domain/addresses.ts'
 import type { LogPart } from '../../../actors/job/context.ts'
-import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import type { Digest } from '../../../actors/domain/canonical/digest.ts'
 import { send, type Instruction, spawn } from '../../../actors/domain/instruction.ts'
 import { COMMIT_ACTION } from '../../core/contract/deployment-states.ts'
@@ -13,7 +12,7 @@ import type { Audit, CommandHandler, CommandResult } from '../../core/kernel/inp
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { storeReceipt, idempotent } from '../../core/leader/commands/idempotency.ts'
 import { notFound, refuse } from '../../core/leader/commands/refusals.ts'
-import type { PlacedOrder } from '../../core/leader/commands/declare-body.ts'
+import type { PlacedOrder, DeclareBody } from '../../core/leader/commands/declare-body.ts'
 
 /** Events that the leader received or decided for a deployment's task. */
 export interface StackFacts {
@@ -24,19 +23,19 @@ export interface StackFacts {
   /** The digest of the blob that holds the task's log so far. */
   readonly log?: Digest
   /** A `DeclareBody` that makes the outputs a new ConfigSet version in the same record. */
-  readonly declare?: CborValue
+  readonly declare?: DeclareBody
 }
 
-interface ControlStackBody {
+export interface ControlStackBody {
   readonly path: string
   readonly action: 'promote' | 'abort'
   /** The digest of the plan that the caller reviewed. */
   readonly seen?: string
 }
 
-export function stackFactsCommand(applyDeclare: CommandHandler): CommandHandler {
+export function stackFactsCommand(applyDeclare: CommandHandler<DeclareBody>): CommandHandler<StackFacts> {
   return (view, input, at, position) => {
-    const { path, task, events, log, declare } = input.body as unknown as StackFacts
+    const { path, task, events, log, declare } = input.body
     const stack = contextAt(view, deploymentStateAddress(path))
     if (stack === undefined || (stack.task?.id ?? null) !== task) return { instructions: [] }
     const isStart = stack.task?.do === 'apply' && events.some(({ type }) => type === 'ASSIGN')
@@ -79,22 +78,28 @@ function commitAudit(
 /**
  * Promotes or aborts a deployment's operation. A promotion counts as one approval if the Namespace requires several.
  */
-export const controlStackCommand: CommandHandler = idempotent((view, input, _, position) => {
-  const { path, action, seen } = input.body as unknown as ControlStackBody
-  const record = view.get(deploymentStateAddress(path))
-  const stack = record && contextOf(record)
-  const audit: Audit = {
-    action: `deployment.${action}`,
-    resource: addressNamed('deployment', path),
-    detail: { plan: stack?.plan?.digest ?? null, unknown: stack?.doubts.map(({ address }) => address) ?? [] },
-  }
-  if (record === undefined || stack === undefined) return notFound('deployment', path, audit)
-  const event = action === 'abort' ? abortOf(stack, audit) : promotionOf(view, record, input.by, seen, audit)
-  if (typeof event !== 'string') return event
-  const reply = { job: stack.order?.jobs[0] ?? stack.job }
-  const instruction = send(deploymentStateAddress(path), { type: event, by: input.by })
-  return { audit, reply, instructions: [instruction, ...storeReceipt(view, input, position, reply)] }
-})
+export const controlStackCommand: CommandHandler<ControlStackBody> = idempotent(
+  (view, input, _, position) => {
+    const { path, action, seen } = input.body
+    const record = view.get(deploymentStateAddress(path))
+    const stack = record && contextOf(record)
+    const audit: Audit = {
+      action: `deployment.${action}`,
+      resource: addressNamed('deployment', path),
+      detail: {
+        plan: stack?.plan?.digest ?? null,
+        unknown: stack?.doubts.map(({ address }) => address) ?? [],
+      },
+    }
+    if (record === undefined || stack === undefined) return notFound('deployment', path, audit)
+    const event =
+      action === 'abort' ? abortOf(stack, audit) : promotionOf(view, record, input.by, seen, audit)
+    if (typeof event !== 'string') return event
+    const reply = { job: stack.order?.jobs[0] ?? stack.job }
+    const instruction = send(deploymentStateAddress(path), { type: event, by: input.by })
+    return { audit, reply, instructions: [instruction, ...storeReceipt(view, input, position, reply)] }
+  },
+)
 
 /** Returns true if the result of the deployment's last apply is unknown. */
 export function hasUnknownApplyResult(record: ActorRecord<'stack'>): boolean {

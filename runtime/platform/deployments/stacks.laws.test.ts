@@ -5,6 +5,7 @@ import { contextOf, isDone, isInState } from '../../core/kernel/actor-record.ts'
 import { declaredDocument } from '../../core/leader/documents-to-changes.ts'
 import { TestCore } from '../../core/leader/core.test.kit.ts'
 import { STACK_ACTIONS, STACK_PATH, stackScenario } from '../../core/leader/stack-scenario.test.kit.ts'
+import type { StateName } from '../../core/kernel/state-names.ts'
 
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 200 : 8
 
@@ -19,7 +20,7 @@ test('no sequence of actions destroys or repeats work without promotion, or lose
       return (
         record && {
           ...contextOf(record),
-          isIn: (...states: string[]) => states.some(state => isInState(record, state)),
+          isIn: (...states: StateName<'stack'>[]) => states.some(state => isInState(record, state)),
         }
       )
     }

@@ -20,8 +20,7 @@ import { ownsSourceChange } from '../access-rules.ts'
 export const SOURCES_MAX = 32
 
 /** Records the result of polling a source when no job records it. */
-export const syncCommand: CommandHandler = (view, { body, by }) => {
-  const change = body as unknown as DocumentChange
+export const syncCommand: CommandHandler<DocumentChange> = (view, { body: change, by }) => {
   const { commit = null } = change.declare?.spec ?? {}
   return {
     audit: { action: 'source.sync', resource: addressNamed('source', change.name), detail: { commit } },

@@ -12,9 +12,9 @@ import {
   sealPlainDocument,
   isDeclared,
 } from '../../core/leader/documents-to-changes.ts'
-import { inputOf } from '../../core/leader/input-of.ts'
+import { inputOf, declarationOf } from '../../core/leader/input-of.ts'
 import { prepareApply } from '../../core/leader/prepare-apply.ts'
-import { type DeclareBody, type DocumentChange, versionOf } from '../../core/leader/commands/declare-body.ts'
+import { type DocumentChange, versionOf } from '../../core/leader/commands/declare-body.ts'
 import { hasBelow } from '../../core/leader/commands/in-use.ts'
 import {
   type OwnedDocument,
@@ -30,7 +30,6 @@ import { prepareRemoval } from '../../server/central/writes/declaration-writes.t
 import { jobRequest, type WritesContext } from '../../server/central/writes/writes-context.ts'
 import { type CheckedFiles, type GoodFile, problemAt, problemsOf } from './check-files.ts'
 import { planSync } from './plan-sync.ts'
-import type { PlatformCommand } from '../commands.ts'
 import type { Preparation, Prepared } from '../../core/leader/preparation.ts'
 
 export interface SyncRequest {
@@ -117,7 +116,7 @@ export class SyncRun {
     const refusal = await this.#submit(preparation => {
       refuseUndeclaredChecks(preparation.view, documents)
       const { input, blobs = [] } = prepareApply(preparation, submission, documents)
-      const body = input.body as unknown as DeclareBody
+      const body = declarationOf(input)
       const all = [...(body.documents ?? []), this.#changeTo(preparation.view, synced)]
       return { input: inputOf(this.#caller, 'declare', { ...body, documents: all }), blobs }
     })
@@ -206,11 +205,7 @@ export class SyncRun {
     await leader.submit(({ view }) => {
       this.#request.refuseOutdated(view)
       return {
-        input: inputOf<PlatformCommand>(
-          { ...this.#caller, scopes: ['system'] },
-          'sync',
-          this.#changeTo(view, synced),
-        ),
+        input: inputOf({ ...this.#caller, scopes: ['system'] }, 'sync', this.#changeTo(view, synced)),
       }
     })
   }

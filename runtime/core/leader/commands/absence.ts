@@ -18,13 +18,17 @@ export interface Absence {
   readonly node: string
 }
 
+export interface AbsenceBody {
+  readonly absent: readonly Absence[]
+}
+
 /**
  * Excludes absent nodes from their groups' counts, so that a dead machine does not block rollouts. The leader lists
  * nodes that left gracefully or were offline for too long. The fold checks each again, because it may have
  * reconnected.
  */
-export const absenceCommand: CommandHandler = (view, input, _at, { foldVersion }) => {
-  const { absent } = input.body as unknown as { readonly absent: readonly Absence[] }
+export const absenceCommand: CommandHandler<AbsenceBody> = (view, input, _at, { foldVersion }) => {
+  const { absent } = input.body
   return {
     reply: null,
     instructions: absent

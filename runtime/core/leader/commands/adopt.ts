@@ -34,8 +34,8 @@ export interface AdoptBody {
  * After a takeover, commits the revision that the nodes run and starts a job that rolls out the restored content. The
  * restore is therefore an ordinary change, which the group's policy can roll back.
  */
-export const adoptCommand: CommandHandler = (view, input) => {
-  const { group, node, signed, highest, job } = input.body as unknown as AdoptBody
+export const adoptCommand: CommandHandler<AdoptBody> = (view, input) => {
+  const { group, node, signed, highest, job } = input.body
   const committed = groupNamed(view, group)?.committed
   if (!committed || !isUnseenGeneration(view, group, signed)) return { reply: false, instructions: [] }
   const { timeline, revision, digest, sizeBytes } = signed

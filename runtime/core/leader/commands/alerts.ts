@@ -28,8 +28,8 @@ export type AlertChange = { readonly targets: readonly string[] } & (
 )
 
 /** Raises or clears an alert. Idempotent. */
-export const alertCommand: CommandHandler = (view, input, _, { foldVersion }) => {
-  const body = input.body as unknown as AlertChange
+export const alertCommand: CommandHandler<AlertChange> = (view, input, _, { foldVersion }) => {
+  const { body } = input
   const { kind, subject } = body
   const address = alertAddress(kind, subject)
   const record = view.get(address)
@@ -62,8 +62,8 @@ export type ReceiverChange = { readonly name: string } & (
 )
 
 /** Adds or removes an alert receiver, or queues a notification for it. */
-export const receiverCommand: CommandHandler = (view, input) => {
-  const body = input.body as unknown as ReceiverChange
+export const receiverCommand: CommandHandler<ReceiverChange> = (view, input) => {
+  const { body } = input
   const address = receiverAddress(body.name)
   const isKnown = view.get(address) !== undefined
   if (isKnown === (body.change === 'add')) return { reply: null, instructions: [] }
@@ -75,7 +75,7 @@ export const receiverCommand: CommandHandler = (view, input) => {
 }
 
 /** A test alert may page users, so the fold authorizes it and the audit log records the caller. */
-export const testAlertsCommand: CommandHandler = () => ({
+export const testAlertsCommand: CommandHandler<object> = () => ({
   audit: { action: 'alert.test', resource: CLUSTER, detail: {} },
   reply: null,
   instructions: [],

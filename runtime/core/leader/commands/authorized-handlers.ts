@@ -15,13 +15,17 @@ type Commands = ReadonlyMap<string, Command>
 export function authorizedHandlers(
   commands: Commands,
   hooks: readonly FoldHooks[],
-): Record<string, CommandHandler> {
+): Record<string, CommandHandler<never>> {
   return Object.fromEntries(
     [...commands].map(([name, command]) => [name, authorized(command, commands, hooks)]),
   )
 }
 
-function authorized(command: Command, commands: Commands, hooks: readonly FoldHooks[]): CommandHandler {
+function authorized(
+  command: Command,
+  commands: Commands,
+  hooks: readonly FoldHooks[],
+): CommandHandler<never> {
   return (view, input, at, position) => {
     const denied =
       checkCaller(command, view, input, at) ??

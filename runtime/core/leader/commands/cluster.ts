@@ -3,15 +3,14 @@ import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
 import { CLUSTER } from '../../../../actors/domain/addresses.ts'
 import { SINCE } from '../../../../actors/domain/fold-version.ts'
 import { emit, type InputOf, spawn, send } from '../../../../actors/domain/instruction.ts'
-import {
-  type Address,
-  addressOf,
-  configSetAddress,
-  kindOf,
-  pathAfterKind,
-} from '../../../../actors/domain/address.ts'
+import { addressOf, configSetAddress, kindOf, pathAfterKind } from '../../../../actors/domain/address.ts'
 import { accessOf } from '../../governance/access.ts'
-import { effectDoneCommand, timerDueCommand } from '../../kernel/fold.ts'
+import {
+  effectDoneCommand,
+  timerDueCommand,
+  type TimerDueBody,
+  type EffectDoneBody,
+} from '../../kernel/fold.ts'
 import type { Audit, Input, CommandHandler } from '../../kernel/input.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
 import { freezeOf } from '../state-queries.ts'
@@ -27,26 +26,41 @@ const POLICY_RUN = 'policy-run'
  */
 const CHECK_TIMER_PREFIX = 'xstate.after.checkEvery.'
 
+export interface AccessField {
+  readonly access?: Partial<AccessMode>
+}
+
+export interface ClaimBody extends AccessField {
+  readonly role?: ClaimRole
+  readonly timeline?: number
+  readonly epoch?: number
+}
+
 /** Handles a cluster's first record, which holds the cluster ID and the digests of its API keys. */
-export const bootstrapCommand: CommandHandler = (view, input, _, { foldVersion }) => {
+export const bootstrapCommand: CommandHandler<InputOf<'cluster'> & AccessField> = (
+  view,
+  input,
+  _,
+  { foldVersion },
+) => {
   if (view.get(CLUSTER) !== undefined) return { instructions: [] }
   const audit: Audit = { action: 'cluster.bootstrap', resource: CLUSTER, detail: {} }
   // The first claim precedes the cluster actor, which records claims.
   const event = { type: 'BEGAN', ...accessModeField(input, foldVersion) } as const
   const started = foldVersion < SINCE.takeOver ? [] : [send(CLUSTER, event)]
-  return { audit, instructions: [spawn(CLUSTER, input.body as unknown as InputOf<'cluster'>), ...started] }
+  return { audit, instructions: [spawn(CLUSTER, input.body), ...started] }
 }
 
 /**
  * Records that a leader started or raised its fencing order. The record itself carries the timeline, epoch and fold
  * version.
  */
-export const claimCommand: CommandHandler = (view, input, _, { timeline, epoch, foldVersion }) => {
+export const claimCommand: CommandHandler<ClaimBody> = (view, input, _, { timeline, epoch, foldVersion }) => {
   const claimed = emit('leader.claimed', { timeline, epoch, foldVersion })
   if (foldVersion < SINCE.freezeStopsDeadlines) return { instructions: [claimed] }
   const instructions = [claimed, send(CLUSTER, { type: 'CLAIMED' })]
   if (foldVersion < SINCE.takeOver) return { instructions }
-  const { role } = input.body as { readonly role?: ClaimRole }
+  const { role } = input.body
   const mode = accessModeField(input, foldVersion)
   instructions.push(send(CLUSTER, { type: 'BEGAN', ...(role === undefined ? {} : { role }), ...mode }))
   const isChanged =
@@ -64,14 +78,22 @@ export const claimCommand: CommandHandler = (view, input, _, { timeline, epoch, 
 const OPEN = { strict: false, operators: null }
 
 /** Returns the access mode of a new leader. The record omits default values. */
-function accessModeField({ body }: Input, foldVersion: number): { readonly access?: AccessMode } {
+function accessModeField(
+  { body }: Input<AccessField>,
+  foldVersion: number,
+): { readonly access?: AccessMode } {
   if (foldVersion < SINCE.accessMode) return {}
-  return { access: { ...OPEN, ...(body as { readonly access?: Partial<AccessMode> }).access } }
+  return { access: { ...OPEN, ...body.access } }
+}
+
+export interface HandOverBody {
+  readonly from: string
+  readonly to: string | null
 }
 
 /** Records an admin's request for a handover. The next claim identifies the new leader. */
-export const handOverCommand: CommandHandler = idempotent((view, input, _, position) => {
-  const { from, to } = input.body as { readonly from: string; readonly to: string | null }
+export const handOverCommand: CommandHandler<HandOverBody> = idempotent((view, input, _, position) => {
+  const { from, to } = input.body
   const answer = { from, epoch: position.epoch }
   return {
     audit: { action: 'cluster.hand-over', resource: CLUSTER, detail: { from, to } },
@@ -80,9 +102,13 @@ export const handOverCommand: CommandHandler = idempotent((view, input, _, posit
   }
 })
 
+export interface AnnounceBody {
+  readonly addresses: readonly string[]
+}
+
 /** Replaces the extra addresses that central advertises to agents in addition to its current ones. */
-export const announceCommand: CommandHandler = (_, input) => {
-  const { addresses } = input.body as { readonly addresses: readonly string[] }
+export const announceCommand: CommandHandler<AnnounceBody> = (_, input) => {
+  const { addresses } = input.body
   return {
     audit: { action: 'cluster.announce', resource: CLUSTER, detail: { addresses } },
     reply: null,
@@ -90,20 +116,25 @@ export const announceCommand: CommandHandler = (_, input) => {
   }
 }
 
+export interface CheckpointBody {
+  readonly seq: number
+  readonly stateHash: string
+}
+
 /** Records the state hash at a sequence number. Central trusts a checkpoint only if its hash is in the chain. */
-export const checkpointCommand: CommandHandler = (_, input) => {
-  const { seq, stateHash } = input.body as { seq: number; stateHash: string }
+export const checkpointCommand: CommandHandler<CheckpointBody> = (_, input) => {
+  const { seq, stateHash } = input.body
   return { instructions: [emit('journal.checkpoint', { seq, stateHash })] }
 }
 
 /** A no-op. A successful append proves that this central is still the leader. */
-export const barrierCommand: CommandHandler = () => ({ reply: null, instructions: [] })
+export const barrierCommand: CommandHandler<object> = () => ({ reply: null, instructions: [] })
 
-export const freezeCommand: CommandHandler = clusterEventCommand('cluster.freeze', 'FREEZE')
+export const freezeCommand: CommandHandler<object> = clusterEventCommand('cluster.freeze', 'FREEZE')
 const baseThawCommand = clusterEventCommand('cluster.thaw', 'THAW')
 
 /** Resumes rollouts and extends their policies' deadlines by the duration of the freeze. */
-export const thawCommand: CommandHandler = (view, input, at, position) => {
+export const thawCommand: CommandHandler<object> = (view, input, at, position) => {
   const result = baseThawCommand(view, input, at, position)
   const sinceMs = freezeOf(view)?.sinceMs
   if (sinceMs === undefined || 'refuse' in result) return result
@@ -112,8 +143,8 @@ export const thawCommand: CommandHandler = (view, input, at, position) => {
 }
 
 /** Delegates to the kernel's timer command, but ignores the timers of frozen rollouts. The thaw reschedules those. */
-export const timerCommand: CommandHandler = (view, input, at, position) => {
-  const { address, timer } = input.body as { readonly address: Address; readonly timer: string }
+export const timerCommand: CommandHandler<TimerDueBody> = (view, input, at, position) => {
+  const { address, timer } = input.body
   const isPausedByFreeze = kindOf(address) === POLICY_RUN && !timer.startsWith(CHECK_TIMER_PREFIX)
   const passes = contextAt(view, addressOf('rollout', pathAfterKind(address)))?.passesFreeze === true
   return isPausedByFreeze && !passes && freezeOf(view)?.sinceMs !== undefined
@@ -121,7 +152,7 @@ export const timerCommand: CommandHandler = (view, input, at, position) => {
     : timerDueCommand(view, input, at, position)
 }
 
-function clusterEventCommand(action: string, type: 'FREEZE' | 'THAW'): CommandHandler {
+function clusterEventCommand(action: string, type: 'FREEZE' | 'THAW'): CommandHandler<object> {
   return (_, input) => ({
     audit: { action, resource: CLUSTER, detail: {} },
     // A repeated freeze is a no-op, not an error.
@@ -130,15 +161,21 @@ function clusterEventCommand(action: string, type: 'FREEZE' | 'THAW'): CommandHa
   })
 }
 
+export interface EffectBody extends EffectDoneBody {
+  readonly event: {
+    readonly type: string
+    readonly plan?: RecordedPlan
+    readonly redeclared?: readonly Redeclared[]
+  }
+}
+
 /**
  * Applies the result of an effect. A queued job redeclares a path if the base of its edit was rolled back. That is a
  * separate change, so it gets an audit log entry.
  */
-export const effectCommand: CommandHandler = (view, input, at, position) => {
+export const effectCommand: CommandHandler<EffectBody> = (view, input, at, position) => {
   const result = effectDoneCommand(view, withPlanUnpacked(input), at, position)
-  const { event } = input.body as unknown as {
-    readonly event: { readonly redeclared?: readonly Redeclared[] }
-  }
+  const { event } = input.body
   const paths = event.redeclared?.map(({ path }) => path) ?? []
   const [first] = paths
   if (first === undefined || !('instructions' in result) || result.instructions.length === 0) return result
@@ -148,10 +185,10 @@ export const effectCommand: CommandHandler = (view, input, at, position) => {
   }
 }
 
-function withPlanUnpacked(input: Input): Input {
-  const body = input.body as unknown as { readonly event: { readonly plan?: RecordedPlan } }
+function withPlanUnpacked(input: Input<EffectBody>): Input<EffectDoneBody> {
+  const { body } = input
   const { plan } = body.event
   if (plan?.packed === undefined) return input
   const unpacked = { ...body, event: { ...body.event, plan: unpackPlan(plan) } }
-  return { ...input, body: unpacked as unknown as Input['body'] }
+  return { ...input, body: unpacked }
 }

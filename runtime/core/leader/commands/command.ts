@@ -11,11 +11,16 @@ export type Command =
   | {
       readonly scope: 'admin'
       readonly authorize: AccessRule
-      readonly apply: CommandHandler
+      readonly apply: CommandHandler<never>
       /** A control command stops or rolls back work. The leader accepts it even when its queue is full. */
       readonly isControl?: true
     }
-  | { readonly scope: 'node' | 'system'; readonly apply: CommandHandler }
+  | { readonly scope: 'node' | 'system'; readonly apply: CommandHandler<never> }
+
+/** Maps each command of a table to the body that its handler takes. */
+export type BodiesOf<Table extends Readonly<Record<string, Command>>> = {
+  readonly [Name in keyof Table]: Parameters<Table[Name]['apply']>[1]['body']
+}
 
 /**
  * Hooks that run inside the fold. They must be pure. A change of their result needs a new fold version. A check returns

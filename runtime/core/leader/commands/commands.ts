@@ -49,8 +49,10 @@ import { requestCommand } from './requests.ts'
 import { cancelCommand, controlCommand, rollbackCommand } from './rollout.ts'
 import { createTokenCommand, redeemCommand, revokeTokenCommand } from './tokens.ts'
 import { declareCommand } from './declare.ts'
-import type { FoldHooks, Command } from './command.ts'
+import type { FoldHooks, Command, BodiesOf } from './command.ts'
 import { skipWaitCommand } from './waits.ts'
+import type { DeclareBody } from './declare-body.ts'
+import type { Idempotency } from './idempotency.ts'
 
 const COMMANDS = {
   announce: { scope: 'admin', authorize: operatorsOnly, apply: announceCommand },
@@ -104,14 +106,23 @@ const COMMANDS = {
   timer: { scope: 'system', apply: timerCommand },
 } as const satisfies Readonly<Record<string, Command>>
 
-export type CommandName = keyof typeof COMMANDS | 'declare'
+/** The body of each command. A module adds its commands with `declare module`. */
+export interface CommandBodies extends BodiesOf<typeof COMMANDS> {
+  readonly declare: DeclareBody
+}
 
-export function coreCommands(hooks: readonly FoldHooks[]): Readonly<Record<CommandName, Command>> {
-  const declare: Command = {
+export type CommandName = keyof CommandBodies
+
+export type CommandBody<Name extends CommandName> = CommandBodies[Name] & {
+  readonly idempotency?: Idempotency | null
+}
+
+export function coreCommands(hooks: readonly FoldHooks[]) {
+  const declare = {
     scope: 'admin',
     authorize: (view, person, body, foldVersion) => checkDeclared(hooks, view, person, body, foldVersion),
     apply: declareCommand(hooks),
-  }
+  } satisfies Command
   return { ...COMMANDS, declare }
 }
 

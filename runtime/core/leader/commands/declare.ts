@@ -45,9 +45,9 @@ export const JOBS_OPEN_MAX = 10_000
  * Declares the changes and accepts the job atomically, in one record. This is a compare-and-swap on every base
  * version, so only one of two racing writes succeeds. Reads return the new head as soon as the job is accepted.
  */
-export function declareCommand(hooks: readonly FoldHooks[]): CommandHandler {
+export function declareCommand(hooks: readonly FoldHooks[]): CommandHandler<DeclareBody> {
   return idempotent((view, input, at, position) => {
-    const body = input.body as unknown as DeclareBody
+    const { body } = input
     const { documents = [] } = body
     const audit = auditOf(view, body)
     const refused =

@@ -16,12 +16,14 @@ interface Deletion {
   readonly onlyUnused?: true
 }
 
+export type DeleteGroupBody = Deletion & { readonly group: string }
+
 /**
  * Deletes a group through a job that first acquires the group's lock, so never during a rollout. The group's nodes
  * drop its generations.
  */
-export const deleteGroupCommand: CommandHandler = idempotent((view, input, _, position) => {
-  const { job, group, onlyUnused } = input.body as unknown as Deletion & { group: string }
+export const deleteGroupCommand: CommandHandler<DeleteGroupBody> = idempotent((view, input, _, position) => {
+  const { job, group, onlyUnused } = input.body
   const audit: Audit = { action: 'group.delete', resource: groupAddress(group), detail: { job: job.id } }
   if (liveAt(view, groupAddress(group)) === undefined) return notFound('group', group, audit)
   const refused =
@@ -31,23 +33,27 @@ export const deleteGroupCommand: CommandHandler = idempotent((view, input, _, po
   return { audit, reply: { job: job.id }, instructions: accepted(view, input, position) }
 })
 
-export const deletePolicyCommand: CommandHandler = idempotent((view, input, _, position) => {
-  const { job, policy } = input.body as unknown as Deletion & { policy: string }
-  const audit: Audit = { action: 'policy.delete', resource: policyAddress(policy), detail: { job: job.id } }
-  if (view.get(policyAddress(policy)) === undefined) return notFound('policy', policy, audit)
-  const users = groupsUsing(view, policy).map(({ name }) => name)
-  if (users.length > 0) {
-    const message = `policy ${policy} is used by ${users.join(', ')}: assign another policy to these groups first`
-    return refuse('KONOR_ENGINE_IN_USE', message, { groups: users }, audit)
-  }
-  return {
-    audit,
-    reply: { job: job.id },
-    instructions: [send(policyAddress(policy), { type: 'DELETE' }), ...accepted(view, input, position)],
-  }
-})
+export type DeletePolicyBody = Deletion & { readonly policy: string }
 
-function accepted(view: StateView, input: Input, position: Position): Instruction[] {
-  const { job } = input.body as unknown as Deletion
+export const deletePolicyCommand: CommandHandler<DeletePolicyBody> = idempotent(
+  (view, input, _, position) => {
+    const { job, policy } = input.body
+    const audit: Audit = { action: 'policy.delete', resource: policyAddress(policy), detail: { job: job.id } }
+    if (view.get(policyAddress(policy)) === undefined) return notFound('policy', policy, audit)
+    const users = groupsUsing(view, policy).map(({ name }) => name)
+    if (users.length > 0) {
+      const message = `policy ${policy} is used by ${users.join(', ')}: assign another policy to these groups first`
+      return refuse('KONOR_ENGINE_IN_USE', message, { groups: users }, audit)
+    }
+    return {
+      audit,
+      reply: { job: job.id },
+      instructions: [send(policyAddress(policy), { type: 'DELETE' }), ...accepted(view, input, position)],
+    }
+  },
+)
+
+function accepted(view: StateView, input: Input<Deletion>, position: Position): Instruction[] {
+  const { job } = input.body
   return [...storeReceipt(view, input, position, { job: job.id }), ...acceptJob(view, job)]
 }

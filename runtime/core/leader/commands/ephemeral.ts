@@ -7,12 +7,16 @@ import type { CommandHandler } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { mayBeAbsent } from './absence.ts'
 
+export interface ForgetNodesBody {
+  readonly nodes: readonly string[]
+}
+
 /**
  * Removes stopped ephemeral nodes. The leader lists them, and the fold checks each again because it may have
  * reconnected. The gossip key does not rotate, since their token would hand the next key to the next node anyway.
  */
-export const forgetCommand: CommandHandler = (view, input) => {
-  const { nodes } = input.body as unknown as { readonly nodes: readonly string[] }
+export const forgetCommand: CommandHandler<ForgetNodesBody> = (view, input) => {
+  const { nodes } = input.body
   const ended = nodes.filter(node => mayBeForgotten(view, node))
   if (ended.length === 0) return { reply: null, instructions: [] }
   return {

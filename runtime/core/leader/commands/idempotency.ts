@@ -33,7 +33,7 @@ export function receiptOf(
 /** Returns the stored response for this idempotency key, a refusal, or undefined if the key is new. */
 export function replayedResult(
   view: StateView,
-  input: Input,
+  input: Input<unknown>,
   { foldVersion }: Position,
 ): CommandResult | undefined {
   const idempotency = idempotencyIn(input)
@@ -49,7 +49,7 @@ export function replayedResult(
 /** Stores the response to this request. The `caller` actor evicts old receipts. */
 export function storeReceipt(
   view: StateView,
-  input: Input,
+  input: Input<unknown>,
   { foldVersion }: Position,
   answer: ReceiptContext['answer'],
 ): Instruction[] {
@@ -70,7 +70,7 @@ function generationOf(view: StateView, principal: string): number {
 }
 
 /** Inputs that predate receipts lack this field. */
-function idempotencyIn({ body }: Input): Idempotency | null {
+function idempotencyIn({ body }: Input<unknown>): Idempotency | null {
   return (body as { readonly idempotency?: Idempotency | null }).idempotency ?? null
 }
 
@@ -81,7 +81,7 @@ function checkGlobalReceiptLimit(view: StateView): CommandResult | undefined {
 }
 
 /** Wraps a handler, so that a repeated request gets its stored response. The handler must call `storeReceipt`. */
-export function idempotent(handler: CommandHandler): CommandHandler {
+export function idempotent<Body>(handler: CommandHandler<Body>): CommandHandler<Body> {
   return (view, input, at, position) =>
     replayedResult(view, input, position) ?? handler(view, input, at, position)
 }

@@ -12,7 +12,7 @@ const FIRST_GENERATION = 1
  * Starts a gossip key rotation. Only one runs at a time, because two new keys could leave members without a common
  * key.
  */
-export const rotateKeyringCommand: CommandHandler = (view, input) => {
+export const rotateKeyringCommand: CommandHandler<object> = (view, input) => {
   const record = view.get(KEYRING)
   const generation = record === undefined ? FIRST_GENERATION : contextOf(record).generation
   const audit = { action: 'keyring.rotate', resource: KEYRING, detail: { generation: generation + 1 } }
@@ -36,13 +36,15 @@ export function scheduleRotation(view: StateView): Instruction[] {
   return [...(view.get(KEYRING) === undefined ? [spawn(KEYRING, {})] : []), send(KEYRING, { type: 'OWE' })]
 }
 
+export interface AdvanceKeyringBody {
+  readonly generation: number
+  readonly phase: KeyringPhase
+  readonly missing: readonly string[]
+}
+
 /** Advances the rotation after the leader sees a phase complete. Ignores duplicates and reports for other phases. */
-export const advanceKeyringCommand: CommandHandler = (view, input) => {
-  const { generation, phase, missing } = input.body as unknown as {
-    readonly generation: number
-    readonly phase: KeyringPhase
-    readonly missing: readonly string[]
-  }
+export const advanceKeyringCommand: CommandHandler<AdvanceKeyringBody> = (view, input) => {
+  const { generation, phase, missing } = input.body
   const record = view.get(KEYRING)
   const isCurrentPhase =
     record !== undefined && isInState(record, phase) && contextOf(record).generation === generation

@@ -11,8 +11,10 @@ import { notFound, refuse } from './refusals.ts'
 /** Maximum number of active API keys. Authentication compares each request against all of them. */
 export const KEYS_MAX = 1_000
 
-export const createKeyCommand: CommandHandler = idempotent((view, input, _, position) => {
-  const key = input.body as unknown as Omit<KeyContext, 'createdAtMs' | 'by'>
+export type CreateKeyBody = Omit<KeyContext, 'createdAtMs' | 'by'>
+
+export const createKeyCommand: CommandHandler<CreateKeyBody> = idempotent((view, input, _, position) => {
+  const key = input.body
   const { name, serial, digest, readOnly, expiresAtMs, teams } = key
   const whose = key.person === undefined ? {} : { person: key.person }
   const audit: Audit = {
@@ -48,30 +50,37 @@ export const createKeyCommand: CommandHandler = idempotent((view, input, _, posi
   }
 })
 
-/** Replaces the root key. Only the root key may request this. */
-export const rotateRootKeyCommand: CommandHandler = idempotent((view, input, _, position) => {
-  const { serial, digest } = input.body as { readonly serial: string; readonly digest: string }
-  const name = pathAfterKind(input.by as Address)
-  // An SSO user may have the same name.
-  const isRootCaller = input.by === keyAddress(name) && isRootKey(view, name)
-  const audit: Audit = { action: 'key.rotate', resource: keyAddress(name), detail: {} }
-  if (!isRootCaller) {
-    const message = `only the root key can be rotated, and ${input.by} is not the root key: to replace another API key, revoke it and create a new one`
-    return refuse('KONOR_ENGINE_DENIED', message, { name }, audit)
-  }
-  const reply = { name, serial }
-  return {
-    audit,
-    reply,
-    instructions: [
-      ...storeReceipt(view, input, position, reply),
-      send(CLUSTER, { type: 'ROTATE_KEY', id: name, digest, serial }),
-    ],
-  }
-})
+export interface RotateRootKeyBody {
+  readonly serial: string
+  readonly digest: string
+}
 
-export const revokeKeyCommand: CommandHandler = (view, input) => {
-  const { name } = input.body as { name: string }
+/** Replaces the root key. Only the root key may request this. */
+export const rotateRootKeyCommand: CommandHandler<RotateRootKeyBody> = idempotent(
+  (view, input, _, position) => {
+    const { serial, digest } = input.body
+    const name = pathAfterKind(input.by as Address)
+    // An SSO user may have the same name.
+    const isRootCaller = input.by === keyAddress(name) && isRootKey(view, name)
+    const audit: Audit = { action: 'key.rotate', resource: keyAddress(name), detail: {} }
+    if (!isRootCaller) {
+      const message = `only the root key can be rotated, and ${input.by} is not the root key: to replace another API key, revoke it and create a new one`
+      return refuse('KONOR_ENGINE_DENIED', message, { name }, audit)
+    }
+    const reply = { name, serial }
+    return {
+      audit,
+      reply,
+      instructions: [
+        ...storeReceipt(view, input, position, reply),
+        send(CLUSTER, { type: 'ROTATE_KEY', id: name, digest, serial }),
+      ],
+    }
+  },
+)
+
+export const revokeKeyCommand: CommandHandler<{ readonly name: string }> = (view, input) => {
+  const { name } = input.body
   const audit: Audit = { action: 'key.revoke', resource: keyAddress(name), detail: {} }
   if (isRootKey(view, name)) {
     const message = `${name} is the root key, which cannot be revoked: replace it with konor key rotate`

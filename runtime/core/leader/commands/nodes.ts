@@ -17,7 +17,7 @@ import { releaseTokens } from './ephemeral.ts'
 import { scheduleRotation } from './keyring.ts'
 import { notFound, refuse } from './refusals.ts'
 
-interface HelloBody {
+export interface HelloBody {
   readonly key: string
   readonly labels: Readonly<Record<string, string>>
   readonly platform: Readonly<Record<string, string>>
@@ -26,8 +26,8 @@ interface HelloBody {
 }
 
 /** Handles a new link from a known node. Rejects an unknown or removed key. */
-export const helloCommand: CommandHandler = (view, input) => {
-  const { key, labels, platform, version, refusedName } = input.body as unknown as HelloBody
+export const helloCommand: CommandHandler<HelloBody> = (view, input) => {
+  const { key, labels, platform, version, refusedName } = input.body
   const identity = view.get(identityAddress(key))
   if (identity === undefined) return refuse('KONOR_ENGINE_UNKNOWN_IDENTITY', 'no node has this public key')
   const { node } = contextOf(identity)
@@ -62,17 +62,25 @@ function groupsOf(view: StateView, node: string, { groups }: NodeContext): strin
   return Object.keys(groups).filter(group => liveAt(view, subscriptionAddress(group, node)) !== undefined)
 }
 
+export type ReportBody = NodeReport & { readonly node: string }
+
 /** Forwards an agent's report on its groups. The node actor ignores a repeated sequence number. */
-export const reportCommand: CommandHandler = (_, input) => {
-  const { node, seq, groups } = input.body as unknown as NodeReport & { node: string }
+export const reportCommand: CommandHandler<ReportBody> = (_, input) => {
+  const { node, seq, groups } = input.body
   return { reply: null, instructions: [send(nodeAddress(node), { type: 'REPORT', report: { seq, groups } })] }
 }
 
+export interface LivenessBody {
+  readonly changes: readonly {
+    readonly node: string
+    readonly to: LivenessState
+    readonly unlinkedSeq?: number
+  }[]
+}
+
 /** Applies the latest liveness change of each node. */
-export const livenessCommand: CommandHandler = (_, input) => {
-  const { changes } = input.body as unknown as {
-    changes: readonly { node: string; to: LivenessState; unlinkedSeq?: number }[]
-  }
+export const livenessCommand: CommandHandler<LivenessBody> = (_, input) => {
+  const { changes } = input.body
   return {
     reply: null,
     instructions: changes.map(({ node, ...change }) =>
@@ -81,21 +89,27 @@ export const livenessCommand: CommandHandler = (_, input) => {
   }
 }
 
+export interface LinkFaultsBody {
+  readonly changes: readonly { readonly node: string; readonly fault: LinkFault | null }[]
+}
+
 /** Records or clears the link fault of each node. */
-export const linkFaultsCommand: CommandHandler = (_, input) => {
-  const { changes } = input.body as unknown as {
-    changes: readonly { node: string; fault: LinkFault | null }[]
-  }
+export const linkFaultsCommand: CommandHandler<LinkFaultsBody> = (_, input) => {
+  const { changes } = input.body
   return {
     reply: null,
     instructions: changes.map(({ node, fault }) => send(nodeAddress(node), { type: 'LINK_CHANGED', fault })),
   }
 }
 
-export const drainNodeCommand: CommandHandler = nodeEventCommand('node.drain', 'DRAIN')
-export const undrainNodeCommand: CommandHandler = nodeEventCommand('node.undrain', 'UNDRAIN')
+export interface NodeBody {
+  readonly node: string
+}
 
-interface ForgetBody {
+export const drainNodeCommand: CommandHandler<NodeBody> = nodeEventCommand('node.drain', 'DRAIN')
+export const undrainNodeCommand: CommandHandler<NodeBody> = nodeEventCommand('node.undrain', 'UNDRAIN')
+
+export interface ForgetBody {
   readonly node: string
   readonly process: string
   /** Required when the process is absent from several groups of the node. */
@@ -103,8 +117,8 @@ interface ForgetBody {
 }
 
 /** Stops waiting for a process that is absent from a node, in one group. */
-export const forgetProcessCommand: CommandHandler = (view, input) => {
-  const { node, process, group } = input.body as unknown as ForgetBody
+export const forgetProcessCommand: CommandHandler<ForgetBody> = (view, input) => {
+  const { node, process, group } = input.body
   const detail = { process, ...(group !== undefined && { group }) }
   const audit: Audit = { action: 'node.forget-process', resource: nodeAddress(node), detail }
   const record = liveAt(view, nodeAddress(node))
@@ -151,20 +165,25 @@ function forget(
   })
 }
 
+export interface RemoveNodeBody {
+  readonly node: string
+  readonly rotate?: boolean
+}
+
 /** Removes a node. The gossip key is cluster-wide, so `rotate` schedules a key rotation that locks the node out. */
-export const removeNodeCommand: CommandHandler = (view, input, at, position) => {
+export const removeNodeCommand: CommandHandler<RemoveNodeBody> = (view, input, at, position) => {
   const removed = baseRemoveCommand(view, input, at, position)
-  const { node, rotate } = input.body as { readonly node: string; readonly rotate?: boolean }
+  const { node, rotate } = input.body
   if (!('instructions' in removed)) return removed
   const rotation = rotate === true ? scheduleRotation(view) : []
   return { ...removed, instructions: [...removed.instructions, ...releaseTokens(view, [node]), ...rotation] }
 }
 
-const baseRemoveCommand: CommandHandler = nodeEventCommand('node.remove', 'REMOVE')
+const baseRemoveCommand: CommandHandler<NodeBody> = nodeEventCommand('node.remove', 'REMOVE')
 
-function nodeEventCommand(action: string, type: 'DRAIN' | 'UNDRAIN' | 'REMOVE'): CommandHandler {
+function nodeEventCommand(action: string, type: 'DRAIN' | 'UNDRAIN' | 'REMOVE'): CommandHandler<NodeBody> {
   return (view, input) => {
-    const { node } = input.body as { node: string }
+    const { node } = input.body
     const audit: Audit = { action, resource: nodeAddress(node), detail: {} }
     if (liveAt(view, nodeAddress(node)) === undefined) return notFound('node', node, audit)
     return { audit, instructions: [send(nodeAddress(node), { type, expectsReply: true })] }

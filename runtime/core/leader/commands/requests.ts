@@ -60,8 +60,8 @@ export interface RequestStepBody {
   readonly digest?: Digest
 }
 
-export const requestCommand: CommandHandler = idempotent((view, input, _, position) => {
-  const body = input.body as unknown as RequestStepBody
+export const requestCommand: CommandHandler<RequestStepBody> = idempotent((view, input, _, position) => {
+  const { body } = input
   const { step, id, wording, reason = null } = body
   const address = requestAddress(id)
   const detail = { ...(reason === null ? {} : { reason }), plan: wording?.plan ?? body.digest ?? null }

@@ -29,18 +29,20 @@ import { ROLLED_BACK_WHILE_WAITING } from '../../../../actors/wait/statechart.ts
 import { earlyDelivery } from '../job-scope.ts'
 import { waitOf, stopWaits } from './waits.ts'
 
+export interface ControlBody {
+  readonly group: string
+  readonly action: 'pause' | 'resume' | 'promote' | 'abort'
+  readonly seen?: number
+  readonly wave?: number
+}
+
 /**
  * Forwards pause, resume, promote and abort to the running policy, which rejects actions that its state does not
  * allow. An abort bypasses a policy that would not honor it, so a user can always stop a rollout. A resume also
  * refills the places of lost nodes, under any policy.
  */
-export const controlCommand: CommandHandler = (view, input, at, position) => {
-  const { group, action, seen, wave } = input.body as {
-    group: string
-    action: 'pause' | 'resume' | 'promote' | 'abort'
-    seen?: number
-    wave?: number
-  }
+export const controlCommand: CommandHandler<ControlBody> = (view, input, at, position) => {
+  const { group, action, seen, wave } = input.body
   const audit: Audit = { action: `rollout.${action}`, resource: groupAddress(group), detail: {} }
   // A retried promotion must not promote the next wave.
   const settled = replayedResult(view, input, position)
@@ -132,17 +134,19 @@ function checkSeenRevision(
   return refuse('KONOR_ENGINE_VERSION_MOVED', message, { group: name, expected: seen, found }, audit)
 }
 
+export interface RollbackBody {
+  readonly job: JobInput
+  readonly group: string
+  readonly to: number | null
+  readonly seen?: number
+}
+
 /**
  * Accepts and starts a rollback in one record. It waits for no lock, because it may roll back the lock holder's
  * change.
  */
-export const rollbackCommand: CommandHandler = (view, input, _, position) => {
-  const { job, group, to, seen } = input.body as unknown as {
-    job: JobInput
-    group: string
-    to: number | null
-    seen?: number
-  }
+export const rollbackCommand: CommandHandler<RollbackBody> = (view, input, _, position) => {
+  const { job, group, to, seen } = input.body
   const audit: Audit = {
     action: 'rollout.rollback',
     resource: groupAddress(group),
@@ -188,8 +192,13 @@ function contentOf(content: NonNullable<GroupContext['committed']>): RestoredCon
   return { revision, digest, sizeBytes, sets, pins, ...optional }
 }
 
-export const cancelCommand: CommandHandler = (view, input, _, position) => {
-  const { job, mode } = input.body as { job: string; mode: CancelMode }
+export interface CancelBody {
+  readonly job: string
+  readonly mode: CancelMode
+}
+
+export const cancelCommand: CommandHandler<CancelBody> = (view, input, _, position) => {
+  const { job, mode } = input.body
   const audit: Audit = { action: 'job.cancel', resource: jobAddress(job), detail: { mode } }
   const settled = replayedResult(view, input, position)
   if (settled !== undefined) return settled

@@ -33,8 +33,10 @@ export const TOKENS_PER_PERSON_MAX = 1_000
  */
 const TOKENS_SPENT_KEPT_MAX = 1_000
 
-export const createTokenCommand: CommandHandler = idempotent((view, input, at, position) => {
-  const token = input.body as unknown as Omit<TokenContext, 'redeemedBy' | 'createdAtMs' | 'by'>
+export type CreateTokenBody = Omit<TokenContext, 'redeemedBy' | 'createdAtMs' | 'by'>
+
+export const createTokenCommand: CommandHandler<CreateTokenBody> = idempotent((view, input, at, position) => {
+  const token = input.body
   const { id, group, uses, expiresAtMs, secretDigest } = token
   const life = ephemeralField(token)
   const audit: Audit = {
@@ -112,8 +114,8 @@ function spentTokens(view: StateView, at: Stamp): readonly Address[] {
     .map(({ address }) => address)
 }
 
-export const revokeTokenCommand: CommandHandler = (view, input) => {
-  const { id } = input.body as { id: string }
+export const revokeTokenCommand: CommandHandler<{ readonly id: string }> = (view, input) => {
+  const { id } = input.body
   const audit: Audit = { action: 'token.revoke', resource: tokenAddress(id), detail: {} }
   if (view.get(tokenAddress(id)) === undefined) return notFound('token', id, audit)
   return { audit, instructions: [send(tokenAddress(id), { type: 'REVOKE', expectsReply: true })] }
@@ -122,7 +124,7 @@ export const revokeTokenCommand: CommandHandler = (view, input) => {
 const UNKNOWN =
   'central does not know the token: it was altered, expired long ago, or is newer than the restored backup'
 
-interface RedeemBody {
+export interface RedeemBody {
   readonly token: string
   readonly secretDigest: string
   readonly key: string
@@ -133,8 +135,8 @@ interface RedeemBody {
  * Redeems a token for a node key. Creates a node, or adds a group or labels to the key's existing node. Idempotent per
  * (token, key), even when no uses are left.
  */
-export const redeemCommand: CommandHandler = (view, input, at, { foldVersion }) => {
-  const body = input.body as unknown as RedeemBody
+export const redeemCommand: CommandHandler<RedeemBody> = (view, input, at, { foldVersion }) => {
+  const { body } = input
   const audit: Audit = {
     action: 'token.redeem',
     resource: tokenAddress(body.token),

@@ -19,9 +19,9 @@ export function updateSpec<Spec extends object>(
   kind: string,
   action: string,
   update: (spec: Spec, at: Stamp) => Spec,
-): CommandHandler {
+): CommandHandler<ActionBody> {
   return idempotent((view, input, at, position) => {
-    const { name } = input.body as unknown as ActionBody
+    const { name } = input.body
     const audit = { action: `${kind}.${action}`, resource: documentAddress(kind, name), detail: {} }
     const document = declaredDocument(view, kind, name)
     if (document === undefined) return notFound(kind, name, audit)

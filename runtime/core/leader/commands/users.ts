@@ -12,14 +12,14 @@ import { refuse } from './refusals.ts'
 const PEOPLE_MAX = 20_000
 
 /** `renews` means that only the issue time is new. */
-type RecordUserBody = UserContext & { readonly renews?: boolean }
+export type RecordUserBody = UserContext & { readonly renews?: boolean }
 
 /**
  * Records a user whose token passed signature, issuer, audience and time validation. Ignores a token older than the
  * last one, because two valid tokens would otherwise grant and revoke permissions alternately.
  */
-export const recordUserCommand: CommandHandler = (view, input, _, { foldVersion }) => {
-  const { name: called, renews, ...claims } = input.body as unknown as RecordUserBody
+export const recordUserCommand: CommandHandler<RecordUserBody> = (view, input, _, { foldVersion }) => {
+  const { name: called, renews, ...claims } = input.body
   const { subject, fits, issuedAtMs } = claims
   const { name, record } = resolveUser(view, { name: called, ...(subject === undefined ? {} : { subject }) })
   const known = record && contextOf(record)
@@ -48,8 +48,13 @@ export const recordUserCommand: CommandHandler = (view, input, _, { foldVersion 
  * Locks a user out, including all of their API keys and browser sessions. Also works for a name that has never signed
  * in.
  */
-export const revokeUserCommand: CommandHandler = (view, input, _, { foldVersion }) => {
-  const { name } = input.body as { readonly name: string }
+export const revokeUserCommand: CommandHandler<{ readonly name: string }> = (
+  view,
+  input,
+  _,
+  { foldVersion },
+) => {
+  const { name } = input.body
   const record = currentRecord(view, name)
   const address = record?.address ?? userAddress(name)
   const audit: Audit = { action: 'person.revoke', resource: address, detail: {} }
@@ -61,8 +66,8 @@ export const revokeUserCommand: CommandHandler = (view, input, _, { foldVersion 
   return { audit, reply: null, instructions: [...room, placeholder, lock] }
 }
 
-export const allowUserCommand: CommandHandler = (view, input) => {
-  const { name } = input.body as { readonly name: string }
+export const allowUserCommand: CommandHandler<{ readonly name: string }> = (view, input) => {
+  const { name } = input.body
   const address = currentRecord(view, name)?.address ?? userAddress(name)
   const audit: Audit = { action: 'person.allow', resource: address, detail: {} }
   return { audit, instructions: [send(address, { type: 'ALLOW', expectsReply: true })] }

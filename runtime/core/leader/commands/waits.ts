@@ -53,8 +53,8 @@ function addressOfWait({ group, name = group }: WaitContext): Address<'wait'> {
 }
 
 /** Starts the rollout of the oldest waiting change now. A freeze still applies. */
-export const skipWaitCommand: CommandHandler = (view, input, _, position) => {
-  const { group } = input.body as { group: string }
+export const skipWaitCommand: CommandHandler<{ readonly group: string }> = (view, input, _, position) => {
+  const { group } = input.body
   const wait = waitOf(view, group)
   const detail = wait === undefined ? {} : { job: wait.job, after: wait.upstream.map(one => one.group) }
   const audit: Audit = { action: 'rollout.skip-wait', resource: groupAddress(group), detail }

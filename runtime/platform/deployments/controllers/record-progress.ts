@@ -1,4 +1,4 @@
-import { systemInput } from '../../../core/leader/input-of.ts'
+import { systemInput, declarationOf } from '../../../core/leader/input-of.ts'
 import { specOfSelector } from '../../../core/leader/selection.ts'
 import {
   type PublishedOutputs,
@@ -18,15 +18,10 @@ import type { EnginePreview } from '../../../core/contract/deployment-views.ts'
 import { declaredSet } from '../../../core/leader/documents-to-changes.ts'
 import type { SealingLeader } from '../../../core/leader/leader.ts'
 import { groupNamed, groupsLayering } from '../../../core/leader/state-queries.ts'
-import type { PlatformCommand } from '../../commands.ts'
 import type { OfferContent } from '../orders.ts'
 import { prepareApply, prepareDeleteSet } from '../../../core/leader/prepare-apply.ts'
 import { resolveOrder } from '../resolve-order.ts'
-import {
-  type DeclareBody,
-  OUTPUTS_ACTION,
-  WITHDRAW_ACTION,
-} from '../../../core/leader/commands/declare-body.ts'
+import { OUTPUTS_ACTION, WITHDRAW_ACTION } from '../../../core/leader/commands/declare-body.ts'
 import type { StackFacts } from '../commands.ts'
 import { denialsOf, denialText, planForRules } from '../../rules/rules.ts'
 import { samePlaintext } from '../../../core/governance/seal-entries.ts'
@@ -63,7 +58,7 @@ type Fact = { readonly event: DeploymentEvent; readonly blobs?: readonly Blob[] 
 >
 
 export function factsInput(facts: StackFacts): Input {
-  return systemInput<PlatformCommand>('stack-facts', facts)
+  return systemInput('stack-facts', facts)
 }
 
 /** Writes a runner's report as one record: its log, engine state and result, and the outputs as a ConfigSet version. */
@@ -263,7 +258,7 @@ function completionFact(
       isDestroy ? { ...request, action: WITHDRAW_ACTION } : request,
       [...(isDestroy && head.deleted ? [] : [set]), ...groups],
     )
-    const isNew = (input.body as unknown as DeclareBody).sets.length + groups.length > 0
+    const isNew = declarationOf(input).sets.length + groups.length > 0
     const given: PublishedOutputs = {
       keys: Object.keys(outputs).sort(),
       marks: Object.fromEntries(
@@ -274,7 +269,7 @@ function completionFact(
     }
     return {
       event: { type: 'DONE', outputs: given, refused: null },
-      ...(isNew && { declare: input.body, blobs }),
+      ...(isNew && { declare: declarationOf(input), blobs }),
     }
   } catch (thrown) {
     if (!isKonorError(thrown) || thrown.spec.retryable) throw thrown

@@ -9,7 +9,7 @@ import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
 import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { dependencyWaitOf } from '../dependencies.ts'
 import { declaredDocument } from '../../../core/leader/documents-to-changes.ts'
-import { inputOf } from '../../../core/leader/input-of.ts'
+import { inputOf, declarationOf } from '../../../core/leader/input-of.ts'
 import type { UpgradeStep } from '../upgrades/commands.ts'
 import {
   isLeftFailed,
@@ -26,7 +26,6 @@ import type { CancelTimer, Clock } from '../../../lib/ports/clock.ts'
 import type { Random } from '../../../lib/ports/random.ts'
 import { newId } from '../../../server/central/writes/writes-context.ts'
 import { FOLLOWING_MAX } from './follow-outputs.ts'
-import type { PlatformCommand } from '../../commands.ts'
 import type { Preparation } from '../../../core/leader/preparation.ts'
 import type { DeploymentContext, DeploymentOperation } from '../../../../actors/deployment/context.ts'
 import { driftCheckIntervalMs, orderForDriftCheck } from '../drift-schedule.ts'
@@ -34,11 +33,11 @@ import type { Logger } from '../../../lib/ports/logger.ts'
 import { checkDriftFirst, type DriftChecker } from './check-drift-first.ts'
 import type { UpgradeContext } from '../../../../actors/upgrade/context.ts'
 import type { UpgradeStepContext } from '../../../../actors/upgrade-step/statechart.ts'
-import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
 import type { OfferPin } from '../../../../actors/domain/offer-pin.ts'
 import { orderAtVersion } from '../orders.ts'
 import { refuseDenied } from '../../rules/rules.ts'
 import { prepareOrder } from '../writes/deployment-writes.ts'
+import type { DeclareBody } from '../../../core/leader/commands/declare-body.ts'
 
 /**
  * Maximum number of open operations per upgrade. Each is a job, and plans that wait for approval must not exhaust the
@@ -185,7 +184,7 @@ export class Upgrader {
     if (duePlanOf(leader.view, offer) === undefined) return
     await leader.submit(({ view }) => {
       const plan = duePlanOf(view, offer) ?? throwVersionMoved(offer)
-      return { input: inputOf<PlatformCommand>(UPGRADER, 'steer-upgrade', { offer, action: 'start', plan }) }
+      return { input: inputOf(UPGRADER, 'steer-upgrade', { offer, action: 'start', plan }) }
     })
   }
 
@@ -301,7 +300,7 @@ function stepFor(
 }
 
 function stepInput(step: UpgradeStep) {
-  return inputOf<PlatformCommand>(UPGRADER, 'upgrade-step', step)
+  return inputOf(UPGRADER, 'upgrade-step', step)
 }
 
 function throwVersionMoved(what: string): never {
@@ -364,6 +363,7 @@ function declared(
   message: string,
   path: string,
   order: DeploymentOperation,
-): CborValue {
-  return prepareOrder({ id, caller: { ...UPGRADER, message }, action, options: {} }, path, order).input.body
+): DeclareBody {
+  const { input } = prepareOrder({ id, caller: { ...UPGRADER, message }, action, options: {} }, path, order)
+  return declarationOf(input)
 }

@@ -3,7 +3,6 @@ import { isUnproven, policyRunOf, TIMED_OUT } from '../../../../actors/upgrade/s
 import type { UpgradeCounts, UpgradePlan } from '../../../../actors/upgrade/context.ts'
 import { addressNamed } from '../../../../actors/domain/address.ts'
 import { upgradeStepAddress, upgradeAddress } from '../../../../actors/domain/addresses.ts'
-import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
 import { type Instruction, spawn, send } from '../../../../actors/domain/instruction.ts'
 import { UPGRADE_ACTIONS, type UpgradeAction } from '../../../core/contract/upgrade-states.ts'
 import { type ActorRecord, contextOf, isInState } from '../../../core/kernel/actor-record.ts'
@@ -13,8 +12,9 @@ import { activeStates } from '../../../core/leader/awaits-user.ts'
 import { storeReceipt, idempotent } from '../../../core/leader/commands/idempotency.ts'
 import { refuse } from '../../../core/leader/commands/refusals.ts'
 import { type StoredText, storedText } from '../../../../actors/domain/stored-text.ts'
+import type { DeclareBody } from '../../../core/leader/commands/declare-body.ts'
 
-interface ControlUpgradeBody {
+export interface ControlUpgradeBody {
   readonly offer: string
   readonly action: UpgradeAction
   /** For `start` and `retry`. Omitted if no deployment can be upgraded. */
@@ -28,49 +28,51 @@ interface ControlUpgradeBody {
 export type UpgradeStep =
   | { readonly offer: string; readonly tally: UpgradeCounts; readonly asOf: number }
   /** `declare` is a `DeclareBody` with the operation. It is omitted if the operation was rejected. */
-  | { readonly turn: Omit<UpgradeStepContext, 'failure'>; readonly declare?: CborValue }
-  | { readonly path: string; readonly job: string; readonly declare: CborValue }
+  | { readonly turn: Omit<UpgradeStepContext, 'failure'>; readonly declare?: DeclareBody }
+  | { readonly path: string; readonly job: string; readonly declare: DeclareBody }
   | { readonly path: string; readonly stranded: string }
 
 /** Lets an offer's owner control its upgrade. No action here passes a deployment's approval gate. */
-export const controlUpgradeCommand: CommandHandler = idempotent((view, input, _, position) => {
-  const { offer, action, plan, number, wave } = input.body as unknown as ControlUpgradeBody
-  const record = view.get(upgradeAddress(offer))
-  const upgrade = record && contextOf(record)
-  const now = { number: upgrade?.number ?? 0, wave: upgrade?.wave?.wave ?? 0 }
-  const audit: Audit = {
-    action: `upgrade.${action}`,
-    resource: addressNamed('offer', offer),
-    detail: plan
-      ? { version: plan.to.version, policy: plan.policy.name }
-      : { version: upgrade?.to.version ?? 0, ...now },
-  }
-  if ((number ?? now.number) !== now.number || (wave ?? now.wave) !== now.wave) {
-    const message = `upgrade ${now.number} of ${offer} is now at wave ${now.wave}: review it and try again`
-    return refuse('KONOR_ENGINE_VERSION_MOVED', message, { offer, ...now }, audit)
-  }
-  const possible = upgradeActionsOf(view, offer)
-  if (!possible.includes(action)) {
-    const why = record
-      ? `available actions: ${possible.join(', ')}`
-      : `no upgrade has started: run konor rollout start offer/${offer}`
-    return refuse(
-      'KONOR_ENGINE_NOT_POSSIBLE',
-      `cannot ${action} the upgrade of ${offer}: ${why}`,
-      { offer },
-      audit,
-    )
-  }
-  const instruction =
-    record === undefined || action === 'start' || action === 'retry'
-      ? plan && startUpgrade(view, plan)
-      : control(view, record, action, input.by, storedText({ fold: position.foldVersion }))
-  if (instruction === undefined) {
-    const message = `no deployment of ${offer} can be upgraded: konor get deployments --uses ${offer} --behind shows why`
-    return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { offer }, audit)
-  }
-  return { audit, reply: {}, instructions: [instruction, ...storeReceipt(view, input, position, {})] }
-})
+export const controlUpgradeCommand: CommandHandler<ControlUpgradeBody> = idempotent(
+  (view, input, _, position) => {
+    const { offer, action, plan, number, wave } = input.body
+    const record = view.get(upgradeAddress(offer))
+    const upgrade = record && contextOf(record)
+    const now = { number: upgrade?.number ?? 0, wave: upgrade?.wave?.wave ?? 0 }
+    const audit: Audit = {
+      action: `upgrade.${action}`,
+      resource: addressNamed('offer', offer),
+      detail: plan
+        ? { version: plan.to.version, policy: plan.policy.name }
+        : { version: upgrade?.to.version ?? 0, ...now },
+    }
+    if ((number ?? now.number) !== now.number || (wave ?? now.wave) !== now.wave) {
+      const message = `upgrade ${now.number} of ${offer} is now at wave ${now.wave}: review it and try again`
+      return refuse('KONOR_ENGINE_VERSION_MOVED', message, { offer, ...now }, audit)
+    }
+    const possible = upgradeActionsOf(view, offer)
+    if (!possible.includes(action)) {
+      const why = record
+        ? `available actions: ${possible.join(', ')}`
+        : `no upgrade has started: run konor rollout start offer/${offer}`
+      return refuse(
+        'KONOR_ENGINE_NOT_POSSIBLE',
+        `cannot ${action} the upgrade of ${offer}: ${why}`,
+        { offer },
+        audit,
+      )
+    }
+    const instruction =
+      record === undefined || action === 'start' || action === 'retry'
+        ? plan && startUpgrade(view, plan)
+        : control(view, record, action, input.by, storedText({ fold: position.foldVersion }))
+    if (instruction === undefined) {
+      const message = `no deployment of ${offer} can be upgraded: konor get deployments --uses ${offer} --behind shows why`
+      return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { offer }, audit)
+    }
+    return { audit, reply: {}, instructions: [instruction, ...storeReceipt(view, input, position, {})] }
+  },
+)
 
 /** Returns the actions that the upgrade's state allows. Does not check the caller's permissions. */
 export function upgradeActionsOf(view: StateView, offer: string): readonly UpgradeAction[] {
@@ -96,9 +98,9 @@ export function upgradeActionsOf(view: StateView, offer: string): readonly Upgra
 }
 
 /** Records an operation and its `turn` atomically. Drops a tally that predates the upgrade's last change. */
-export function upgradeStepCommand(applyDeclare: CommandHandler): CommandHandler {
+export function upgradeStepCommand(applyDeclare: CommandHandler<DeclareBody>): CommandHandler<UpgradeStep> {
   return (view, input, at, position) => {
-    const step = input.body as unknown as UpgradeStep
+    const step = input.body
     if ('tally' in step) {
       const address = upgradeAddress(step.offer)
       const isFresh = view.get(address)?.changedSeq === step.asOf

@@ -39,7 +39,7 @@ export interface DeploymentUpgradeStatus {
 type DerivedStatus = Omit<DeploymentUpgradeStatus, 'stack' | 'turn'>
 
 export function isOpen(upgrade: ActorRecord<'upgrade'>): boolean {
-  return ['rolling', 'finishing', 'returning'].some(state => isInState(upgrade, state))
+  return (['rolling', 'finishing', 'returning'] as const).some(state => isInState(upgrade, state))
 }
 
 /**

@@ -24,7 +24,6 @@ import {
   type WritesContext,
 } from '../../../server/central/writes/writes-context.ts'
 import { withoutOrderOptions } from '../order-flags.ts'
-import type { PlatformCommand } from '../../commands.ts'
 import type { Preparation, Prepared, JobRequest } from '../../../core/leader/preparation.ts'
 
 export function deploymentWrites(context: WritesContext): Omit<DeploymentWrites, 'pullState' | 'pushState'> {
@@ -39,14 +38,14 @@ export function deploymentWrites(context: WritesContext): Omit<DeploymentWrites,
       return { ...job, warnings: [forgettingText(path)] }
     },
     async controlDeployment(path, action, caller, seen) {
-      const control = async (what: string) => {
+      const control = async (what: 'promote' | 'abort') => {
         const body = {
           path,
           action: what,
           ...(seen !== undefined && { seen }),
           idempotency: idempotencyOf(caller),
         }
-        const answer = await submitPlain<PlatformCommand>(context, caller, 'steer-stack', body)
+        const answer = await submitPlain(context, caller, 'steer-stack', body)
         return reads.job((answer.body as { readonly job: string }).job)
       }
       if (action === 'promote' || action === 'abort') return control(action)
@@ -54,7 +53,7 @@ export function deploymentWrites(context: WritesContext): Omit<DeploymentWrites,
       if (action === 'retry' && record !== undefined && hasUnknownApplyResult(record)) {
         // Continuing from an unknown state needs a publisher's approval, even if the caller requests a retry.
         if (contextOf(record).order !== null) return control('promote')
-        await submitPlain<PlatformCommand>(context, caller, 'steer-stack', { path, action: 'promote' })
+        await submitPlain(context, caller, 'steer-stack', { path, action: 'promote' })
       }
       const submission = jobRequest(context, caller, `deployment.${action}`)
       return submitJob(context, submission, preparation =>

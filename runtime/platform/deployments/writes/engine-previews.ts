@@ -22,7 +22,6 @@ import { withBlobs } from '../../../server/central/writes/preview.ts'
 import { submitPlain, type PreviewedApply } from '../../../server/central/writes/writes-context.ts'
 import type { PreviewBody } from '../audit-commands.ts'
 import type { SealingLeader } from '../../../core/leader/leader.ts'
-import type { PlatformCommand } from '../../commands.ts'
 import type { PreparedOrder } from '../../../core/leader/preparation.ts'
 
 /** Maximum concurrent plans per diff. Matches a runner's concurrency. */
@@ -86,7 +85,7 @@ async function planOf(
     if (blocker !== undefined) return blocker
     const body: PreviewBody = { path, offer: order.spec.uses, digest: order.offer.digest, declared, node }
     // The audit entry is durable before the code runs.
-    await submitPlain<PlatformCommand>({ leader }, caller, 'preview', body)
+    await submitPlain({ leader }, caller, 'preview', body)
     return undefined
   })
   if ('unplanned' in preview) return preview

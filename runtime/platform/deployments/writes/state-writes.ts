@@ -12,7 +12,6 @@ import {
   submitPlain,
   type WritesContext,
 } from '../../../server/central/writes/writes-context.ts'
-import type { PlatformCommand } from '../../commands.ts'
 import type { Preparation, Prepared, JobRequest } from '../../../core/leader/preparation.ts'
 import { notPossible } from '../order-flags.ts'
 
@@ -21,7 +20,7 @@ export function stateWrites(context: WritesContext): Pick<DeploymentWrites, 'pul
   return {
     async pullState(path, caller) {
       // The state holds secrets. The access check and the audit entry come before anything is read.
-      await submitPlain<PlatformCommand>(context, caller, 'pull-state', { path })
+      await submitPlain(context, caller, 'pull-state', { path })
       return withBlobs(context.leader, preparation => {
         const { state, newerState, task } = stackNamed(preparation.view, { caller }, path)
         if (task?.do === 'apply' && task.isAssigned && !task.isLost)

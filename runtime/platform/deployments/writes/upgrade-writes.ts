@@ -11,7 +11,6 @@ import { readerOf } from '../../../core/governance/reader.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { notFound } from '../../../server/central/reads/lookup.ts'
 import { isRepeated, type WritesContext } from '../../../server/central/writes/writes-context.ts'
-import type { PlatformCommand } from '../../commands.ts'
 
 export function upgradeWrites({ leader }: Pick<WritesContext, 'leader'>): UpgradeWrites {
   return {
@@ -31,7 +30,7 @@ export function upgradeWrites({ leader }: Pick<WritesContext, 'leader'>): Upgrad
           isRepeated({ view }, caller)
         const plan = starts && !isSettled ? planFor(view, offer, caller, policy) : undefined
         const body = { offer, action, ...seen, ...(plan && { plan }), idempotency: idempotencyOf(caller) }
-        return { input: inputOf<PlatformCommand>(caller, 'steer-upgrade', body) }
+        return { input: inputOf(caller, 'steer-upgrade', body) }
       }, !starts)
     },
   }

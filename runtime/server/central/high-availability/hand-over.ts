@@ -2,7 +2,7 @@ import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { HandOverView } from '../../../core/contract/fleet-views.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import { authorizeCommand } from '../../../core/leader/commands/authorize.ts'
-import { idempotencyOf, inputOf } from '../../../core/leader/input-of.ts'
+import { idempotencyOf, inputOf, uncheckedInput } from '../../../core/leader/input-of.ts'
 import type { SealingLeader } from '../../../core/leader/leader.ts'
 import type { Registry } from '../../../core/leader/module.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
@@ -121,7 +121,7 @@ export class HandOver {
     const [leader, view] = [registry.leader(), replica.view]
     if (leader === undefined || view === undefined)
       throw new KonorError('KONOR_ENGINE_NO_LEADER', 'the cluster has no leader: try again')
-    const refusal = authorizeCommand({ view, registry: commands }, inputOf(caller, 'hand-over', {}))
+    const refusal = authorizeCommand({ view, registry: commands }, uncheckedInput(caller, 'hand-over', {}))
     if (refusal !== undefined)
       throw new KonorError(refusal.code, refusal.message, { details: refusal.details ?? {} })
     if (!caller.scopes.includes('admin'))

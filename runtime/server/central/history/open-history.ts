@@ -2,7 +2,7 @@ import type { AlertContent } from '../../../../actors/alert/statechart.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Condition } from '../../../monitoring/health/watch-conditions.ts'
 import type { Control } from '../../../core/contract/control.ts'
-import { inputOf } from '../../../core/leader/input-of.ts'
+import { systemInput } from '../../../core/leader/input-of.ts'
 import type { Kernel } from '../../../core/kernel/kernel.ts'
 import type { ComposeOptions } from '../compose-options.ts'
 import { followerControl } from '../follower-control.ts'
@@ -14,7 +14,7 @@ import { fleetDiff, FleetSurvey } from './fleet-survey.ts'
 import { leaderLinkGuard } from './leader-link-guard.ts'
 import { recoveryModeMessage } from '../../../core/leader/own-history.ts'
 import { SplitBrainDetector } from './split-brain.ts'
-import type { CommandName } from '../../../core/leader/commands/commands.ts'
+import type { Input } from '../../../core/kernel/input.ts'
 
 const NEXT = 'Preview a takeover with konor diff, then perform it with konor up --take-over'
 
@@ -66,13 +66,12 @@ export function openHistory(
 
 /** Records the alert and the switch to recovery mode, then ends the term. The next term starts in recovery mode. */
 async function enterRecoveryMode(leader: Leadership['leader'], alert: AlertContent): Promise<void> {
-  const record = (route: CommandName, body: object) =>
-    leader.submit(() => ({ input: inputOf({ principal: 'system', scopes: ['system'] }, route, body) }), true)
+  const record = (input: Input) => leader.submit(() => ({ input }), true)
   try {
     // A central in recovery mode sends no notifications. The other central notifies the webhooks.
     await Promise.all([
-      record('alert', { change: 'raise', ...alert, targets: [] }),
-      record('claim', { role: 'outrun' }),
+      record(systemInput('alert', { change: 'raise', ...alert, targets: [] })),
+      record(systemInput('claim', { role: 'outrun' })),
     ])
     leader.depose(new KonorError('KONOR_ENGINE_LOOKING', recoveryModeMessage(leader.view) ?? ''))
   } catch (cause) {

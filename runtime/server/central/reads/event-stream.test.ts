@@ -2,7 +2,6 @@ import test from 'ava'
 import * as fc from 'fast-check'
 import type { Address } from '../../../../actors/domain/address.ts'
 import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
-import { emit } from '../../../../actors/domain/instruction.ts'
 import type { FoldedRecord } from '../../../core/leader/leader.ts'
 import type { EventView, ResetView } from '../../../core/contract/views.ts'
 import { TestCore } from '../../../core/leader/core.test.kit.ts'
@@ -43,7 +42,11 @@ function readsOf(leader: TestLeader) {
 /** Folds one record with the given number of events, optionally preceded by an audit entry. */
 function fold(leader: TestLeader, events: number, audited = false) {
   return leader.do({
-    instructions: Array.from({ length: events }, (_, index) => emit('happened', { index })),
+    instructions: Array.from({ length: events }, (_, index) => ({
+      do: 'emit',
+      event: 'happened',
+      data: { index },
+    })),
     ...(audited ? { audit: { action: 'do', resource: 'group/g', detail: {} } } : {}),
   })
 }

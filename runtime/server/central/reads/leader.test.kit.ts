@@ -29,8 +29,8 @@ export interface DoCommandBody {
   readonly blobs?: readonly Blob[]
 }
 
-const doCommand: CommandHandler = (_, input) => {
-  const { instructions, audit, refuse } = input.body as unknown as DoCommandBody
+const doCommand: CommandHandler<DoCommandBody> = (_, input) => {
+  const { instructions, audit, refuse } = input.body
   if (refuse !== undefined) return audit === undefined ? { refuse } : { refuse, audit }
   return audit === undefined
     ? { instructions: instructions ?? [] }

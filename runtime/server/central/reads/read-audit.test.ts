@@ -1,7 +1,6 @@
 import test from 'ava'
 import * as fc from 'fast-check'
 import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
-import { emit } from '../../../../actors/domain/instruction.ts'
 import { MemoryDisk, MemoryJournal } from '../../../journal/memory-journal.ts'
 import type { AuditView } from '../../../core/contract/views.ts'
 import type { AuditFilter } from '../../../core/contract/reads.ts'
@@ -35,7 +34,7 @@ function refuseLonger(found: number, limit: number): void {
 function act(leader: TestLeader, action: string, resource: string, by = 'key/admin') {
   return leader.do({
     by,
-    instructions: [emit('happened', {})],
+    instructions: [{ do: 'emit', event: 'happened', data: {} }],
     audit: { action, resource, detail: { n: 1 } },
   })
 }
@@ -108,7 +107,7 @@ test('pages of any size contain every matching entry once, newest first', async 
         for (const [index, { action, resource, by, audited }] of done.entries()) {
           await (audited
             ? act(leader, action, resource, by)
-            : leader.do({ instructions: [emit('happened', {})] }))
+            : leader.do({ instructions: [{ do: 'emit', event: 'happened', data: {} }] }))
           const isWanted =
             audited &&
             (filter.actor ?? by) === by &&

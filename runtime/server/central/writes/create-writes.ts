@@ -7,8 +7,8 @@ import { requestWrites } from './request-writes.ts'
 import { rolloutWrites } from './rollout-writes.ts'
 import { sealWrites } from './seal-writes.ts'
 import { tokenWrites } from './token-writes.ts'
-import { type WritesContext, submitPlain } from './writes-context.ts'
-import { idempotencyOf } from '../../../core/leader/input-of.ts'
+import { type WritesContext, submitInput } from './writes-context.ts'
+import { idempotencyOf, uncheckedInput } from '../../../core/leader/input-of.ts'
 import { mergeControlParts } from '../merge-control-parts.ts'
 import { promotionWrites } from './promotion-writes.ts'
 
@@ -27,7 +27,10 @@ export function createWrites(context: WritesContext): ControlWrites {
     ...sealWrites(context),
     ...mergeControlParts<ModuleWrites>(context.modules.map(module => module.writes?.(context))),
     async runAction(command, name, caller) {
-      await submitPlain<string>(context, caller, command, { name, idempotency: idempotencyOf(caller) })
+      await submitInput(
+        context,
+        uncheckedInput(caller, command, { name, idempotency: idempotencyOf(caller) }),
+      )
     },
   }
 }

@@ -212,11 +212,19 @@ function deletionOf(
     return preparation => prepareDeleteSet(preparation, submission, name, ifVersion, force)
   if (kind !== 'group' && kind !== 'policy')
     return preparation => prepareDeleteDocument(preparation, submission, { kind, name }, ifVersion, force)
-  const job =
-    kind === 'group'
-      ? plainJob(submission, 'delete-group', [name], [`group/${name}`])
-      : plainJob(submission, 'apply', [], [])
-  const guard = kind === 'group' && !force ? { onlyUnused: true } : {}
-  const body = { job, [kind]: name, idempotency: idempotencyOf(submission.caller), ...guard }
-  return () => ({ input: inputOf(submission.caller, `delete-${kind}`, body) })
+  const { caller } = submission
+  const idempotency = idempotencyOf(caller)
+  if (kind === 'policy') {
+    const job = plainJob(submission, 'apply', [], [])
+    return () => ({ input: inputOf(caller, 'delete-policy', { job, policy: name, idempotency }) })
+  }
+  const job = plainJob(submission, 'delete-group', [name], [`group/${name}`])
+  return () => ({
+    input: inputOf(caller, 'delete-group', {
+      job,
+      group: name,
+      idempotency,
+      ...(!force && { onlyUnused: true }),
+    }),
+  })
 }

@@ -5,7 +5,6 @@ import type { ApplyOptions, ControlWrites } from '../../../core/contract/writes.
 import type { DiffView, DryRunView } from '../../../core/contract/views.ts'
 import type { SealingLeader } from '../../../core/leader/leader.ts'
 import { type PreparedApply, prepareApply } from '../../../core/leader/prepare-apply.ts'
-import type { DeclareBody } from '../../../core/leader/commands/declare-body.ts'
 import { syncStateOf } from '../../../core/governance/sync-state.ts'
 import { firstHiddenSet, viewDenied, readerOf } from '../../../core/governance/reader.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
@@ -17,6 +16,7 @@ import { policyWarnings } from './refuse-refuted.ts'
 import { rulesChanged, existingValueWarnings, withPlainSecrets, moduleWarnings } from './warnings.ts'
 import { dryRunJob, jobRequest, type WritesContext } from './writes-context.ts'
 import type { JobRequest, Preparation } from '../../../core/leader/preparation.ts'
+import { declarationOf } from '../../../core/leader/input-of.ts'
 
 /** Parses manifests and runs the checks that an apply by this caller runs before preparation. */
 export type CheckSources = (
@@ -97,7 +97,7 @@ async function readOnlyPreview(
   const compute = (preparation: Preparation): Previewed => {
     refuseUnreadable(preparation.view, principal, documents)
     const made = prepare(preparation)
-    const body = made.input.body as unknown as DeclareBody
+    const body = declarationOf(made.input)
     const refusal = findMap(leader.registry.foldHooks, hook =>
       hook.admit?.(preparation.view, principal, body),
     )

@@ -29,6 +29,7 @@ import { readDocuments } from '../../../core/manifest/read-documents.ts'
 import { sealsAnything } from '../../../core/manifest/schema-annotations.ts'
 import { yamlText } from '../../../lib/text/yaml-text.ts'
 import { holdsSealed } from '../../../lib/sealing/sealed-value.ts'
+import { declarationOf } from '../../../core/leader/input-of.ts'
 
 /** Maximum problems stored per draft. */
 const PROBLEMS_MAX = 20
@@ -146,7 +147,7 @@ function compiled(
     content.changes.map(pathRequestOf),
   )
   refuseTooLarge({ payload: encodeInputs([input]), outputs: new Uint8Array(0) }, blobs)
-  return input.body as unknown as DeclareBody
+  return declarationOf(input)
 }
 
 interface Named {

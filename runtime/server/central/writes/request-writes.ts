@@ -5,7 +5,7 @@ import type { Caller } from '../../../core/contract/caller.ts'
 import { stepBlockers } from '../../../core/leader/blockers.ts'
 import { refuseUnexplainedUrgency } from '../../../core/leader/immediate-jobs.ts'
 import { refuseChangedSpec } from '../../../core/leader/declared-spec.ts'
-import { inputOf } from '../../../core/leader/input-of.ts'
+import { inputOf, uncheckedInput, declarationOf } from '../../../core/leader/input-of.ts'
 import { pathRequestOf } from '../../../core/leader/edited-set.ts'
 import { type PreparedApply, prepareApply } from '../../../core/leader/prepare-apply.ts'
 import type { DeclareBody } from '../../../core/leader/commands/declare-body.ts'
@@ -37,6 +37,7 @@ import {
 import { parseAhead, type ReadSources } from './parse-ahead.ts'
 import type { Preparation, Prepared, JobRequest } from '../../../core/leader/preparation.ts'
 import { outdatedEvidenceWarnings } from './promotion-evidence.ts'
+import type { Digest } from '../../../../actors/domain/canonical/digest.ts'
 
 type RequestWrites = Pick<
   ControlWrites,
@@ -135,7 +136,7 @@ async function previewRequest(
   const { leader, clock, random } = context
   const caller = { principal, scopes }
   const read = await parseAhead(context, content.sources)
-  const create = { step: 'create', id: newId(clock, random), title: '' }
+  const create = { step: 'create', id: newId(clock, random), title: '' } as const
   // This call throws the denial.
   if (!scopes.includes('admin')) await leader.dryRun(() => ({ input: inputOf(caller, 'propose', create) }))
   const { problems } = await leader.dryRun(preparation => {
@@ -198,7 +199,11 @@ function compileOrStale<Result>(
 /** Records that a request is stale, so that it can be submitted again. */
 async function markStale(context: WritesContext, caller: Caller, thrown: unknown): Promise<void> {
   if (!isKonorError(thrown, 'KONOR_REQUEST_STALE')) return
-  const { request: id, plan: digest, reason } = thrown.details
+  const {
+    request: id,
+    plan: digest,
+    reason,
+  } = thrown.details as { request: string; plan: Digest; reason: string }
   // Omits the caller's idempotency key, which belongs to the step that the caller requested.
   await submitPlain(context, caller, 'propose', { step: 'moved', id, digest, reason, idempotency: null })
 }
@@ -223,7 +228,7 @@ async function propose(
     const idempotency = storedIdempotencyOf(preparation.view, caller)
     // The fold responds to a retry from its idempotency record.
     const isPlain = isDenied || isRepeated(preparation, caller)
-    const { blobs = [], ...proposed } = isPlain ? { step: 'create', id: '' } : prepare(preparation)
+    const { blobs = [], ...proposed }: Proposed = isPlain ? { step: 'create', id: '' } : prepare(preparation)
     return { input: inputOf(caller, 'propose', { ...proposed, idempotency }), blobs }
   })
   return reads.request((body as { readonly request: string }).request)
@@ -245,7 +250,11 @@ function preparePublish(
   // The fold reports the blocker.
   if (isDenied || isDone(found) || !(isForced || isInState(found, 'approved')))
     return {
-      input: inputOf(submission.caller, 'declare', { ...NOTHING, job: { id: submission.id }, request }),
+      input: uncheckedInput(submission.caller, 'declare', {
+        ...NOTHING,
+        job: { id: submission.id },
+        request,
+      }),
     }
   refuseUnexplainedUrgency(submission)
   const { plan } = context
@@ -261,7 +270,7 @@ function preparePublish(
     )
   }
   const prepared = isForced ? compile() : compileOrStale(found, SINCE_APPROVED, compile)
-  const body = prepared.input.body as unknown as DeclareBody
+  const body = declarationOf(prepared.input)
   // In this record the plan matches the approved one. If the job waits for a lock, it is recompiled like any other.
   const job = { ...body.job, planDigest: null }
   return { ...prepared, input: inputOf(submission.caller, 'declare', { ...body, job, request }) }

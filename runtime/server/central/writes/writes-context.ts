@@ -1,13 +1,13 @@
 import type { Caller } from '../../../core/contract/caller.ts'
 import type { Control } from '../../../core/contract/control.ts'
 import type { DiffView, JobView } from '../../../core/contract/views.ts'
-import { idempotencyOf, inputOf } from '../../../core/leader/input-of.ts'
+import { idempotencyOf, inputOf, uncheckedInput } from '../../../core/leader/input-of.ts'
 import type { RecordedInput, SealingLeader } from '../../../core/leader/leader.ts'
 import { type Idempotency, receiptOf } from '../../../core/leader/commands/idempotency.ts'
 import { contextOf } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { ReadManifests } from '../../../core/manifest/parse-manifests.ts'
-import type { CommandName } from '../../../core/leader/commands/commands.ts'
+import type { CommandName, CommandBody } from '../../../core/leader/commands/commands.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import type { Random } from '../../../lib/ports/random.ts'
 import type { TokenMint } from './token-mint.ts'
@@ -26,6 +26,7 @@ import { ROLLBACK_ACTION, UNDO_ACTION } from '../../../core/leader/commands/decl
 import { groupAddress } from '../../../../actors/domain/addresses.ts'
 import { readerOf } from '../../../core/governance/reader.ts'
 import { keysText } from '../../../core/leader/committed-values.ts'
+import type { Input } from '../../../core/kernel/input.ts'
 
 /** The part of a module that takes part in writes. */
 export interface WriteHooks {
@@ -106,7 +107,9 @@ export async function dryRunJob<Made extends Prepared>(
  * The fold rejects a read-only caller without reading the body. Skipping preparation avoids storing an orphaned blob.
  */
 function deniedJob({ caller, action }: JobRequest): Prepared | undefined {
-  return caller.scopes.includes('admin') ? undefined : { input: inputOf(caller, 'declare', { action }) }
+  return caller.scopes.includes('admin')
+    ? undefined
+    : { input: uncheckedInput(caller, 'declare', { action }) }
 }
 
 /**
@@ -120,7 +123,7 @@ function prepareIfRepeated(
   if (!isRepeated(preparation, caller)) return undefined
   const idempotency = storedIdempotencyOf(preparation.view, caller)
   const body = { job: { id }, sets: [], groups: [], policies: [], retry: [], idempotency, action }
-  return { input: inputOf(caller, 'declare', body) }
+  return { input: uncheckedInput(caller, 'declare', body) }
 }
 
 /** Returns the request's idempotency key and digest. Uses the legacy digest if an earlier release stored that one. */
@@ -139,15 +142,19 @@ export function isRepeated({ view }: Pick<Preparation, 'view'>, caller: Caller):
 }
 
 /** Submits an input that does not depend on the state. */
-export function submitPlain<Name extends string = CommandName>(
-  { leader }: Pick<WritesContext, 'leader'>,
+export function submitPlain<Name extends CommandName>(
+  context: Pick<WritesContext, 'leader'>,
   caller: Caller,
-  route: NoInfer<Name>,
-  body: object,
+  route: Name,
+  body: NoInfer<CommandBody<Name>>,
 ): Promise<RecordedInput> {
-  const command = leader.registry.commands.get(route)
+  return submitInput(context, inputOf(caller, route, body))
+}
+
+export function submitInput({ leader }: Pick<WritesContext, 'leader'>, input: Input): Promise<RecordedInput> {
+  const command = leader.registry.commands.get(input.route)
   const isControl = command?.scope === 'admin' && command.isControl === true
-  return leader.submit(() => ({ input: inputOf<Name>(caller, route, body) }), isControl)
+  return leader.submit(() => ({ input }), isControl)
 }
 
 /**
@@ -164,14 +171,15 @@ export function newId(clock: Clock, random: Random): string {
  * Whether the fold would authorize this command. An idempotent write skips its record only if this holds, so that an
  * unauthorized caller is denied even when nothing would change.
  */
-export function isAuthorized(
+export function isAuthorized<Name extends CommandName>(
   { leader }: WritesContext,
   caller: Caller,
-  route: CommandName,
-  body: object,
+  route: Name,
+  body: NoInfer<Partial<CommandBody<Name>>>,
 ): boolean {
   return (
-    caller.scopes.includes('admin') && authorizeCommand(leader, inputOf(caller, route, body)) === undefined
+    caller.scopes.includes('admin') &&
+    authorizeCommand(leader, uncheckedInput(caller, route, body)) === undefined
   )
 }
 
