@@ -2,7 +2,7 @@ import { type Address, hasKind, pathAfterKind } from '../../actors/domain/addres
 import { waveText } from '../../runtime/core/contract/wave-text.ts'
 import { awaitsPromotion } from '../../runtime/core/leader/awaits-user.ts'
 import type { FoldedRecord } from '../../runtime/core/leader/leader.ts'
-import { prepareApply } from '../../runtime/core/leader/prepare-apply.ts'
+import { prepareApply } from '../../runtime/core/leader/prepare/prepare-apply.ts'
 import { PRESETS } from '../../runtime/network/gossip/core/config.ts'
 import { ForkedDisk } from '../../runtime/core/replay/forked-journal.ts'
 import { type RehearsalOutcome, TRACE_LINES_MAX } from '../../runtime/core/rehearsals/rehearsal-outcome.ts'

@@ -1,5 +1,5 @@
 import type { Caller } from '../../runtime/core/contract/caller.ts'
-import { prepareEntries } from '../../runtime/core/leader/prepare-apply.ts'
+import { prepareEntries } from '../../runtime/core/leader/prepare/prepare-apply.ts'
 import { webhooksOf } from '../cluster/simulated-receiver.ts'
 import type { AdminContext } from './edge-operations.ts'
 import type { ContendedChange } from './contention.ts'

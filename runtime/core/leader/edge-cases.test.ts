@@ -4,7 +4,7 @@ import { digestOf } from '../../../actors/domain/canonical/digest.ts'
 import { isKonorError, type KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { contextOf } from '../kernel/actor-record.ts'
 import { ADMIN, declare, NODE, TestCore } from './core.test.kit.ts'
-import { plainJob, prepareDeleteSet, prepareEntries } from './prepare-apply.ts'
+import { plainJob, prepareDeleteSet, prepareEntries } from './prepare/prepare-apply.ts'
 import type { Prepared } from './preparation.ts'
 
 const MINUTE_MS = 60_000

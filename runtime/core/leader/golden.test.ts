@@ -12,7 +12,7 @@ import { encodeState } from '../kernel/state-codec.ts'
 import type { ManifestDocument } from '../manifest/manifest-document.ts'
 import { ADMIN, declare, SYSTEM, TestCore } from './core.test.kit.ts'
 import { recordApprovals, recordHistory, recordUsers, recordRequests } from './golden-requests.test.kit.ts'
-import { prepareApply, prepareEntries } from './prepare-apply.ts'
+import { prepareApply, prepareEntries } from './prepare/prepare-apply.ts'
 import { runDeliveryScenario } from '../../platform/deployments/controllers/delivery-scenario.test.kit.ts'
 import { recordEnvironments, recordLinkFaults, recordStops } from './golden-environments.test.kit.ts'
 import {

@@ -2,7 +2,7 @@ import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { DOCUMENTS_MAX } from '../manifest/manifest-bounds.ts'
 import type { ApplyOptions } from '../contract/writes.ts'
 import { TestCore } from './core.test.kit.ts'
-import { prepareEntriesSliced } from './prepare-apply.ts'
+import { prepareEntriesSliced } from './prepare/prepare-apply.ts'
 
 export const SHARED = '/shared'
 

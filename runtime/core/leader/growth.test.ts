@@ -16,8 +16,8 @@ import {
   startFleet,
 } from './growth.test.kit.ts'
 import { openKernel } from './open-kernel.ts'
-import { prepareDeleteSet } from './prepare-apply.ts'
-import { SET_BUNDLES_BYTES_MAX, SET_PLAN_BYTES_MAX } from './job-limits.ts'
+import { prepareDeleteSet } from './prepare/prepare-apply.ts'
+import { SET_BUNDLES_BYTES_MAX, SET_PLAN_BYTES_MAX } from './prepare/job-limits.ts'
 import { RESULTS_WAITING_MAX } from './step-runner.ts'
 import { REGISTRY } from '../../modules.ts'
 

@@ -1,11 +1,11 @@
 import test from 'ava'
 import { groupAddress } from '../../../actors/domain/addresses.ts'
 import { encodeState } from '../kernel/state-codec.ts'
-import { jobDeliveringHead } from './baseline.ts'
+import { jobDeliveringHead } from './prepare/baseline.ts'
 import { ADMIN, declare, TestCore } from './core.test.kit.ts'
 import { openKernel } from './open-kernel.ts'
 import { mapInBlob } from '../manifest/canonical-entries.ts'
-import { prepareEntries } from './prepare-apply.ts'
+import { prepareEntries } from './prepare/prepare-apply.ts'
 import { REGISTRY } from '../../modules.ts'
 
 test('eventual commits at a quorum of live nodes, and a replay produces the same bytes', async t => {

@@ -3,7 +3,7 @@ import { encodeState } from '../kernel/state-codec.ts'
 import { REGISTRY } from '../../modules.ts'
 import { setLevel, SHARED, startFleet } from './growth.test.kit.ts'
 import { openKernel } from './open-kernel.ts'
-import { prepareEntries, prepareEntriesSliced } from './prepare-apply.ts'
+import { prepareEntries, prepareEntriesSliced } from './prepare/prepare-apply.ts'
 import { GROUPS_PER_SLICE } from '../planner/planning.ts'
 
 test('a wide change is folded in slices that readers cannot see, and replays to the same state', async t => {

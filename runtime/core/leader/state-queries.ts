@@ -4,10 +4,12 @@ import type { RolloutContext } from '../../../actors/rollout/context.ts'
 import type { OfferSpec } from '../../../actors/deployment/offer.ts'
 import { CLUSTER, groupAddress, policyAddress } from '../../../actors/domain/addresses.ts'
 import { referencedPolicies } from '../../../policies/resolve-policy.ts'
-import { contextOf, isDone, liveContextAt, contextAt } from '../kernel/actor-record.ts'
+import { contextOf, isDone, liveContextAt, contextAt, isInState } from '../kernel/actor-record.ts'
 import type { ActorIndex, StateView, Total } from '../kernel/kernel-state.ts'
 import type { Freeze } from '../../../actors/cluster/statechart.ts'
 import { planBytesOf } from '../planner/plan.ts'
+import { documentAddress } from '../../../actors/domain/address.ts'
+import type { DocumentContext } from '../../../actors/document/statechart.ts'
 
 /** Returns a group unless it is missing or deleted. */
 export function groupNamed(view: StateView, name: string): GroupContext | undefined {
@@ -117,4 +119,10 @@ function indexOfGroups(
     keysOf: record => (isDone(record) ? [] : keysOf(contextOf(record))),
     weightOf: record => weightOf(contextOf(record)),
   }
+}
+
+/** Returns a plain document's current declaration, or undefined if there is none. */
+export function declaredDocument(view: StateView, kind: string, name: string): DocumentContext | undefined {
+  const record = view.get(documentAddress(kind, name))
+  return record === undefined || isInState(record, 'deleted') ? undefined : contextOf(record)
 }

@@ -2,7 +2,7 @@ import test from 'ava'
 import { contextOf } from '../kernel/actor-record.ts'
 import { parseManifests } from '../manifest/parse-manifests.ts'
 import { ADMIN, declare, TestCore } from './core.test.kit.ts'
-import { prepareApply } from './prepare-apply.ts'
+import { prepareApply } from './prepare/prepare-apply.ts'
 import { KINDS } from '../../kinds.ts'
 
 test('a version stores its own --message, and the next version does not inherit it', async t => {

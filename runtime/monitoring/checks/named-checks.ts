@@ -1,9 +1,9 @@
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { checksNamedBy } from '../../../policies/kit/check-options.ts'
-import { declaredDocument } from '../../core/leader/documents-to-changes.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import type { ManifestDocument } from '../../core/manifest/manifest-document.ts'
+import { declaredDocument } from '../../core/leader/state-queries.ts'
 
 /** Returns the checks that a Check resource currently declares, or `undefined` if it does not exist. */
 export function resolveNamedCheck(view: StateView, name: string): readonly CborValue[] | undefined {

@@ -4,7 +4,7 @@ import type { OfferSpec } from '../../../actors/deployment/offer.ts'
 import { digestOf } from '../../../actors/domain/canonical/digest.ts'
 import { durationMs } from '../../../actors/domain/duration.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
-import { declaredDocument } from '../../core/leader/documents-to-changes.ts'
+import { declaredDocument } from '../../core/leader/state-queries.ts'
 
 // The drift check schedule. It derives only from the state, so every leader computes the same schedule.
 

@@ -7,7 +7,7 @@ import { parseManifests } from '../../core/manifest/parse-manifests.ts'
 import { ringSecret } from '../../lib/sealing/key-ring.ts'
 import { Seals } from '../../lib/sealing/seals.ts'
 import { declare, TestCore } from '../../core/leader/core.test.kit.ts'
-import { prepareApply } from '../../core/leader/prepare-apply.ts'
+import { prepareApply } from '../../core/leader/prepare/prepare-apply.ts'
 import { STACK_PATH, type StackAction, stackScenario } from '../../core/leader/stack-scenario.test.kit.ts'
 import { KINDS } from '../../kinds.ts'
 

@@ -25,13 +25,12 @@ import {
   plainDocumentsOfKind,
 } from '../../core/manifest/manifest-document.ts'
 import {
-  declaredDocument,
   declaredSet,
   documentContent,
   documentDigest,
-} from '../../core/leader/documents-to-changes.ts'
+} from '../../core/leader/prepare/documents-to-changes.ts'
 import { acceptedValues, rejectInvalidValues, withDefaults } from '../offers/form-values.ts'
-import { groupNamed } from '../../core/leader/state-queries.ts'
+import { groupNamed, declaredDocument } from '../../core/leader/state-queries.ts'
 import { withReferencesChecked } from './references.ts'
 import type { PlacedOrder } from '../../core/leader/commands/declare-body.ts'
 import type { OrderOptions } from '../../core/contract/writes.ts'

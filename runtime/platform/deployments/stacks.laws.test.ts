@@ -2,10 +2,10 @@ import test from 'ava'
 import fc from 'fast-check'
 import { deploymentStateAddress } from '../../../actors/domain/addresses.ts'
 import { contextOf, isDone, isInState } from '../../core/kernel/actor-record.ts'
-import { declaredDocument } from '../../core/leader/documents-to-changes.ts'
 import { TestCore } from '../../core/leader/core.test.kit.ts'
 import { STACK_ACTIONS, STACK_PATH, stackScenario } from '../../core/leader/stack-scenario.test.kit.ts'
 import type { StateName } from '../../core/kernel/state-names.ts'
+import { declaredDocument } from '../../core/leader/state-queries.ts'
 
 const RUNS = process.env['KONOR_TEST'] === 'full' ? 200 : 8
 

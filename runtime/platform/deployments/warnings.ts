@@ -7,8 +7,8 @@ import { isPathHidden } from '../../core/governance/reader.ts'
 import { contextOf, contextAt } from '../../core/kernel/actor-record.ts'
 import { hasDependents } from './dependencies.ts'
 import { deploymentStateAddress } from '../../../actors/domain/addresses.ts'
-import { declaredDocument } from '../../core/leader/documents-to-changes.ts'
 import { fallbackFor } from './orders.ts'
+import { declaredDocument } from '../../core/leader/state-queries.ts'
 
 const USED_NAMED_MAX = 3
 

@@ -13,13 +13,13 @@ import {
 import type { Evaluate } from '../../core/manifest/evaluation.ts'
 import type { OrderRulesInput } from '../../core/manifest/evaluate-order.ts'
 import type { RulePlanInput, RuleResult, RuleFacts } from '../../core/manifest/rule-expression.ts'
-import { declaredDocument } from '../../core/leader/documents-to-changes.ts'
 import type { PlacedOrder } from '../../core/leader/commands/declare-body.ts'
 import { withFixedValues } from '../offers/fixed-values.ts'
 import type { PlanResult } from '../../network/links/runner-protocol.ts'
 import { openPart } from '../../lib/sealing/engine-state.ts'
 import { stateScope } from '../../lib/sealing/seals.ts'
 import type { Preparation } from '../../core/leader/preparation.ts'
+import { declaredDocument } from '../../core/leader/state-queries.ts'
 
 // A rule's denial. The leader evaluates rules while it prepares an input and records only the result, so the fold
 // never runs CEL.

@@ -1,7 +1,6 @@
 import { durationMs } from '../../../actors/domain/duration.ts'
 import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { INTERVAL_DEFAULT, type SourceSpec, type SyncView } from '../../core/contract/source-views.ts'
-import { declaredDocument } from '../../core/leader/documents-to-changes.ts'
 import { syncStateOf } from '../../core/governance/sync-state.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { parseManifests, type ReadManifests } from '../../core/manifest/parse-manifests.ts'
@@ -15,6 +14,7 @@ import { SyncRun } from './run-sync.ts'
 import type { LastPoll } from './source-views.ts'
 import { checkedDocuments } from '../../core/manifest/deferred-checks.ts'
 import { withBlobs } from '../../server/central/writes/preview.ts'
+import { declaredDocument } from '../../core/leader/state-queries.ts'
 
 /** Timeout of the Git fetch in one poll. */
 const FETCH_MS_MAX = 120_000

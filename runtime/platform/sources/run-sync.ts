@@ -7,13 +7,12 @@ import { refuseUndeclaredChecks } from '../../monitoring/checks/named-checks.ts'
 import type { Caller } from '../../core/contract/caller.ts'
 import type { SourceProblem, SyncView } from '../../core/contract/source-views.ts'
 import {
-  declaredDocument,
   documentDigest,
   sealPlainDocument,
   isDeclared,
-} from '../../core/leader/documents-to-changes.ts'
+} from '../../core/leader/prepare/documents-to-changes.ts'
 import { inputOf, declarationOf } from '../../core/leader/input-of.ts'
-import { prepareApply } from '../../core/leader/prepare-apply.ts'
+import { prepareApply } from '../../core/leader/prepare/prepare-apply.ts'
 import { type DocumentChange, versionOf } from '../../core/leader/commands/declare-body.ts'
 import { hasBelow } from '../../core/leader/commands/in-use.ts'
 import {
@@ -31,6 +30,7 @@ import { jobRequest, type WritesContext } from '../../server/central/writes/writ
 import { type CheckedFiles, type GoodFile, problemAt, problemsOf } from './check-files.ts'
 import { planSync } from './plan-sync.ts'
 import type { Preparation, Prepared } from '../../core/leader/preparation.ts'
+import { declaredDocument } from '../../core/leader/state-queries.ts'
 
 export interface SyncRequest {
   readonly source: string

@@ -1,7 +1,6 @@
 import type { DocumentContext } from '../../../actors/document/statechart.ts'
 import { documentKind } from '../../../actors/domain/address.ts'
 import type { SourceControl, SourceSpec, SourceStatus, SourceView } from '../../core/contract/source-views.ts'
-import { declaredDocument } from '../../core/leader/documents-to-changes.ts'
 import type { PositionedState } from '../../core/leader/leader.ts'
 import { SYNC_KIND, syncStateOf } from '../../core/governance/sync-state.ts'
 import { contextOf } from '../../core/kernel/actor-record.ts'
@@ -9,6 +8,7 @@ import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { isoTime } from '../../lib/text/iso-time.ts'
 import { notFound } from '../../server/central/reads/lookup.ts'
 import { pageOf } from '../../server/central/reads/page-of.ts'
+import { declaredDocument } from '../../core/leader/state-queries.ts'
 
 /** This central's last poll of a source. It is not journaled, because most polls find no change. */
 export interface LastPoll {

@@ -4,10 +4,10 @@ import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
 import type { Stamp } from '../../../../actors/domain/instruction.ts'
 import type { CommandHandler } from '../../kernel/input.ts'
 import type { ActionBody } from '../../kinds/kind.ts'
-import { declaredDocument } from '../documents-to-changes.ts'
 import { declareDocument } from './declare-body.ts'
 import { storeReceipt, idempotent } from './idempotency.ts'
 import { notFound } from './refusals.ts'
+import { declaredDocument } from '../state-queries.ts'
 
 /**
  * Returns the handler of an action that writes a new version of a plain document. The handler is audited as

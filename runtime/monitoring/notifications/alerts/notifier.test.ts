@@ -1,7 +1,7 @@
 import test, { type ExecutionContext } from 'ava'
 import { openAnalytics } from '../../../server/central/open-analytics.ts'
 import { ADMIN, declare, SYSTEM, TestCore } from '../../../core/leader/core.test.kit.ts'
-import { prepareApply } from '../../../core/leader/prepare-apply.ts'
+import { prepareApply } from '../../../core/leader/prepare/prepare-apply.ts'
 import { startStepRunner } from '../../../core/leader/step-runner.ts'
 import { MemoryJournal } from '../../../journal/memory-journal.ts'
 import { parseManifests } from '../../../core/manifest/parse-manifests.ts'

@@ -4,12 +4,12 @@ import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.t
 import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
 import type { Delivery } from '../../../../actors/domain/delivery.ts'
 import { BRANCH_DEFAULT, type SourceSpec } from '../../../core/contract/source-views.ts'
-import { declaredDocument } from '../../../core/leader/documents-to-changes.ts'
 import type { SealingLeader } from '../../../core/leader/leader.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { Progress, Task } from '../../../network/links/runner-protocol.ts'
 import { factsInput } from './record-progress.ts'
+import { declaredDocument } from '../../../core/leader/state-queries.ts'
 
 /**
  * Returns a task's `target` field. No other part of the source leaves central, because a runner has its own

@@ -8,7 +8,6 @@ import {
 import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
 import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { dependencyWaitOf } from '../dependencies.ts'
-import { declaredDocument } from '../../../core/leader/documents-to-changes.ts'
 import { inputOf, declarationOf } from '../../../core/leader/input-of.ts'
 import type { UpgradeStep } from '../upgrades/commands.ts'
 import {
@@ -38,6 +37,7 @@ import { orderAtVersion } from '../orders.ts'
 import { refuseDenied } from '../../rules/rules.ts'
 import { prepareOrder } from '../writes/deployment-writes.ts'
 import type { DeclareBody } from '../../../core/leader/commands/declare-body.ts'
+import { declaredDocument } from '../../../core/leader/state-queries.ts'
 
 /**
  * Maximum number of open operations per upgrade. Each is a job, and plans that wait for approval must not exhaust the

@@ -30,7 +30,6 @@ import {
   neededPaths,
   dependentsOf,
 } from '../dependencies.ts'
-import { declaredDocument } from '../../../core/leader/documents-to-changes.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
 import {
   driftCheckFailure,
@@ -38,7 +37,7 @@ import {
   driftCheckIntervalMs,
   nextDriftCheckAtMs,
 } from '../drift-schedule.ts'
-import { groupNamed } from '../../../core/leader/state-queries.ts'
+import { groupNamed, declaredDocument } from '../../../core/leader/state-queries.ts'
 import { requiredApprovalsAt, approvalsGiven, hasUnknownApplyResult } from '../commands.ts'
 import { fallbackFor } from '../orders.ts'
 import {

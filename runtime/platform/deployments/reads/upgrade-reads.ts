@@ -10,9 +10,8 @@ import {
   type UpgradeStatus,
   type UpgradeState,
 } from '../../../core/contract/upgrade-states.ts'
-import { declaredDocument } from '../../../core/leader/documents-to-changes.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
-import { freezeOf } from '../../../core/leader/state-queries.ts'
+import { freezeOf, declaredDocument } from '../../../core/leader/state-queries.ts'
 import { upgradeActionsOf } from '../upgrades/commands.ts'
 import { upgradePolicy } from '../upgrades/upgrade-policy.ts'
 import { type DeploymentUpgradeStatus, upgradeStatusesOf } from '../upgrades/upgrade-status.ts'

@@ -6,7 +6,7 @@ import type { DeclaredPolicy } from '../../../../policies/resolve-policy.ts'
 import { statechartNameOf } from '../../../../policies/vocabulary/policy-definition.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { type ManifestDocument, plainDocumentsOfKind } from '../../../core/manifest/manifest-document.ts'
-import { policyNamed } from '../../../core/leader/compile-job.ts'
+import { policyNamed } from '../../../core/leader/prepare/compile-job.ts'
 
 /**
  * Resolves a policy for an offer upgrade, or throws if it is unsuitable. `pendingPolicies` are declared in the same

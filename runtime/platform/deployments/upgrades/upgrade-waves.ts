@@ -10,10 +10,10 @@ import { chooseNodes, type EligibleNode } from '../../../../policies/kit/choose-
 import type { UpgradeStatus } from '../../../core/contract/upgrade-states.ts'
 import { type ActorRecord, contextAt, contextOf } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
-import { declaredDocument } from '../../../core/leader/documents-to-changes.ts'
 import { upgradePolicy } from './upgrade-policy.ts'
 import { type DeploymentUpgradeStatus, upgradeStatusesOf } from './upgrade-status.ts'
 import { inheritedLabels } from '../../rules/rules.ts'
+import { declaredDocument } from '../../../core/leader/state-queries.ts'
 
 // Assigns deployments to waves with the same code that selects the nodes of a group.
 

@@ -4,9 +4,8 @@ import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { forgettingText } from '../../../core/contract/deployment-views.ts'
 import type { DeploymentWrites } from '../../../core/contract/writes.ts'
-import { declaredDocument } from '../../../core/leader/documents-to-changes.ts'
 import { idempotencyOf, declareInput } from '../../../core/leader/input-of.ts'
-import { plainJob, prepareApply } from '../../../core/leader/prepare-apply.ts'
+import { plainJob, prepareApply } from '../../../core/leader/prepare/prepare-apply.ts'
 import { refuseUsedDeployment } from '../references.ts'
 import { hasUnknownApplyResult } from '../commands.ts'
 import { refuseDenied } from '../../rules/rules.ts'
@@ -25,6 +24,7 @@ import {
 } from '../../../server/central/writes/writes-context.ts'
 import { withoutOrderOptions } from '../order-flags.ts'
 import type { Preparation, Prepared, JobRequest } from '../../../core/leader/preparation.ts'
+import { declaredDocument } from '../../../core/leader/state-queries.ts'
 
 export function deploymentWrites(context: WritesContext): Omit<DeploymentWrites, 'pullState' | 'pushState'> {
   const { leader, reads } = context

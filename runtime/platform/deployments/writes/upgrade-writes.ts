@@ -3,14 +3,14 @@ import { upgradeAddress } from '../../../../actors/domain/addresses.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import type { UpgradeWrites } from '../../../core/contract/writes.ts'
-import { declaredDocument } from '../../../core/leader/documents-to-changes.ts'
-import { blockerAt } from '../../../core/leader/blockers.ts'
+import { blockerAt } from '../../../core/leader/prepare/blockers.ts'
 import { idempotencyOf, inputOf } from '../../../core/leader/input-of.ts'
 import { planUpgrade, defaultPolicyOf } from '../upgrades/upgrade-waves.ts'
 import { readerOf } from '../../../core/governance/reader.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { notFound } from '../../../server/central/reads/lookup.ts'
 import { isRepeated, type WritesContext } from '../../../server/central/writes/writes-context.ts'
+import { declaredDocument } from '../../../core/leader/state-queries.ts'
 
 export function upgradeWrites({ leader }: Pick<WritesContext, 'leader'>): UpgradeWrites {
   return {

@@ -2,7 +2,7 @@ import { KonorError, type ErrorDetail, isKonorError } from '../../../../actors/d
 import type { Caller } from '../../../core/contract/caller.ts'
 import type { ValidationView, Violation } from '../../../core/contract/platform-views.ts'
 import { dependencyDepthsOf } from '../dependencies.ts'
-import { prepareApply } from '../../../core/leader/prepare-apply.ts'
+import { prepareApply } from '../../../core/leader/prepare/prepare-apply.ts'
 import type { PlacedOrder } from '../../../core/leader/commands/declare-body.ts'
 import { isStrict } from '../../../core/governance/access.ts'
 import { namespacePaths } from '../../../core/governance/namespaces.ts'

@@ -11,7 +11,7 @@ import type {
   RunningView,
 } from '../../../core/contract/views.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
-import { groupsBehindHead, runningGroups } from '../../../core/leader/baseline.ts'
+import { groupsBehindHead, runningGroups } from '../../../core/leader/prepare/baseline.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { sameValue } from '../../../core/planner/resolve-bundle.ts'
 import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../../../core/planner/observed.ts'

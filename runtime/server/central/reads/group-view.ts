@@ -6,7 +6,7 @@ import {
 import { isWaitingToStart } from '../../../core/kinds/group/revision-progress.ts'
 import type { SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
 import type { Revision } from '../../../../actors/domain/revision.ts'
-import { jobDeliveringHead, heldPaths } from '../../../core/leader/baseline.ts'
+import { jobDeliveringHead, heldPaths } from '../../../core/leader/prepare/baseline.ts'
 import type { GroupView, HeldView, RevisionView, RolledBackView } from '../../../core/contract/views.ts'
 import {
   type ActorRecord,
@@ -24,7 +24,7 @@ import { revisionCause, rolloutView, type TimeReference } from './rollout-view.t
 import { stateText } from './lookup.ts'
 import { ownerField } from '../../../core/governance/access.ts'
 import { specOfLayers } from '../../../../actors/domain/layering.ts'
-import { specDigestOf } from '../../../core/leader/declared-spec.ts'
+import { specDigestOf } from '../../../core/leader/prepare/declared-spec.ts'
 import { waitView } from './wait-view.ts'
 import { FOLD_VERSION } from '../../../../actors/domain/fold-version.ts'
 import { storedText } from '../../../../actors/domain/stored-text.ts'

@@ -1,7 +1,7 @@
 import { addressNamed } from '../../../../actors/domain/address.ts'
 import { refuseUndeclaredChecks } from '../../../monitoring/checks/named-checks.ts'
 import type { ControlWrites, EntryChange, ImportedEntries } from '../../../core/contract/writes.ts'
-import { declaredGroups } from '../../../core/leader/documents-to-changes.ts'
+import { declaredGroups } from '../../../core/leader/prepare/documents-to-changes.ts'
 import { idempotencyOf, inputOf } from '../../../core/leader/input-of.ts'
 import {
   plainJob,
@@ -11,7 +11,7 @@ import {
   prepareDeleteDocument,
   prepareDeleteSet,
   prepareEntriesSliced,
-} from '../../../core/leader/prepare-apply.ts'
+} from '../../../core/leader/prepare/prepare-apply.ts'
 import { type DeclareBody, ROLLBACK_ACTION } from '../../../core/leader/commands/declare-body.ts'
 import { unmatchedSelectorWarnings, departureWarningsOf, movesOf } from '../../../core/leader/selection.ts'
 import { likelyMistakes } from '../../../core/governance/likely-mistakes.ts'
@@ -35,7 +35,7 @@ import { type CheckSources, previewingCaller, previewJob, previewWrites } from '
 import { withAttachedFiles } from './parse-ahead.ts'
 import type { Preparation, Prepared, JobRequest } from '../../../core/leader/preparation.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
-import { documentAt, editedSet, pathRequestOf } from '../../../core/leader/edited-set.ts'
+import { documentAt, editedSet, pathRequestOf } from '../../../core/leader/prepare/edited-set.ts'
 import type { JobView } from '../../../core/contract/job-views.ts'
 import { runAtOnce, type Sliced } from '../../../core/kernel/slices.ts'
 

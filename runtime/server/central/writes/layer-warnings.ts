@@ -1,5 +1,5 @@
 import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
-import type { PreparedApply } from '../../../core/leader/prepare-apply.ts'
+import type { PreparedApply } from '../../../core/leader/prepare/prepare-apply.ts'
 import type { Reader } from '../../../core/governance/vocabulary.ts'
 import { isSecretReference } from '../../../core/manifest/secret-reference.ts'
 import type { GroupExplanation } from '../../../core/planner/planning.ts'

@@ -1,7 +1,7 @@
 import test from 'ava'
 import { renderPlan } from '../../../cli/output/plan-text.ts'
 import { TestCore } from '../../../core/leader/core.test.kit.ts'
-import { prepareApply } from '../../../core/leader/prepare-apply.ts'
+import { prepareApply } from '../../../core/leader/prepare/prepare-apply.ts'
 import { parseManifests } from '../../../core/manifest/parse-manifests.ts'
 import { previewOf, withBlobs } from './preview.ts'
 import { KINDS } from '../../../kinds.ts'

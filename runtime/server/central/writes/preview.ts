@@ -4,19 +4,18 @@ import { decodeCanonical } from '../../../../actors/domain/canonical/decode-cbor
 import { type Digest, digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
 import type { DiffView, DryRunView } from '../../../core/contract/views.ts'
 import { NeededBlobs } from '../../../core/leader/blobs.ts'
-import { compileJob } from '../../../core/leader/compile-job.ts'
+import { compileJob } from '../../../core/leader/prepare/compile-job.ts'
 import {
   prepareSetChange,
-  declaredDocument,
   declaredGroups,
   declaredSet,
   documentChanges,
   plannedDocuments,
   sealedDocuments,
-} from '../../../core/leader/documents-to-changes.ts'
+} from '../../../core/leader/prepare/documents-to-changes.ts'
 import { BlobsNeeded, type SealingLeader } from '../../../core/leader/leader.ts'
-import { groupNamed } from '../../../core/leader/state-queries.ts'
-import type { PreparedApply } from '../../../core/leader/prepare-apply.ts'
+import { groupNamed, declaredDocument } from '../../../core/leader/state-queries.ts'
+import type { PreparedApply } from '../../../core/leader/prepare/prepare-apply.ts'
 import { unmatchedSelectorWarnings, movesOf } from '../../../core/leader/selection.ts'
 import { likelyMistakes } from '../../../core/governance/likely-mistakes.ts'
 import { webhooksOf } from '../../../core/governance/webhooks.ts'
@@ -36,9 +35,9 @@ import { ownerField } from '../../../core/governance/access.ts'
 import { Evaluations } from '../../../core/leader/evaluations.ts'
 import { evaluateInline } from '../../../core/manifest/evaluation.ts'
 import type { Preparation } from '../../../core/leader/preparation.ts'
-import { documentAt } from '../../../core/leader/edited-set.ts'
-import { declaredSpec, groupSpec, policySpec, sorted } from '../../../core/leader/declared-spec.ts'
-import { weakerPolicyWarnings } from '../../../core/leader/weaker-policies.ts'
+import { documentAt } from '../../../core/leader/prepare/edited-set.ts'
+import { declaredSpec, groupSpec, policySpec, sorted } from '../../../core/leader/prepare/declared-spec.ts'
+import { weakerPolicyWarnings } from '../../../core/leader/prepare/weaker-policies.ts'
 import { layerWarnings } from './layer-warnings.ts'
 import { overridingPaths } from '../../../core/planner/overriding-paths.ts'
 import { variantsOf } from '../../../../actors/domain/layering.ts'

@@ -10,8 +10,12 @@ import { withWarnings } from './warnings.ts'
 import { PROMOTE_ACTION } from '../../../core/leader/commands/declare-body.ts'
 import { layerWarnings } from './layer-warnings.ts'
 import type { Preparation, JobRequest } from '../../../core/leader/preparation.ts'
-import { type PreparedApply, prepareApply, prepareEntries } from '../../../core/leader/prepare-apply.ts'
-import { type PromotionPlan, planPromotion } from '../../../core/leader/plan-promotion.ts'
+import {
+  type PreparedApply,
+  prepareApply,
+  prepareEntries,
+} from '../../../core/leader/prepare/prepare-apply.ts'
+import { type PromotionPlan, planPromotion } from '../../../core/leader/prepare/plan-promotion.ts'
 import { KonorError, isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'

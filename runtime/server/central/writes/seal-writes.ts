@@ -1,11 +1,11 @@
 import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
-import { declaredDocument, declaredSet, sealedDocuments } from '../../../core/leader/documents-to-changes.ts'
+import { declaredSet, sealedDocuments } from '../../../core/leader/prepare/documents-to-changes.ts'
 import { isGoverned } from '../../../core/governance/access.ts'
 import { userOf } from '../../../core/governance/user.ts'
 import { viewDenied } from '../../../core/governance/reader.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
-import { editedSet, withSealed } from '../../../core/leader/edited-set.ts'
-import { prepareApply } from '../../../core/leader/prepare-apply.ts'
+import { editedSet, withSealed } from '../../../core/leader/prepare/edited-set.ts'
+import { prepareApply } from '../../../core/leader/prepare/prepare-apply.ts'
 import { SEAL_ACTION } from '../../../core/leader/commands/declare-body.ts'
 import { contextOf } from '../../../core/kernel/actor-record.ts'
 import type { Entries, ManifestDocument } from '../../../core/manifest/manifest-document.ts'
@@ -19,6 +19,7 @@ import { jobRequest, submitJob, submitPlain, type WritesContext } from './writes
 import type { Preparation } from '../../../core/leader/preparation.ts'
 import { refuseInvalidEntries } from './refusals.ts'
 import { setNewest } from '../../../lib/collections/bounded-map.ts'
+import { declaredDocument } from '../../../core/leader/state-queries.ts'
 
 /** Maximum keys named per record. Matches the largest page of entries. */
 const KEYS_NAMED_MAX = 1_000

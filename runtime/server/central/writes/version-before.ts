@@ -6,7 +6,7 @@ import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { groupsThatLayered } from '../../../core/leader/state-queries.ts'
 import { contextAt, contextOf, isInState } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
-import { stoppedJob } from '../../../core/leader/stopped-changes.ts'
+import { stoppedJob } from '../../../core/leader/prepare/stopped-changes.ts'
 
 type View = Pick<StateView, 'get' | 'listUnder'>
 

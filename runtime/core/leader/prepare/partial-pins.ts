@@ -1,0 +1,239 @@
+/*
+ * A path's head has the changes of every accepted job, but a group may receive only some of them. For example:
+ *
+ *     version  edit            job                 staging   production
+ *     1        pool=1 flag=on  committed           1         1
+ *     2        pool=2          soaking in staging  2         1
+ *     3        flag=off        urgent              3         1 plus 3: pool=1 flag=off
+ *
+ * Production gets a partial pin: its own entries with the keys of job 3. When job 2 arrives, it reaches the head.
+ */
+import { type JobContext, outcomeIn } from '../../../../actors/job/context.ts'
+import { jobAddress } from '../../../../actors/domain/addresses.ts'
+import type { Digest } from '../../../../actors/domain/canonical/digest.ts'
+import type { Pin } from '../../../../actors/domain/revision.ts'
+import type { Blob } from '../../../journal/journal.ts'
+import { contextAt } from '../../kernel/actor-record.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
+import { canonicalForm } from '../../manifest/canonical-entries.ts'
+import { changedKeys } from '../../manifest/edit-entries.ts'
+import type { Entries } from '../../manifest/manifest-document.ts'
+import { groupsBehindHead } from './baseline.ts'
+import { overwrittenValues } from './busy-keys.ts'
+import { pinnedEntries } from '../committed-values.ts'
+import { declaredSet, versionOfKey } from './documents-to-changes.ts'
+import {
+  type Change,
+  changeOfJob,
+  includesUnnamed,
+  jobsChanging,
+  mayStillDeliver,
+  names,
+  unionOf,
+  versionOfJob,
+  versionsAt,
+  withValuesOf,
+} from '../job-scope.ts'
+import type { Preparation } from '../preparation.ts'
+import { groupNamed } from '../state-queries.ts'
+
+/** What the job that is being compiled may deliver. */
+export interface Delivery {
+  readonly job: Pick<JobContext, 'id' | 'createdSeq' | 'immediate'>
+  changeOf(path: string): Change | undefined
+  /** Whether a group may also receive the changes of queued jobs, which then need no rollout of their own. */
+  coalesces(group: string): boolean
+  /** Open jobs that this job ends in the same record. */
+  readonly ended?: ReadonlySet<string>
+}
+
+/** Chooses the pins of one plan, and collects the entries of those that are partial. */
+export class PartialPins {
+  /** The open jobs that a new group must join. */
+  readonly joins = new Map<string, { readonly job: JobContext; readonly group: string }>()
+  readonly #preparation: Preparation
+  readonly #delivery: Delivery
+  readonly #entries: Map<Digest, Entries>
+  readonly #blobs = new Map<Digest, Blob>()
+  readonly #pins = new Map<string, Pin>()
+  readonly #others = new Map<string, readonly JobContext[]>()
+  readonly #ownParts = new Map<string, boolean>()
+
+  /** @param declared The entries of the heads that are not stored yet. */
+  constructor(preparation: Preparation, delivery: Delivery, declared: readonly Entries[]) {
+    this.#preparation = preparation
+    this.#delivery = delivery
+    this.#entries = new Map(declared.map(entries => [canonicalForm(entries).digest, entries]))
+  }
+
+  get blobs(): readonly Blob[] {
+    return [...this.#blobs.values()]
+  }
+
+  entriesOf(digest: Digest): Entries | undefined {
+    return this.#entries.get(digest)
+  }
+
+  /** Implements `Desired.pinFor`. */
+  readonly pinFor = (group: string, path: string, running: Pin, newest: Pin): Pin => {
+    const head = this.ownHead(path, newest, running)
+    if (running.digest === head.digest) return head
+    const { view } = this.#preparation
+    const pending = this.#otherJobsAt(path).filter(job => mayStillDeliver(view, job, group))
+    const coalesces =
+      pending.length > 0 && this.#delivery.coalesces(group) && this.#hasOwnPart(path, running, head)
+    const joining = coalesces ? pending.filter(mayJoinOtherPlan) : []
+    const key = JSON.stringify([path, running, coalesces, pending.map(({ id }) => id)])
+    const pin = this.#pins.get(key) ?? this.#choose(path, running, head, pending, joining)
+    this.#pins.set(key, pin)
+    return pin
+  }
+
+  /**
+   * Returns a group's first pin of a path. It lacks the changes that are still on their way through `upstream`.
+   * The group must join their jobs to receive them.
+   */
+  firstPinFor(group: string, upstream: readonly string[], path: string, head: Pin): Pin {
+    const { view } = this.#preparation
+    const passing =
+      upstream.length === 0 ? [] : this.#otherJobsAt(path).filter(job => canExtendDownstream(job, upstream))
+    const behind = passing.flatMap(job => job.groups.filter(name => mayStillDeliver(view, job, name)))
+    // While the job waited, an upstream group may have rolled back a later change, or begun its soak.
+    const hasWaited = this.#delivery.job.createdSeq !== Infinity
+    const held = hasWaited ? groupsBehindHead(view, path).filter(name => upstream.includes(name)) : []
+    const [oldest] = [
+      ...[...behind, ...held].flatMap(name => groupNamed(view, name)?.committed?.pins[path] ?? []),
+      ...passing.flatMap(job => (job.groups.includes(group) ? pinBefore(view, job, path) : [])),
+    ].sort((a, b) => a.version - b.version)
+    if (oldest === undefined) return head
+    for (const job of passing)
+      if (!job.groups.includes(group) || outcomeIn(job.outcomes, group)?.reason === 'group-deleted')
+        this.joins.set(`${job.id} ${group}`, { job, group })
+    return this.#choose(path, oldest, head, passing, [])
+  }
+
+  /** Returns the head, with the job's own values in place of those that queue behind it. */
+  ownHead(path: string, head: Pin, running?: Pin): Pin {
+    const job = contextAt(this.#preparation.view, jobAddress(this.#delivery.job.id))
+    const own = job?.ownVersions?.find(one => one.path === path)
+    if (job === undefined || own === undefined) return head
+    const declared = this.#load(head)
+    const { keys, entries } = overwrittenValues(this.#preparation, job, path, declared)
+    // A scope without a list still names the keys that an undo or an urgent change has taken from it.
+    const isInexact = job.narrowedBy !== undefined && this.#delivery.changeOf(path)?.keys === undefined
+    const open = isInexact && running ? changedKeys(this.#load(running), declared) : undefined
+    const restored = withValuesOf(
+      declared,
+      entries,
+      keys.filter(key => open?.has(key) ?? true),
+    )
+    const stored = declaredSet(this.#preparation, path)
+    const later = [...changedKeys(entries, restored)].map(key => versionOfKey(stored, key))
+    const plus = [...new Set([...(running?.plus ?? []), ...later])]
+      .filter(one => one > own.version)
+      .sort((a, b) => a - b)
+    return this.pinOf(path, restored, own, plus)
+  }
+
+  /** A queued job whose values a group already runs carries no others. Their failure would be reported as its own. */
+  #hasOwnPart(path: string, running: Pin, head: Pin): boolean {
+    if (this.#delivery.job.createdSeq === Infinity) return true
+    const id = `${path} ${running.digest}`
+    const known = this.#ownParts.get(id)
+    if (known !== undefined) return known
+    const own = this.#delivery.changeOf(path) ?? { keys: undefined }
+    const declared = this.#load(head)
+    const differs = [...changedKeys(this.#load(running), declared)].some(
+      key => names(own, key) || includesUnnamed(own, declared, key),
+    )
+    this.#ownParts.set(id, differs)
+    return differs
+  }
+
+  #otherJobsAt(path: string): readonly JobContext[] {
+    const { job, ended } = this.#delivery
+    const others =
+      this.#others.get(path) ??
+      jobsChanging(this.#preparation.view, path).filter(({ id }) => id !== job.id && ended?.has(id) !== true)
+    this.#others.set(path, others)
+    return others
+  }
+
+  #choose(
+    path: string,
+    running: Pin,
+    head: Pin,
+    pending: readonly JobContext[],
+    joining: readonly JobContext[],
+  ): Pin {
+    const [committed, declared] = [this.#load(running), this.#load(head)]
+    const differing = [...changedKeys(committed, declared)]
+    const mayDeliver = this.#keyTest(path, declared, pending, joining)
+    const [delivered, withheld] = [differing.filter(mayDeliver), differing.filter(key => !mayDeliver(key))]
+    if (withheld.length === 0) return head
+    if (delivered.length === 0) return running
+    const entries = withValuesOf(declared, committed, withheld)
+    const versions = [...(running.plus ?? []), ...this.#versionsOf(path, head, declared, delivered)]
+    const plus = [...new Set(versions)].filter(one => one > running.version).sort((a, b) => a - b)
+    return this.pinOf(path, entries, running, plus)
+  }
+
+  /** Returns a pin for entries that derive from a running pin. It is partial unless a version declares them. */
+  pinOf(path: string, entries: Entries, running: Pin, plus: readonly number[]): Pin {
+    const { bytes, digest } = canonicalForm(entries)
+    const newest = versionsAt(this.#preparation.view, path).find(({ version }) => version === plus.at(-1))
+    if (newest?.digest === digest && !newest.deleted) return { version: newest.version, digest }
+    this.#entries.set(digest, entries)
+    this.#blobs.set(digest, { digest, bytes, like: running.digest })
+    return { version: running.version, digest, ...(plus.length > 0 && { plus }) }
+  }
+
+  #keyTest(path: string, head: Entries, pending: readonly JobContext[], joining: readonly JobContext[]) {
+    const { job } = this.#delivery
+    const own = this.#delivery.changeOf(path) ?? { keys: new Set() }
+    if (job.immediate !== undefined) return (key: string): boolean => names(own, key)
+    const joined = new Set(joining)
+    const changeOf = (one: JobContext): Change => changeOfJob(this.#preparation, one, path)
+    const delivering = unionOf([own, ...joining.map(changeOf)])
+    const waiting = pending.filter(one => !joined.has(one))
+    const reserved = unionOf(waiting.map(changeOf))
+    // Two jobs name one key only if the later one repeats the value. The value then belongs to the earlier job.
+    const earlier = unionOf(waiting.filter(one => one.createdSeq <= job.createdSeq).map(changeOf))
+    return (key: string): boolean =>
+      names(delivering, key)
+        ? !names(earlier, key)
+        : !names(reserved, key) && includesUnnamed(delivering, head, key)
+  }
+
+  /** Returns the versions that last changed these keys. A removed key has none, and counts as the job's own change. */
+  #versionsOf(path: string, head: Pin, declared: Entries, keys: readonly string[]): readonly number[] {
+    const stored = declaredSet(this.#preparation, path)
+    const unstored = changedKeys(stored.entries, declared)
+    const own = versionOfJob(this.#preparation.view, this.#delivery.job.id, path)?.version ?? head.version
+    const versions = keys.map(key => (unstored.has(key) ? head.version : versionOfKey(stored, key) || own))
+    return this.#delivery.job.immediate === undefined ? versions : [...versions, own]
+  }
+
+  #load(pin: Pin): Entries {
+    return this.#entries.get(pin.digest) ?? pinnedEntries(this.#preparation, pin)
+  }
+}
+
+/** The head has values that must still wait for upstream groups, or for the job ahead. */
+function mayJoinOtherPlan({ plan, behind, next }: JobContext): boolean {
+  return plan?.order === undefined && behind === undefined && next === undefined
+}
+
+function pinBefore(view: StateView, job: JobContext, path: string): readonly Pin[] {
+  const own = versionOfJob(view, job.id, path)?.version ?? 0
+  return versionsAt(view, path)
+    .filter(({ version, deleted }) => version === own - 1 && !deleted)
+    .map(({ version, digest }) => ({ version, digest }))
+}
+
+/** A job that started before fold version 16 cannot take another group. */
+function canExtendDownstream(job: JobContext, upstream: readonly string[]): boolean {
+  const canGrow = job.outcomes.length === 0 || job.hasOwnWaits === true
+  const isRegular = job.kind === 'apply' && job.skipsWait !== true && job.isGoingBack !== true
+  return canGrow && isRegular && upstream.some(group => job.groups.includes(group))
+}

@@ -1,0 +1,263 @@
+// A replaced value goes no further. This file decides what a new job does to the open jobs whose values it changes.
+
+import {
+  isFailure,
+  type JobContext,
+  type JobScope,
+  outcomeIn,
+  type Replan,
+} from '../../../../actors/job/context.ts'
+import { groupAddress } from '../../../../actors/domain/addresses.ts'
+import { includesVersion } from '../../../../actors/domain/revision.ts'
+import { isInState } from '../../kernel/actor-record.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
+import { changedKeys } from '../../manifest/edit-entries.ts'
+import type { Entries } from '../../manifest/manifest-document.ts'
+import { overwrittenValues, withQueueNeighbors } from './busy-keys.ts'
+import { waitsOf } from '../commands/waits.ts'
+import { pinnedEntries } from '../committed-values.ts'
+import { declaredSet } from './documents-to-changes.ts'
+import {
+  type Change,
+  changeOfJob,
+  includesUnnamed,
+  jobsChanging,
+  jobsRelayering,
+  layersOfJob,
+  mayStillDeliver,
+  names,
+  pathScopesOf,
+  pathsOfJob,
+  unionOf,
+  versionOfJob,
+} from '../job-scope.ts'
+import type { Preparation } from '../preparation.ts'
+import { groupNamed, groupsLayering } from '../state-queries.ts'
+
+/** A new job's change of one path. */
+export interface OwnChange extends Change {
+  readonly entries: Entries
+  /** The keys that other jobs must stop delivering. */
+  readonly replaced: ReadonlySet<string>
+}
+
+export interface NewJob {
+  readonly changes: ReadonlyMap<string, OwnChange>
+  /** The groups whose layers it changes. */
+  readonly layers: readonly string[]
+  /** An immediate job must not deliver other changes, so it takes none over. */
+  readonly isImmediate: boolean
+  readonly isSuperseding: boolean
+  /** Whether it rolls back part of this job. No later group may then receive the rest, as after any rollback. */
+  stopsOrder(job: JobContext): boolean
+  /** Whether the job is ended by other means. */
+  isSuperseded(job: JobContext): boolean
+}
+
+export interface Replacement {
+  /** The jobs that have nothing left to deliver, because the new job takes over or replaces all their changes. */
+  readonly ended: readonly JobContext[]
+  /** The jobs that continue with new plans, by ID. */
+  readonly replans: ReadonlyMap<string, Replan>
+  /** The new job's changes and layers, with those that it takes over. */
+  readonly changes: ReadonlyMap<string, Change>
+  readonly layers: readonly string[]
+  /** Whether `changes` omits values that the new job repeats from a job which waits for upstream groups. */
+  readonly repeatsWaiting: boolean
+}
+
+/** `ahead` lists the jobs that the new job queues behind. They continue with their own values. */
+export function replacementFor(
+  preparation: Preparation,
+  given: NewJob,
+  ahead: readonly JobContext[] = [],
+): Replacement {
+  const others = overlapping(preparation, given).filter(job => !ahead.some(({ id }) => id === job.id))
+  const own = given.isImmediate ? given : withQueuedValues(preparation, given, others)
+  const changes = new Map<string, Change>(given.changes)
+  const layers = new Set(own.layers)
+  const ended: JobContext[] = []
+  const replans = new Map<string, Replan>()
+  for (const job of others) {
+    if (own.isImmediate || !mayTakeOver(preparation.view, own, job)) {
+      const scope = remainingScope(preparation, job, own)
+      const isEmpty = scope.paths.length + scope.layers.length === 0
+      const hasOtherPaths = !own.isImmediate && job.kind === 'retry' && job.touched.length !== 1
+      if (own.stopsOrder(job) || (isEmpty && !hasOtherPaths)) ended.push(job)
+      else replans.set(job.id, { scope, groups: [] })
+      continue
+    }
+    ended.push(job)
+    for (const path of pathsOfJob(job))
+      changes.set(path, unionOf([changeOfJob(preparation, job, path), changes.get(path) ?? []].flat()))
+    for (const group of layersOfJob(job)) layers.add(group)
+  }
+  // No plan has a value of a job that queues behind another.
+  if (own.isImmediate || others.some(({ behind }) => behind === undefined))
+    addDeliveringJobs(preparation, withoutKeysOf(preparation, own, ahead), replans)
+  for (const { id } of ended) replans.delete(id)
+  const reduced = own.isImmediate ? [] : withoutWaitingKeys(preparation, own, changes, [...ended, ...ahead])
+  const repeatsWaiting = reduced.length > 0
+  return { ended, replans, changes: new Map([...changes, ...reduced]), layers: [...layers], repeatsWaiting }
+}
+
+/** A job that takes over queued values also replaces the values that those waited for. */
+function withQueuedValues(preparation: Preparation, own: NewJob, jobs: readonly JobContext[]): NewJob {
+  const changes = new Map(own.changes)
+  for (const job of jobs)
+    for (const { path } of job.ownVersions ?? []) {
+      const { entries } = declaredSet(preparation, path)
+      const { keys } = overwrittenValues(preparation, job, path, entries)
+      const change = changes.get(path) ?? { entries, keys: new Set(keys), replaced: [] }
+      if (keys.length > 0) changes.set(path, { ...change, replaced: new Set([...change.replaced, ...keys]) })
+    }
+  return { ...own, changes }
+}
+
+function withoutKeysOf(preparation: Preparation, own: NewJob, jobs: readonly JobContext[]): NewJob {
+  const changes = [...own.changes].map(([path, change]) => {
+    const kept = unionOf(jobs.map(job => changeOfJob(preparation, job, path)))
+    return [
+      path,
+      { ...change, replaced: new Set([...change.replaced].filter(key => !names(kept, key))) },
+    ] as const
+  })
+  return { ...own, changes: new Map(changes) }
+}
+
+/**
+ * A takeover starts a job's other changes again at the ordinary pace. That would slow an urgent change, and resend a
+ * change that was stopped or paused in a group which the new job does not concern.
+ */
+function mayTakeOver(view: StateView, own: NewJob, job: JobContext): boolean {
+  if (job.kind === 'retry' || job.immediate === 'urgent') return false
+  const users = [...own.changes.keys()].flatMap(path => groupsLayering(view, path).map(({ name }) => name))
+  const concerned = new Set([...own.layers, ...users])
+  return !job.groups.some(group => !concerned.has(group) && isStoppedIn(view, job, group))
+}
+
+function isStoppedIn(view: StateView, job: JobContext, name: string): boolean {
+  const [record, group] = [view.get(groupAddress(name)), groupNamed(view, name)]
+  if (record === undefined || group === undefined) return false
+  if (mayStillDeliver(view, job, name))
+    return group.holder === job.id && isInState(record, 'rolling', 'paused')
+  const { outcome = 'pending' } = outcomeIn(job.outcomes, name) ?? {}
+  if (outcome !== 'pending' && isFailure(outcome)) return true
+  return pathsOfJob(job).some(path => {
+    const [pin, version] = [group.committed?.pins[path], versionOfJob(view, job.id, path)?.version]
+    return (
+      outcome !== 'unchanged' && pin !== undefined && version !== undefined && !includesVersion(pin, version)
+    )
+  })
+}
+
+/**
+ * Lists the keys of each change whose path has a job that waits for upstream groups, less the keys of that job. If that
+ * job is canceled, a later plan of the new job must not deliver its values, which upstream groups may never have run.
+ */
+function withoutWaitingKeys(
+  preparation: Preparation,
+  own: NewJob,
+  changes: ReadonlyMap<string, Change>,
+  ended: readonly JobContext[],
+): readonly (readonly [string, Change])[] {
+  return [...own.changes].flatMap(([path, { entries, replaced }]) => {
+    const change = changes.get(path)
+    const waiting = jobsChanging(preparation.view, path).filter(
+      job =>
+        job.plan?.order !== undefined && !ended.some(({ id }) => id === job.id) && !own.isSuperseded(job),
+    )
+    if (change?.keys === undefined || waiting.length === 0) return []
+    const reserved = unionOf(waiting.map(job => changeOfJob(preparation, job, path)))
+    const unnamed = [...undeliveredKeys(preparation, path, entries)].filter(key =>
+      includesUnnamed(change, entries, key),
+    )
+    const keys = [...change.keys, ...unnamed].filter(key => replaced.has(key) || !names(reserved, key))
+    return [[path, { keys: new Set(keys) }] as const]
+  })
+}
+
+/** Returns the jobs that may still deliver a value that the new job replaces, oldest first. */
+export function overlapping(preparation: Preparation, own: NewJob): readonly JobContext[] {
+  const { view } = preparation
+  const byKey = [...own.changes].flatMap(([path, { replaced }]) => [
+    ...jobsDelivering(preparation, path, replaced),
+    // The repeat of a queued write with `supersede` changes no value.
+    ...(own.isSuperseding && !own.isImmediate ? jobsChanging(view, path).filter(({ behind }) => behind) : []),
+  ])
+  const direct = [...byKey, ...own.layers.flatMap(group => jobsRelayering(view, group))]
+  const all = own.isImmediate ? direct : withQueueNeighbors(view, direct)
+  return [...new Map(all.map(job => [job.id, job])).values()]
+    .filter(job => !own.isSuperseded(job) && job.groups.some(group => mayStillDeliver(view, job, group)))
+    .sort((a, b) => a.createdSeq - b.createdSeq)
+}
+
+/** Returns the open jobs that name one of these keys, or whose whole document repeats a rolled-back value of one. */
+function jobsDelivering(
+  preparation: Preparation,
+  path: string,
+  keys: ReadonlySet<string>,
+): readonly JobContext[] {
+  const open = keys.size === 0 ? [] : jobsChanging(preparation.view, path)
+  const changes = open.map(job => changeOfJob(preparation, job, path))
+  const all = unionOf(changes)
+  const head = all.whole && declaredSet(preparation, path).entries
+  const repeated = head
+    ? [...undeliveredKeys(preparation, path, head)].filter(key => keys.has(key) && !names(all, key))
+    : []
+  return open.filter((_, index) => {
+    const change = changes[index] ?? all
+    if (change.keys === undefined || [...change.keys].some(key => keys.has(key))) return true
+    return head !== undefined && repeated.some(key => includesUnnamed(change, head, key))
+  })
+}
+
+function remainingScope(preparation: Preparation, job: JobContext, own: NewJob): JobScope {
+  const remaining = pathsOfJob(job).flatMap((path): [string, Change][] => {
+    const change = changeOfJob(preparation, job, path)
+    const { replaced, entries } = own.changes.get(path) ?? {}
+    if (replaced === undefined || entries === undefined) return [[path, change]]
+    // The keys of a change without a list are those that some group does not run yet.
+    const keys = [...(change.keys ?? undeliveredKeys(preparation, path, entries))].filter(
+      key => !replaced.has(key),
+    )
+    return keys.length === 0 ? [] : [[path, { ...change, keys: new Set(keys) }]]
+  })
+  return {
+    paths: pathScopesOf(new Map(remaining)),
+    layers: layersOfJob(job).filter(group => !own.layers.includes(group)),
+  }
+}
+
+/** Returns the keys for which some group has committed another value than these entries have. */
+export function undeliveredKeys(
+  preparation: Preparation,
+  path: string,
+  entries: Entries,
+): ReadonlySet<string> {
+  const pins = groupsLayering(preparation.view, path).flatMap(({ committed }) => committed?.pins[path] ?? [])
+  const distinct = new Map(pins.map(pin => [pin.digest, pin]))
+  return new Set(
+    [...distinct.values()].flatMap(pin => [...changedKeys(pinnedEntries(preparation, pin), entries)]),
+  )
+}
+
+/** Adds the jobs whose plans may contain a replaced value. A job also delivers the changes queued behind it. */
+function addDeliveringJobs(preparation: Preparation, own: NewJob, replans: Map<string, Replan>): void {
+  const { view } = preparation
+  const groupsOf = new Map<string, Set<string>>()
+  const add = (job: string, ...groups: string[]): unknown =>
+    groupsOf.set(job, new Set([...(groupsOf.get(job) ?? []), ...groups]))
+  for (const [path, change] of own.changes)
+    for (const { name, candidate, committed } of groupsLayering(view, path)) {
+      for (const wait of waitsOf(view, name)) add(wait.job)
+      const [next, running] = [candidate?.pins[path], committed?.pins[path]]
+      if (candidate === null || next === undefined) continue
+      const entries = pinnedEntries(preparation, next)
+      const moving = running && changedKeys(pinnedEntries(preparation, running), entries)
+      const outdated = [...changedKeys(entries, change.entries)].filter(key => change.replaced.has(key))
+      if (outdated.some(key => moving?.has(key) ?? true)) add(candidate.job, name)
+    }
+  for (const group of own.layers) for (const job of jobsRelayering(view, group)) add(job.id, group)
+  for (const [job, groups] of groupsOf) replans.set(job, { ...replans.get(job), groups: [...groups].sort() })
+}

@@ -1,0 +1,107 @@
+import test from 'ava'
+import { declare, TestCore } from '../core.test.kit.ts'
+
+/** Adds keys, so that the job queues instead of replacing the one before. */
+const adding = (keys: string, text: string) => text.replace('greeting:', `${keys}: 1, greeting:`)
+
+test('queued jobs with the same content share one outcome', async t => {
+  const core = await TestCore.start()
+  await core.apply(declare('one'))
+  await core.join('web', 'n1')
+  await core.applied('web', 1, 'n1')
+  await core.apply(declare('two'))
+  const third = await core.apply(adding('c', declare('two')))
+  const fourth = await core.apply(adding('c: 1, d', declare('two')))
+  await core.applied('web', 2, 'n1')
+  await core.quiet()
+  await core.rejected('web', 3, 'n1')
+  await core.applied('web', 4, 'n1')
+  await core.quiet()
+  t.is(core.job(third).state, 'failed')
+  t.like(core.job(fourth), {
+    state: 'failed',
+    supersededBy: third,
+    outcomes: [{ outcome: 'rolled-back', reason: `shared with ${third}` }],
+  })
+  t.is(core.group('web').lastRevision, 4, 'the bad value was tried once')
+})
+
+test('a queued job does not share a success that was rolled back since', async t => {
+  const core = await TestCore.start()
+  const api = `
+apiVersion: konorkestra/v1
+kind: Group
+metadata: { name: api }
+spec: { sets: [/a], policy: eventual }
+`
+  const both = (value: string) => `${declare(value)}---${api}`
+  await core.apply(both('one'))
+  await core.join('web', 'n1')
+  await core.join('api', 'n2')
+  await core.applied('web', 1, 'n1')
+  await core.applied('api', 1, 'n2')
+  const first = await core.apply(both('two'))
+  const whole = await core.apply(adding('c', both('two')), { onFailure: 'rollback-all' })
+  const last = await core.apply(adding('c: 1, d', both('two')))
+  for (const [group, node] of [
+    ['web', 'n1'],
+    ['api', 'n2'],
+  ] as const)
+    await core.applied(group, 2, node)
+  await core.quiet()
+  t.is(core.job(first).state, 'succeeded')
+  // The queued changes roll out together with the last job's content. One group commits and must then roll back.
+  await core.applied('web', 3, 'n1')
+  t.is(core.group('web').committed?.revision, 3)
+  await core.rejected('api', 3, 'n2')
+  await core.applied('api', 4, 'n2')
+  await core.applied('web', 4, 'n1')
+  await core.quiet()
+  t.is(core.job(whole).state, 'failed')
+  t.like(core.group('web').committed, { revision: 4, restores: 2 })
+  t.is(core.job(last).state, 'failed')
+  t.deepEqual(
+    core.job(last).outcomes.map(({ outcome }) => outcome),
+    ['rolled-back', 'rolled-back'],
+  )
+})
+
+test("a failing rollback-all job does not roll back another job's commit", async t => {
+  const core = await TestCore.start()
+  const set = (path: string, value: string) => `
+apiVersion: konorkestra/v1
+kind: ConfigSet
+metadata: { path: ${path} }
+spec: { entries: { greeting: "${value}" } }
+---`
+  const group = (name: string, sets: string) => `
+apiVersion: konorkestra/v1
+kind: Group
+metadata: { name: ${name} }
+spec: { sets: [${sets}], policy: eventual }
+---`
+  await core.apply(
+    `${set('/a', 'one')}${set('/b', 'one')}${set('/c', 'one')}${group('web', '/a')}${group('api', '/b, /c')}`,
+  )
+  await core.join('web', 'n1')
+  await core.join('api', 'n2')
+  await core.applied('web', 1, 'n1')
+  await core.applied('api', 1, 'n2')
+  await core.apply(set('/c', 'two'))
+  const other = await core.set({ other: 1 }, '/c')
+  // /c overrides this change to /b, so group api gets the same bundle as from the other job.
+  const whole = await core.apply(`${set('/a', 'two')}${set('/b', 'two')}`, { onFailure: 'rollback-all' })
+  await core.applied('api', 2, 'n2')
+  await core.quiet()
+  await core.applied('api', 3, 'n2')
+  await core.quiet()
+  t.is(core.job(other).state, 'succeeded')
+  await core.rejected('web', 2, 'n1')
+  await core.applied('web', 3, 'n1')
+  await core.quiet()
+  t.like(core.job(whole), {
+    state: 'failed',
+    outcomes: [{ group: 'api', outcome: 'unchanged', reason: `shared with ${other}` }, { group: 'web' }],
+  })
+  t.is(core.group('api').committed?.revision, 3)
+})
