@@ -96,10 +96,10 @@ testInBrowser(
     const sets = groups.map(({ name }) => manifest('ConfigSet', { path: `/${name}` }, { entries: { a: 1 } }))
     await cluster.control.submit({ method: 'POST', path: '/api/v1/apply', body: sets.join('') })
     const person = await InspectorUser.signIn(browser, cluster)
-    await person.waitForText('6 rollouts are waiting to be promoted or resumed')
+    await person.waitForText('6 rollouts are waiting for a decision')
     await person.waitForText('1 item needs attention')
     t.deepEqual(await person.accessibilityViolations(), [])
-    await person.page.getByRole('link', { name: '6 rollouts are waiting to be promoted or resumed' }).click()
+    await person.page.getByRole('link', { name: '6 rollouts are waiting for a decision' }).click()
     await person.page.getByRole('link', { name: 'g5', exact: true }).waitFor()
   },
 )

@@ -82,7 +82,8 @@ function RolloutActions({ group }: { readonly group: GroupView }) {
   const revision = candidate?.revision ?? committed?.revision
   const has = rollout?.wave?.nodes ?? counts.live
   const isInProgress = candidate !== undefined
-  const isResumable = state === 'paused' || hasLostNodes(rollout?.waitCause)
+  const isLost = hasLostNodes(rollout?.waitCause)
+  const isResumable = state === 'paused' || isLost
   const denied = usePermissionBlocker(`group/${name}`)
   const none = denied ?? (isInProgress ? undefined : 'no rollout is in progress')
   // A group whose first rollout was rejected has no revision to match.
@@ -97,7 +98,7 @@ function RolloutActions({ group }: { readonly group: GroupView }) {
     <div class="actions">
       {canKeepRunning(group) && <ControlButton verb="keep" of={name} />}
       {isResumable ? (
-        <span class="goes-on">
+        <span class={isLost ? undefined : 'goes-on'}>
           <Action
             {...control('resume')}
             disabledReason={denied}
@@ -114,7 +115,7 @@ function RolloutActions({ group }: { readonly group: GroupView }) {
       <span class={isResumable || group.frozen !== undefined ? undefined : 'goes-on'}>
         <Action
           {...control('promote', promotionOf(rollout))}
-          disabledReason={none}
+          disabledReason={none ?? (isLost ? 'the wave has lost nodes' : undefined)}
           effect={`The rollout of revision ${revision} advances to its next step.`}
         />
       </span>

@@ -47,8 +47,8 @@ const NEED_TEXTS: Readonly<Record<NeedKind, NeedTexts>> = {
   },
   frozen: { one: 'is frozen', many: '' },
   'rollout-waits': {
-    one: 'is waiting to be promoted or resumed',
-    many: 'rollouts are waiting to be promoted or resumed',
+    one: 'is waiting for a decision',
+    many: 'rollouts are waiting for a decision',
     list: `/groups?state=${WAITS}`,
   },
   'deployment-waits': {

@@ -63,6 +63,7 @@ class LivenessModel {
     }))
     const leader = {
       view: this.#state,
+      position: { seq: 1 },
       submitFact: ({ route }: Input, anew: () => Input) =>
         new Promise<RecordedInput>((resolve, reject) => {
           // Link faults have their own tests, and do not affect liveness.

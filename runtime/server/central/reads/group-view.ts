@@ -87,7 +87,11 @@ function failureOf(
   const problem = degraded ?? alerted?.symptom
   if (problem === undefined) return {}
   const change = alerted === undefined ? lastChange(view, group) : suspectOf(alerted)
-  return { failure: { summary: withSuspect(problem, change, wallMs), ...change } }
+  const hasLaterChange = change !== undefined && lastChange(view, group)?.job !== change.job
+  const status = hasLaterChange
+    ? `${problem}. If a later change has fixed this, it clears once the processes stay up, and needs no undo`
+    : problem
+  return { failure: { summary: withSuspect(status, change, wallMs), ...change } }
 }
 
 /** Maximum rejections named in a group's reason. */

@@ -479,7 +479,9 @@ function originOf(revisions: readonly GroupRevision[], one: GroupRevision): Grou
 /** Rollouts do not count offline and draining nodes, so an undo can end without them. */
 function laggingNote(view: StateView, { outcomes }: JobContext): string | undefined {
   const lagging = outcomes.flatMap(({ group, revision }) => {
-    const { committed, revisions = [] } = groupNamed(view, group) ?? {}
+    const { committed, revisions = [], lostWaves = [] } = groupNamed(view, group) ?? {}
+    // A lost node may have loaded the values without a report.
+    const lost = new Set(lostWaves.at(-1)?.nodes)
     if (revision === null || committed?.revision !== revision) return []
     const isUndone = (active: number | null): boolean =>
       active !== null &&
@@ -487,7 +489,7 @@ function laggingNote(view: StateView, { outcomes }: JobContext): string | undefi
       active < revision
     return view
       .listBelow(`sub/${group}/`)
-      .filter(record => isUndone(contextOf(record).active))
+      .filter(record => isUndone(contextOf(record).active) || lost.has(contextOf(record).node))
       .map(record => {
         const { node, offline } = contextOf(record)
         return isInState(record, 'draining') ? `${node} (draining)` : offline ? `${node} (offline)` : node

@@ -1,3 +1,5 @@
+import { declaredGroups } from '../../../core/leader/prepare/documents-to-changes.ts'
+import { departureWarningsOf, movesOf } from '../../../core/leader/selection.ts'
 import { groupAddress, jobAddress, rolloutAddress } from '../../../../actors/domain/addresses.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { RolloutWrites } from '../../../core/contract/writes.ts'
@@ -120,7 +122,8 @@ async function undoJob(context: WritesContext, id: string, caller: Caller): Prom
   let earlier: string | undefined
   const job = await submitJob(context, submission, preparation => {
     const prepared = prepareUndo(preparation, submission)
-    warnings = prepared.warnings
+    const moves = movesOf(preparation.view, declaredGroups(prepared.from?.declared ?? []))
+    warnings = [...prepared.warnings, ...departureWarningsOf(moves)]
     earlier = prepared.isEmpty ? undoOf(preparation.view, id)?.id : undefined
     if (earlier === undefined) return prepared
     throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', `job ${earlier} has already undone job ${id}`)
