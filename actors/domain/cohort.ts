@@ -51,6 +51,8 @@ export interface CohortSelection extends Pick<
   readonly places?: readonly Place[]
   /** The nodes that earlier rollouts lost, if the first wave must wait for one of them. */
   readonly awaited?: readonly string[]
+  /** The previous rollout lost its first wave. A group that now empties is then no scale-down. */
+  readonly followsLoss?: boolean
 }
 
 /** Returns whether a rollout may reach a node. Without a cohort, it reaches every node. */

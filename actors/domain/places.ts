@@ -1,6 +1,8 @@
 // A change can kill its host, so a member that goes offline keeps its place in the wave. These types record who may
 // take that place, and whether the rollout must wait for it.
 
+import type { CountedNode } from './counts.ts'
+
 /**
  * - `left`: the node left gracefully. The place becomes vacant when its group stops waiting for a restart.
  * - `vacant`: any node may take the place. The rollout does not wait for one.
@@ -16,7 +18,7 @@ export type RefillKind = 'vacant' | 'lost' | 'baked'
 
 /** A place in a wave. Only places whose node has gone offline at least once are recorded. */
 export interface Place {
-  /** The node's name. It gets the suffix `#SEQ` when the node is removed and a new one takes the name. */
+  /** The node's name. It may be a `retiredName`. */
   readonly node: string
   readonly state: PlaceState
   /** The node had finished its bake, so its departure is no loss. */
@@ -55,7 +57,17 @@ export interface Departure {
   readonly unlinkedSeq?: number
 }
 
-export function nameOf({ node }: Place): string {
+/** Returns whether a node has just joined its group. It is not the removed node that may have had its name. */
+export function isFirstJoin(before: CountedNode | null, after: CountedNode | null): boolean {
+  return before === null && after !== null && after.active === null && after.progress === null
+}
+
+/** Returns the entry that a removed node keeps once a new node has its name. */
+export function retiredName(node: string, seq: number): string {
+  return `${node}#${seq}`
+}
+
+export function nameOf({ node }: Pick<Place, 'node'>): string {
   return node.replace(/#\d+$/, '')
 }
 

@@ -2,6 +2,7 @@
 // waves of its last rollouts until one of their nodes proves to be alive.
 
 import { includesSorted } from '../domain/lower-bound.ts'
+import { isFirstJoin, retiredName } from '../domain/places.ts'
 import type { On } from '../domain/statechart.ts'
 import type { GroupContext, GroupEvent } from './context.ts'
 
@@ -26,9 +27,13 @@ export function clearedLostWaves({ lostWaves }: GroupContext): Partial<GroupCont
 /** Forgets a wave, and those before it, when one of its nodes returns or reports a later revision. */
 export function trackSurvivors(
   { lostWaves }: GroupContext,
-  { node, before, after }: On<GroupEvent, 'SUB_CHANGED'>,
+  { node, before, after, at }: On<GroupEvent, 'SUB_CHANGED'>,
 ): Partial<GroupContext> {
   if (lostWaves === undefined || after === null || after.offline) return {}
+  if (isFirstJoin(before, after)) {
+    const retire = (name: string): string => (name === node ? retiredName(node, at.seq) : name)
+    return { lostWaves: lostWaves.map(wave => ({ ...wave, nodes: wave.nodes.map(retire).sort() })) }
+  }
   const hasReturned = before === null || before.offline
   const index = lostWaves.findIndex(
     ({ nodes, revision }) =>

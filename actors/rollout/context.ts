@@ -20,6 +20,7 @@ export interface Roster {
   readonly hasBaked: boolean
   /** As in `CohortSelection`. */
   readonly awaited?: readonly string[] | undefined
+  readonly followsLoss?: true
   /** A user resumed the rollout, so the losses of earlier rollouts do not hold it. */
   readonly isResumed?: true
 }

@@ -47,7 +47,8 @@ function statusOf(context: TrackedRollout, { lost, left, joining, late, successo
   if (lost > tolerated) return 'lost'
   if (expected > 0 && (lost + expected > tolerated || online <= joining)) return 'refilling'
   if (successors > 0 && !roster.hasBaked) return 'refilling'
-  if (online === 0 && (lost > 0 || (roster.hasLost && !roster.hasBaked))) return 'lost'
+  const needsBake = (roster.hasLost || roster.followsLoss === true) && !roster.hasBaked
+  if (online === 0 && (lost > 0 || needsBake)) return 'lost'
   // A death after the bake is no evidence against the candidate, unless most of the updated nodes die.
   return counts.nodes > 0 && late > online ? 'lost' : 'clear'
 }
@@ -72,7 +73,8 @@ export function awaitedNodes(context: RolloutContext): readonly string[] {
     if (losses.status === 'refilling') return place.state === 'joining' || place.state === 'left'
     return losses.lost === 0 ? isOpen(place) : place.state === 'lost' && !place.isBaked
   }
-  return awaited ?? namesOf(places.filter(isAwaited))
+  const named = awaited?.map(node => ({ node })) ?? places.filter(isAwaited)
+  return [...new Set(named.map(nameOf))].sort()
 }
 
 /**
@@ -89,12 +91,17 @@ export function exposedNodes(context: RolloutContext): readonly string[] | undef
   const isWaveLost = gone.length > budget || gone.length >= Math.max(1, cohort.wanted)
   // A successor that has not finished a bake does not make up for a loss.
   if (roster.losses.status === 'lost' || (roster.hasLost && !roster.hasBaked && isWaveLost))
-    return namesOf(gone)
+    return gone.map(({ node }) => node).sort()
   const excused = new Set(gone.flatMap(({ node, state }) => (state === 'left' ? [] : node)))
   const members = cohort.members?.filter(node => !excused.has(node))
   return members?.length === 0 ? undefined : (members ?? [])
 }
 
-function namesOf(places: readonly Place[]): readonly string[] {
-  return [...new Set(places.map(nameOf))].sort()
+/** Maximum number of nodes that a text names. The rest are counted. */
+export const NAMED_MAX = 3
+
+/** Names nodes in a sentence. Rollback reasons store the result, so its wording must not change. */
+export function nodesText(nodes: readonly string[]): string {
+  const more = nodes.length > NAMED_MAX ? ` and ${nodes.length - NAMED_MAX} more` : ''
+  return `${nodes.length === 1 ? 'node' : 'nodes'} ${nodes.slice(0, NAMED_MAX).join(', ')}${more}`.trimEnd()
 }

@@ -22,13 +22,20 @@ export const rosterUpdates = {
     const roster = isTracked(context) ? withWavePassed(context) : context.roster
     return roster === undefined ? {} : { roster: { ...roster, waveSeq: at.seq } }
   },
-  setPlaces(context: RolloutContext, { places: changed = [], awaited }: On<RolloutEvent, 'CHOSEN'>): Fields {
+  setPlaces(
+    context: RolloutContext,
+    { places: changed = [], awaited, followsLoss }: On<RolloutEvent, 'CHOSEN'>,
+  ): Fields {
     if (!isTracked(context)) return {}
     const { roster, cohort } = context
     const names = new Set(changed.map(({ node }) => node))
     const places = [...roster.places.filter(({ node }) => !names.has(node)), ...changed]
     const withheld = cohort.withheld?.filter(node => !names.has(node))
-    return withLosses({ ...context, cohort: { ...cohort, withheld }, roster: { ...roster, places, awaited } })
+    return withLosses({
+      ...context,
+      cohort: { ...cohort, withheld },
+      roster: { ...roster, places, awaited, ...(followsLoss === true && { followsLoss }) },
+    })
   },
   releaseOpenPlaces(context: RolloutContext, { at }: Stamped): Fields {
     if (!isTracked(context)) return {}

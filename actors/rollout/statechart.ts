@@ -7,7 +7,7 @@ import { nameOf } from '../domain/places.ts'
 import { reasonExcerpt } from '../domain/reason-excerpt.ts'
 import { emit, type Instruction, type Stamp, send, spawn } from '../domain/instruction.ts'
 import type { RolloutContext, RolloutEvent } from './context.ts'
-import { exposedNodes } from './judge-losses.ts'
+import { awaitedNodes, exposedNodes, nodesText } from './judge-losses.ts'
 import { rosterUpdates } from './roster-updates.ts'
 import { isTracked, newRoster } from './track-places.ts'
 
@@ -22,7 +22,7 @@ const REJECTIONS_KEPT_MAX = 3
 /** With the node's name, a rejection fits in the 500 characters of a turn's or an alert's reason. */
 const REJECTION_LENGTH_MAX = 400
 const OLD_REJECTION_LENGTH_MAX = 200
-/** Policy reasons to which the nodes' rejection reasons are appended. */
+/** Policy reasons to which the nodes' rejection reasons and the lost nodes are appended. */
 const REASONS_WITH_REJECTIONS = new Set(['rejected', 'apply-failure', 'progress-timeout', 'stage-timeout'])
 
 type SubscriptionChanged = On<RolloutEvent, 'SUB_CHANGED'>
@@ -208,12 +208,16 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
           },
     markPaused: (_, { reason }: On<RolloutEvent, 'HOLD'>) => ({ paused: true, reason }),
     markResumed: () => ({ paused: false, reason: null }),
-    setRollbackReason: ({ refusals }, { reason }: On<RolloutEvent, 'UNDO'>) => ({
-      reason:
-        refusals.length === 0 || !REASONS_WITH_REJECTIONS.has(reason)
-          ? reason
-          : `${reason}: ${refusals.join('; ')}`,
-    }),
+    setRollbackReason(context, { reason }: { readonly reason: string }) {
+      const lost = context.roster?.losses.status === 'lost' ? awaitedNodes(context) : []
+      const causes = [...context.refusals, ...(lost.length === 0 ? [] : [`the wave lost ${nodesText(lost)}`])]
+      return {
+        reason:
+          causes.length === 0 || !REASONS_WITH_REJECTIONS.has(reason)
+            ? reason
+            : `${reason}: ${causes.join('; ')}`,
+      }
+    },
   },
   instructions: {
     announceStarted: ({ group, revision, job, policy }) =>

@@ -3,7 +3,7 @@
 import { type Cohort, isOffered } from '../domain/cohort.ts'
 import { type CountedNode, phaseFor } from '../domain/counts.ts'
 import { includesSorted } from '../domain/lower-bound.ts'
-import { isOpen, type Place } from '../domain/places.ts'
+import { isFirstJoin, isOpen, type Place, retiredName } from '../domain/places.ts'
 import type { On } from '../domain/statechart.ts'
 import type { Roster, RolloutContext, RolloutEvent } from './context.ts'
 
@@ -44,10 +44,12 @@ export function withoutNamesake(
   { node, before, after, at }: SubscriptionChanged,
 ): TrackedRollout {
   const { cohort, roster } = context
-  if (before !== null || after?.active !== null || after.progress !== null) return context
+  if (!isFirstJoin(before, after)) return context
   const without = (names: Cohort['members']): Cohort['members'] =>
     names !== null && includesSorted(names, node) ? names.filter(name => name !== node) : names
-  const places = roster.places.map(one => (one.node === node ? { ...one, node: `${node}#${at.seq}` } : one))
+  const places = roster.places.map(one =>
+    one.node === node ? { ...one, node: retiredName(node, at.seq) } : one,
+  )
   return {
     ...context,
     cohort: { ...cohort, members: without(cohort.members) },

@@ -112,7 +112,7 @@ function defer(run: Run, gate: ClosedGate, { expectsReply, ...event }: ActorEven
 function promote(run: Run, event: ActorEvent): void {
   const { group, losses } = run.context
   const isRefused = losses?.status === 'held' || (losses?.status === 'lost' && losses.lost > 0)
-  if (run.deliver(event, instructions => !isRefused || !sendsAny(instructions, ADVANCES))) return
+  if (!isRefused) return void run.deliver(event)
   const message = `the rollout of group ${group} is waiting for lost nodes: if the change is not the cause, run konor rollout resume ${group}`
   run.instruct({ do: 'refuse', refusal: { code: 'KONOR_ENGINE_NOT_POSSIBLE', message, details: { group } } })
 }

@@ -84,14 +84,13 @@ function placesAtRisk({ with: options }: PolicyPlan, fleetSize: number): number 
   return sizes.find(size => size > nodesIn(options['failureBudget'] as Amount, size, Math.floor)) ?? Infinity
 }
 
-/** Applies if no lost node's name returns, and central detects each loss before the next write. */
+/** Applies if no lost node returns, and central detects each loss before the next write. */
 function repeatedLosses(values: readonly DrillValue[]): string[] {
   const losing = values.filter(
     ({ harm, readers }) =>
       harm !== undefined &&
       readers.length > 0 &&
       harm.effect !== 'reboot' &&
-      harm.replacement !== 'same-name' &&
       harm.gapMs >= DETECTED_MS &&
       harm.failoverAfterMs === undefined,
   )

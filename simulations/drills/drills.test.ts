@@ -66,3 +66,14 @@ for (const seed of [4, 9, 14])
       [false, true],
     )
   })
+
+const REGRESSIONS = {
+  'a pod without a report is not the canary': 2001,
+  'a timed bake does not pass before a new leader records dead nodes': 2171,
+  'a pod that reuses a name is no returning node': 2115,
+}
+
+for (const [title, seed] of Object.entries(REGRESSIONS))
+  test.serial(title, async t => {
+    t.deepEqual((await simulate(optionsOfSeed(seed, { drills: true }))).violations, [])
+  })

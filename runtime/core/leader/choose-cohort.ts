@@ -56,13 +56,16 @@ function fleetOf(view: StateView, rollout: RolloutContext): Fleet {
 /** Returns undefined if the rollout has no waves. */
 export function chooseCohort(rollout: RolloutContext, fleet: Fleet): CohortSelection | undefined {
   if (rollout.cohort === undefined) return undefined
+  // A node that has not reported yet may have processes, but a known process is the better canary.
+  const unreported = fleet.nodes.some(({ told }) => !told.offline && told.programs === 'running')
+    ? 'none'
+    : 'running'
   const nodes = fleet.nodes.map(({ node, told: status, joinedSeq = 0 }): WaveNode => ({
     name: node,
     status,
     isNew: joinedSeq > (rollout.roster?.startedSeq ?? Infinity),
     offline: status.offline,
-    // A node that has not reported yet may have processes.
-    programs: status.programs ?? 'running',
+    programs: status.programs ?? unreported,
     counts: !status.offline || phaseFor(status, rollout) !== 'pending',
     isAffected: fleet.isAffected?.(node) === true,
     isSuspect: fleet.isSuspect?.(node) === true,
@@ -97,11 +100,10 @@ function chooseWithPlaces(
   const members =
     cohort.members &&
     [...new Set([...cohort.members.filter(name => !skipped.has(name)), ...successors])].sort()
-  const awaited =
-    members?.length === 0 && places.size === 0 && roster.isResumed !== true
-      ? lostByEarlierRollouts(nodes, fleet)
-      : undefined
-  if (awaited !== undefined) return { members, controls: [], wanted: 0, awaited }
+  const isFirst = members?.length === 0 && places.size === 0
+  const lostWaves = isFirst ? confirmedLostWaves(nodes, fleet) : []
+  if (lostWaves.length >= LOST_WAVES_MAX && roster.isResumed !== true)
+    return { members, controls: [], wanted: 0, awaited: lostWaves.flat().sort() }
   const open = [...places.values()].filter(isOpen)
   // A percentage applies separately to nodes without a process, so it would select each pod that joins.
   const hasShare =
@@ -124,18 +126,21 @@ function chooseWithPlaces(
   const isFull = cohort.counts !== null && (isUnproven || open.some(({ state }) => state !== 'vacant'))
   const chosen = chooseNodes(counted, { ...cohort, members, ...(isFull && { to: 0 }) })
   const size: Partial<Pick<Cohort, 'members' | 'wanted'>> = isFull ? { members, wanted: cohort.wanted } : {}
-  return { ...chosen, ...size, ...(changed.length > 0 && { places: changed }) }
+  return {
+    ...chosen,
+    ...size,
+    ...(changed.length > 0 && { places: changed }),
+    ...(lostWaves.length > 0 && { followsLoss: true }),
+  }
 }
 
-/** Returns the nodes of the group's lost first waves, if there are too many such waves to risk another. */
-function lostByEarlierRollouts(
+/** Returns the nodes of each earlier first wave that has no live node. */
+function confirmedLostWaves(
   nodes: readonly WaveNode[],
   { lostWaves = [] }: Fleet,
-): readonly string[] | undefined {
-  if (lostWaves.length < LOST_WAVES_MAX) return undefined
-  const lost = new Set(lostWaves.flatMap(wave => wave.nodes))
-  const isAlive = nodes.some(
-    ({ name, offline, isSuspect }) => lost.has(name) && !offline && isSuspect !== true,
+): readonly (readonly string[])[] {
+  const alive = new Set(
+    nodes.flatMap(({ name, offline, isSuspect }) => (offline || isSuspect === true ? [] : name)),
   )
-  return isAlive ? undefined : [...lost].sort()
+  return lostWaves.map(wave => wave.nodes).filter(names => !names.some(name => alive.has(name)))
 }

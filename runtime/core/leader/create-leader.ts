@@ -7,6 +7,7 @@ import type { Input, Reply } from '../kernel/input.ts'
 import type { Seals } from '../../lib/sealing/seals.ts'
 import type { AppendRequest, Journal } from '../../journal/journal.ts'
 import { NeededBlobs } from './blobs.ts'
+import { firstVerdictsWaitMs } from './first-verdicts.ts'
 import { DeadlineTimer, type DueDeadline, JournalClock } from './deadline-timer.ts'
 import { FACTS_PER_RECORD_MAX, FoldAhead, type PendingRecord, type WaitingInput } from './fold-ahead.ts'
 import { systemInput } from './input-of.ts'
@@ -51,6 +52,7 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
       clock: options.clock,
       time: this.#time,
       holdMs: options.holdDeadlinesMs,
+      extraHoldMs: () => firstVerdictsWaitMs(this.view),
       limit: FACTS_PER_RECORD_MAX,
       onDue: due => this.#foldDue(due),
     })

@@ -13,6 +13,8 @@ export interface DeadlineTimerOptions {
   readonly holdMs: number
   /** Maximum number of deadlines per `onDue` call. */
   readonly limit: number
+  /** Called once, at the end of `holdMs`. Returns how much longer to hold. */
+  readonly extraHoldMs?: () => number
   onDue(due: readonly DueDeadline[]): void
 }
 
@@ -25,9 +27,14 @@ export class DeadlineTimer {
 
   constructor(options: DeadlineTimerOptions) {
     this.#options = options
-    this.#cancel = options.clock.startTimer(options.holdMs, () => {
+    const release = (): void => {
       this.#holding = false
       this.arm()
+    }
+    this.#cancel = options.clock.startTimer(options.holdMs, () => {
+      const extraMs = options.extraHoldMs?.() ?? 0
+      if (extraMs === 0) release()
+      else this.#cancel = options.clock.startTimer(extraMs, release)
     })
   }
 

@@ -1,12 +1,9 @@
-import { isOpen } from '../../../actors/domain/places.ts'
+import { isOpen, nameOf } from '../../../actors/domain/places.ts'
 import type { RolloutContext } from '../../../actors/rollout/context.ts'
-import { awaitedNodes } from '../../../actors/rollout/judge-losses.ts'
+import { awaitedNodes, NAMED_MAX, nodesText } from '../../../actors/rollout/judge-losses.ts'
 import { isTracked } from '../../../actors/rollout/track-places.ts'
 import { isStopped } from '../../../policies/kit/loss-gate.ts'
 import { stopCommand } from '../contract/stop-command.ts'
-
-/** Maximum number of nodes that an explanation names. The rest are counted. */
-const NAMED_MAX = 3
 
 export interface LossExplanation {
   readonly text: string
@@ -34,16 +31,16 @@ export function explainLosses(rollout: RolloutContext | undefined): LossExplanat
     counts.nodes > counts.offline && open.some(({ state }) => state !== 'vacant')
       ? `To try the change on other nodes, run ${resume}`
       : 'No other node fits this wave, so the rollout continues when one joins or returns'
-  return { nodes, text: `${lost}. To roll back, run ${stop}. ${otherwise}` }
+  const replaced = roster.places.filter(({ state, isBaked }) => state === 'replaced' && !isBaked)
+  const earlier =
+    replaced.length === 0
+      ? ''
+      : `. Before that, ${nodesText(replaced.map(nameOf))} also went offline during the bake`
+  return { nodes, text: `${lost}${earlier}. To roll back, run ${stop}. ${otherwise}` }
 }
 
 /** Describes a wave whose places are being refilled, or returns undefined. */
 export function explainRefill(rollout: RolloutContext | undefined): string | undefined {
   const nodes = rollout?.roster?.losses.status === 'refilling' ? awaitedNodes(rollout) : []
   return nodes.length === 0 ? undefined : `waiting for ${nodesText(nodes)} to run the change`
-}
-
-function nodesText(nodes: readonly string[]): string {
-  const more = nodes.length > NAMED_MAX ? ` and ${nodes.length - NAMED_MAX} more` : ''
-  return `${nodes.length === 1 ? 'node' : 'nodes'} ${nodes.slice(0, NAMED_MAX).join(', ')}${more}`.trimEnd()
 }

@@ -179,7 +179,7 @@ export class TestFleet {
   }
 }
 
-/** Adds lost nodes to a golden journal: a deferred timer, refills, two lost first waves and a resume. */
+/** Adds lost nodes to a golden journal: a deferred timer, refills, two lost first waves, and then a busy key. */
 export async function recordLostNodes(core: TestCore): Promise<void> {
   const fleet = await TestFleet.start(timedWith(), 5, core)
   await fleet.leave(await fleet.write())
@@ -190,5 +190,7 @@ export async function recordLostNodes(core: TestCore): Promise<void> {
   await fleet.kill(await fleet.write())
   await fleet.write()
   await fleet.control('resume')
+  await fleet.finish()
+  for (let write = 0; write < 6; write++) await fleet.write()
   await fleet.finish()
 }

@@ -38,9 +38,12 @@ for (const [name, policyWith] of Object.entries(POLICIES)) {
 
   test(`${name}: a lost canary rolls back under onTimeout: rollback`, async t => {
     const fleet = await start(t, policyWith({ onTimeout: 'rollback', progressTimeout: '15m' }))
-    await fleet.kill(await fleet.write())
+    const canary = await fleet.write()
+    await fleet.kill(canary)
     await fleet.wait(TIMEOUT_MS)
-    t.is(fleet.outcome, 'rolled-back')
+    t.like(fleet.core.job('j2').outcomes, [
+      { outcome: 'rolled-back', reason: `progress-timeout: the wave lost node ${canary}` },
+    ])
   })
 
   test(`${name}: each resume gives a lost place to one more node`, async t => {
@@ -49,6 +52,7 @@ for (const [name, policyWith] of Object.entries(POLICIES)) {
     for (const waitMs of [0, TIMEOUT_MS]) {
       await fleet.kill(fleet.offered[0] ?? '')
       await fleet.wait(waitMs)
+      t.is(fleet.alerts.includes('Before that, node old-'), waitMs > 0)
       await fleet.control('resume')
       await fleet.load(...fleet.offered)
       t.is(fleet.offered.length, 1)
@@ -337,4 +341,12 @@ test('a percentage wave does not add each pod that joins before its process star
   for (const node of ['new-1', 'new-2']) await fleet.join(node, null)
   t.deepEqual(fleet.offered, [canary])
   t.is(await fleet.finish(), 'committed')
+})
+
+test('a group that empties right after a lost first wave does not commit', async t => {
+  const fleet = await start(t, gradualWith(), 3)
+  await fleet.leave(await fleet.write())
+  await fleet.leave(...fleet.offered)
+  await fleet.leave(await fleet.write())
+  t.is(await fleet.finish(), 'pending')
 })
