@@ -59,7 +59,7 @@ export async function watchRepository(options: WatchOptions): Promise<void> {
     const waitMs = settings().intervalMs * Math.min(failures + 1, BACKOFF_MAX) * (0.9 + Math.random() * 0.2)
     await trigger.wait(waitMs)
   }
-  server?.close()
+  server?.close().closeAllConnections()
 }
 
 /** A trigger that fires during a sync is not lost. The next wait returns immediately. */

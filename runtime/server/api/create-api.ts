@@ -5,8 +5,12 @@ import type { ApiDependencies } from './api-context.ts'
 import { buildApp } from './build-app.ts'
 import { createStreamLimits } from './event-stream.ts'
 import { isLoopback } from '../../core/contract/rest-terms.ts'
+import { type Connections, trackConnections } from '../../lib/ports/node/drain-connections.ts'
 import { renewCertificate, type TlsFiles } from './renew-certificate.ts'
 import { Sessions } from './sessions/sessions.ts'
+
+/** How long a central that stops waits for pending requests. */
+export const SHUTDOWN_MS_MAX = 9_000
 
 export interface Api {
   /**
@@ -15,9 +19,9 @@ export interface Api {
    * use.
    */
   listen(address: string, tls?: TlsFiles): Promise<string>
-  /** Stops accepting requests, ends event streams, and lets in-flight responses finish. */
+  /** Stops accepting requests, ends event streams, and gives pending responses `SHUTDOWN_MS_MAX` to finish. */
   close(): Promise<void>
-  /** Closes all connections at once. A silent client would otherwise block `close`. */
+  /** Closes all connections at once. */
   disconnect(): void
 }
 
@@ -32,7 +36,7 @@ export async function createApi(dependencies: ApiDependencies): Promise<Api> {
     closing: closing.signal,
     streams: createStreamLimits(),
   }
-  const apps: FastifyInstance[] = []
+  const apps = new Map<FastifyInstance, Connections>()
   const renewals: (() => void)[] = []
   return {
     async listen(address, tls) {
@@ -43,7 +47,7 @@ export async function createApi(dependencies: ApiDependencies): Promise<Api> {
           `${address} is not a loopback address: set --tls-cert and --tls-key, or use --insecure-http to send API keys unencrypted`,
         )
       const app = await buildApp(context, tls)
-      apps.push(app)
+      apps.set(app, trackConnections(app.server))
       if (tls !== undefined && app.server instanceof Server)
         renewals.push(renewCertificate(app.server, tls, dependencies))
       try {
@@ -61,10 +65,12 @@ export async function createApi(dependencies: ApiDependencies): Promise<Api> {
     async close() {
       closing.abort()
       for (const stop of renewals.splice(0)) stop()
-      await Promise.all(apps.map(app => app.close()))
+      await Promise.all(
+        [...apps].map(([app, connections]) => connections.drain(app.close(), SHUTDOWN_MS_MAX)),
+      )
     },
     disconnect() {
-      for (const app of apps) app.server.closeAllConnections()
+      for (const connections of apps.values()) connections.destroy()
     },
   }
 }

@@ -13,6 +13,7 @@ import type { StreamJournal } from '../../journal/stream/stream-journal.ts'
 import { createTcpTransport } from '../../network/links/tcp-link.ts'
 import type { KeyRing } from '../../lib/sealing/key-ring.ts'
 import { Seals } from '../../lib/sealing/seals.ts'
+import { SHUTDOWN_MS_MAX } from '../api/create-api.ts'
 import { centralAnalytics } from './central-analytics.ts'
 import { type ClusterKeys, givenClusterKeys } from './keys/cluster-keys.ts'
 import { closeAll, type Closers } from './compose-options.ts'
@@ -44,9 +45,7 @@ import { threadReaderOption } from './writes/read-in-thread.ts'
 /** The first claim, after a lease timeout, bootstraps a new cluster. No API key works until then. */
 const BOOTSTRAP_POLL_MS = 50
 
-/** How long a shutdown waits for pending requests and for a handover. */
-const SHUTDOWN_MS_MAX = 8_000
-/** How long the abandoned requests then have to receive their errors. */
+/** The last part of a shutdown, in which abandoned requests receive their errors. */
 const LAST_RESPONSES_MS = 1_000
 
 export interface SharedCentralOptions extends CentralOptions {
@@ -184,8 +183,8 @@ class SharedCentral {
   /** Without NATS, each pending operation would use up its own retries. No accepted write depends on them. */
   async #closeInTime(close: () => Promise<void>, rest: OpenRest): Promise<void> {
     const { clock, logger } = this.#options
-    const cancelLast = clock.startTimer(SHUTDOWN_MS_MAX + LAST_RESPONSES_MS, () => rest.disconnect())
-    const cancel = clock.startTimer(SHUTDOWN_MS_MAX, () => {
+    const cancelLast = clock.startTimer(SHUTDOWN_MS_MAX, () => rest.disconnect())
+    const cancel = clock.startTimer(SHUTDOWN_MS_MAX - LAST_RESPONSES_MS, () => {
       logger.warn({}, 'shutdown is taking too long; abandoning pending requests')
       this.#roles.abandon()
       this.#parts.journal.abandon()
