@@ -7,7 +7,7 @@ import { needSystemProgram } from '../build/simulations/kit/system-program.test.
 import { startNats } from '../build/simulations/kit/nats-servers.test.kit.js'
 import { jetStreamFiles } from './test-files.mjs'
 
-const { path, missing } = await needSystemProgram('nats-server')
+const { path, missing } = needSystemProgram('nats-server')
 if (path === undefined) {
   console.error(missing)
   process.exit(process.env.CI === 'true' ? 1 : 0)

@@ -1,11 +1,12 @@
-# Installs the programs that the end-to-end tests and the linters need, and puts them on the PATH.
+# Installs the programs that the tests and the linters need, and puts them on the PATH. No test installs one.
 #
 #   source .ci/tools.sh && install_tools [full]
+#   source .ci/tools.sh && install_bench_tools
 #
 # conda-forge needs `micromamba`, and Debian's packages need root. Without those, the tests name what they skip.
 
 tools=${XDG_CACHE_HOME:-$HOME/.cache}/konorkestra-tools
-export PATH=$tools/ci/bin:$tools/argocd/bin:$tools/full/bin:$tools/linters/bin:$PATH
+export PATH=$tools/ci/bin:$tools/argocd/bin:$tools/full/bin:$tools/linters/bin:$tools/nats/bin:$PATH
 # Terraform and Pulumi check for updates by default.
 export CHECKPOINT_DISABLE=1 PULUMI_SKIP_UPDATE_CHECK=true
 
@@ -14,10 +15,25 @@ install_tools() {
     etcd docker-compose=5 vault=2 &&
     install_conda argocd argocd-cli=3.4.3 redis-server &&
     install_conda linters ruff=0.16 mypy=2 actionlint=1 &&
-    install_debian ansible-core binutils busybox-static chromium docker.io iproute2 iptables || return
+    install_nats &&
+    install_debian age ansible-core binutils busybox-static chromium curl docker.io git-lfs haproxy iproute2 iptables \
+      nginx openssl postgresql prometheus || return
   [ "${1:-}" = full ] || return 0
   install_conda full kubernetes-node=1.34 coredns &&
-    install_debian conntrack containerd containernetworking-plugins debootstrap docker-registry rpm runc systemd-container
+    install_debian conntrack containerd containernetworking-plugins debootstrap docker-registry rpm runc \
+      serf systemd-container uwsgi-plugin-python3
+}
+
+install_bench_tools() {
+  install_conda bench consul && install_nats && install_debian chromium etcd-server iproute2 iptables serf
+}
+
+# Debian's NATS server is too old.
+install_nats() {
+  local version=v2.15.3
+  [ "$("$tools/nats/bin/nats-server" --version 2>/dev/null)" != "nats-server: $version" ] || return 0
+  command -v go >/dev/null || { echo "Go is missing, so nats-server is not installed." && return; }
+  retry env GOBIN="$tools/nats/bin" go install "github.com/nats-io/nats-server/v2@$version"
 }
 
 # Only the requested programs get onto the PATH, so an environment's own Python or OpenSSL hides nothing.
@@ -31,22 +47,29 @@ install_conda() {
     echo "$*" >"$prefix/packages"
   fi
   mkdir -p "$prefix/bin"
-  for program in "$prefix"/env/bin/{actionlint,argocd,coredns,docker-compose,etcd,helm,kube*,mypy,redis-{cli,server},ruff,terraform,tofu,vault}; do
+  for program in "$prefix"/env/bin/{actionlint,argocd,consul,coredns,docker-compose,etcd,helm,kube*,mypy,redis-{cli,server},ruff,terraform,tofu,vault}; do
     [ ! -e "$program" ] || ln -sf "$program" "$prefix/bin/"
   done
 }
 
-# Run level 1 keeps the packages' services from starting. The lock is that of simulations/kit/system-program.test.kit.ts.
+# Tests start their own servers. The packages' scripts therefore get no-ops in place of the commands that enable and start
+# services, and a temporary file in place of the system's Git configuration.
 install_debian() {
-  local package missing=()
+  local package command stubs status missing=()
   [ -f /etc/debian_version ] || { echo "This is not Debian or Ubuntu, so these are not installed: $*" && return; }
   for package in "$@"; do
     [ "$(dpkg-query --show --showformat='${db:Status-Status}' "$package" 2>/dev/null)" = installed ] || missing+=("$package")
   done
   [ ${#missing[@]} -gt 0 ] || return 0
   [ "$(id -u)" = 0 ] || { echo "Only root can install these Debian packages: ${missing[*]}" && return; }
-  retry flock "${TMPDIR:-/tmp}/konor-apt.lock" env DEBIAN_FRONTEND=noninteractive RUNLEVEL=1 sh -c \
-    'apt-get -qq update && apt-get -qq install --yes --no-install-recommends "$@" >/dev/null' sh "${missing[@]}"
+  stubs=$(mktemp -d) || return
+  for command in deb-systemd-helper deb-systemd-invoke invoke-rc.d update-rc.d; do ln -s /bin/true "$stubs/$command"; done
+  retry env DEBIAN_FRONTEND=noninteractive GIT_CONFIG_SYSTEM="$stubs/gitconfig" sh -c \
+    'apt-get -qq update && apt-get -qq install --yes --no-install-recommends "$@" >/dev/null' sh \
+    -o "DPkg::Path=$stubs:/usr/sbin:/usr/bin:/sbin:/bin" "${missing[@]}"
+  status=$?
+  rm -rf "$stubs"
+  return "$status"
 }
 
 # For downloads, which a network can interrupt.

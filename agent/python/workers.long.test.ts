@@ -26,7 +26,7 @@ const failure = await run('python3', [
 ]).then(() => undefined, String)
 const declare =
   failure === undefined ? test : testWithout(`Servers for Python cannot be installed here: ${failure}`)
-const testWithUwsgi = await testWith('uwsgi_python3')
+const testWithUwsgi = testWith('uwsgi_python3')
 
 const SHOP = `
 import os

@@ -12,9 +12,9 @@ import { spawnKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
 import { testWith } from '../../simulations/kit/test-with.test.kit.ts'
 import { startCluster } from '../../simulations/kit/cluster.test.kit.ts'
 
-const testWithNginx = await testWith('nginx')
-const testWithRedis = await testWith('redis-server')
-const testWithPostgres = await testWith('pg_createcluster')
+const testWithNginx = testWith('nginx')
+const testWithRedis = testWith('redis-server')
+const testWithPostgres = testWith('pg_createcluster')
 
 /** Starts one node in the group `payments`. */
 async function startNode(t: ExecutionContext) {

@@ -8,7 +8,7 @@ import { testWith } from '../../simulations/kit/test-with.test.kit.ts'
 import { startVault } from '../../simulations/kit/vault.test.kit.ts'
 import { MANIFEST, startCluster } from '../../simulations/kit/cluster.test.kit.ts'
 
-const testWithVault = await testWith('vault')
+const testWithVault = testWith('vault')
 /** The wait for Vault must not expire on a slow machine. */
 const PATIENT_MANIFEST = `${MANIFEST.replace('policy: eventual', 'policy: patient')}---
 apiVersion: konorkestra/v1

@@ -6,7 +6,7 @@ import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { testWith } from '../../simulations/kit/test-with.test.kit.ts'
 import { decryptSecrets } from './decrypt-secrets.ts'
 
-const testWithAge = await testWith('age')
+const testWithAge = testWith('age')
 
 testWithAge('decrypts an age file to its own name, in any folder', async (t, age) => {
   const folder = tempDir(t)

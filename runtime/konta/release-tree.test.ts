@@ -8,7 +8,7 @@ import { GitSource } from './git-source.ts'
 import { persistentMounts } from './persistent-mounts.ts'
 import { gitRepository, writeFiles } from './repository.test.kit.ts'
 
-const [testWithLfs, testWithAge] = [await testWith('git-lfs'), await testWith('age')]
+const [testWithLfs, testWithAge] = [testWith('git-lfs'), testWith('age')]
 const EMPTY = 'services: {}\n'
 const service = (main: object): string => JSON.stringify({ services: { main } })
 

@@ -12,8 +12,8 @@ spec: { entries: { limit: 1 } }
 `
 const ARRIVAL_MS_MAX = 60_000
 
-const testInBrowser = await testWith('chromium')
-const nats = await needSystemProgram('nats-server')
+const testInBrowser = testWith('chromium')
+const nats = needSystemProgram('nats-server')
 
 testInBrowser(
   'pages fail over to another central, stay signed in and retain unsent changes',

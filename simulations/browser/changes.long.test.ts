@@ -4,7 +4,7 @@ import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
 import { type Scenario, runScenarios } from './run-scenarios.test.kit.ts'
 
-const testInBrowser = await testWith('chromium')
+const testInBrowser = testWith('chromium')
 
 const collapsesUnchangedLines: Scenario = async (t, { ben, person, page }) => {
   const hosts = Array.from({ length: 40 }, (_, at) => `host-${at}`)

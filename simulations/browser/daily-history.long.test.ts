@@ -6,7 +6,7 @@ import { testWith } from '../kit/test-with.test.kit.ts'
 import { InspectorUser, openBrowser } from './browse.ts'
 import { SEALED_TEXT, type Services, startServices } from './services.test.kit.ts'
 
-const testInBrowser = await testWith('chromium')
+const testInBrowser = testWith('chromium')
 
 const TITLE = 'More <b>connections</b> for the sale'
 const AUTHORS = 'key/ana, approved and published by key/ben'

@@ -4,7 +4,7 @@ import { testWith } from '../kit/test-with.test.kit.ts'
 import { InspectorUser, openBrowser } from './browse.ts'
 import { SEALED_TEXT, type Services, startServices } from './services.test.kit.ts'
 
-const testInBrowser = await testWith('chromium')
+const testInBrowser = testWith('chromium')
 const NO_EFFECT = 'no effect in checkout-prod: overridden by /checkout/prod'
 
 testInBrowser('questions about values take at most two clicks from the overview', async (t, chromium) => {

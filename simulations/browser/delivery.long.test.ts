@@ -7,7 +7,7 @@ import { openBrowser, InspectorUser } from './browse.ts'
 const HANG_MS = 120_000
 const missing = missingForArgo()
 const testInBrowser: Awaited<ReturnType<typeof testWith>> =
-  missing === undefined ? await testWith('chromium') : testWithout(missing)
+  missing === undefined ? testWith('chromium') : testWithout(missing)
 
 testInBrowser(
   "a delivery's page shows its commit, the Argo CD status and a conflict",

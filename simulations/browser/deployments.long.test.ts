@@ -13,7 +13,7 @@ const FORM = {
 }
 const HANG_MS = 120_000
 
-const testInBrowser = await testWith('chromium')
+const testInBrowser = testWith('chromium')
 
 testInBrowser(
   'a user deploys from the form, then reviews and promotes a replacement',

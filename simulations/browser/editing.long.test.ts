@@ -11,7 +11,7 @@ import { InspectorUser, openBrowser } from './browse.ts'
 import { runScenarios, type Scenario } from './run-scenarios.test.kit.ts'
 import { startServices } from './services.test.kit.ts'
 
-const testInBrowser = await testWith('chromium')
+const testInBrowser = testWith('chromium')
 
 const press = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click()
 const field = (page: Page, name: string) => page.getByLabel(name, { exact: true })

@@ -2,7 +2,7 @@ import { CrashCluster, manifest } from '../crash/crash-cluster.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
 import { openBrowser, InspectorUser } from './browse.ts'
 
-const testInBrowser = await testWith('chromium')
+const testInBrowser = testWith('chromium')
 
 const many = Object.fromEntries(Array.from({ length: 5_000 }, (_, index) => [`shared-${index}`, index]))
 

@@ -16,7 +16,7 @@ import { InspectorUser, openBrowser } from './browse.ts'
 import { findVisualDefects } from './visual-defects.ts'
 import { SEALED_TEXT, type Services, startServices } from './services.test.kit.ts'
 
-const testInBrowser = await testWith('chromium')
+const testInBrowser = testWith('chromium')
 
 /** A folder for a screenshot of every page in every view. */
 const SCREENSHOTS = process.env['KONOR_SCREENSHOTS']

@@ -3,7 +3,7 @@ import { CrashCluster, manifest } from '../crash/crash-cluster.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
 import { InspectorUser, openBrowser } from './browse.ts'
 
-const testInBrowser = await testWith('chromium')
+const testInBrowser = testWith('chromium')
 
 testInBrowser('the controls of a flag prepare a change, and leave its rules intact', async (t, chromium) => {
   t.timeout(5 * 60_000)

@@ -61,7 +61,7 @@ async function newestRecord({ control }: CrashCluster): Promise<number> {
   return Number(/^\d+-(\d+)/.exec(String(headers.get('konor-index')))?.[1])
 }
 
-const testInBrowser = await testWith('chromium')
+const testInBrowser = testWith('chromium')
 
 testInBrowser(
   'an admin controls a rollout, views past state, and loses nothing when central crashes',

@@ -4,7 +4,7 @@ import { testWith } from '../kit/test-with.test.kit.ts'
 import { openBrowser, InspectorUser } from './browse.ts'
 
 const KEEP = 'Keep the running version'
-const testInBrowser = await testWith('chromium')
+const testInBrowser = testWith('chromium')
 
 testInBrowser('after a rollback, keeping the running version is the primary action', async (t, chromium) => {
   t.timeout(5 * 60_000)

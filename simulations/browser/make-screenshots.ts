@@ -16,7 +16,7 @@ const SCREENSHOTS = [
 ] as const
 
 const [folder = join('docs', 'images'), width = '1280', theme = 'light'] = process.argv.slice(2)
-const { path: chromium } = await needSystemProgram('chromium')
+const { path: chromium } = needSystemProgram('chromium')
 if (chromium === undefined) throw new Error(describeMissing('chromium'))
 const teardowns: (() => unknown)[] = []
 const run = { teardown: (end: () => unknown) => void teardowns.push(end) }

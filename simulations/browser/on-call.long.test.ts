@@ -6,7 +6,7 @@ import { testWith } from '../kit/test-with.test.kit.ts'
 import { openBrowser, InspectorUser } from './browse.ts'
 import { type Fleet, REJECTION_REASON, startFleet } from './fleet.ts'
 
-const testInBrowser = await testWith('chromium')
+const testInBrowser = testWith('chromium')
 
 interface Scene {
   readonly page: Page

@@ -5,7 +5,7 @@ import { testWith } from '../kit/test-with.test.kit.ts'
 import { InspectorUser } from './browse.ts'
 import { type Scenario, runScenarios } from './run-scenarios.test.kit.ts'
 
-const testInBrowser = await testWith('chromium')
+const testInBrowser = testWith('chromium')
 
 const press = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click()
 

@@ -10,7 +10,7 @@ const GROUPS = [
   { name: 'pay', uses: 'strong' },
 ] as const
 
-const testInBrowser = await testWith('chromium')
+const testInBrowser = testWith('chromium')
 
 testInBrowser('the overview lists each cause once, and its buttons resolve it', async (t, chromium) => {
   t.timeout(5 * 60_000)

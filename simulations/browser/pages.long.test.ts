@@ -3,7 +3,7 @@ import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
 import { type Scenario, runScenarios } from './run-scenarios.test.kit.ts'
 
-const testInBrowser = await testWith('chromium')
+const testInBrowser = testWith('chromium')
 
 /** The diff shows a change deep inside a long value, and a change of type only. */
 const showsWhereValuesDiffer: Scenario = async (t, { ben, person, page }) => {

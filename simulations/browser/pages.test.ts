@@ -2,7 +2,7 @@ import { manifests } from '../kit/central.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
 import { type Scenario, runScenarios } from './run-scenarios.test.kit.ts'
 
-const testInBrowser = await testWith('chromium')
+const testInBrowser = testWith('chromium')
 
 /** An edit does not silently overwrite a concurrent change. */
 const confirmsBeforeOverwrite: Scenario = async (t, { ben, person, page }) => {

@@ -6,7 +6,7 @@ import { startCluster } from '../kit/cluster.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
 import { openBrowser, InspectorUser } from './browse.ts'
 
-const testInBrowser = await testWith('chromium')
+const testInBrowser = testWith('chromium')
 const PATH = '/tools/konor'
 
 /** A proxy for a host with many tools. Outside `PATH` it returns 404 and records the request. */

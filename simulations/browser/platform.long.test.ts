@@ -9,7 +9,7 @@ const NETWORK = '/platform/network'
 const HANG_MS = 120_000
 const RULE = { expression: 'deployment.path != "/shop/forbidden"', message: 'Ask the room data first.' }
 
-const testInBrowser = await testWith('chromium')
+const testInBrowser = testWith('chromium')
 
 testInBrowser(
   'a user deploys with a reference, sees rule and quota errors, and follows the graph',

@@ -2,7 +2,7 @@ import { testWith } from '../kit/test-with.test.kit.ts'
 import { openBrowser, InspectorUser } from './browse.ts'
 import { REJECTION_REASON, startFleet } from './fleet.ts'
 
-const testInBrowser = await testWith('chromium')
+const testInBrowser = testWith('chromium')
 
 testInBrowser('a stale confirmation dialog does not promote a later wave', async (t, chromium) => {
   const fleet = await startFleet(t, { nodes: 12, stepMs: 20, policy: { bake: '1s' } })

@@ -5,7 +5,7 @@ import { CLIENT, TestOidcProvider } from '../kit/oidc-provider.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
 import { openBrowser } from './browse.ts'
 
-const testInBrowser = await testWith('chromium')
+const testInBrowser = testWith('chromium')
 
 testInBrowser(
   'a user signs in at the identity provider and returns to the original page',

@@ -4,7 +4,7 @@ import { testWith } from '../kit/test-with.test.kit.ts'
 import { openBrowser, InspectorUser } from './browse.ts'
 import { startFleet } from './fleet.ts'
 
-const testInBrowser = await testWith('chromium')
+const testInBrowser = testWith('chromium')
 
 const HASTY = `apiVersion: konorkestra/v1
 kind: Policy

@@ -6,7 +6,7 @@ import { testWith } from '../kit/test-with.test.kit.ts'
 import { InspectorUser, openBrowser } from './browse.ts'
 import { type FleetOptions, startFleet } from './fleet.ts'
 
-const testInBrowser = await testWith('chromium')
+const testInBrowser = testWith('chromium')
 
 /** An ordinary change stops after its first wave here, so only an undo or an urgent change commits automatically. */
 async function startShop(t: ExecutionContext, chromium: string, options: Partial<FleetOptions> = {}) {

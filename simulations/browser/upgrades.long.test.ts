@@ -2,7 +2,7 @@ import { startUpgrades } from '../end-to-end/upgrades.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
 import { openBrowser, InspectorUser } from './browse.ts'
 
-const testInBrowser = await testWith('chromium')
+const testInBrowser = testWith('chromium')
 
 testInBrowser(
   "the owner follows an upgrade on the offer's page, promotes it, and rolls it back",

@@ -6,7 +6,7 @@ import { CentralsCluster } from './centrals-cluster.ts'
 /** Longer than the follower's leader timeout, plus the same time again for its reaction. */
 const OUTAGE_MS = 12_000
 
-const testWithNats = await testWith('nats-server')
+const testWithNats = testWith('nats-server')
 
 testWithNats('a follower that briefly loses the log does not depose the idle leader', async (t, program) => {
   t.timeout(5 * 60_000)

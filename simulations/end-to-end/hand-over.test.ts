@@ -24,7 +24,7 @@ async function checkPortIsHeld(t: ExecutionContext, { member }: Central): Promis
   await Promise.all(bindings).finally(() => [udp.close(), tcp.close()])
 }
 
-const testWithNats = await testWith('nats-server')
+const testWithNats = testWith('nats-server')
 
 testWithNats(
   'a handover moves leadership to the chosen central once, and followers keep their ports',

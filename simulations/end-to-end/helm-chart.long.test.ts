@@ -24,7 +24,7 @@ const SEVERAL = 'central.replicas=3,central.clusterKeySecret=cluster,central.nat
 
 const missing = missingForKubernetes()
 const withCluster = missing === undefined ? test.serial : testWithout(missing)
-const { path: nats, missing: noNats } = await needSystemProgram('nats-server')
+const { path: nats, missing: noNats } = needSystemProgram('nats-server')
 const withNats = noNats === undefined ? withCluster : testWithout(noNats)
 const teardowns: (() => void | Promise<void>)[] = []
 let api: KubernetesApi

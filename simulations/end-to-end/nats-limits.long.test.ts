@@ -21,7 +21,7 @@ function untilHealthReports(central: Central, name: string, pattern: RegExp): Pr
   return pollUntil(`${name} logs ${pattern}`, () => health(central).then(view => matches(view) && view), LONG)
 }
 
-const testWithNats = await testWith('nats-server')
+const testWithNats = testWith('nats-server')
 
 testWithNats(
   'centrals need only the NATS permissions in the guide, and report one that is revoked',

@@ -19,12 +19,12 @@ const GUIDE = new URL('../../../docs/guides/develop/migrate-from-consul-template
 const PASSWORD = `it's a "$ecret" \\ #1`
 const AS_POSTGRES = ['--reuid=postgres', '--regid=postgres', '--init-groups']
 
-const programs = await Promise.all((['nginx', 'pg_createcluster', 'curl'] as const).map(needSystemProgram))
+const programs = (['nginx', 'pg_createcluster', 'curl'] as const).map(needSystemProgram)
 const missing =
   process.getuid?.() === 0
     ? programs.find(one => one.missing)?.missing
     : 'Only root can switch to the user postgres.'
-const testWithPrograms = missing === undefined ? await testWith('vault') : testWithout(missing)
+const testWithPrograms = missing === undefined ? testWith('vault') : testWithout(missing)
 
 /** Returns the guide's code block whose first line names this file. */
 function fromGuide(name: string): string {

@@ -11,8 +11,8 @@ import type { PartitionFault } from './partition-run.ts'
 const RUN = fileURLToPath(new URL('partition-run.js', import.meta.url))
 const [namespaces, nats, iptables] = [
   await findNamespaces(),
-  await needSystemProgram('nats-server'),
-  await needSystemProgram('iptables'),
+  needSystemProgram('nats-server'),
+  needSystemProgram('iptables'),
 ]
 const missing = namespaces.missing ?? nats.missing ?? iptables.missing
 const testInNamespace = missing === undefined ? test.serial : testWithout(missing)

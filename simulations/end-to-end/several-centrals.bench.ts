@@ -25,7 +25,7 @@ function print(what: string, timesMs: readonly number[]): void {
   console.log(`${what}: median ${p50} ms, max ${most} ms, ${timesMs.length} samples`)
 }
 
-const { path, missing } = await needSystemProgram('nats-server')
+const { path, missing } = needSystemProgram('nats-server')
 if (path === undefined) throw new Error(missing)
 const teardowns: (() => void | Promise<void>)[] = []
 const cluster = await CentralsCluster.start({ teardown: end => void teardowns.push(end) }, path)

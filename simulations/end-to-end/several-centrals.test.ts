@@ -121,7 +121,7 @@ async function checkEvents(t: ExecutionContext, central: Central, events: EventR
   t.deepEqual((await again.stop()).slice(0, seen.length), seen, 'none is missed or doubled')
 }
 
-const testWithNats = await testWith('nats-server')
+const testWithNats = testWith('nats-server')
 
 testWithNats(
   'keys stay linearizable and accepted jobs survive the loss of any central or log server',

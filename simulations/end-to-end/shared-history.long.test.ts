@@ -93,7 +93,7 @@ async function copyThereAndBack(
   await first('following')
 }
 
-const testWithNats = await testWith('nats-server')
+const testWithNats = testWith('nats-server')
 
 testWithNats(
   'centrals delete old history, and the retained records can be followed and copied across kills',

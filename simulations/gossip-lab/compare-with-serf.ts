@@ -48,7 +48,7 @@ export async function compareWithSerf(
   if (namespaces.missing !== undefined) print(namespaces.missing)
   const place = async (): Promise<{ namespace?: string }> =>
     namespaces.make === undefined ? {} : { namespace: await namespaces.make(t) }
-  const serf = await needSystemProgram('serf')
+  const serf = needSystemProgram('serf')
   if (serf.missing !== undefined) print(serf.missing)
   const ours = new OurCluster(t, { preset: options.preset, ...(await place()) })
   const clusters: LabCluster[] = [ours]

@@ -21,7 +21,7 @@ export type HostNetworks =
 export async function findHostNetworks(): Promise<HostNetworks> {
   const namespaces = await findNamespaces()
   if (namespaces.make === undefined) return { missing: namespaces.missing }
-  const iptables = await needSystemProgram('iptables')
+  const iptables = needSystemProgram('iptables')
   if (iptables.path === undefined) return { missing: iptables.missing }
   const [{ make }, { path }] = [namespaces, iptables]
   const create = (t: TeardownContext, count: number): Promise<HostNetwork> =>

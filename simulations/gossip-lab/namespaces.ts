@@ -24,7 +24,7 @@ export type Namespaces =
  * Checks whether this process can create network namespaces, which requires Linux, root and the machine's permission.
  */
 export async function findNamespaces(): Promise<Namespaces> {
-  const ip = await needSystemProgram('ip')
+  const ip = needSystemProgram('ip')
   if (ip.path === undefined) return { missing: ip.missing }
   const trial = `${PREFIX}${process.pid}-${seconds()}-trial`
   try {

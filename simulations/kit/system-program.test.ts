@@ -3,18 +3,10 @@ import { chmodSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import test from 'ava'
-import { describeMissing, findProgram } from './system-program.test.kit.ts'
+import { findProgram } from './system-program.test.kit.ts'
 import { tempDir } from './temp-dir.test.kit.ts'
-import { testWith } from './test-with.test.kit.ts'
 
 const run = promisify(execFile)
-
-const testWithPromtool = await testWith('promtool')
-
-testWithPromtool('promtool is installed when it is missing, and runs', async (t, promtool) => {
-  const { stdout, stderr } = await run(promtool, ['--version'])
-  t.regex(stdout + stderr, /promtool, version/)
-})
 
 test('finds a program on the path only if it is executable', t => {
   const directory = tempDir(t)
@@ -25,9 +17,12 @@ test('finds a program on the path only if it is executable', t => {
   t.is(findProgram('a-program', `/no/such:${directory}`), file)
 })
 
-test('the message for a missing program has install instructions and the failure reason', t => {
-  const message = describeMissing('promtool', 'no network')
-  t.regex(message, /`promtool` is missing/)
-  t.regex(message, /apt-get install prometheus/)
-  t.regex(message, /Installing it failed: no network/)
+test('a missing program is named, and is an error in CI', async t => {
+  const kit = JSON.stringify(new URL('system-program.test.kit.js', import.meta.url))
+  const script = `import(${kit}).then(kit => console.log(kit.needSystemProgram('age').missing))`
+  const env = { PATH: '', XDG_CACHE_HOME: tempDir(t) }
+  t.regex((await run(process.execPath, ['-e', script], { env })).stdout, /`age` is missing.*\.ci\/tools\.sh/)
+  await t.throwsAsync(run(process.execPath, ['-e', script], { env: { ...env, CI: 'true' } }), {
+    message: /`age` is missing/,
+  })
 })

@@ -5,14 +5,13 @@ export type TestBody = (t: ExecutionContext, path: string) => void | Promise<voi
 
 /**
  * Returns a function that declares tests that need a system program. Each body receives the program's path. If the
- * program is unavailable, the tests are skipped with the reason, or the file fails under `CI=true`. Await it before
- * declaring any test, because AVA starts soon after the first declaration and an installation is slow.
+ * program is unavailable, the tests are skipped with the reason, or the file fails under `CI=true`.
  *
- *     const testWithPromtool = await testWith('promtool')
+ *     const testWithPromtool = testWith('promtool')
  *     testWithPromtool('the metrics pass promtool', async (t, promtool) => { … })
  */
-export async function testWith(name: SystemProgramName): Promise<(title: string, body: TestBody) => void> {
-  const program = await needSystemProgram(name)
+export function testWith(name: SystemProgramName): (title: string, body: TestBody) => void {
+  const program = needSystemProgram(name)
   if (program.path === undefined) return testWithout(program.missing)
   const { path } = program
   return (title, body) => test(title, t => body(t, path))

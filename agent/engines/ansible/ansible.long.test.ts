@@ -9,7 +9,7 @@ import { PASSWORD } from '../modules.test.kit.ts'
 import { ansibleEngine } from './ansible.ts'
 import { ANSIBLE_MODULE, playbook } from './module.test.kit.ts'
 
-const { path = '', missing } = await needSystemProgram('ansible-playbook')
+const { path = '', missing } = needSystemProgram('ansible-playbook')
 const withAnsible = missing === undefined ? test.serial : testWithout(missing)
 const engine = ansibleEngine(path)
 

@@ -8,7 +8,7 @@ import { recordingPlans } from '../plans.test.kit.ts'
 import { ansibleEngine } from './ansible.ts'
 import { ANSIBLE_MODULE, playbook } from './module.test.kit.ts'
 
-const { path = '', missing } = await needSystemProgram('ansible-playbook')
+const { path = '', missing } = needSystemProgram('ansible-playbook')
 const withAnsible = missing === undefined ? test.serial : testWithout(missing)
 
 function start(t: ExecutionContext, text: string, files: Readonly<Record<string, string>> = {}) {

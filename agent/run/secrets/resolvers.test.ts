@@ -18,7 +18,7 @@ import { jsonMembers } from './json-members.ts'
 import { VaultApi } from './vault-api.ts'
 import { vaultResolver } from './vault-resolver.ts'
 
-const testWithOpenssl = await testWith('openssl')
+const testWithOpenssl = testWith('openssl')
 const { signal } = new AbortController()
 const UNAVAILABLE = { code: 'KONOR_SECRET_UNAVAILABLE' }
 

@@ -7,7 +7,7 @@ import { startVault } from '../../../simulations/kit/vault.test.kit.ts'
 import { VaultApi } from './vault-api.ts'
 import { vaultResolver } from './vault-resolver.ts'
 
-const testWithVault = await testWith('vault')
+const testWithVault = testWith('vault')
 
 testWithVault('a token that may only read its paths resolves both KV versions', async (t, executable) => {
   const vault = await startVault(t, executable)

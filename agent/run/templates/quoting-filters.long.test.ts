@@ -9,9 +9,9 @@ import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import { testWith } from '../../../simulations/kit/test-with.test.kit.ts'
 import { QUOTING_FILTERS } from './quoting-filters.ts'
 
-const testWithNginx = await testWith('nginx')
-const testWithPostgres = await testWith('pg_createcluster')
-const testWithHaproxy = await testWith('haproxy')
+const testWithNginx = testWith('nginx')
+const testWithPostgres = testWith('pg_createcluster')
+const testWithHaproxy = testWith('haproxy')
 const unit = fc.constantFrom(...`"'\\;#{}= \t\r\nnrt1é`.split(''))
 const TEXTS = fc.sample(fc.string({ unit, minLength: 1 }), { seed: 1, numRuns: 40 })
 

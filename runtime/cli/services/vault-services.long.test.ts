@@ -9,7 +9,7 @@ import { testWith } from '../../../simulations/kit/test-with.test.kit.ts'
 import { startVault } from '../../../simulations/kit/vault.test.kit.ts'
 import { startCluster } from '../../../simulations/kit/cluster.test.kit.ts'
 
-const testWithVault = await testWith('vault')
+const testWithVault = testWith('vault')
 
 async function setup(t: ExecutionContext, executable: string) {
   const { home, up, agent, konor } = await startCluster(t)

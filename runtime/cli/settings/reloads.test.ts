@@ -13,7 +13,7 @@ import { startCluster } from '../../../simulations/kit/cluster.test.kit.ts'
 const GROUP =
   '{ apiVersion: konorkestra/v1, kind: Group, metadata: { name: shop }, spec: { sets: [/shop], policy: eventual } }'
 
-const testWithOpenssl = await testWith('openssl')
+const testWithOpenssl = testWith('openssl')
 
 /** Sends SIGHUP and returns the log output until the reload finishes. */
 async function reload(program: ChildProgram): Promise<string> {

@@ -8,7 +8,7 @@ import { testWith } from '../../../simulations/kit/test-with.test.kit.ts'
 import { logNames } from './log-names.ts'
 import { logStream } from './log-streams.ts'
 
-const testWithNats = await testWith('nats-server')
+const testWithNats = testWith('nats-server')
 
 testWithNats(
   'the error names deny_purge as the reason that history cannot be dropped',

@@ -16,7 +16,7 @@ const APPENDS_PER_PHASE = 3
 /** A NATS election takes up to nine seconds and may need to be repeated. */
 const ELECTIONS = { timeoutMs: 120_000 }
 
-const testWithNats = await testWith('nats-server')
+const testWithNats = testWith('nats-server')
 
 testWithNats(
   'three servers retain acknowledged records when any one is killed or paused',

@@ -23,7 +23,7 @@ const fastClock: Clock = {
   startTimer: (delayMs, fire) => nodeClock.startTimer(delayMs / SPEEDUP, fire),
 }
 
-const program = await needSystemProgram('nats-server')
+const program = needSystemProgram('nats-server')
 
 if (program.path === undefined) testWithout(program.missing)('the journal works on a real server', () => {})
 else {

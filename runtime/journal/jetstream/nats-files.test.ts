@@ -6,7 +6,7 @@ import { testWith } from '../../../simulations/kit/test-with.test.kit.ts'
 import { connectNats } from './connect-nats.ts'
 import { natsAddressOf } from './nats-address.ts'
 
-const testWithNats = await testWith('nats-server')
+const testWithNats = testWith('nats-server')
 
 testWithNats("a client reconnects after the server's CA and its CA file are replaced", async (t, nats) => {
   const [directory, port] = [tempDir(t), await freePort()]

@@ -10,7 +10,7 @@ import { throwsCode } from '../throws-code.test.kit.ts'
 import { awaitJetStream } from './open-jetstream.ts'
 import { natsAddressOf } from './nats-address.ts'
 
-const testWithNats = await testWith('nats-server')
+const testWithNats = testWith('nats-server')
 
 const ports = (logger: Logger) => ({ clock: nodeClock, random: new SeededRandom('await'), logger })
 

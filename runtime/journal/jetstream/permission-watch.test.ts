@@ -14,7 +14,7 @@ import { natsAddressOf } from './nats-address.ts'
 import { permissionsOf } from './nats-permissions.ts'
 import { openJetStream } from './open-jetstream.ts'
 
-const testWithNats = await testWith('nats-server')
+const testWithNats = testWith('nats-server')
 const USED = permissionsOf(logNames('konor'))
 
 async function open(t: ExecutionContext, program: string, permissions: string) {

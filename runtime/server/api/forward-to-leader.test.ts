@@ -45,7 +45,7 @@ async function startFakeLeader(
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
 }
 
-const testWithOpenssl = await testWith('openssl')
+const testWithOpenssl = testWith('openssl')
 
 test('a write that the leader received but did not answer is undecided, and an unsent one is not', async t => {
   const central = await startTestCentral(t)

@@ -10,7 +10,7 @@ import { renewCertificate } from './renew-certificate.ts'
 
 const MINUTE_MS = 60_000
 
-const testWithOpenssl = await testWith('openssl')
+const testWithOpenssl = testWith('openssl')
 
 testWithOpenssl(
   'new connections get a renewed certificate once its key is also present',

@@ -40,7 +40,7 @@ export const consulBench: Bench = {
   name: 'consul',
   about: `time until a lone change reaches the last of ${READERS} readers on ${AGENTS} agents, compared with Consul`,
   async run(context) {
-    const { path, missing } = await needSystemProgram('consul')
+    const { path, missing } = needSystemProgram('consul')
     if (path === undefined) {
       context.log(missing)
       return []

@@ -53,7 +53,7 @@ export const deploymentsBench: Bench = {
 }
 
 async function inBrowser(context: BenchContext, { url, apiKey }: CentralProgram): Promise<readonly Figure[]> {
-  const { path } = await needSystemProgram('chromium')
+  const { path } = needSystemProgram('chromium')
   if (path === undefined) return []
   const browser = await chromium.launch({ executablePath: path, args: ['--no-sandbox'] })
   context.teardown(() => browser.close())

@@ -18,7 +18,7 @@ export const failoverTimeBench: Bench = {
   about: 'time until real agents reach the new leader, with a ping every 20 s and every 2 s',
   isOnlyByName: true,
   async run(context) {
-    const { path, missing } = await needSystemProgram('nats-server')
+    const { path, missing } = needSystemProgram('nats-server')
     if (path === undefined) throw new Error(missing)
     return [await measure(context, path, 'SIGKILL'), await measure(context, path, 'SIGSTOP')]
   },

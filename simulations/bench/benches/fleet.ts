@@ -90,7 +90,7 @@ export const sharedLinksBench: Bench = {
   about: `idle CPU time of the leader of three centrals with ${LINKED_AGENTS} agents`,
   isOnlyByName: true,
   async run(context) {
-    const { path, missing } = await needSystemProgram('nats-server')
+    const { path, missing } = needSystemProgram('nats-server')
     if (path === undefined) throw new Error(missing)
     const fleets = [
       await SimulatedFleet.startShared(context, 'weighed-central.js', path, GOSSIP),
@@ -125,7 +125,7 @@ export const failoverBench: Bench = {
   about: 'the same with the leader of three centrals, against a single central',
   isOnlyByName: true,
   async run(context) {
-    const { path, missing } = await needSystemProgram('nats-server')
+    const { path, missing } = needSystemProgram('nats-server')
     if (path === undefined) throw new Error(missing)
     const single = await fleetBench.run(context)
     const fleet = await SimulatedFleet.startShared(context, 'timed-central.js', path, GOSSIP)

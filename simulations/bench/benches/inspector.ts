@@ -28,7 +28,7 @@ export const inspectorBench: Bench = {
     // The first start creates the cluster and its key.
     await (await startCentralProgram(context, { dataDir })).program.stop()
     const events = await fillJournal(context, dataDir)
-    const { path } = await needSystemProgram('chromium')
+    const { path } = needSystemProgram('chromium')
     if (path === undefined) return []
     const { url, apiKey } = await startCentralProgram(context, { dataDir })
     const browser = await chromium.launch({ executablePath: path, args: ['--no-sandbox'] })

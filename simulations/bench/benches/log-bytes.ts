@@ -31,7 +31,7 @@ export const logBytesBench: Bench = {
   about: `bytes that NATS stores for one changed key of a 1 MB ConfigSet, over ${CHANGES} changes`,
   isOnlyByName: true,
   async run(context) {
-    const { path, missing } = await needSystemProgram('nats-server')
+    const { path, missing } = needSystemProgram('nats-server')
     if (path === undefined) {
       context.log(missing)
       return []

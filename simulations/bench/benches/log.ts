@@ -10,7 +10,7 @@ export const logBench: Bench = {
   name: 'log',
   about: `journal appends on ${REPLICAS} NATS servers that sync every write, alternating with the plain NATS client`,
   async run(context) {
-    const { path, missing } = await needSystemProgram('nats-server')
+    const { path, missing } = needSystemProgram('nats-server')
     if (path === undefined) {
       context.log(missing)
       return []

@@ -14,7 +14,7 @@ export const mapBench: Bench = {
   about: `time to render a map of ${NODES} nodes in the inspector, and to return their rollout timeline`,
   isOnlyByName: true,
   async run(context) {
-    const { path } = await needSystemProgram('chromium')
+    const { path } = needSystemProgram('chromium')
     if (path === undefined) return []
     const fleet = await startFleet(context, { nodes: NODES, refuses: turn => turn % 97 === 7 })
     await fleet.change(250)

@@ -17,7 +17,7 @@ export interface EtcdServer {
  * our data. If etcd is unavailable, it logs why and returns undefined, and the results have no baseline.
  */
 export async function startEtcd(context: BenchContext): Promise<EtcdServer | undefined> {
-  const program = await needSystemProgram('etcd')
+  const program = needSystemProgram('etcd')
   if (program.path === undefined) {
     context.log(program.missing)
     return undefined

@@ -20,7 +20,7 @@ import {
 } from './query-over-http.ts'
 import { prometheusAddressOf, type PrometheusResult } from './prometheus.ts'
 
-const testWithPrometheus = await testWith('prometheus')
+const testWithPrometheus = testWith('prometheus')
 
 /** The real clock, but without the pause between attempts. */
 const noPauseClock: Clock = {

@@ -11,7 +11,7 @@ import { parseReceivers } from './receivers.ts'
 import { sendNotification } from './send-notification.ts'
 import { heloOf, type MailSettings, sendMail } from './send-mail.ts'
 
-const testWithOpenssl = await testWith('openssl')
+const testWithOpenssl = testWith('openssl')
 const MAIL = { id: 'two', follows: 'one', subject: 'a\r\nBcc: c@x.invalid', text: 'b\n.\nQUIT\n', atMs: 0 }
 
 function send(port: number, channel: Partial<MailSettings>) {

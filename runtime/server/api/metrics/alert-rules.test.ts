@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path'
 import { tempDir } from '../../../../simulations/kit/temp-dir.test.kit.ts'
 import { testWith } from '../../../../simulations/kit/test-with.test.kit.ts'
 
-const testWithPromtool = await testWith('promtool')
+const testWithPromtool = testWith('promtool')
 
 /** Three centrals, by the minute. The leader fails after minute five, and no central takes over before minute ten. */
 const SCENARIO = (rules: string) => `

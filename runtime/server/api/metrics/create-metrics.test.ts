@@ -5,7 +5,7 @@ import { testWith } from '../../../../simulations/kit/test-with.test.kit.ts'
 import { createMetrics } from './create-metrics.ts'
 import { COUNTERS, GAUGES, HISTOGRAMS } from './metric-table.ts'
 
-const testWithPromtool = await testWith('promtool')
+const testWithPromtool = testWith('promtool')
 
 function fedMetrics() {
   const metrics = createMetrics('1.2.3')

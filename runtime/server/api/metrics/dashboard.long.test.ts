@@ -11,8 +11,8 @@ import { testWith, testWithout } from '../../../../simulations/kit/test-with.tes
 import { startCluster } from '../../../../simulations/kit/cluster.test.kit.ts'
 import { dashboardQueries } from './dashboard.test.kit.ts'
 
-const nats = await needSystemProgram('nats-server')
-const testWithBoth = nats.path === undefined ? testWithout(nats.missing) : await testWith('prometheus')
+const nats = needSystemProgram('nats-server')
+const testWithBoth = nats.path === undefined ? testWithout(nats.missing) : testWith('prometheus')
 
 /** The queries with these legends have a series only when something is wrong. */
 const EMPTY_WHEN_WELL = new Set(['centrals without quorum', '{{kind}}'])

@@ -14,7 +14,7 @@ import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'
 import { recordBackup } from './last-backup.ts'
 import { type OperationsOptions, watchOperations } from './watch-operations.ts'
 
-const testWithOpenssl = await testWith('openssl')
+const testWithOpenssl = testWith('openssl')
 const HOUR_MS = 3_600_000
 const GIBIBYTE = 2 ** 30
 
