@@ -10,14 +10,18 @@ import { join } from 'node:path'
  *
  * @param {readonly { name: string, command: readonly string[] }[]} runs
  * @param {number} atOnce
+ * @param {(name: string, hasPassed: boolean) => void} [onResult]
  * @returns {Promise<string[]>}
  */
-export async function runQueue(runs, atOnce) {
+export async function runQueue(runs, atOnce, onResult) {
   const queue = [...runs]
   const failed = []
   const work = async () => {
-    for (let run = queue.shift(); run !== undefined; run = queue.shift())
-      if (!(await passes(run))) failed.push(run.name)
+    for (let run = queue.shift(); run !== undefined; run = queue.shift()) {
+      const hasPassed = await passes(run)
+      if (!hasPassed) failed.push(run.name)
+      onResult?.(run.name, hasPassed)
+    }
   }
   await Promise.all(Array.from({ length: atOnce }, work))
   return failed
