@@ -25,17 +25,29 @@ const NOT_ON_JETSTREAM = new Set([
 export function testFiles(build) {
   return readdirSync(build, { recursive: true })
     .map(name => name.replaceAll('\\', '/'))
-    .filter(name => name.endsWith('.test.js') && !name.startsWith('together/'))
+    .filter(name => name.endsWith('.test.js'))
     .sort()
 }
 
-/** Returns whether a file is a long test, or becomes one under the current value of `KONOR_TEST`. */
-export function isLong(build, name) {
-  if (name.endsWith('.long.test.js')) return true
-  if (process.env.KONOR_TEST !== 'full') return false
-  return /\bKONOR_TEST\b|test-in-full|decode-verified\.test\.kit/.test(
-    readFileSync(join(build, name), 'utf8'),
-  )
+/** Nearly every test in these folders starts browsers, clusters or other tools, so their names need no suffix. */
+const SLOW_FOLDERS = [
+  'agent/conformance',
+  'agent/engines',
+  'runtime/journal/jetstream',
+  ...['browser', 'cluster', 'commands', 'crash', 'end-to-end', 'gossip'].map(name => `simulations/${name}`),
+]
+
+/**
+ * Returns the tier that a file's name selects. Under `KONOR_TEST=full`, a file that reads that variable becomes long.
+ *
+ * @returns {'quick' | 'slow' | 'long'}
+ */
+export function tierOf(build, name) {
+  const grows = () =>
+    /\bKONOR_TEST\b|test-in-full|decode-verified\.test\.kit/.test(readFileSync(join(build, name), 'utf8'))
+  if (name.endsWith('.long.test.js') || (process.env.KONOR_TEST === 'full' && grows())) return 'long'
+  const isSlow = name.endsWith('.slow.test.js') || SLOW_FOLDERS.some(folder => name.startsWith(`${folder}/`))
+  return isSlow ? 'slow' : 'quick'
 }
 
 /** Returns the files that run again with their journals on NATS JetStream, relative to `build`. */

@@ -1,9 +1,10 @@
 // Runs every test at its full size, and the end-to-end tests again on NATS JetStream. With arguments, only the runs
 // whose names begin with one of them start.
 //
-//   source .ci/tools.sh && npm run build && node .ci/test-full.mjs [PREFIX…]
+//   source .ci/tools.sh && npm run build && node .ci/test-full.mjs [--resume] [--failed] [PREFIX…]
 import { avaCommand, runQueue } from './run-queue.mjs'
-import { isLong, jetStreamFiles, testFiles } from './test-files.mjs'
+import { openRunRecord } from './run-record.mjs'
+import { jetStreamFiles, testFiles, tierOf } from './test-files.mjs'
 
 process.env.KONOR_TEST = 'full'
 
@@ -12,7 +13,7 @@ const COMPUTING = [
   /^simulations\/(run|rehearsal)\//,
   /^simulations\/gossip\//,
   /^(actors|runtime\/core|runtime\/network\/gossip\/(core|wire))\//,
-  /\.laws\.test|journal\/(damage|delta)|link-codec|controllers\/references|judge-liveness/,
+  /\.laws\.(slow\.)?test|journal\/(damage|delta)|link-codec|controllers\/references|judge-liveness/,
 ]
 
 /** These files match `COMPUTING`, but use real connections, which time out at a low priority. */
@@ -30,7 +31,7 @@ const COMPUTING_FLAGS = [
   '--node-arguments=--max-semi-space-size=64 --single-threaded-gc --max-old-space-size=12288',
 ]
 
-const long = testFiles('build').filter(file => isLong('build', file))
+const long = testFiles('build').filter(file => tierOf('build', file) === 'long')
 const computing = [...new Set(COMPUTING.flatMap(pattern => long.filter(file => pattern.test(file))))].filter(
   file => !CONNECTING.test(file),
 )
@@ -51,30 +52,16 @@ const shortTier = tier => ({
   command: ['env', `KONOR_TIER=${tier}`, 'node_modules/.bin/ava', '--config', '.ci/everyday.config.mjs'],
 })
 
-const requested = process.argv.slice(2)
-let started = 0
-
-function run(runs, atOnce) {
-  const chosen = runs.filter(
-    ({ name }) => requested.length === 0 || requested.some(text => name.startsWith(text)),
-  )
-  started += chosen.length
-  return runQueue(chosen, atOnce)
-}
+const record = openRunRecord('test-full.log', process.argv.slice(2))
+const run = (runs, atOnce) => runQueue(record.select(runs), atOnce, record.add)
 
 /** The short tests come last, because CI already runs them for each push. */
 async function runInForeground() {
-  return [
-    ...(await run([...jetStreamFiles('build').map(onJetStream), ...programs.map(alone)], 3)),
-    ...(await run(['quick', 'programs'].map(shortTier), 1)),
-  ]
+  await run([...jetStreamFiles('build').map(onJetStream), ...programs.map(alone)], 3)
+  await run(['quick', 'slow'].map(shortTier), 1)
 }
 
-const failed = (
-  await Promise.all([runInForeground(), run(waiting.map(alone), 1), run(computing.map(inBackground), 2)])
-).flat()
-for (const name of failed) console.log(`FAILED: ${name}`)
-console.log(
-  started === 0 ? 'No run has such a name.' : `${started - failed.length} of ${started} runs passed.`,
-)
-process.exitCode = started === 0 || failed.length > 0 ? 1 : 0
+await Promise.all([runInForeground(), run(waiting.map(alone), 1), run(computing.map(inBackground), 2)])
+const { text, hasPassed } = record.summary()
+console.log(text)
+process.exitCode = hasPassed ? 0 : 1

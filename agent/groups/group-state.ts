@@ -35,7 +35,7 @@ export const REGISTRATIONS_MAX = 4096
  *     wanted    fetched    processes    staged      served, processes must     applied
  *                          validate                 acknowledge
  *
- * `group-core.laws.test.ts` checks these invariants after every step:
+ * `group-core.laws.slow.test.ts` checks these invariants after every step:
  *
  * - `writing.record.activation >= record.activation`. While `writing` is set, no other write starts.
  * - `preparing` and `prepared` are never both set. Their reserved activation number is already on disk, so it is at

@@ -89,7 +89,7 @@ export const PINNED_PROCESSES_MAX = 64
  *     or one rejects         8 rejected  7     6         8 is in `refused`
  *     or the agent restarts  7 applied   7     6         `fallback` is from 8, `pinned` stays
  *
- * `groups/group-core.laws.test.ts` checks these invariants:
+ * `groups/group-core.laws.slow.test.ts` checks these invariants:
  *
  * - `active.activation <= activation`. It is less if a number is reserved for preparing processes.
  * - An `applied` `active` equals `good`. A `pending` one is the generation of `pinned`.

@@ -7,7 +7,7 @@ import { createTcpTransport } from '../../runtime/network/links/tcp-link.ts'
 import { CrashCluster } from '../crash/crash-cluster.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 
-// `agent/agent-gossip.test.ts` covers much of this with in-process agents in the default test run.
+// `agent/agent-gossip.slow.test.ts` covers much of this with in-process agents in the default test run.
 const GROUPS = [{ name: 'web', uses: 'eventual' }]
 
 async function start(t: Parameters<typeof CrashCluster.start>[0], nodes: number): Promise<CrashCluster> {

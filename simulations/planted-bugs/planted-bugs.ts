@@ -75,7 +75,7 @@ const LOST_NODE_BUGS: readonly PlantedBug[] = [
     file: 'actors/rollout/track-places',
     before: 'departure.isGraceful && ',
     after: '',
-    detectedBy: 'simulations/drills/drills',
+    detectedBy: 'simulations/drills/drills.slow',
     title: '*kills one host under*',
   },
   {
@@ -85,7 +85,7 @@ const LOST_NODE_BUGS: readonly PlantedBug[] = [
     file: 'runtime/core/leader/refill-places',
     before: "[...refills, 'lost']",
     after: 'refills',
-    detectedBy: 'simulations/drills/drills',
+    detectedBy: 'simulations/drills/drills.slow',
     title: '*kills two replacements*',
   },
   {
@@ -95,7 +95,7 @@ const LOST_NODE_BUGS: readonly PlantedBug[] = [
     file: 'runtime/core/leader/refill-places',
     before: "[...refills, 'vacant']",
     after: 'refills',
-    detectedBy: 'simulations/drills/drills',
+    detectedBy: 'simulations/drills/drills.slow',
     title: '*evicts two pods*',
   },
   {
@@ -105,7 +105,7 @@ const LOST_NODE_BUGS: readonly PlantedBug[] = [
     file: 'actors/domain/places',
     before: 'LOST_REFILLS_MAX = 2',
     after: 'LOST_REFILLS_MAX = 0',
-    detectedBy: 'simulations/drills/drills',
+    detectedBy: 'simulations/drills/drills.slow',
     title: '*spot-replacement*',
   },
   {
@@ -115,7 +115,7 @@ const LOST_NODE_BUGS: readonly PlantedBug[] = [
     file: 'actors/group/lost-waves',
     before: 'LOST_WAVES_MAX = 2',
     after: 'LOST_WAVES_MAX = 3',
-    detectedBy: 'simulations/drills/drills',
+    detectedBy: 'simulations/drills/drills.slow',
     title: '*three writes*',
   },
   {
@@ -125,7 +125,7 @@ const LOST_NODE_BUGS: readonly PlantedBug[] = [
     file: 'policies/kit/loss-gate',
     before: "['OFFER', 'STAGE', 'ACTIVATE', ",
     after: '[',
-    detectedBy: 'simulations/drills/drills',
+    detectedBy: 'simulations/drills/drills.slow',
     title: '*during a timed bake*',
   },
   {
@@ -135,7 +135,7 @@ const LOST_NODE_BUGS: readonly PlantedBug[] = [
     file: 'agent/groups/exposure',
     before: 'added = 1;',
     after: 'added = 0;',
-    detectedBy: 'simulations/drills/drills',
+    detectedBy: 'simulations/drills/drills.slow',
     title: '*reboots its host*',
   },
 ]
@@ -186,7 +186,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     file: 'actors/job/statechart',
     before: 'createdAtMs: at.wallMs,',
     after: 'createdAtMs: Math.floor(performance.now() * 1_000),',
-    detectedBy: 'runtime/core/leader/replay',
+    detectedBy: 'runtime/core/leader/replay.slow',
   },
   // journal
   {
@@ -263,7 +263,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     file: 'runtime/server/central/link-host/desired-state',
     before: 'activate: rollout.activate && !rollout.paused',
     after: 'activate: rollout.stage && !rollout.paused',
-    detectedBy: 'runtime/server/central/link-host/desired-state',
+    detectedBy: 'runtime/server/central/link-host/desired-state.slow',
   },
   {
     name: 'another revision is counted',
@@ -301,7 +301,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     file: 'agent/store/agent-store',
     before: 'await this.#file.write(',
     after: 'void this.#file.write(',
-    detectedBy: 'agent/store/agent-store',
+    detectedBy: 'agent/store/agent-store.slow',
   },
   {
     name: 'the newest state file is overwritten',
@@ -310,7 +310,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     file: 'agent/store/sealed-files',
     before: 'SLOTS[counter % 2] ?? SLOTS[0]',
     after: 'SLOTS[0]',
-    detectedBy: 'agent/store/agent-store',
+    detectedBy: 'agent/store/agent-store.slow',
   },
   {
     name: 'a bake ends by time',
@@ -319,7 +319,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     file: 'policies/vocabulary/guards',
     before: 'return (counts.baking ?? 0) === 0',
     after: 'return true',
-    detectedBy: 'simulations/checkers/complete-bakes',
+    detectedBy: 'simulations/checkers/complete-bakes.slow',
   },
   {
     name: 'a deposed central is obeyed',
@@ -328,7 +328,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     file: 'agent/groups/command-fence',
     before: 'if (against < 0)',
     after: 'if (against < -1)',
-    detectedBy: 'agent/agent',
+    detectedBy: 'agent/agent.slow',
     title: 'a central with an older epoch is fenced, also after a restart',
   },
   {
@@ -450,7 +450,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     file: 'runtime/server/api/forward-to-leader',
     before: ' || isFresh || ',
     after: ' || ',
-    detectedBy: 'runtime/server/api/forward-to-leader',
+    detectedBy: 'runtime/server/api/forward-to-leader.slow',
   },
   {
     name: 'a degraded upstream group stops nothing',
@@ -469,7 +469,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     file: 'runtime/core/leader/commands/declare-rights',
     before: "if (needs === 'order')",
     after: "if (needs !== 'viewer')",
-    detectedBy: 'runtime/core/governance/owners',
+    detectedBy: 'runtime/core/governance/owners.slow',
   },
   {
     name: 'approvals cover only ConfigSets',
@@ -478,7 +478,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     file: 'runtime/core/leader/commands/approvals',
     before: 'return person.isOperator || !hasOwnership(view)',
     after: 'return true',
-    detectedBy: 'runtime/core/governance/group-approvals',
+    detectedBy: 'runtime/core/governance/group-approvals.slow',
   },
   {
     name: 'every caller is a viewer',
@@ -487,7 +487,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     file: 'runtime/core/governance/reader',
     before: 'return namespaces.length === 0 || isAtLeast(',
     after: "return role === 'viewer' || isAtLeast(",
-    detectedBy: 'runtime/core/governance/two-teams.laws',
+    detectedBy: 'runtime/core/governance/two-teams.laws.slow',
   },
   // stopping a change
   {

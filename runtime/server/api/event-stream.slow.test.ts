@@ -61,7 +61,7 @@ test('resumes after any ID without gaps or duplicates, by header or query', asyn
   }
 })
 
-// `central/reads/event-stream.test.ts` shows that compacted history causes the same reset.
+// `central/reads/event-stream.slow.test.ts` shows that compacted history causes the same reset.
 test('a foreign timeline or an unknown position starts with a reset and a snapshot', async t => {
   const central = await startTestCentral(t)
   const id = (await declareGroups(central, 'payments')).at(-1)?.id

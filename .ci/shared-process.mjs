@@ -1,0 +1,32 @@
+// Runs several test files in one AVA process, because loading the product takes longer than most files run.
+import { createRequire } from 'node:module'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+
+const require = createRequire(import.meta.url)
+// `import test from 'ava'` returns this reference. AVA has no public way to prefix titles, and its version is pinned.
+const { refs } = require(join(require.resolve('ava'), '../../lib/worker/state.cjs'))
+
+/**
+ * Declares the tests of these files, each titled with its source file. They run one after another, so that each
+ * reports its own duration.
+ *
+ * @param {readonly string[]} files Paths relative to `build`.
+ * @param {string} folder The folder that AVA already prints before each title.
+ */
+export async function declareTests(files, folder) {
+  const { serial } = refs.runnerChain
+  const declarations = []
+  let source = ''
+  const collect =
+    declare =>
+    (title, ...rest) =>
+      void declarations.push(declare.bind(null, `${source} › ${title}`, ...rest))
+  refs.runnerChain = Object.assign(collect(serial), { serial: collect(serial), skip: collect(serial.skip) })
+  for (const file of files) {
+    source = file.slice(folder.length + 1).replace(/\.js$/, '.ts')
+    await import(pathToFileURL(join('build', file)).href)
+  }
+  // AVA starts in the turn after the first declaration.
+  for (const declare of declarations) declare()
+}
