@@ -28,13 +28,23 @@ const HARMLESS_BEHAVIOURS: readonly Behaviour[] = ['accept', 'errors', 'mute']
 export function policyProgress(evidence: Evidence): Violation[] {
   const history = new RolloutHistory(evidence)
   const checks = [lateAdvance, tooFewNodes, exceededTimeout, stoppedWithoutCause]
-  const problems = history.steps.flatMap(step =>
-    activePeriods(step)
-      .filter(period => history.isUndisturbed({ fromMs: step.start.atMs, toMs: period.toMs }))
-      .flatMap(period => checks.flatMap(check => check(history, step, period) ?? []))
-      .map(problem => `${stepName(step)} ${problem}`),
-  )
+  const problems = history.steps
+    .filter(step => !followsLostWaves(history, step))
+    .flatMap(step =>
+      activePeriods(step)
+        .filter(period => history.isUndisturbed({ fromMs: step.start.atMs, toMs: period.toMs }))
+        .flatMap(period => checks.flatMap(check => check(history, step, period) ?? []))
+        .map(problem => `${stepName(step)} ${problem}`),
+    )
   return asViolations(20, problems)
+}
+
+/** After two values that each cost nodes, a rollout waits for a person. Guarantee 24 requires that. */
+function followsLostWaves(history: RolloutHistory, step: Step): boolean {
+  const losing = history.evidence.drillValues.filter(
+    ({ harm, readers }) => harm !== undefined && readers.some(({ revision }) => revision < step.revision),
+  )
+  return step.wave === 1 && losing.length >= 2
 }
 
 /** Returns the nodes whose processes may have failed on the candidate. */
