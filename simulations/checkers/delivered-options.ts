@@ -71,10 +71,11 @@ function wrongSelections(history: RolloutHistory, { inputs, record, atMs }: Read
 function selectionRules(
   history: RolloutHistory,
   step: Step,
-  { members, controls, wanted }: CohortSelection,
+  { members, controls, wanted, awaited }: CohortSelection,
   atMs: number,
 ): Rules {
   if (members === null) return {}
+  if (awaited !== undefined) return { 'has no nodes while it waits for lost ones': members.length === 0 }
   const always = {
     'lists its nodes in order': isAscending(members),
     'keeps the candidate from its control nodes': controls.every(node => !members.includes(node)),
