@@ -1,7 +1,7 @@
-// The second tier of CI: at least one test per feature against the real program. `npm run test:full` runs the rest.
+// The last tier of CI: at least one test per feature against the real program. `npm run test:full` runs the rest.
 //
 //   source .ci/tools.sh && npm run build && node .ci/end-to-end.mjs [FEATURE…]
-import { avaCommand, runQueue } from './run-queue.mjs'
+import { avaCommand, computingCommand, runQueue } from './run-queue.mjs'
 
 /** Most of these tests wait for other programs, so three keep two cores busy. */
 const AT_ONCE = 3
@@ -88,10 +88,19 @@ if (unknown !== undefined) {
   )
   process.exit(2)
 }
-const runs = TESTS.filter(([feature]) => requested.length === 0 || requested.includes(feature)).map(
-  ([feature, file, ...titles]) => ({
+const chosen = TESTS.filter(([feature]) => requested.length === 0 || requested.includes(feature))
+const programs = chosen
+  .filter(([feature]) => feature !== 'simulator')
+  .map(([feature, file, ...titles]) => ({
     name: `${feature}: ${file}`,
     command: avaCommand(`${file}.long.test.js`, ['--timeout=10m', ...titles.map(one => `--match=${one}`)]),
-  }),
-)
-if ((await runQueue(runs, AT_ONCE)).length > 0) process.exitCode = 1
+  }))
+// The simulator never waits, so it runs beside the others and uses the CPU time that they leave.
+const simulations = chosen
+  .filter(([feature]) => feature === 'simulator')
+  .map(([feature, file]) => ({
+    name: `${feature}: ${file}`,
+    command: computingCommand(`${file}.long.test.js`, 5),
+  }))
+const failed = await Promise.all([runQueue(programs, AT_ONCE), runQueue(simulations, 1)])
+if (failed.flat().length > 0) process.exitCode = 1

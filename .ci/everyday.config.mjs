@@ -28,6 +28,7 @@ const SHORT_LIVED = process.versions.node.startsWith('20.')
       '--always-sparkplug',
       '--single-threaded-gc',
       '--initial-old-space-size=256',
+      '--max-semi-space-size=64',
     ]
   : []
 

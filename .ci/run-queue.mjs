@@ -33,6 +33,25 @@ export function avaCommand(file, flags) {
   return /^runtime\/konta\/.*\.long\./.test(file) ? ['.ci/with-docker', ...ava] : ava
 }
 
+/**
+ * Simulations allocate many short-lived objects, and no core is free for a parallel collector. A mass join of 2,000
+ * members fills the default heap of 4 GB.
+ */
+const COMPUTING_FLAGS = [
+  '--timeout=3h',
+  '--node-arguments=--max-semi-space-size=64 --single-threaded-gc --max-old-space-size=12288',
+]
+
+/**
+ * Returns the command for a file that only computes, at a lower priority.
+ *
+ * @param {string} file
+ * @param {number} niceness
+ */
+export function computingCommand(file, niceness) {
+  return ['nice', '-n', String(niceness), ...avaCommand(file, COMPUTING_FLAGS)]
+}
+
 async function passes({ name, command: [program, ...args] }) {
   // Use a file, because a process leaked by a broken test would hold a pipe open.
   const folder = mkdtempSync(join(tmpdir(), 'konor-test-log-'))

@@ -2,7 +2,7 @@
 // whose names begin with one of them start.
 //
 //   source .ci/tools.sh && npm run build && node .ci/test-full.mjs [--resume] [--failed] [PREFIX…]
-import { avaCommand, runQueue } from './run-queue.mjs'
+import { avaCommand, computingCommand, runQueue } from './run-queue.mjs'
 import { openRunRecord } from './run-record.mjs'
 import { jetStreamFiles, testFiles, tierOf } from './test-files.mjs'
 
@@ -22,15 +22,6 @@ const CONNECTING = /two-teams\.laws/
 /** These files wait for most of their time, so they run beside all others. */
 const WAITING = /^simulations\/(crash|gossip-lab)\//
 
-/**
- * Simulations allocate many short-lived objects, and no core is free for a parallel collector. A mass join of 2,000
- * members fills the default heap of 4 GB.
- */
-const COMPUTING_FLAGS = [
-  '--timeout=3h',
-  '--node-arguments=--max-semi-space-size=64 --single-threaded-gc --max-old-space-size=12288',
-]
-
 const long = testFiles('build').filter(file => tierOf('build', file) === 'long')
 const computing = [...new Set(COMPUTING.flatMap(pattern => long.filter(file => pattern.test(file))))].filter(
   file => !CONNECTING.test(file),
@@ -41,7 +32,7 @@ const programs = long.filter(file => !computing.includes(file) && !waiting.inclu
 const alone = file => ({ name: file, command: avaCommand(file, ['--timeout=20m']) })
 const inBackground = file => ({
   name: file,
-  command: ['nice', '-n', '10', ...avaCommand(file, COMPUTING_FLAGS)],
+  command: computingCommand(file, 10),
 })
 const onJetStream = file => ({
   name: `jetstream: ${file}`,
