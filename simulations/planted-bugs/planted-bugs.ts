@@ -224,7 +224,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     file: 'actors/lock/statechart',
     before: "{ guard: 'isNotQueued', actions: ['enqueue', 'addImmediate'] },",
     after: "{ actions: ['setHolder', 'reportLockGranted'] },",
-    detectedBy: 'runtime/core/leader/leader',
+    detectedBy: 'runtime/core/leader/leader.slow',
     title: 'jobs on one group queue for its lock, but a rollback does not',
   },
   {
