@@ -51,7 +51,7 @@ function observeLosses(run: Run, facts: Facts): void {
   if (hasImproved && run.context.gate?.isTimedOut === true) deliver(run, { type: 'RESUME' })
   if (!isClear(losses)) return
   const { options, gate } = run.context
-  const doAgentsMeasure = bakeRulesOf(options) !== undefined && (facts.programs?.known ?? 0) > 0
+  const doAgentsMeasure = bakeRulesOf(options) !== undefined && (facts.offered?.programs?.known ?? 0) > 0
   // A policy with a deferred event has shown that it does not wait for the agents.
   if (!gate?.rebakeMs || (doAgentsMeasure && gate.deferred.length === 0)) open(run)
   else run.setTimer(GATE_TIMERS.rebake, gate.rebakeMs)
