@@ -36,7 +36,8 @@ export async function createApi(dependencies: ApiDependencies): Promise<Api> {
     closing: closing.signal,
     streams: createStreamLimits(),
   }
-  const apps = new Map<FastifyInstance, Connections>()
+  const apps: FastifyInstance[] = []
+  const listeners: Connections[] = []
   const renewals: (() => void)[] = []
   return {
     async listen(address, tls) {
@@ -47,11 +48,14 @@ export async function createApi(dependencies: ApiDependencies): Promise<Api> {
           `${address} is not a loopback address: set --tls-cert and --tls-key, or use --insecure-http to send API keys unencrypted`,
         )
       const app = await buildApp(context, tls)
-      apps.set(app, trackConnections(app.server))
+      apps.push(app)
       if (tls !== undefined && app.server instanceof Server)
         renewals.push(renewCertificate(app.server, tls, dependencies))
       try {
-        return await app.listen({ host, port })
+        const main = trackConnections(app.server)
+        const url = await app.listen({ host, port })
+        listeners.push(main, ...secondaryServers(app).map(trackConnections))
+        return url
       } catch (cause) {
         throw new KonorError(
           'KONOR_API_LISTEN_FAILED',
@@ -65,14 +69,21 @@ export async function createApi(dependencies: ApiDependencies): Promise<Api> {
     async close() {
       closing.abort()
       for (const stop of renewals.splice(0)) stop()
-      await Promise.all(
-        [...apps].map(([app, connections]) => connections.drain(app.close(), SHUTDOWN_MS_MAX)),
-      )
+      await Promise.all([
+        ...apps.map(app => app.close()),
+        ...listeners.map(one => one.drain(SHUTDOWN_MS_MAX)),
+      ])
     },
     disconnect() {
-      for (const connections of apps.values()) connections.destroy()
+      for (const connections of listeners) connections.destroy()
     },
   }
+}
+
+/** For `localhost`, Fastify opens one server per address. It offers no public access to the additional ones. */
+function secondaryServers(app: FastifyInstance): readonly FastifyInstance['server'][] {
+  const key = Object.getOwnPropertySymbols(app).find(one => one.description === 'fastify.serverBindings')
+  return key === undefined ? [] : (Reflect.get(app, key) as FastifyInstance['server'][])
 }
 
 function parseAddress(address: string): { readonly host: string; readonly port: number } {

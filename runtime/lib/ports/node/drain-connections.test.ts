@@ -17,7 +17,7 @@ async function serverWithRequest() {
   )
   const [, response] = (await once(server, 'request')) as [unknown, ServerResponse]
   const stop = (limitMs: number) =>
-    Promise.all([connections.drain(once(server.close(), 'close'), limitMs), once(silent, 'close')])
+    Promise.all([once(server.close(), 'close'), connections.drain(limitMs), once(silent, 'close')])
   return { answer, response, stop }
 }
 

@@ -7,7 +7,7 @@ const FIRST_REQUEST_MS = 250
 
 export interface Connections {
   /** Waits for the server to close. Ends all connections once no request is pending, or else after `limitMs`. */
-  drain(closed: Promise<unknown>, limitMs: number): Promise<void>
+  drain(limitMs: number): Promise<void>
   /** Ends all connections at once. */
   destroy(): void
 }
@@ -18,6 +18,7 @@ export interface Connections {
  */
 export function trackConnections(server: Server): Connections {
   const sockets = new Set<Socket>()
+  const closed = new Promise(resolve => server.once('close', resolve))
   let pending = 0
   server.on('connection', socket => {
     sockets.add(socket)
@@ -32,7 +33,7 @@ export function trackConnections(server: Server): Connections {
   }
   return {
     destroy,
-    async drain(closed, limitMs) {
+    async drain(limitMs) {
       const dueMs = nodeClock.monotonicMs() + limitMs
       const check = (): void => {
         if (pending === 0 || nodeClock.monotonicMs() >= dueMs) destroy()
