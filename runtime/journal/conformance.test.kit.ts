@@ -249,7 +249,9 @@ async function assertRejected(
   await throwsCode(t, code, journal.append(request))
   t.deepEqual(await journal.head(), head)
   t.is((await readAll(journal)).length, head.seq)
-  for (const { digest } of request.blobs) t.is(await journal.getBlob(digest), undefined)
+  // A log service waits for its replicas before it reports a blob as missing.
+  for (const blob of await Promise.all(request.blobs.map(({ digest }) => journal.getBlob(digest))))
+    t.is(blob, undefined)
   for (const { id } of request.records) {
     const found = await journal.find(id)
     t.true(found === undefined || found <= head.seq)
