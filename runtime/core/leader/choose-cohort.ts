@@ -117,7 +117,11 @@ function chooseWithPlaces(
     programs === 'none' &&
     !places.has(name) &&
     !isOffered(cohort, name)
+  // The selection skips nodes with a missing process. It would therefore replace a member whose process has stopped.
+  const hasStopped = ({ name, programs }: WaveNode): boolean =>
+    cohort.counts !== null && programs === 'missing' && isOffered(cohort, name)
   const counted = nodes
+    .map((one): WaveNode => (hasStopped(one) ? { ...one, programs: 'running' } : one))
     .filter(one => (one.offline ? places.get(one.name)?.state !== 'replaced' : !isStarting(one)))
     .map(one => ({ ...one, counts: !one.offline || places.has(one.name) }))
   // Replacements raise a percentage while dead nodes still count, so each loss would add places.

@@ -350,3 +350,11 @@ test('a group that empties right after a lost first wave does not commit', async
   await fleet.leave(await fleet.write())
   t.is(await fleet.finish(), 'pending')
 })
+
+test('a node that joins does not replace a canary whose process has stopped', async t => {
+  const fleet = await start(t)
+  const canary = await fleet.write()
+  await fleet.report(canary, fleet.revision, { state: 'gone', baking: true })
+  await fleet.join('new')
+  t.deepEqual(fleet.offered, [canary])
+})
