@@ -39,13 +39,14 @@ function isClear(losses: Losses | undefined): boolean {
 
 function observeLosses(run: Run, facts: Facts): void {
   const [before, losses] = [run.context.losses, facts.losses]
-  if (isClear(before) && !isClear(losses)) close(run)
+  const isUnmeasured = hasLostLastProcess(run.context, facts)
+  if (isClear(before) && (!isClear(losses) || isUnmeasured)) close(run)
   if (before !== losses) run.update({ losses })
   // A node that takes a place gets the whole timeout and the whole bake.
   const isRestarted = before?.status === 'held' || (!isClear(before) && facts.isRefilled === true)
   if (isRestarted) for (const { id, delayMs } of run.stateTimers()) run.setTimer(id, delayMs)
   deliver(run, facts as unknown as ActorEvent)
-  if (isClear(before) || isStopped(losses)) return
+  if ((isClear(before) && !isUnmeasured) || isStopped(losses)) return
   const hasImproved =
     isRestarted || isStopped(before) || isClear(losses) || (losses?.left ?? 0) < (before?.left ?? 0)
   if (hasImproved && run.context.gate?.isTimedOut === true) deliver(run, { type: 'RESUME' })
@@ -55,6 +56,13 @@ function observeLosses(run: Run, facts: Facts): void {
   // A policy with a deferred event has shown that it does not wait for the agents.
   if (!gate?.rebakeMs || (doAgentsMeasure && gate.deferred.length === 0)) open(run)
   else run.setTimer(GATE_TIMERS.rebake, gate.rebakeMs)
+}
+
+/** A process that stops before the activation leaves its agent no bake to measure. The gate then times one. */
+function hasLostLastProcess({ offered, offeredPrograms }: PolicyContext, facts: Facts): boolean {
+  if (facts.losses === undefined || facts.offered === undefined || !offered) return false
+  const hadProcess = (offeredPrograms?.known ?? 0) > 0 && offered.activated + offered.applied === 0
+  return hadProcess && (facts.offered.programs?.known ?? 0) === 0
 }
 
 function close(run: Run): void {

@@ -72,6 +72,7 @@ const REGRESSIONS = {
   'a timed bake does not pass before a new leader records dead nodes': 2171,
   'a pod that reuses a name is no returning node': 2115,
   'a successor whose process stopped before the activation does not pass at once': 3293,
+  'a canary whose process stopped before the activation does not pass at once': 5079,
 }
 
 for (const [title, seed] of Object.entries(REGRESSIONS))
