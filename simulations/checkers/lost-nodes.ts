@@ -16,7 +16,7 @@ const DETECTED_MS = 30_000
 /**
  * Guarantee 24: a value that takes its nodes down stays within the first wave that exceeds the failure budget, and
  * does not commit. A harmless value commits without a person while machines come and go. The counts come from the
- * processes that read the value, because central may never hear of them.
+ * processes that read the value, because central may never receive their reports.
  */
 export function lostNodes(evidence: Evidence): Violation[] {
   const { drillValues, topology } = evidence
