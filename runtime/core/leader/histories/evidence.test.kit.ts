@@ -1,0 +1,162 @@
+// What users and processes can observe of one history. The properties read nothing else.
+import { type Group, type History, keysOf, type Operation, type Values } from './draw-history.test.kit.ts'
+
+/** One operation and its answer. `at` orders all observations of a history. */
+export interface Request {
+  readonly at: number
+  readonly operation: Operation
+  /** The newest versions of all ConfigSets before the operation. */
+  readonly declared: Values
+  /** The keys that a write or revert changes. For an undo, the changes that it made to the ConfigSets. */
+  changes: Values
+  /** The unchanged keys of a manifest. */
+  repeats: Values
+  refusal?: { readonly code: string; readonly message: string }
+  job?: string
+  /** The answer warned that the write queues behind a busy key. */
+  isQueued?: boolean
+  /** The job that `supersededBy` named while this one was open. */
+  successor?: string
+  end?: JobEnd
+}
+
+export interface JobEnd {
+  readonly at: number
+  readonly state: string
+  readonly reason: string
+  readonly declared: Values
+  /** The values of each node that stayed online during the job. */
+  readonly running: ReadonlyMap<string, Values>
+}
+
+/** A group offers a candidate, commits it, or restores values without a candidate. A node runs or rejects values. */
+export interface Delivery {
+  readonly at: number
+  readonly is: 'offers' | 'commits' | 'restores' | 'runs' | 'rejects'
+  readonly group: Group
+  readonly node?: string
+  readonly job: string
+  readonly values: Values
+  /** The values that the group had committed, or that the node ran. */
+  readonly before: Values
+}
+
+export interface FinalState {
+  readonly declared: Values
+  readonly nodes: readonly {
+    name: string
+    paths: readonly string[]
+    held: readonly string[]
+    values: Values
+  }[]
+}
+
+export function changedKeys(before: Values, after: Values): readonly string[] {
+  return Object.keys({ ...before, ...after }).filter(key => before[key] !== after[key])
+}
+
+export function pick(values: Values, keys: readonly string[]): Values {
+  return Object.fromEntries(keys.map(key => [key, values[key]]))
+}
+
+export function has(values: Values, key: string, value: number | undefined): boolean {
+  return key in values && values[key] === value
+}
+
+export function valuesText(values: Values, keys: readonly string[] = Object.keys(values)): string {
+  return keys.map(key => `${key}=${values[key] ?? 'none'}`).join(' ')
+}
+
+export function nameOf({ operation }: Request): string {
+  return 'id' in operation ? `#${operation.id}` : operation.do
+}
+
+export function endOf({ end }: Request): number {
+  return end?.at ?? Infinity
+}
+
+export class Evidence {
+  readonly history: History
+  readonly requests: Request[] = []
+  readonly deliveries: Delivery[] = []
+  final?: FinalState
+  /** An unexpected error, which ended the history. */
+  crash?: string
+  #now = 0
+
+  constructor(history: History) {
+    this.history = history
+  }
+
+  tick(): number {
+    return ++this.#now
+  }
+
+  accepted(...verbs: readonly Operation['do'][]): readonly Request[] {
+    return this.requests.filter(one => one.refusal === undefined && verbs.includes(one.operation.do))
+  }
+
+  between(from: number, to: number, ...verbs: readonly Operation['do'][]): readonly Request[] {
+    return this.accepted(...verbs).filter(({ at }) => at > from && at < to)
+  }
+
+  /** Returns the request with this ID. A value is the ID of the write that introduced it. */
+  numbered(id: number | undefined): Request | undefined {
+    return this.requests.find(({ operation }) => 'id' in operation && operation.id === id)
+  }
+
+  requestOf(job: string): Request | undefined {
+    return this.requests.find(one => one.job === job)
+  }
+
+  targetOf({ operation }: Request): Request | undefined {
+    return 'of' in operation ? this.numbered(operation.of) : undefined
+  }
+
+  /** Returns a request and all that it took over. */
+  family(request: Request | undefined): readonly Request[] {
+    if (request?.job === undefined) return []
+    const taken = this.requests.filter(one => one.successor === request.job && one.at < request.at)
+    return [request, ...taken.flatMap(one => this.family(one))]
+  }
+
+  events(...kinds: readonly Delivery['is'][]): readonly Delivery[] {
+    return this.deliveries.filter(({ is }) => kinds.includes(is))
+  }
+
+  commits(group: string, until: number): readonly Delivery[] {
+    return this.events('commits', 'restores').filter(one => one.group.name === group && one.at < until)
+  }
+
+  hadCommitted(group: string, key: string, value: number | undefined, until: number): boolean {
+    return this.commits(group, until).some(({ values }) => values[key] === value)
+  }
+
+  /** Lists each written value that is new to the group or node of a delivery. */
+  arrivals(...kinds: readonly Delivery['is'][]) {
+    return this.events(...kinds).flatMap(delivery =>
+      changedKeys(delivery.before, delivery.values).flatMap(key => {
+        const value = delivery.values[key]
+        const writer = this.numbered(value)
+        const text = `${delivery.node ?? delivery.group.name} ${delivery.is} ${key}=${value}`
+        return writer === undefined ? [] : [{ ...delivery, key, value, writer, text }]
+      }),
+    )
+  }
+
+  /** Whether a user asked for this value in the period: in a write, a manifest, a revert or the undo of an undo. */
+  isRequested(key: string, value: number | undefined, from: number, to: number): boolean {
+    return this.between(from, to, 'write', 'revert', 'job undo').some(one => {
+      const target = this.targetOf(one)
+      if (one.operation.do !== 'job undo') return has({ ...one.repeats, ...one.changes }, key, value)
+      return target?.operation.do !== 'write' && target?.declared[key] === value
+    })
+  }
+
+  /** Returns the keys that a request may deliver. An undo may deliver any key. */
+  reachOf(request: Request): readonly string[] {
+    if (request.operation.do === 'write' || request.operation.do === 'revert')
+      return Object.keys({ ...request.repeats, ...request.changes })
+    return this.history.groups.flatMap(({ paths }) => keysOf(paths))
+  }
+}

@@ -1,0 +1,24 @@
+// The command line for histories. See README.md.
+import { checkSeeds, shrink, traceOf, violationsOf } from './check-histories.test.kit.ts'
+import { drawHistory } from './draw-history.test.kit.ts'
+import { runHistory } from './run-history.test.kit.ts'
+
+const [verb, first = '', second] = process.argv.slice(2)
+const print = (text: string) => process.stdout.write(`${text}\n`)
+
+if (verb === 'check' && Number(first) <= Number(second)) {
+  const failures = Object.entries(await checkSeeds(Number(first), Number(second)))
+  for (const [name, all] of failures) {
+    print(`${name}: ${all.length} (seeds ${all.map(({ seed }) => seed).join(' ')})`)
+    for (const { seed, violation } of all.slice(0, 4)) print(`    ${seed}: ${violation.slice(0, 200)}`)
+  }
+  print(`${new Set(failures.flatMap(([, all]) => all.map(({ seed }) => seed))).size} histories failed`)
+  process.exitCode = Number(failures.length > 0)
+} else if ((verb === 'shrink' || verb === 'trace') && /^\d+$/.test(first)) {
+  const evidence = await runHistory(drawHistory(Number(first)))
+  const property = [...violationsOf(evidence).keys()].find(name => name === (second ?? name))
+  print(traceOf(verb === 'shrink' && property !== undefined ? await shrink(evidence, property) : evidence))
+} else {
+  print('usage: check FIRST LAST | shrink SEED [PROPERTY] | trace SEED')
+  process.exitCode = 2
+}
