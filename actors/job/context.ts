@@ -187,6 +187,14 @@ export interface JobContext {
   readonly settleMs?: number
   /** The job that this one undoes. */
   readonly undoes?: string
+  /** The versions whose changes this undo removes. Since fold version 21. */
+  readonly undoneVersions?: readonly { readonly path: string; readonly versions: readonly number[] }[]
+  /** The blobs with the restored values of groups that ran other values than this undo declares. */
+  readonly groupValues?: readonly {
+    readonly path: string
+    readonly groups: readonly string[]
+    readonly digest: Digest
+  }[]
   /** The unfinished jobs that this one took over. They end when it ends. */
   readonly replaces?: readonly string[]
   /** The replacements in a row that led to this job, and the principals that made them. */
@@ -317,6 +325,8 @@ export interface JobInput extends Pick<
   | 'passesFreeze'
   | 'settleMs'
   | 'undoes'
+  | 'undoneVersions'
+  | 'groupValues'
   | 'replaces'
   | 'streak'
   | 'behind'

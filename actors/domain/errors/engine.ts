@@ -34,14 +34,14 @@ export const engineErrors = errorTable({
     exit: 4,
     retryable: false,
     title: 'Groups run different versions of the path',
-    help: 'Specify the base version for the change with `konor config set … --from VERSION`, `konor request create … --from VERSION` or `?from=VERSION`. A promotion takes `--base VERSION`. To view a version, run `konor config get PATH --at VERSION`.',
+    help: 'A change reached only some groups. Remove it with `konor job undo ID`, or deliver it to the others with `konor rollout retry GROUP`. Or specify the base version for the change with `konor config set … --from VERSION`, `konor request create … --from VERSION` or `?from=VERSION`. A promotion takes `--base VERSION`. To view a version, run `konor config get PATH --at VERSION`.',
   },
   KONOR_ENGINE_UNDO_CONFLICT: {
     status: 409,
     exit: 4,
     retryable: false,
-    title: 'A later job changed the same keys',
-    help: 'Undo the later job first with `konor job undo ID`, or set the values that you want with `konor config set --urgent`. The error details name the job.',
+    title: 'The undo conflicts with a job',
+    help: 'A later job changed the same keys, or a job changed this ConfigSet together with another. Undo that job with `konor job undo ID`, or set the values that you want with `konor config set --urgent`. The error details name the job.',
   },
   KONOR_ENGINE_PLAN_MOVED: {
     status: 409,

@@ -1,6 +1,6 @@
 import test from 'ava'
 import { jobView } from '../../server/central/reads/job-view.ts'
-import { versionBefore } from '../../server/central/writes/version-before.ts'
+import { prepareConfigUndo } from './prepare/config-undo.ts'
 import { jobAddress } from '../../../actors/domain/addresses.ts'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { encodeState } from '../kernel/state-codec.ts'
@@ -42,7 +42,8 @@ async function writeToOneGroup(core: TestCore, name: string): Promise<void> {
   await core.apply(documentText('Policy', { name }, { uses: 'strong' }) + setText(unused))
   await core.apply(setText(path) + groupText(name, [SHARED, path], name))
   await setLevel(core, path, 'second')
-  versionBefore(core.leader.view, path)
+  const undo = core.request('config.rollback')
+  await core.leader.submit(preparation => prepareConfigUndo(preparation, undo, { path, set: {}, remove: [] }))
   await core.rollback(name)
   await setLevel(core, path, 'third')
   const request = core.request('config.delete')

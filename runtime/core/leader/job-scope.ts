@@ -13,7 +13,7 @@ import type { Entries } from '../manifest/manifest-document.ts'
 import { NO_ENTRIES } from '../planner/observed.ts'
 import { pinnedEntries } from './committed-values.ts'
 import type { Preparation } from './preparation.ts'
-import { groupNamed } from './state-queries.ts'
+import { groupNamed, groupsLayering } from './state-queries.ts'
 
 /** Maximum number of keys per job that its scope lists. A larger scope covers every key of its paths. */
 const SCOPE_KEYS_MAX = 5_000
@@ -135,6 +135,19 @@ export function declaredChange(
     keys: changedKeys(entriesOfVersion(reading, before), entries),
     whole: { digest: own.digest, entries },
   }
+}
+
+/** Returns the keys for which some group has committed another value than these entries have. */
+export function undeliveredKeys(
+  preparation: Preparation,
+  path: string,
+  entries: Entries,
+): ReadonlySet<string> {
+  const pins = groupsLayering(preparation.view, path).flatMap(({ committed }) => committed?.pins[path] ?? [])
+  const distinct = new Map(pins.map(pin => [pin.digest, pin]))
+  return new Set(
+    [...distinct.values()].flatMap(pin => [...changedKeys(pinnedEntries(preparation, pin), entries)]),
+  )
 }
 
 /** Combines changes, given oldest first. Only the newest whole document can still match the head. */

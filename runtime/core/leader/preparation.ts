@@ -9,7 +9,7 @@ import type { Evaluate } from '../manifest/evaluation.ts'
 import type { Caller } from '../contract/caller.ts'
 import type { ApplyOptions } from '../contract/writes.ts'
 import type { ManifestSource, ManifestDocument } from '../manifest/manifest-document.ts'
-import type { KeyEdit } from '../../../actors/job/context.ts'
+import type { JobInput, KeyEdit } from '../../../actors/job/context.ts'
 import type { PlacedOrder } from './commands/declare-body.ts'
 import type { Origin } from '../../../actors/configset/statechart.ts'
 import type { Sliced } from '../kernel/slices.ts'
@@ -61,6 +61,8 @@ export interface JobRequest {
   readonly skipsWait?: true
   /** The job that this one undoes. */
   readonly undoes?: string
+  /** Set if the job removes patches. */
+  readonly undoFields?: Pick<JobInput, 'undoneVersions' | 'groupValues' | 'broughtBack'>
   /** The origin of the ConfigSet version that a promotion declares. */
   readonly promotedFrom?: Origin
 }

@@ -11,17 +11,16 @@ import { hiddenKeysStep } from './prepare/soak-evidence.ts'
 import type { JobContext } from '../../../actors/job/context.ts'
 import { locksAtStart } from '../../../actors/job/locks.ts'
 import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
-import { changedKeys } from '../manifest/edit-entries.ts'
-import type { Entries } from '../manifest/manifest-document.ts'
 import { agreedBaseline, baselineOf } from './prepare/baseline.ts'
 import { packPlan } from './commands/declare-body.ts'
-import { pinnedEntries } from './committed-values.ts'
 import { type CompiledJob, compileJob, type CompileRequest, sharedOutcomes } from './prepare/compile-job.ts'
 import { prepareSetChange, declaredSet } from './prepare/documents-to-changes.ts'
 import { documentAt } from './prepare/edited-set.ts'
-import { changeOfJob, jobsRelayering, layersOfJob, names, pathsOfJob, withValuesOf } from './job-scope.ts'
+import { changeOfJob, jobsRelayering, layersOfJob, pathsOfJob } from './job-scope.ts'
 import type { Preparation } from './preparation.ts'
-import { revisionBefore } from './prepare/values-before.ts'
+import { withTakenOver } from './prepare/patches.ts'
+import { layersBefore } from './prepare/ran-before.ts'
+import { deliveredPatches, restorationOf } from './prepare/restoration.ts'
 import type { EffectKind } from '../../../actors/domain/instruction.ts'
 
 /** Compiles a whole job once it has its locks. The plan includes the changes of the jobs that queue behind it. */
@@ -177,29 +176,19 @@ function compile(preparation: Preparation, job: JobContext, request: CompileRequ
 }
 
 /** Returns the job's keys and layers in one group to what it ran before the job. Later changes stay. */
-function reversalOf(preparation: Preparation, job: JobContext, group: string): Partial<CompileRequest> {
-  const { committed, revisions = [] } = groupNamed(preparation.view, group) ?? {}
-  const before = revisionBefore(preparation.view, job, group)
-  const after = revisions.find(
-    one => one.job === job.id && one.kind !== 'restore' && one.outcome === 'committed',
-  )
-  if (!committed || before === undefined || after === undefined) return { touched: [], relayered: [] }
+function reversalOf(preparation: Preparation, job: JobContext, name: string): Partial<CompileRequest> {
+  const group = groupNamed(preparation.view, name)
+  // A group's first revision has nothing to return to.
+  if (!group?.previous) return { touched: [], relayered: [] }
+  const jobs = withTakenOver(preparation.view, job)
+  const first = layersOfJob(job).includes(name) ? jobs.find(one => one.relayered.includes(name)) : undefined
   return {
-    layersOf: () => (layersOfJob(job).includes(group) ? before : committed),
+    layersOf: () => (first && layersBefore(preparation, group, first)) ?? group.committed ?? undefined,
     pinFor: pins => (_, path, running) => {
-      const [old, own] = [before.pins[path], after.pins[path]]
-      if (old === undefined || own === undefined) return running
-      if (running.digest === own.digest || running.digest === old.digest) return old
-      const [was, became, is] = [old, own, running].map(pin => pinnedEntries(preparation, pin)) as [
-        Entries,
-        Entries,
-        Entries,
-      ]
-      const change = changeOfJob(preparation, job, path)
-      const keys = [...changedKeys(was, became)].filter(
-        key => names(change, key) && !changedKeys(became, is).has(key),
-      )
-      return pins.pinOf(path, withValuesOf(is, was, keys), running, running.plus ?? [])
+      const entries = restorationOf(preparation, path, deliveredPatches(preparation, jobs, path), [
+        group,
+      ]).groups.get(name)
+      return entries === undefined ? running : pins.restoredPin(path, entries, running)
     },
   }
 }

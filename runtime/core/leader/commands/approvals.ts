@@ -107,7 +107,9 @@ export function checkApprovals(view: StateView, person: User, body: DeclareBody)
   const isRollback =
     body.action === UNDO_ACTION ||
     (body.action === ROLLBACK_ACTION &&
-      body.sets.every(({ path, declare }) => declare !== null && wasPublished(view, path, declare.digest)))
+      body.sets.every(
+        ({ path, declare }) => declare !== null && wasPublished(view, body.job, path, declare.digest),
+      ))
   const how = approvalAdvice(body)
   return (
     findMap([...affectedBy(view, body)], ([path, subject]) => {

@@ -64,7 +64,7 @@ export function checkDeclared(
       if (request !== undefined) return undefined
       if (action === UNDO_ACTION) return checkRestore(view, person, path)
       if (declare === null) return requireRole(namespaces, person, 'admin', path)
-      if (action === ROLLBACK_ACTION && wasPublished(view, path, declare.digest))
+      if (action === ROLLBACK_ACTION && wasPublished(view, body.job, path, declare.digest))
         return checkRestore(view, person, path)
       return requireRole(namespaces, person, 'editor', path) ?? needsRequest(namespaces, path)
     }) ??

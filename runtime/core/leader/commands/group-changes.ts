@@ -1,3 +1,4 @@
+import type { JobInput } from '../../../../actors/job/context.ts'
 import { ABSENT_AFTER_DEFAULT, type GroupContext } from '../../../../actors/group/context.ts'
 import { configSetAddress } from '../../../../actors/domain/address.ts'
 import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
@@ -35,8 +36,9 @@ function absentAfterMs({ absentAfter = ABSENT_AFTER_DEFAULT }: Pick<GroupContext
   return durationMs(absentAfter)
 }
 
-/** Returns true if the path had this content before, which means that it was already approved. */
-export function wasPublished(view: StateView, path: string, digest: string): boolean {
+/** Returns true if the path had this content before, or the job only removes changes. Both were already approved. */
+export function wasPublished(view: StateView, job: JobInput, path: string, digest: string): boolean {
+  if (job.undoneVersions !== undefined) return true
   const versions = contextAt(view, configSetAddress(path))?.versions ?? []
   return versions.some(one => !one.deleted && one.digest === digest)
 }

@@ -1,15 +1,17 @@
 import type { ConfigSetContext, VersionEntry } from '../../../../actors/configset/statechart.ts'
-import type { JobContext } from '../../../../actors/job/context.ts'
+import { orderOfGroup } from '../../../../actors/job/order.ts'
+import { isFailure, type JobContext } from '../../../../actors/job/context.ts'
 import { configSetAddress } from '../../../../actors/domain/address.ts'
 import { jobAddress } from '../../../../actors/domain/addresses.ts'
 import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { includesVersion, type Pin } from '../../../../actors/domain/revision.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { canonicalForm, mapInBlob } from '../../manifest/canonical-entries.ts'
+import { mapInBlob } from '../../manifest/canonical-entries.ts'
 import type { Entries } from '../../manifest/manifest-document.ts'
 import { NO_ENTRIES_DIGEST } from '../../planner/observed.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import { overwrittenValues } from './busy-keys.ts'
+import { agreeAt, changeVersions, editedKeys, patchOf } from './patches.ts'
 import { pinnedEntries } from '../committed-values.ts'
 import { groupNamed, groupsLayering } from '../state-queries.ts'
 import type { Preparation } from '../preparation.ts'
@@ -90,7 +92,7 @@ export function baselineOf(
   const entriesByKey = new Map<string, Entries>()
   for (const { group, pin } of running) {
     const undone = without === 'rolling' ? jobsInGroup(view, group) : []
-    const pending = open.filter(job => !undone.includes(job.id) && mayStillDeliver(view, job, group))
+    const pending = open.filter(job => !undone.includes(job.id) && mayStillReach(view, job, group))
     const key = [pin.digest, ...pending.map(({ id }) => id)].join()
     if (entriesByKey.has(key)) continue
     const coming = unionOf(pending.map(job => changeOfJob(preparation, job, path)))
@@ -106,9 +108,38 @@ export function baselineOf(
   const found = [...entriesByKey.values()]
   const edited = (entries: Entries): Entries =>
     edit === undefined ? entries : withEdit(entries, edit.set, edit.remove)
-  if (found.length > 1 && new Set(found.map(entries => canonicalForm(edited(entries)).digest)).size > 1)
-    throw versionsDiffer(path, running)
+  const [first = head, ...others] = found.length > 1 ? found.map(edited) : []
+  const keys = new Set(others.flatMap(one => [...changedKeys(first, one)]))
+  if (keys.size > 0) throw versionsDiffer(path, running, jobWithValues(preparation, path, keys, found))
   return found[0]
+}
+
+/** A job learns of an upstream group's rollback only when its nodes have settled. */
+function mayStillReach(view: StateView, job: JobContext, group: string): boolean {
+  const isRolledBackIn = (name: string): boolean =>
+    !mayStillDeliver(view, job, name) &&
+    groupNamed(view, name)?.waiting.some(one => one.job === job.id && isFailure(one.outcome)) === true
+  const isWaiting = groupNamed(view, group)?.holder !== job.id
+  const upstream = isWaiting ? (orderOfGroup(job, group)?.upstream ?? []) : []
+  return mayStillDeliver(view, job, group) && !upstream.some(one => isRolledBackIn(one.group))
+}
+
+/** Returns the newest job whose value of one of these keys is in one of these entries. */
+function jobWithValues(
+  preparation: Preparation,
+  path: string,
+  keys: ReadonlySet<string>,
+  among: readonly Entries[],
+): string | undefined {
+  const agree = agreeAt(preparation, path)
+  return changeVersions(preparation.view, path).find(version => {
+    if (editedKeys(preparation.view, version.job, path)?.every(key => !keys.has(key))) return false
+    const patch = patchOf(preparation, path, version)
+    return (
+      patch.version > 1 &&
+      patch.keys.some(key => keys.has(key) && among.some(one => agree(key, one, patch.entries)))
+    )
+  })?.job
 }
 
 /** A write that was canceled while it queued behind a job leaves its value in a key that the job still delivers. */
@@ -223,17 +254,23 @@ function setAt(view: StateView, path: string): ConfigSetContext | undefined {
   return contextAt(view, configSetAddress(path))
 }
 
-function versionsDiffer(path: string, running: readonly RunningGroup[]): KonorError {
+function versionsDiffer(path: string, running: readonly RunningGroup[], job: string | undefined): KonorError {
   const versions = [...new Set(running.map(({ pin }) => pin.version))].map(version => ({
     version,
     groups: running.filter(({ pin }) => pin.version === version).map(({ group }) => group),
   }))
   const what = versions.map(({ version, groups }) => `version ${version} in ${groups.join(', ')}`)
-  return new KonorError(
-    'KONOR_ENGINE_VERSIONS_DIFFER',
-    `groups run different versions of ${path} (${what.join(' and ')}): choose the base version with --from`,
-    { details: { path, running: versions } },
-  )
+  const subject =
+    versions.length > 1
+      ? `groups run different versions of ${path} (${what.join(' and ')})`
+      : `groups run or will receive different values of ${path}`
+  const message =
+    job === undefined
+      ? `${subject}: choose the base version with --from`
+      : `${subject}, because job ${job} was stopped in some of them. To remove its change from all groups, run konor job undo ${job}. Or choose the base version with --from`
+  return new KonorError('KONOR_ENGINE_VERSIONS_DIFFER', message, {
+    details: { path, running: versions, ...(job !== undefined && { job }) },
+  })
 }
 
 export interface HeldPath {

@@ -1,6 +1,7 @@
 // An undo is immediate, and an urgent change is explicit. This file decides which jobs are immediate, and their pace.
 
-import type { JobContext } from '../../../../actors/job/context.ts'
+import type { Pin } from '../../../../actors/domain/revision.ts'
+import type { RestoredVersion } from '../../../../actors/job/context.ts'
 import { durationMs } from '../../../../actors/domain/duration.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { ResolvedPolicy } from '../../../../actors/domain/group-plan.ts'
@@ -13,14 +14,17 @@ import type { StateView } from '../../kernel/kernel-state.ts'
 import { changedKeys } from '../../manifest/edit-entries.ts'
 import type { Entries } from '../../manifest/manifest-document.ts'
 import { authorizeCommand } from '../commands/authorize.ts'
-import { pinnedEntries, sameAt, valueIn } from '../committed-values.ts'
+import { pinnedEntries } from '../committed-values.ts'
 import { inputOf } from '../input-of.ts'
-import { changeOfJob, layersOfJob, pathsOfJob, versionsAt } from '../job-scope.ts'
+import { type Change, names, versionsAt } from '../job-scope.ts'
 import type { JobRequest, Preparation } from '../preparation.ts'
 import type { NewJob, Replacement } from './replace-jobs.ts'
-import { groupsLayering } from '../state-queries.ts'
+import { groupNamed, groupsLayering } from '../state-queries.ts'
 import { stoppedJob } from './stopped-changes.ts'
-import { entriesBefore, revisionBefore } from './values-before.ts'
+import { declaredSet } from './documents-to-changes.ts'
+import { agreeAt, withTakenOver } from './patches.ts'
+import { committedRevisions, entriesIn, layersBefore } from './ran-before.ts'
+import { deliveredPatches, restorationOf } from './restoration.ts'
 
 /** The time for a node to fetch restored content and report, beyond the time that its processes have. */
 const SETTLE_MARGIN_MS = 10_000
@@ -36,90 +40,61 @@ export function mayEndFreeze(preparation: Preparation, { caller }: JobRequest): 
 }
 
 /**
- * Returns whether every group of a path ran these keys' values of a version before. Restoring a version that was
- * rejected or stopped is a new change.
+ * Returns whether restoring these keys of a version gives each group only values that it has committed together.
+ * A group that is younger than the version follows the others.
  */
-export function didAllGroupsRun(
+export function isEarlierVersion(
   preparation: Preparation,
-  { path, version }: { readonly path: string; readonly version: number },
+  { path, version }: RestoredVersion,
   entries: Entries,
   keys: ReadonlySet<string>,
 ): boolean {
-  const { view } = preparation
-  const job = versionsAt(view, path).find(one => one.version === version)?.job
-  const groups = groupsLayering(view, path).flatMap(({ name, revisions }) => {
-    const pins = revisions.flatMap(one => (one.outcome === 'committed' ? (one.pins[path] ?? []) : []))
-    const isRefused = revisions.some(
-      one => one.outcome !== 'committed' && one.pins[path]?.version === version,
-    )
-    return pins.length === 0 ? [] : [{ name, pins, isRefused }]
-  })
-  const verdicts = groups.map(({ name, pins, isRefused }) => {
-    if (pins.some(pin => pin.version === version)) return 'ran'
-    const differing = [...new Map(pins.map(pin => [pin.digest, pin])).values()]
-      .slice(0, 2)
-      .map(pin => changedKeys(pinnedEntries(preparation, pin), entries))
-    if ([...keys].every(key => differing.some(one => !one.has(key)))) return 'ran'
-    const areAllPinsNewer = pins.every(pin => pin.version > version)
-    return areAllPinsNewer && !isRefused && stoppedJob(view, job, name) === undefined ? 'younger' : 'new'
+  const agree = agreeAt(preparation, path)
+  const job = versionsAt(preparation.view, path).find(one => one.version === version)?.job
+  const verdicts = groupsLayering(preparation.view, path).flatMap(group => {
+    const pins = committedRevisions(group).flatMap(one => one.pins[path] ?? [])
+    const running = entriesIn(preparation, group.committed, path)
+    if (running === undefined) return []
+    const moving = [...keys].filter(key => !agree(key, running, entries))
+    const hasValues = (pin: Pin): boolean =>
+      moving.every(key => agree(key, pinnedEntries(preparation, pin), entries))
+    if (pins.findLast(hasValues) !== undefined) return 'ran'
+    const isYounger = group.revisions.every(one => (one.pins[path]?.version ?? Infinity) > version)
+    return isYounger && stoppedJob(preparation.view, job, group.name) === undefined ? 'younger' : 'new'
   })
   return !verdicts.includes('new') && (verdicts.length === 0 || verdicts.includes('ran'))
 }
 
 /**
- * Returns whether a change does nothing but return unfinished jobs' keys and layers to what groups ran before them, as
- * a Git revert does. A revert of a finished job is an ordinary change, because either value may be the bad one.
+ * Returns whether a change gives every group exactly what an undo of the unfinished jobs that it ends would, as a Git
+ * revert does. A revert of a finished job is an ordinary change, because either value may be the bad one.
  */
 export function isRevert(
   preparation: Preparation,
   own: NewJob,
-  { ended }: Replacement,
+  { ended, changes, layers }: Replacement,
   layersOf: (group: string) => Layered | undefined,
 ): boolean {
+  const { view } = preparation
   if (ended.length === 0 || ended.some(job => job.immediate !== undefined)) return false
-  const reverted = new Set<string>()
-  const revertsPath = (job: JobContext, path: string): boolean => {
-    const { keys } = changeOfJob(preparation, job, path)
-    const entries = own.changes.get(path)?.entries
-    const before = entries && entriesBefore(preparation, job, path)
-    if (entries === undefined || before === undefined) return false
-    const differing = changedKeys(before, entries)
-    for (const key of keys ?? own.changes.get(path)?.replaced ?? []) reverted.add(`${path} ${key}`)
-    return keys === undefined ? differing.size === 0 : [...keys].every(key => !differing.has(key))
+  // A busy key's queue can be long, and none of its jobs has started.
+  const jobs = ended
+    .flatMap(job => withTakenOver(view, job, ({ behind }) => behind === undefined))
+    .sort((a, b) => a.createdSeq - b.createdSeq)
+  const revertsPath = ([path, change]: readonly [string, Change]): boolean => {
+    const entries = own.changes.get(path)?.entries ?? declaredSet(preparation, path).entries
+    const { head, groups } = restorationOf(preparation, path, deliveredPatches(preparation, jobs, path))
+    const agree = agreeAt(preparation, path)
+    return [...new Set(groups.size > 0 ? groups.values() : [head])].every(restored =>
+      [...changedKeys(restored, entries)].every(key => !names(change, key) || agree(key, restored, entries)),
+    )
   }
-  const revertsLayers = (job: JobContext, group: string): boolean => {
-    const [before, after] = [revisionBefore(preparation.view, job, group), layersOf(group)]
-    reverted.add(group)
+  const revertsLayers = (name: string): boolean => {
+    const [group, first] = [groupNamed(view, name), jobs.find(one => one.relayered.includes(name))]
+    const [before, after] = [group && first && layersBefore(preparation, group, first), layersOf(name)]
     return before !== undefined && after !== undefined && isSameLayering(before, after)
   }
-  return (
-    ended.every(
-      job =>
-        pathsOfJob(job).every(path => revertsPath(job, path)) &&
-        layersOfJob(job).every(group => revertsLayers(job, group)),
-    ) &&
-    own.layers.every(group => reverted.has(group)) &&
-    [...own.changes].every(([path, { keys, replaced, entries }]) =>
-      [...(keys ?? replaced)].every(
-        key =>
-          reverted.has(`${path} ${key}`) ||
-          (!replaced.has(key) && isCommittedEverywhere(preparation, path, key, entries)),
-      ),
-    )
-  )
-}
-
-/** A job also delivers a key whose value it only repeats, so that value must not be new to any group. */
-function isCommittedEverywhere(
-  preparation: Preparation,
-  path: string,
-  key: string,
-  entries: Entries,
-): boolean {
-  const isSame = sameAt(preparation.seals, path)
-  return groupsLayering(preparation.view, path)
-    .flatMap(({ committed }) => committed?.pins[path] ?? [])
-    .every(pin => isSame(key, valueIn(pinnedEntries(preparation, pin), key), valueIn(entries, key)))
+  return layers.every(revertsLayers) && [...changes, ...own.changes].every(revertsPath)
 }
 
 /** Returns the longest value of a timeout option in a policy chain. */

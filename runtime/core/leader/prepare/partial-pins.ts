@@ -20,6 +20,7 @@ import { changedKeys } from '../../manifest/edit-entries.ts'
 import type { Entries } from '../../manifest/manifest-document.ts'
 import { groupsBehindHead } from './baseline.ts'
 import { overwrittenValues } from './busy-keys.ts'
+import { editedKeys } from './patches.ts'
 import { pinnedEntries } from '../committed-values.ts'
 import { declaredSet, versionOfKey } from './documents-to-changes.ts'
 import {
@@ -39,7 +40,7 @@ import { groupNamed } from '../state-queries.ts'
 
 /** What the job that is being compiled may deliver. */
 export interface Delivery {
-  readonly job: Pick<JobContext, 'id' | 'createdSeq' | 'immediate'>
+  readonly job: Pick<JobContext, 'id' | 'createdSeq' | 'immediate' | 'groupValues'>
   changeOf(path: string): Change | undefined
   /** Whether a group may also receive the changes of queued jobs, which then need no rollout of their own. */
   coalesces(group: string): boolean
@@ -76,6 +77,10 @@ export class PartialPins {
 
   /** Implements `Desired.pinFor`. */
   readonly pinFor = (group: string, path: string, running: Pin, newest: Pin): Pin => {
+    const restored = this.#delivery.job.groupValues?.find(
+      one => one.path === path && one.groups.includes(group),
+    )
+    if (restored !== undefined) return this.#withGroupValues(path, running, restored.digest)
     const head = this.ownHead(path, newest, running)
     if (running.digest === head.digest) return head
     const { view } = this.#preparation
@@ -176,6 +181,21 @@ export class PartialPins {
     const versions = [...(running.plus ?? []), ...this.#versionsOf(path, head, declared, delivered)]
     const plus = [...new Set(versions)].filter(one => one > running.version).sort((a, b) => a - b)
     return this.pinOf(path, entries, running, plus)
+  }
+
+  #withGroupValues(path: string, running: Pin, digest: Digest): Pin {
+    const [committed, values] = [this.#load(running), this.#load({ version: 0, digest })]
+    const { job } = this.#delivery
+    const keys = this.#delivery.changeOf(path)?.keys ?? editedKeys(this.#preparation.view, job.id, path) ?? []
+    return this.restoredPin(path, withValuesOf(committed, values, [...keys]), running)
+  }
+
+  /** Returns the pin of entries from which a change was removed in one group. */
+  restoredPin(path: string, entries: Entries, running: Pin): Pin {
+    const { digest } = canonicalForm(entries)
+    if (digest === running.digest) return running
+    const same = versionsAt(this.#preparation.view, path).find(one => one.digest === digest && !one.deleted)
+    return same ? { version: same.version, digest } : this.pinOf(path, entries, running, running.plus ?? [])
   }
 
   /** Returns a pin for entries that derive from a running pin. It is partial unless a version declares them. */

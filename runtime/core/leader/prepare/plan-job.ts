@@ -17,7 +17,7 @@ import type { PathRequest } from './edited-set.ts'
 import {
   isRevert,
   mayEndFreeze,
-  didAllGroupsRun,
+  isEarlierVersion,
   refuseUnexplainedUrgency,
   settleField,
 } from './immediate-jobs.ts'
@@ -29,17 +29,11 @@ import {
   names,
   pathScopesOf,
   pathsOfJob,
+  undeliveredKeys,
   versionsAt,
 } from '../job-scope.ts'
 import type { JobRequest, Preparation } from '../preparation.ts'
-import {
-  type NewJob,
-  overlapping,
-  type OwnChange,
-  type Replacement,
-  replacementFor,
-  undeliveredKeys,
-} from './replace-jobs.ts'
+import { type NewJob, overlapping, type OwnChange, type Replacement, replacementFor } from './replace-jobs.ts'
 import { isDeletionQueued } from './replacing-plans.ts'
 import { groupNamed } from '../state-queries.ts'
 import type { Sliced } from '../../kernel/slices.ts'
@@ -90,11 +84,12 @@ export function intentOf(
   }
   if (request.action === SEAL_ACTION || request.skipsPolicyIfSame === true) return intent
   const restored = pathRequests.flatMap(({ broughtBack }) => broughtBack ?? [])
-  if (request.options.urgent !== true && request.undoes === undefined && restored.length === 0) return intent
+  if (request.options.urgent !== true && request.undoFields === undefined && restored.length === 0)
+    return intent
   const exact = exactChanges(preparation, changes, asked, layers.length === 0 && restored.length === 0)
   const isUndo = restored.every(one => {
     const { entries = NO_ENTRIES, replaced = new Set<string>() } = exact.get(one.path) ?? {}
-    return asked.get(one.path)?.written?.length === 0 && didAllGroupsRun(preparation, one, entries, replaced)
+    return asked.get(one.path)?.written?.length === 0 && isEarlierVersion(preparation, one, entries, replaced)
   })
   if (request.options.urgent === true) return { ...intent, changes: exact, immediate: 'urgent' }
   return isUndo ? { ...intent, changes: exact, immediate: 'undo' } : intent
@@ -176,6 +171,7 @@ export function* planJob(
     ...(immediate &&
       (immediate === 'undo' || mayEndFreeze(preparation, request)) && { passesFreeze: true as const }),
     ...(request.undoes && { undoes: request.undoes }),
+    ...request.undoFields,
     ...(replaced.length > 0 && { replaces: replaced.map(({ id }) => id) }),
     ...(queues && { behind: ahead.map(({ id }) => id) }),
     ...(!queues && immediate === undefined && streakField(replaced, principal)),
@@ -185,7 +181,8 @@ export function* planJob(
   const hasVersions = [...own.changes].every(
     ([path, { keys }]) => keys?.size !== 0 || intent.edits.some(one => one.path === path),
   )
-  const isRegular = immediate === undefined && ended.length === 0 && hasVersions && !repeatsWaiting && !queues
+  const replacesKeys = ended.length > 0 || [...replans.values()].some(({ scope }) => scope !== undefined)
+  const isRegular = immediate === undefined && !replacesKeys && hasVersions && !repeatsWaiting && !queues
   const isAtomic = immediate === undefined && replaced.some(job => job.onFailure === 'rollback-all')
   const mayLoseGroup =
     ended.length > 0 && compiled.plan.groups.some(({ group }) => isDeletionQueued(view, group))
@@ -253,7 +250,7 @@ function newJobOf(
 
 function compileWith(
   preparation: Preparation,
-  job: Pick<JobInput, 'id' | 'immediate' | 'skipsWait'>,
+  job: Pick<JobInput, 'id' | 'immediate' | 'skipsWait' | 'groupValues'>,
   { ended, replans, changes, layers }: Replacement,
   compile: CompileRequest,
   own: NewJob,

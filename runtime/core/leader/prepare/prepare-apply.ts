@@ -390,7 +390,7 @@ function refuseChangedPlan(
   })
 }
 
-function refuseChangedVersion({ path, ifMatch }: EntryChange, head: DeclaredSet): void {
+export function refuseChangedVersion({ path, ifMatch }: EntryChange, head: DeclaredSet): void {
   if (ifMatch === undefined) return
   const { version, key } = ifMatch
   const found = key === undefined ? (head.deleted ? 0 : head.version) : versionOfKey(head, key)

@@ -9,6 +9,7 @@ import {
 } from '../../../../actors/job/context.ts'
 import { groupAddress } from '../../../../actors/domain/addresses.ts'
 import { includesVersion } from '../../../../actors/domain/revision.ts'
+import { namespacesOf } from '../../governance/namespaces.ts'
 import { isInState } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { changedKeys } from '../../manifest/edit-entries.ts'
@@ -28,6 +29,7 @@ import {
   names,
   pathScopesOf,
   pathsOfJob,
+  undeliveredKeys,
   unionOf,
   versionOfJob,
 } from '../job-scope.ts'
@@ -79,24 +81,24 @@ export function replacementFor(
   const ended: JobContext[] = []
   const replans = new Map<string, Replan>()
   for (const job of others) {
-    if (own.isImmediate || !mayTakeOver(preparation.view, own, job)) {
-      const scope = remainingScope(preparation, job, own)
-      const isEmpty = scope.paths.length + scope.layers.length === 0
-      const hasOtherPaths = !own.isImmediate && job.kind === 'retry' && job.touched.length !== 1
-      if (own.stopsOrder(job) || (isEmpty && !hasOtherPaths)) ended.push(job)
-      else replans.set(job.id, { scope, groups: [] })
-      continue
-    }
-    ended.push(job)
-    for (const path of pathsOfJob(job))
+    const mayTakeOver = !own.isImmediate && job.kind !== 'retry' && job.immediate !== 'urgent'
+    const kept = mayTakeOver ? keptParts(preparation.view, own, job) : partsOf(job)
+    for (const path of pathsOfJob(job).filter(one => !kept.has(one)))
       changes.set(path, unionOf([changeOfJob(preparation, job, path), changes.get(path) ?? []].flat()))
-    for (const group of layersOfJob(job)) layers.add(group)
+    for (const group of layersOfJob(job).filter(one => !kept.has(one))) layers.add(group)
+    const scope = remainingScope(preparation, job, own, kept)
+    const isEmpty = scope.paths.length + scope.layers.length === 0
+    const hasOtherPaths = !own.isImmediate && job.kind === 'retry' && job.touched.length !== 1
+    if (own.stopsOrder(job) || (isEmpty && !hasOtherPaths)) ended.push(job)
+    else replans.set(job.id, { scope, groups: [] })
   }
   // No plan has a value of a job that queues behind another.
   if (own.isImmediate || others.some(({ behind }) => behind === undefined))
     addDeliveringJobs(preparation, withoutKeysOf(preparation, own, ahead), replans)
   for (const { id } of ended) replans.delete(id)
-  const reduced = own.isImmediate ? [] : withoutWaitingKeys(preparation, own, changes, [...ended, ...ahead])
+  const reduced = own.isImmediate
+    ? []
+    : withoutWaitingKeys(preparation, own, changes, [...ended, ...ahead], replans)
   const repeatsWaiting = reduced.length > 0
   return { ended, replans, changes: new Map([...changes, ...reduced]), layers: [...layers], repeatsWaiting }
 }
@@ -125,15 +127,36 @@ function withoutKeysOf(preparation: Preparation, own: NewJob, jobs: readonly Job
   return { ...own, changes: new Map(changes) }
 }
 
+/** Returns the paths of a job, and the groups whose layers it changes. */
+function partsOf(job: JobContext): ReadonlySet<string> {
+  return new Set([...pathsOfJob(job), ...layersOfJob(job)])
+}
+
 /**
- * A takeover starts a job's other changes again at the ordinary pace. That would slow an urgent change, and resend a
- * change that was stopped or paused in a group which the new job does not concern.
+ * Returns the parts that a replaced job still delivers itself. A takeover starts a change again, so it leaves a group
+ * alone that the new job does not concern, if the change was stopped there or belongs to another Namespace.
  */
-function mayTakeOver(view: StateView, own: NewJob, job: JobContext): boolean {
-  if (job.kind === 'retry' || job.immediate === 'urgent') return false
-  const users = [...own.changes.keys()].flatMap(path => groupsLayering(view, path).map(({ name }) => name))
-  const concerned = new Set([...own.layers, ...users])
-  return !job.groups.some(group => !concerned.has(group) && isStoppedIn(view, job, group))
+function keptParts(view: StateView, own: NewJob, job: JobContext): ReadonlySet<string> {
+  const groupsOf = (path: string): readonly string[] => groupsLayering(view, path).map(({ name }) => name)
+  const concerned = new Set([...own.layers, ...[...own.changes.keys()].flatMap(groupsOf)])
+  const stopped = new Set(job.groups.filter(group => !concerned.has(group) && isStoppedIn(view, job, group)))
+  const owners = new Set([...own.changes.keys()].map(path => namespacesOf(view, path)[0]?.path))
+  const paths = pathsOfJob(job).filter(path => !owners.has(namespacesOf(view, path)[0]?.path))
+  // Order, `rollback-all` and common layers tie groups together.
+  const others = new Set(paths.filter(path => !groupsOf(path).some(group => concerned.has(group))))
+  const foreign = new Set([...others].flatMap(groupsOf))
+  const isTied =
+    job.onFailure === 'rollback-all' ||
+    pathsOfJob(job).some(path => !others.has(path) && groupsOf(path).some(group => foreign.has(group))) ||
+    (job.plan?.order ?? []).some(({ group, upstream }) =>
+      upstream.some(one => foreign.has(one.group) !== foreign.has(group)),
+    )
+  const isKept = (group: string): boolean => stopped.has(group) || (!isTied && foreign.has(group))
+  if (stopped.size > 0 && job.plan?.order !== undefined) return partsOf(job)
+  return new Set([
+    ...pathsOfJob(job).filter(path => groupsOf(path).some(isKept)),
+    ...layersOfJob(job).filter(isKept),
+  ])
 }
 
 function isStoppedIn(view: StateView, job: JobContext, name: string): boolean {
@@ -160,6 +183,7 @@ function withoutWaitingKeys(
   own: NewJob,
   changes: ReadonlyMap<string, Change>,
   ended: readonly JobContext[],
+  replans: ReadonlyMap<string, Replan>,
 ): readonly (readonly [string, Change])[] {
   return [...own.changes].flatMap(([path, { entries, replaced }]) => {
     const change = changes.get(path)
@@ -168,7 +192,11 @@ function withoutWaitingKeys(
         job.plan?.order !== undefined && !ended.some(({ id }) => id === job.id) && !own.isSuperseded(job),
     )
     if (change?.keys === undefined || waiting.length === 0) return []
-    const reserved = unionOf(waiting.map(job => changeOfJob(preparation, job, path)))
+    const reserved = unionOf(
+      waiting.map(job =>
+        changeOfJob(preparation, { ...job, scope: replans.get(job.id)?.scope ?? job.scope }, path),
+      ),
+    )
     const unnamed = [...undeliveredKeys(preparation, path, entries)].filter(key =>
       includesUnnamed(change, entries, key),
     )
@@ -212,8 +240,14 @@ function jobsDelivering(
   })
 }
 
-function remainingScope(preparation: Preparation, job: JobContext, own: NewJob): JobScope {
-  const remaining = pathsOfJob(job).flatMap((path): [string, Change][] => {
+function remainingScope(
+  preparation: Preparation,
+  job: JobContext,
+  own: NewJob,
+  kept: ReadonlySet<string>,
+): JobScope {
+  const paths = pathsOfJob(job).filter(path => kept.has(path))
+  const remaining = paths.flatMap((path): [string, Change][] => {
     const change = changeOfJob(preparation, job, path)
     const { replaced, entries } = own.changes.get(path) ?? {}
     if (replaced === undefined || entries === undefined) return [[path, change]]
@@ -225,21 +259,8 @@ function remainingScope(preparation: Preparation, job: JobContext, own: NewJob):
   })
   return {
     paths: pathScopesOf(new Map(remaining)),
-    layers: layersOfJob(job).filter(group => !own.layers.includes(group)),
+    layers: layersOfJob(job).filter(group => kept.has(group) && !own.layers.includes(group)),
   }
-}
-
-/** Returns the keys for which some group has committed another value than these entries have. */
-export function undeliveredKeys(
-  preparation: Preparation,
-  path: string,
-  entries: Entries,
-): ReadonlySet<string> {
-  const pins = groupsLayering(preparation.view, path).flatMap(({ committed }) => committed?.pins[path] ?? [])
-  const distinct = new Map(pins.map(pin => [pin.digest, pin]))
-  return new Set(
-    [...distinct.values()].flatMap(pin => [...changedKeys(pinnedEntries(preparation, pin), entries)]),
-  )
 }
 
 /** Adds the jobs whose plans may contain a replaced value. A job also delivers the changes queued behind it. */

@@ -21,7 +21,7 @@ import { checkDocuments } from '../../../core/model-checker/check-documents.ts'
 import { layerWarnings } from './layer-warnings.ts'
 import { refuseInvalidEntries, refuseInUse } from './refusals.ts'
 import { yieldToEventLoop, policiesAmong, policyWarnings, refuseRefuted } from './refuse-refuted.ts'
-import { versionBefore } from './version-before.ts'
+import { prepareConfigUndo } from '../../../core/leader/prepare/config-undo.ts'
 import {
   remainingPlainSecrets,
   rulesChanged,
@@ -37,7 +37,7 @@ import type { Preparation, Prepared, JobRequest } from '../../../core/leader/pre
 import type { Caller } from '../../../core/contract/caller.ts'
 import { documentAt, editedSet, pathRequestOf } from '../../../core/leader/prepare/edited-set.ts'
 import type { JobView } from '../../../core/contract/job-views.ts'
-import { runAtOnce, type Sliced } from '../../../core/kernel/slices.ts'
+import { asSliced, runAtOnce, type Sliced } from '../../../core/kernel/slices.ts'
 
 type DeclarationWrites = Pick<
   ControlWrites,
@@ -141,11 +141,10 @@ function entriesJob(context: WritesContext, change: EntryChange, caller: Caller)
   const { supersede = false, urgent = false, isRollback } = change
   const action = isRollback === true ? ROLLBACK_ACTION : 'config.change'
   const submission = jobRequest(context, caller, action, { supersede, urgent })
-  const prepare = (preparation: Preparation): Sliced<PreparedApply> => {
-    const isUndo = isRollback === true && change.from === undefined
-    const from = isUndo ? { from: versionBefore(preparation.view, change.path) } : {}
-    return prepareEntriesSliced(preparation, submission, { ...change, ...from })
-  }
+  const prepare = (preparation: Preparation): Sliced<PreparedApply> =>
+    isRollback === true
+      ? asSliced(prepareConfigUndo(preparation, submission, change))
+      : prepareEntriesSliced(preparation, submission, change)
   return { submission, prepare }
 }
 

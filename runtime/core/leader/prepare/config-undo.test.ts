@@ -1,10 +1,10 @@
 import test from 'ava'
 import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
-import { ADMIN, declare, TestCore } from '../../../core/leader/core.test.kit.ts'
-import type { StateView } from '../../../core/kernel/kernel-state.ts'
-import { createReads } from '../reads/create-reads.ts'
-import { versionBefore } from './version-before.ts'
-import { readsOf, writesOf } from './writes.test.kit.ts'
+import { ADMIN, declare, TestCore } from '../core.test.kit.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
+import { createReads } from '../../../server/central/reads/create-reads.ts'
+import { changeVersions } from './patches.ts'
+import { readsOf, writesOf } from '../../../server/central/writes/writes.test.kit.ts'
 
 const PATH = '/a'
 
@@ -66,11 +66,13 @@ test('an edit still counts as a step after its job is evicted', async t => {
   const { core, set } = await start()
   for (const value of ['on', 'off', 'on']) await set(value)
   const { view } = core.leader
-  const later: Pick<StateView, 'get' | 'listUnder'> = {
+  const later = {
     get: address => (address.startsWith('job/') ? undefined : view.get(address)),
-    listUnder: (index, key) => view.listUnder(index, key),
-  }
-  t.is(versionBefore(later, PATH), 2)
+  } as StateView
+  t.deepEqual(
+    changeVersions(later, PATH).map(({ version }) => version),
+    [3, 2, 1],
+  )
   await core.stop()
 })
 
