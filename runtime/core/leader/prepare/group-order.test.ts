@@ -232,7 +232,7 @@ test('a queued rollback does not deliver a later change', async t => {
   t.like(await pipeline.values('prod'), { pool: 1 })
 })
 
-test('an undo skips a stopped version, and ends the unfinished changes of the version that it leaves', async t => {
+test('an undo keeps a stopped value out of production, and ends the unfinished changes that it removes', async t => {
   const pipeline = await Pipeline.start(t)
   await pipeline.soaking()
   await pipeline.writes.rollout('prod', 'abort', ADMIN)
@@ -240,7 +240,9 @@ test('an undo skips a stopped version, and ends the unfinished changes of the ve
   await pipeline.accept('dev', 'staging')
   await pipeline.set('/base', {}, { isRollback: true })
   t.is(pipeline.core.job(waiting).state, 'failed')
-  for (const name of GROUPS) t.like(await pipeline.values(name), { pool: 1 }, name)
+  t.deepEqual(await pipeline.valuesOf('pool'), [2, 2, 1])
+  await pipeline.set('/base', {}, { isRollback: true })
+  t.deepEqual(await pipeline.valuesOf('pool'), [1, 1, 1])
   await pipeline.accept(...GROUPS)
 
   await pipeline.soaking()

@@ -146,7 +146,7 @@ test('an undo restores what groups ran, and not a rejected or replaced value', a
   const last = await pipeline.set('/base', { pool: 668 })
   await pipeline.finish()
   await pipeline.undo(last)
-  t.deepEqual(await pipeline.declared(), { pool: 1, color: 'blue' })
+  t.deepEqual(await pipeline.declared(), { pool: 1, color: 'red' })
 })
 
 test('an undo restores layers and a deleted ConfigSet, and refuses a job that only created', async t => {

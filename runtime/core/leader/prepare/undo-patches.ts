@@ -184,7 +184,7 @@ export function prepareRestorations(
     },
     { ...request, undoFields },
     [...sets, ...others],
-    edits.map(pathRequestOf),
+    edits.map(edit => ({ ...pathRequestOf(edit), written: [] })),
   )
   return { ...prepared, blobs: [...(prepared.blobs ?? []), ...blobs] }
 }

@@ -1,0 +1,100 @@
+import test from 'ava'
+import { manifests } from '../../../../simulations/kit/central.test.kit.ts'
+import { GROUPS, MINUTE, Pipeline } from '../pipeline.test.kit.ts'
+
+const UNDO = { isRollback: true }
+
+/** Leaves `pool: 2` in dev and staging. */
+async function rejectedInProduction(pipeline: Pipeline): Promise<string> {
+  const job = await pipeline.soaking()
+  await pipeline.wait(30 * MINUTE)
+  await pipeline.reject('prod')
+  await pipeline.accept('prod')
+  return job
+}
+
+test('each group returns to its own earlier value, and keeps later changes of other keys', async t => {
+  const pipeline = await Pipeline.start(t)
+  await rejectedInProduction(pipeline)
+  const job = await pipeline.set('/base', { pool: 3 })
+  await pipeline.set('/base', { color: 'blue' })
+  await pipeline.finish()
+  await pipeline.undo(job)
+  t.deepEqual(await pipeline.valuesOf('pool'), [2, 2, 1])
+  t.deepEqual(await pipeline.valuesOf('color'), ['blue', 'blue', 'blue'])
+})
+
+test('an edit after a rollback in one group names the job whose undo lets it pass', async t => {
+  const pipeline = await Pipeline.start(t)
+  const job = await rejectedInProduction(pipeline)
+  await t.throwsAsync(pipeline.set('/base', { color: 'blue' }), {
+    code: 'KONOR_ENGINE_VERSIONS_DIFFER',
+    message: new RegExp(`konor job undo ${job}`),
+  })
+  await pipeline.undo(job)
+  await pipeline.set('/base', { color: 'blue' })
+  t.deepEqual(await pipeline.declared(), { pool: 1, color: 'blue' })
+})
+
+test('an edit while the first group rolls back starts from the running values', async t => {
+  const pipeline = await Pipeline.start(t)
+  await pipeline.set('/base', { pool: 666 })
+  await pipeline.reject('dev')
+  await pipeline.set('/base', { color: 'blue' })
+  t.deepEqual(await pipeline.declared(), { pool: 1, color: 'blue' })
+})
+
+test('an undo of an urgent correction also removes the rest of the corrected job', async t => {
+  const pipeline = await Pipeline.start(t)
+  await pipeline.set('/base', { pool: 2, color: 'blue' })
+  await pipeline.accept('dev', 'staging')
+  const correction = await pipeline.set('/base', { pool: 3 }, { urgent: true })
+  await pipeline.finish()
+  await pipeline.undo(correction)
+  for (const name of GROUPS) t.like(await pipeline.values(name), { pool: 1, color: 'red' })
+})
+
+test('config undo removes one change at a time, and never restores a replaced value', async t => {
+  const pipeline = await Pipeline.start(t)
+  await pipeline.soaking()
+  await pipeline.set('/base', { pool: 3 })
+  await pipeline.set('/base', { color: 'blue' }, { urgent: true })
+  await pipeline.finish()
+  await pipeline.set('/base', {}, UNDO)
+  for (const name of GROUPS) t.like(await pipeline.values(name), { pool: 3, color: 'red' })
+  await pipeline.set('/base', {}, UNDO)
+  for (const name of GROUPS) t.like(await pipeline.values(name), { pool: 1, color: 'red' })
+})
+
+test('config undo refuses to leave a group with the other ConfigSet of a job', async t => {
+  const pipeline = await Pipeline.start(t)
+  const job = await pipeline.core.apply(
+    manifests(
+      'ConfigSet /base { entries: { pool: 2, color: red } }',
+      'ConfigSet /dev { entries: { name: test } }',
+    ),
+  )
+  await pipeline.accept('dev')
+  for (const version of [{}, { from: 1 }])
+    await t.throwsAsync(pipeline.set('/base', {}, { ...UNDO, ...version }), {
+      code: 'KONOR_ENGINE_UNDO_CONFLICT',
+      message: new RegExp(`konor job undo ${job}`),
+    })
+})
+
+test("a correction does not restart the same job's rollout in another Namespace", async t => {
+  const pipeline = await Pipeline.start(t)
+  const sets = (value: number) =>
+    ['shop', 'bank'].map(team => `ConfigSet /${team}/app { entries: { a: ${value}, b: ${value} } }`)
+  const teams = ['shop', 'bank'].flatMap(team => [
+    `Namespace /${team} { approvals: 0 }`,
+    `Group ${team} { sets: [/${team}/app], policy: eventual }`,
+  ])
+  await pipeline.core.apply(manifests(...teams, ...sets(1)))
+  for (const team of ['shop', 'bank']) await pipeline.core.join(team, team)
+  await pipeline.accept('shop', 'bank')
+  await pipeline.core.apply(manifests(...sets(2)))
+  await pipeline.set('/shop/app', { a: 3 })
+  t.is(pipeline.core.group('bank').candidate?.revision, 2)
+  t.deepEqual(await pipeline.values('shop'), { a: 3, b: 2 })
+})
