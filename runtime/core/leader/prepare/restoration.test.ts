@@ -87,7 +87,7 @@ test("a correction does not restart the same job's rollout in another Namespace"
   const sets = (value: number) =>
     ['shop', 'bank'].map(team => `ConfigSet /${team}/app { entries: { a: ${value}, b: ${value} } }`)
   const teams = ['shop', 'bank'].flatMap(team => [
-    `Namespace /${team} { approvals: 0 }`,
+    `Namespace /${team} { approvals: 0, roles: { publisher: [everyone] } }`,
     `Group ${team} { sets: [/${team}/app], policy: eventual }`,
   ])
   await pipeline.core.apply(manifests(...teams, ...sets(1)))

@@ -110,12 +110,15 @@ function historiesOf(
   for (const group of among) {
     const [pin, running] = [group.committed?.pins[path], entriesIn(preparation, group.committed, path)]
     if (pin === undefined || running === undefined) continue
-    const ran = patches.map(patch => ({ patch, ...ranBefore(preparation, group, patch) }))
-    const id = JSON.stringify([pin, ran.map(one => one.isReceived && one.revision?.pins[path])])
+    // Jobs pass each other, so the patch that arrived first decides, and not the oldest.
+    const received = patches
+      .map(patch => ({ patch, ...ranBefore(preparation, group, patch) }))
+      .filter(({ isReceived }) => isReceived)
+      .sort((a, b) => (b.revision?.revision ?? 0) - (a.revision?.revision ?? 0))
+    const id = JSON.stringify([pin, received.map(one => [one.patch.job, one.revision?.pins[path]])])
     const known = histories.get(id)
     known?.groups.push(group.name)
     if (known !== undefined) continue
-    const received = ran.filter(({ isReceived }) => isReceived).reverse()
     const before = received.flatMap(({ patch, revision }) => {
       const entries = entriesIn(preparation, revision, path)
       return patch.keys.map(key => [key, entries] as const)
