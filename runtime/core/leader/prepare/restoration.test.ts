@@ -86,13 +86,12 @@ test("a correction does not restart the same job's rollout in another Namespace"
   const pipeline = await Pipeline.start(t)
   const sets = (value: number) =>
     ['shop', 'bank'].map(team => `ConfigSet /${team}/app { entries: { a: ${value}, b: ${value} } }`)
-  const teams = ['shop', 'bank'].flatMap(team => [
-    `Namespace /${team} { approvals: 0, roles: { publisher: [everyone] } }`,
-    `Group ${team} { sets: [/${team}/app], policy: eventual }`,
-  ])
-  await pipeline.core.apply(manifests(...teams, ...sets(1)))
-  for (const team of ['shop', 'bank']) await pipeline.core.join(team, team)
-  await pipeline.accept('shop', 'bank')
+  const teams = ['shop', 'bank']
+  const groups = teams.map(team => `Group ${team} { sets: [/${team}/app], policy: eventual }`)
+  await pipeline.core.apply(manifests(...groups, ...sets(1)))
+  for (const team of teams) await pipeline.core.join(team, team)
+  await pipeline.accept(...teams)
+  await pipeline.core.apply(manifests('Namespace /bank { approvals: 0, roles: { publisher: [everyone] } }'))
   await pipeline.core.apply(manifests(...sets(2)))
   await pipeline.set('/shop/app', { a: 3 })
   t.is(pipeline.core.group('bank').candidate?.revision, 2)
