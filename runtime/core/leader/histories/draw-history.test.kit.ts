@@ -101,6 +101,7 @@ export function drawHistory(seed: number): History {
     ...first,
     id,
   }))
+  if (operations.length === 1) operations.push(...drawQueue(random.fork('queue'), groups, first))
   const draw = (verb: Operation['do'], id: number): Operation => {
     switch (verb) {
       case 'write':
@@ -131,6 +132,24 @@ export function drawHistory(seed: number): History {
   for (let left = 8 + random.integer(14); left > 0; left--)
     operations.push(draw(random.pick(verbs), operations.length + 1))
   return { groups, hasSchema, operations }
+}
+
+/** Some histories start with a queue of different keys, of which one is bad. Random writes rarely form one. */
+function drawQueue(random: SeededRandom, groups: readonly Group[], first: Write): readonly Operation[] {
+  const keys = ['a', 'b', 'c', 'cert'].filter(key => ![...first.set, ...first.remove].includes(key))
+  if (random.fraction() >= 0.1) return []
+  const bad = random.pick(keys)
+  const writes = keys.map((key, index): Write => ({
+    do: 'write',
+    id: index + 2,
+    set: [key],
+    remove: [],
+    as: 'edit',
+    by: 'shop',
+    isUrgent: false,
+    badIn: key === bad ? random.pick(groups).name : undefined,
+  }))
+  return [...writes, { do: random.pick(['wait', 'settle', 'restart'] as const) }]
 }
 
 function drawGroups(random: SeededRandom): readonly Group[] {
