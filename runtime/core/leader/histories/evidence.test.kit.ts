@@ -120,6 +120,22 @@ export class Evidence {
     return [request, ...taken.flatMap(one => this.family(one))]
   }
 
+  /** Adds the open jobs of which these replaced only some keys. An undo may remove those too, to keep them whole. */
+  withReplaced(requests: readonly Request[]): readonly Request[] {
+    const all = new Set(requests)
+    for (const { at, changes, isQueued } of all)
+      for (const earlier of isQueued ? [] : this.between(0, at, 'write', 'revert'))
+        if (endOf(earlier) > at && Object.keys(changes).some(key => key in earlier.changes))
+          for (const one of this.#companions(earlier, at)) all.add(one)
+    return [...all]
+  }
+
+  /** Returns the requests that one job delivered together with this one. */
+  #companions(request: Request, until: number): readonly Request[] {
+    const families = this.requests.filter(({ at }) => at < until).map(one => this.family(one))
+    return families.findLast(family => family.includes(request)) ?? []
+  }
+
   events(...kinds: readonly Delivery['is'][]): readonly Delivery[] {
     return this.deliveries.filter(({ is }) => kinds.includes(is))
   }

@@ -49,7 +49,7 @@ export function* wholeJobs(evidence: Evidence): Iterable<string> {
 export function* undo(evidence: Evidence): Iterable<string> {
   for (const delivery of evidence.events('restores')) {
     const { at, group, job, values, before } = delivery
-    const undone = undoneBy(evidence, evidence.requestOf(job))
+    const undone = evidence.withReplaced(undoneBy(evidence, evidence.requestOf(job)))
     for (const key of changedKeys(before, values)) {
       const text = `${group.name} restores ${valuesText(values, [key])} over ${before[key] ?? 'none'}`
       if (!evidence.hadCommitted(group.name, key, values[key], at)) yield `${text}, but never committed that`

@@ -99,7 +99,7 @@ export function* successLasts(evidence: Evidence): Iterable<string> {
     if (evidence.between(write.at, Infinity, 'config undo', 'rollout undo').length > 0) continue
     const undone = evidence
       .between(write.at, Infinity, 'job undo')
-      .flatMap(one => evidence.family(evidence.targetOf(one)))
+      .flatMap(one => evidence.withReplaced(evidence.family(evidence.targetOf(one))))
     if (undone.some(one => one === write || one.operation.do !== 'write')) continue
     const later = evidence.between(write.at, Infinity, 'write', 'revert')
     for (const [key, value] of Object.entries(write.changes)) {
@@ -140,11 +140,13 @@ function mayRefuse(evidence: Evidence, request: Request): boolean {
   if (operation.do === 'job undo' && target?.operation.do === 'write') {
     if (code !== 'UNDO_CONFLICT') return target.operation.set.length === 0
     const family = evidence.family(target)
-    return family.some(one =>
-      evidence
-        .between(one.at, at, 'write', 'revert', 'job undo', 'config undo', 'keep', 'retry')
-        .some(later => !family.includes(later) && sharesKey(evidence, one, later)),
-    )
+    return evidence
+      .withReplaced(family)
+      .some(one =>
+        evidence
+          .between(one.at, at, 'write', 'revert', 'job undo', 'config undo', 'keep', 'retry')
+          .some(later => !family.includes(later) && sharesKey(evidence, one, later)),
+      )
   }
   if (operation.do !== 'write') return true
   if (code === 'INVALID') return mayViolateSchema(evidence, request, at)
