@@ -22,6 +22,14 @@ export interface JobPlan {
   readonly groups: readonly GroupPlan[]
   /** The groups that wait for others. Absent if there are none. */
   readonly order?: readonly GroupOrder[]
+  /** The groups whose plan failed the gate. Each gets a new plan when it is due. The digest does not cover them. */
+  readonly gated?: readonly string[]
+}
+
+/** Another job's wait, by the name in its address. */
+export interface BlockedWait {
+  readonly name: string
+  readonly group: string
 }
 
 export interface JobOutcome {
@@ -183,6 +191,10 @@ export interface JobContext {
   /** An immediate job waits for no other job. An undo commits at once, and an urgent change rolls out in one wave. */
   readonly immediate?: 'undo' | 'urgent'
   readonly passesFreeze?: true
+  /** Merged values cannot block this job, for example because it publishes the outputs of a deployment. */
+  readonly passesSchemas?: true
+  /** The waits whose plans pass the gate only after this job. */
+  readonly blocks?: readonly BlockedWait[] | undefined
   /** How long the nodes may take to apply restored content. */
   readonly settleMs?: number
   /** The job that this one undoes. */
@@ -282,6 +294,9 @@ export type JobEvent =
   | { readonly type: 'GROUP_STALE'; readonly group: string }
   | { readonly type: 'GROUP_WITHDRAWN'; readonly group: string; readonly isPaused?: true }
   | { readonly type: 'GROUP_WAITING'; readonly group: string }
+  | { readonly type: 'GROUP_BLOCKED'; readonly group: string }
+  | ({ readonly type: 'WAIT_BLOCKED' } & BlockedWait)
+  | { readonly type: 'WAIT_UNBLOCKED'; readonly name: string }
   | { readonly type: 'GROUP_DUE'; readonly group: string }
   | { readonly type: 'GROUP_PAUSED'; readonly group: string; readonly reason: string }
   | { readonly type: 'GROUP_RESUMED'; readonly group: string }
@@ -323,6 +338,7 @@ export interface JobInput extends Pick<
   | 'skipsWait'
   | 'immediate'
   | 'passesFreeze'
+  | 'passesSchemas'
   | 'settleMs'
   | 'undoes'
   | 'undoneVersions'

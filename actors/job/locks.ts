@@ -100,6 +100,10 @@ export const lockInstructions = {
           .filter(({ outcome }) => outcome !== 'pending')
           .flatMap(({ group }) => release(context, group))
       : [],
+  releaseBlockedGroupLock: (
+    context: JobContext,
+    { group }: On<JobEvent, 'GROUP_BLOCKED'>,
+  ): readonly Instruction[] => release(context, group),
   releaseWaitingGroupLock: (
     context: JobContext,
     { group }: On<JobEvent, 'GROUP_WAITING'>,

@@ -50,7 +50,7 @@ export function sendToWaits(
   event:
     | { readonly type: 'STOP'; readonly reason: string }
     | { readonly type: 'DISMISS' }
-    | { readonly type: 'DISCARD_PLAN' },
+    | { readonly type: 'DISCARD_PLAN'; readonly isNarrowed?: true },
 ): Instruction[] {
   const groups = context.outcomes.filter(one => phaseOf(one) === 'waiting')
   const waiting = new Set([...unstarted(context), ...groups].map(({ group }) => group))
@@ -131,6 +131,16 @@ export const orderUpdates = {
   markGroupReplanning: ({ outcomes }: JobContext, { group }: Waiting): Partial<JobContext> => ({
     outcomes: withOutcome(outcomes, replanningOutcome(group)),
   }),
+  markGatedGroups({ plan, outcomes }: JobContext): Partial<JobContext> {
+    if (plan?.gated === undefined) return {}
+    const gated = new Set(plan.gated)
+    return {
+      sharesGroups: true,
+      outcomes: outcomes.map(one =>
+        one.outcome === 'pending' && gated.has(one.group) ? replanningOutcome(one.group) : one,
+      ),
+    }
+  },
   addGroup: ({ groups }: JobContext, { order }: Join): Partial<JobContext> => ({
     groups: [...new Set([...groups, order.group])].sort(),
   }),
@@ -153,8 +163,10 @@ export const orderInstructions = {
   /** Starts the rollouts that come after no other group, and a wait for each of the rest. */
   startRollouts(context: JobContext): readonly Instruction[] {
     const start = startOptionsOf(context)
+    const gated = new Set(context.plan?.gated)
     return (context.plan?.groups ?? []).map(plan => {
       const order = orderOfGroup(context, plan.group)
+      if (order === undefined && gated.has(plan.group)) return waitForLock(context, plan.group)
       if (order === undefined)
         return locksAtStart(context, plan.group)
           ? startGroup(start, plan)
@@ -163,7 +175,7 @@ export const orderInstructions = {
       return spawn(waitAddress(name), {
         ...order,
         ...start,
-        plan,
+        plan: gated.has(plan.group) ? null : plan,
         ...(!usesLegacyWaits(context) && { name }),
       })
     })

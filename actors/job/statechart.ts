@@ -31,6 +31,7 @@ import {
   unchangedGroups,
   withoutGroups,
 } from './outcomes.ts'
+import { blockingInstructions, blockingUpdates } from './blocking.ts'
 import { lockGuards, lockInstructions, lockUpdates } from './locks.ts'
 import { supersedingGuards, supersedingInstructions, supersedingUpdates } from './superseding.ts'
 import { storedText } from '../domain/stored-text.ts'
@@ -98,7 +99,9 @@ export const jobStatechart = defineStatechart<Context>()({
       },
       QUEUED_BEHIND: { actions: 'recordNextJob' },
       JOIN: { actions: 'addGroup' },
-      REPLAN: { actions: ['narrowScope', 'discardWaitPlansAndWithdrawRollouts'] },
+      REPLAN: { actions: ['narrowScope', 'discardWaitPlansAndWithdrawRollouts', 'wakeWaitsIfNarrowed'] },
+      WAIT_BLOCKED: { actions: 'addBlockedWait' },
+      WAIT_UNBLOCKED: { actions: 'removeBlockedWait' },
     },
     states: {
       accepted: {
@@ -167,7 +170,13 @@ export const jobStatechart = defineStatechart<Context>()({
             {
               guard: 'isPlanCurrent',
               target: 'rolling',
-              actions: ['enableGroupSharingWithOtherJobs', 'initGroupOutcomes', 'startRollouts'],
+              actions: [
+                'enableGroupSharingWithOtherJobs',
+                'initGroupOutcomes',
+                'markGatedGroups',
+                'startRollouts',
+                'wakeWaitsOfEndedGroups',
+              ],
             },
             { target: 'compiling', description: 'The plan expired during the freeze.' },
           ],
@@ -195,6 +204,9 @@ export const jobStatechart = defineStatechart<Context>()({
               'releaseEndedGroupLocks',
             ],
           },
+          GROUP_BLOCKED: {
+            actions: ['markGroupsShared', 'releaseBlockedGroupLock', 'releaseEndedGroupLocks'],
+          },
           GROUP_DUE: [
             { guard: 'legacyHoldsAllLocks', actions: ['legacyMarkGroupDue', 'requestFreezeCheckOnce'] },
             { actions: 'lockDueGroup' },
@@ -212,11 +224,19 @@ export const jobStatechart = defineStatechart<Context>()({
                 'reportEndToDownstreamWaits',
                 'rollBackOtherGroups',
                 'markGoingBackAndReopenCommitted',
+                'wakeWaits',
               ],
             },
             // The group settled in the same record in which a sibling failed, before it received the rollback.
             { guard: 'committedAfterOtherGroupFailed', actions: 'rollBackLateGroup' },
-            { actions: ['recordGroupOutcome', 'reportEndToDownstreamWaits', 'releaseGroupLock'] },
+            {
+              actions: [
+                'recordGroupOutcome',
+                'reportEndToDownstreamWaits',
+                'releaseGroupLock',
+                'wakeWaitsOfGroup',
+              ],
+            },
           ],
           JOIN: { actions: ['addGroup', 'addGroupToOrder', 'spawnWaitForNewGroup'] },
           LOCK_LOST: { actions: ['markGroupsShared', 'removeDueGroup', 'withdrawRolloutAndDeferWait'] },
@@ -255,7 +275,7 @@ export const jobStatechart = defineStatechart<Context>()({
       following: {
         description:
           'A later job replaced a value of this job and took over its other changes. This job ends with it.',
-        entry: 'releaseNextJob',
+        entry: ['releaseNextJob', 'wakeWaits'],
         on: {
           SUCCESSOR_ENDED: [
             { guard: 'hasDeployments', target: 'deploying', actions: 'copySuccessorOutcomes' },
@@ -267,7 +287,7 @@ export const jobStatechart = defineStatechart<Context>()({
       },
       deploying: {
         description: 'Waiting for the results of its deployment operations.',
-        entry: 'releaseNextJob',
+        entry: ['releaseNextJob', 'wakeWaits'],
         always: [
           { guard: 'allDeploymentsAndGroupsSucceeded', target: 'succeeded' },
           {
@@ -323,6 +343,7 @@ export const jobStatechart = defineStatechart<Context>()({
     isAbort: (_, { mode }: On<JobEvent, 'CANCEL'>) => mode === 'abort-and-observe',
   },
   updates: {
+    ...blockingUpdates,
     ...lockUpdates,
     ...orderUpdates,
     ...supersedingUpdates,
@@ -405,10 +426,12 @@ export const jobStatechart = defineStatechart<Context>()({
     markFinishedAndCompact: (context, { at }: { readonly at: Stamp }) => ({
       finishedAtMs: at.wallMs,
       ...(context.scope && { scope: undefined }),
+      ...(context.blocks && { blocks: undefined }),
       ...compactWidePlan(context, at),
     }),
   },
   instructions: {
+    ...blockingInstructions,
     ...lockInstructions,
     ...orderInstructions,
     ...supersedingInstructions,
@@ -487,6 +510,7 @@ function hasNoRollout({ locks, plan }: JobContext): boolean {
 function finalActions(state: string) {
   const params = { state }
   return [
+    'wakeWaits',
     'markFinishedAndCompact',
     'releaseLocks',
     { type: 'announceEnded', params },

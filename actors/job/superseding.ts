@@ -81,9 +81,9 @@ export const supersedingInstructions = {
   ],
   discardWaitPlansAndWithdrawRollouts: (
     context: JobContext,
-    { groups, by }: Replan,
+    { groups, by, scope }: Replan,
   ): readonly Instruction[] => [
-    ...sendToWaits(context, { type: 'DISCARD_PLAN' }),
+    ...sendToWaits(context, { type: 'DISCARD_PLAN', ...(scope && { isNarrowed: true }) }),
     ...groups.map(group => withdraw(context, group, supersededReason(by))),
   ],
   withdrawRolloutAndDeferWait(context: JobContext, { resource, to }: LockLost): readonly Instruction[] {

@@ -1,4 +1,5 @@
 import { groupAddress, jobAddress } from '../domain/addresses.ts'
+import { type Digest, digestOf } from '../domain/canonical/digest.ts'
 import type { GroupOutcome, GroupPlan } from '../domain/group-plan.ts'
 import type { GroupOrder, GroupStatus, Upstream } from '../domain/group-order.ts'
 import { emit, type Instruction, send } from '../domain/instruction.ts'
@@ -13,7 +14,21 @@ export interface WaitInput extends GroupOrder, StartOptions {
   readonly plan: GroupPlan | null
 }
 
+/** The open job without which a group's plan fails the gate. */
+export interface Blocker {
+  readonly job: string
+  readonly cause: string
+  /** The `pinsDigest` of the committed values that the plan started from. */
+  readonly pins: Digest
+}
+
+export function pinsDigest(pins: GroupStatus['pins']): Digest {
+  return digestOf(Object.fromEntries(Object.entries(pins).map(([path, { digest }]) => [path, digest])))
+}
+
 export interface WaitContext extends WaitInput {
+  /** Set only in the state `blocked`. */
+  readonly blocker?: Blocker | undefined
   /** The revision that the job committed in each upstream group that has finished. Null if it changed nothing there. */
   readonly finished: readonly (readonly [group: string, revision: Revision | null])[]
   /** The upstream groups that are known to run the change. */
@@ -57,7 +72,10 @@ type WaitEvent =
   | { readonly type: 'START'; readonly job: string }
   | { readonly type: 'DISMISS'; readonly job: string }
   | { readonly type: 'SKIP' }
-  | { readonly type: 'DISCARD_PLAN'; readonly job: string }
+  | { readonly type: 'DISCARD_PLAN'; readonly job: string; readonly isNarrowed?: true }
+  | { readonly type: 'PLAN_BLOCKED'; readonly blocker: Blocker }
+  /** The blocker has ended in the group, or delivers other keys now. */
+  | { readonly type: 'RECHECK' }
   /** The job lost the group's lock. */
   | { readonly type: 'DEFER'; readonly job: string }
   /** `plan` is null if the job has nothing left to change in the group. */
@@ -192,6 +210,17 @@ export const waitStatechart = defineStatechart<WaitContext>()({
           DEFER: 'due',
           PLANNED: { target: 'ended', actions: ['setPlan', 'startRollout'] },
           PLAN_FAILED: { target: 'ended', actions: 'reportStop' },
+          PLAN_BLOCKED: { target: 'blocked', actions: ['setBlocker', 'reportBlocked'] },
+        },
+      },
+      blocked: {
+        description: 'The plan passes the gate only after another job. The group is unlocked meanwhile.',
+        exit: ['leaveBlocker', 'clearBlocker'],
+        on: {
+          UPSTREAM_ENDED: { guard: 'hasUpstreamFailed', target: 'ended', actions: 'reportUpstreamFailure' },
+          GROUP_STATUS: [ON_STATUS[0], { guard: 'hasOtherValues', target: 'due' }, ON_STATUS[1]],
+          DISCARD_PLAN: { guard: 'isNarrowed', target: 'due' },
+          RECHECK: 'due',
         },
       },
       ended: { type: 'final', entry: 'unwatch' },
@@ -203,6 +232,10 @@ export const waitStatechart = defineStatechart<WaitContext>()({
     hasNoPlan: ({ plan }) => plan === null,
     needsOnlyPlan: ({ plan, upstream }) => plan === null && upstream.length === 0,
     isReadyButUntested: ({ upstream, ready, isHeld }) => ready.length === upstream.length && isHeld === true,
+    isNarrowed: (_, { isNarrowed }: On<WaitEvent, 'DISCARD_PLAN'>) => isNarrowed === true,
+    // A new revision is not enough. An urgent job causes one when it interrupts its blocker, and would do so forever.
+    hasOtherValues: ({ group, blocker }, status: Status) =>
+      status.group === group && status.state === 'settled' && pinsDigest(status.pins) !== blocker?.pins,
     hasEvidence,
     lacksEvidence: context => !hasEvidence(context),
     crashesTooOften: (context, event: Crashed) =>
@@ -247,6 +280,8 @@ export const waitStatechart = defineStatechart<WaitContext>()({
         ? {}
         : { crashes: [...others, [processOf(event), times] as const].slice(-CRASHES_KEPT_MAX) }
     },
+    setBlocker: (_, { blocker }: On<WaitEvent, 'PLAN_BLOCKED'>) => ({ blocker }),
+    clearBlocker: () => ({ blocker: undefined }),
     discardPlan: () => ({ plan: null }),
     setPlan: (_, { plan }: On<WaitEvent, 'PLANNED'>) => ({ plan }),
     recordGroupStatus({ name, group, plan, ready }, status: Status) {
@@ -292,6 +327,12 @@ export const waitStatechart = defineStatechart<WaitContext>()({
       kind: 'replan',
       data: { job, group, isRevert: restoresAs === 'rolled-back' },
     }),
+    reportBlocked: ({ job, group, name = group }, { blocker }: On<WaitEvent, 'PLAN_BLOCKED'>) => [
+      send(jobAddress(blocker.job), { type: 'WAIT_BLOCKED', name, group }),
+      send(jobAddress(job), { type: 'GROUP_BLOCKED', group }),
+    ],
+    leaveBlocker: ({ blocker, group, name = group }) =>
+      blocker === undefined ? [] : send(jobAddress(blocker.job), { type: 'WAIT_UNBLOCKED', name }),
     reportStalePlan: ({ job, group }) => send(jobAddress(job), { type: 'GROUP_STALE', group }),
     reportWaiting: ({ job, group, upstream }) => [
       send(jobAddress(job), { type: 'GROUP_WAITING', group }),

@@ -137,8 +137,8 @@ async function untilSettled(
   return { group, rolled }
 }
 
-function waitText(group: string, { job, reason, until, needsPerson }: WaitView): string {
-  if (needsPerson === true) return `job ${job} is ${reason}`
+function waitText(group: string, { job, reason, until, needsPerson, blockedBy }: WaitView): string {
+  if (needsPerson === true || blockedBy !== undefined) return `job ${job} is ${reason}`
   const end = until === undefined ? '' : `, until ${timeOfDay(until)}`
   return `job ${job} is ${reason}${end}; to start it now, run konor rollout skip-wait ${group}`
 }

@@ -569,6 +569,8 @@ export interface Group {
     readonly until?: string
     /** true if the wait is paused, because no upstream process runs the change */
     readonly needsPerson?: boolean
+    /** the job whose values the change needs first. Such a wait cannot be skipped */
+    readonly blockedBy?: string
   }
   readonly selector?: {
     readonly labels: { readonly [key: string]: string }

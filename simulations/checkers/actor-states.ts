@@ -242,6 +242,7 @@ function waitRules(view: StateView, record: ActorRecord<'wait'>): Rules {
     hidden = [],
     soakedMs,
     soakMs,
+    blocker,
   } = contextOf(record)
   const { outcomes = [] } = liveContextAt(view, jobAddress(job)) ?? {}
   const own = outcomes.find(one => one.group === group)
@@ -253,6 +254,11 @@ function waitRules(view: StateView, record: ActorRecord<'wait'>): Rules {
   return {
     'is a waiting group of an unfinished job':
       isPending(group) && own?.revision === null && own.reason !== null,
+    'is blocked if and only if an unfinished job will wake it':
+      isInState(record, 'blocked') ===
+      (blocker !== undefined &&
+        liveContextAt(view, jobAddress(blocker.job))?.blocks?.some(one => one.name === `${group}/${job}`) ===
+          true),
     'knows which upstream groups have finished':
       !isInState(record, 'waiting') ||
       upstream.every(one => isPending(one.group) !== finished.some(([name]) => name === one.group)),

@@ -123,6 +123,7 @@ export const waitSchema = object(
   {
     until: { ...time, description: 'when the soak ends, omitted while it does not run' },
     needsPerson: flag('true if the wait is paused, because no upstream process runs the change'),
+    blockedBy: text('the job whose values the change needs first. Such a wait cannot be skipped'),
   },
 )
 /** A change that waits for the groups in `spec.after`. */

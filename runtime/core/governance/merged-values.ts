@@ -20,9 +20,9 @@ import { mayBeBlockedByLayers } from './access.ts'
 import type { SchemaAt } from './schemas.ts'
 
 /** Maximum number of variants whose merged values one write or read validates. */
-const MERGES_VALIDATED_MAX = 256
+export const MERGES_VALIDATED_MAX = 256
 /** Maximum total size of their layers. The leader serializes all of them while it prepares a write. */
-const MERGED_BYTES_MAX = 8 * 1024 * 1024
+export const MERGED_BYTES_MAX = 8 * 1024 * 1024
 
 export interface NamedLayers extends Layered {
   readonly name: string

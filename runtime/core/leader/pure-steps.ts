@@ -15,6 +15,7 @@ import { agreedBaseline, baselineOf } from './prepare/baseline.ts'
 import { packPlan } from './commands/declare-body.ts'
 import { type CompiledJob, compileJob, type CompileRequest, sharedOutcomes } from './prepare/compile-job.ts'
 import { prepareSetChange, declaredSet } from './prepare/documents-to-changes.ts'
+import { refusalEvent } from './prepare/gate.ts'
 import { documentAt } from './prepare/edited-set.ts'
 import { changeOfJob, jobsRelayering, layersOfJob, pathsOfJob } from './job-scope.ts'
 import type { Preparation } from './preparation.ts'
@@ -67,7 +68,7 @@ const replanStep: StepExecutor = {
       const job = jobOf(preparation, effect.data)
       const committed = groupNamed(view, group)?.committed ?? undefined
       const hasOtherLayers = jobsRelayering(view, group).some(({ id }) => id !== job.id)
-      const { plan, blobs } = compile(preparation, job, {
+      const { plan, blobs, refusals } = compile(preparation, job, {
         ...requestOf(preparation, job, () => false),
         relayered: layersOfJob(job).filter(name => name === group),
         only: [group],
@@ -75,6 +76,7 @@ const replanStep: StepExecutor = {
         ...(hasOtherLayers && { layersOf: () => committed }),
         ...(isRevert && reversalOf(preparation, job, group)),
       })
+      if (refusals[0] !== undefined) return { event: refusalEvent(preparation, refusals[0]) }
       return { event: { type: 'PLANNED', plan: (plan.groups[0] ?? null) as unknown as CborValue }, blobs }
     }),
   failed: (_, cause) => ({ type: 'PLAN_FAILED', reason: messageOf(cause) }),

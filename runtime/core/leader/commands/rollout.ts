@@ -27,7 +27,7 @@ import { notFound, refuse } from './refusals.ts'
 import { variantFields } from '../../../../actors/domain/layering.ts'
 import { ROLLED_BACK_WHILE_WAITING } from '../../../../actors/wait/statechart.ts'
 import { earlyDelivery } from '../job-scope.ts'
-import { waitOf, stopWaits } from './waits.ts'
+import { blockedText, waitOf, stopWaits } from './waits.ts'
 
 export interface ControlBody {
   readonly group: string
@@ -62,7 +62,9 @@ export const controlCommand: CommandHandler<ControlBody> = (view, input, at, pos
       ...stopWaits(view, [group], 'aborted'),
     ]
     if (action === 'abort') return { audit, reply, instructions }
-    const message = `group ${group} is waiting for its upstream groups: it has no rollout to ${action}. To start the rollout now, run konor rollout skip-wait ${group}`
+    const message = wait.blocker
+      ? `group ${group} has no rollout to ${action}: job ${wait.job} is ${blockedText(group, wait.blocker)}`
+      : `group ${group} is waiting for its upstream groups: it has no rollout to ${action}. To start the rollout now, run konor rollout skip-wait ${group}`
     return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { group, state: 'waiting' }, audit)
   }
   if (!isInState(record, 'rolling') || revision === undefined) {

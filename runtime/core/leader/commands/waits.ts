@@ -1,6 +1,6 @@
 // Commands for a group whose change waits for upstream groups.
 import type { ActorIndex, StateView } from '../../kernel/kernel-state.ts'
-import type { WaitContext } from '../../../../actors/wait/statechart.ts'
+import type { Blocker, WaitContext } from '../../../../actors/wait/statechart.ts'
 import { type ActorRecord, contextAt, contextOf, isDone, isInState } from '../../kernel/actor-record.ts'
 import type { Address } from '../../../../actors/domain/address.ts'
 import { SINCE } from '../../../../actors/domain/fold-version.ts'
@@ -35,10 +35,13 @@ export function waitsOf(view: StateView, group: string): readonly WaitContext[] 
   return waitRecordsOf(view, group).map(contextOf)
 }
 
-/** Returns the oldest change that waits for this group's upstream groups, or else for its lock. */
+/** Returns the oldest change that waits for this group's upstream groups, or else for its lock or at the gate. */
 export function waitOf(view: StateView, group: string): WaitContext | undefined {
   const records = waitRecordsOf(view, group)
-  const record = records.find(one => !isInState(one, 'due') && !isInState(one, 'planning')) ?? records[0]
+  const record =
+    records.find(
+      one => !isInState(one, 'due') && !isInState(one, 'planning') && !isInState(one, 'blocked'),
+    ) ?? records[0]
   return record && contextOf(record)
 }
 
@@ -46,6 +49,10 @@ export function waitOf(view: StateView, group: string): WaitContext | undefined 
 export function jobsInGroup(view: StateView, group: string): readonly string[] {
   const holder = groupNamed(view, group)?.holder ?? null
   return [...(holder === null ? [] : [holder]), ...waitsOf(view, group).map(({ job }) => job)]
+}
+
+export function blockedText(group: string, { job, cause }: Blocker): string {
+  return `waiting for job ${job} to finish in ${group}, because without that job ${cause}`
 }
 
 function addressOfWait({ group, name = group }: WaitContext): Address<'wait'> {
@@ -63,6 +70,10 @@ export const skipWaitCommand: CommandHandler<{ readonly group: string }> = (view
   if (groupNamed(view, group) === undefined) return notFound('group', group, audit)
   if (wait === undefined) {
     const message = `no change is waiting for the upstream groups of ${group}. To roll out a change that was stopped, add --retry`
+    return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { group }, audit)
+  }
+  if (wait.blocker !== undefined) {
+    const message = `job ${wait.job} is ${blockedText(group, wait.blocker)}. This wait cannot be skipped. To stop the change, run konor job undo ${wait.job}`
     return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { group }, audit)
   }
   const reply = { job: wait.job }

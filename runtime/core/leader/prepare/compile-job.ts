@@ -29,6 +29,8 @@ import { ownerField } from '../../governance/access.ts'
 import type { DeclareBody } from '../commands/declare-body.ts'
 import type { Preparation } from '../preparation.ts'
 import { bundleFor, type Layered } from '../../../../actors/domain/layering.ts'
+import type { Caller } from '../../contract/caller.ts'
+import { checkGate, gatedField, type GateRefusal } from './gate.ts'
 import { joinedOrder, ordered, upstreamAfter } from './group-order.ts'
 import { type Delivery, PartialPins } from './partial-pins.ts'
 import { eventualPolicy, urgentPolicy } from './immediate-jobs.ts'
@@ -41,6 +43,7 @@ export interface CompiledJob {
   readonly plan: JobPlan
   readonly blobs: readonly Blob[]
   readonly joins: NonNullable<DeclareBody['joins']>
+  readonly refusals: readonly GateRefusal[]
 }
 
 /** The input of a compilation: undeclared documents, paths whose head has already changed, or a retry. */
@@ -71,6 +74,8 @@ export interface CompileRequest {
   readonly withdrawn?: ReadonlySet<string>
   /** The plan ignores `spec.after`. */
   readonly skipsWait?: boolean | undefined
+  /** The author of a new job. */
+  readonly caller?: Caller
   /** The group to retry. */
   readonly retry?: string
   /**
@@ -103,13 +108,29 @@ export function* compileJobSliced(preparation: Preparation, request: CompileRequ
   const before = new Map(compiled.groupPlans.flatMap(plan => predecessorsOf(view, plan)))
   const planBlob = { digest: digestOfBytes(planBytes), bytes: planBytes }
   const groups = compiled.groupPlans
+  const { delivery, documents, removed, caller } = request
+  const job = delivery && {
+    delivery,
+    documents,
+    removed,
+    caller,
+    declaredGroups: declaredGroupNames(request),
+  }
+  const refusals = job ? yield* checkGate(preparation, job, compiled) : []
   return {
     compiled,
+    refusals,
     joins: [...(pins?.joins.values() ?? [])].map(one => ({
       job: one.job.id,
       order: joinedOrder(preparation, declared, one.group, one.job),
     })),
-    plan: { digest: compiled.plan.digest, blob: planBlob.digest, groups, ...(order.length > 0 && { order }) },
+    plan: {
+      digest: compiled.plan.digest,
+      blob: planBlob.digest,
+      groups,
+      ...(order.length > 0 && { order }),
+      ...gatedField(refusals),
+    },
     blobs: [
       ...compiled.bundles.map(({ digest, bytes }) => ({ digest, bytes, ...deltaHint(before.get(digest)) })),
       ...(pins?.blobs ?? []),

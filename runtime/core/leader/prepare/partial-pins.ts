@@ -40,7 +40,10 @@ import { groupNamed } from '../state-queries.ts'
 
 /** What the job that is being compiled may deliver. */
 export interface Delivery {
-  readonly job: Pick<JobContext, 'id' | 'createdSeq' | 'immediate' | 'groupValues'>
+  readonly job: Pick<
+    JobContext,
+    'id' | 'createdSeq' | 'immediate' | 'groupValues' | 'isGoingBack' | 'passesSchemas'
+  >
   changeOf(path: string): Change | undefined
   /** Whether a group may also receive the changes of queued jobs, which then need no rollout of their own. */
   coalesces(group: string): boolean
@@ -239,9 +242,9 @@ export class PartialPins {
   }
 }
 
-/** The head has values that must still wait for upstream groups, or for the job ahead. */
+/** The head has values that must still wait for upstream groups, at the gate, or for the job ahead. */
 function mayJoinOtherPlan({ plan, behind, next }: JobContext): boolean {
-  return plan?.order === undefined && behind === undefined && next === undefined
+  return plan?.order === undefined && plan?.gated === undefined && behind === undefined && next === undefined
 }
 
 function pinBefore(view: StateView, job: JobContext, path: string): readonly Pin[] {

@@ -36,6 +36,7 @@ import type { JobRequest, Preparation } from '../preparation.ts'
 import { type NewJob, overlapping, type OwnChange, type Replacement, replacementFor } from './replace-jobs.ts'
 import { isDeletionQueued } from './replacing-plans.ts'
 import { groupNamed } from '../state-queries.ts'
+import { passesSchemasField } from './validate-values.ts'
 import type { Sliced } from '../../kernel/slices.ts'
 
 /** What a job changes, and how its caller named it. */
@@ -170,6 +171,7 @@ export function* planJob(
     ...((immediate !== undefined || request.skipsWait === true) && { skipsWait: true as const }),
     ...(immediate &&
       (immediate === 'undo' || mayEndFreeze(preparation, request)) && { passesFreeze: true as const }),
+    ...(immediate !== 'undo' && passesSchemasField(view, request)),
     ...(request.undoes && { undoes: request.undoes }),
     ...request.undoFields,
     ...(replaced.length > 0 && { replaces: replaced.map(({ id }) => id) }),

@@ -43,6 +43,7 @@ import {
 import { authorizeCommand } from '../commands/authorize.ts'
 import { refuseFailedChecks } from '../../manifest/deferred-checks.ts'
 import type { Preparation, Prepared, PreparedOrder, JobRequest } from '../preparation.ts'
+import { gateWarnings } from './gate.ts'
 import { refuseBadOrder } from './group-order.ts'
 import { refuseChangedSpec } from './declared-spec.ts'
 import { prunedSets } from './pruned-sets.ts'
@@ -131,12 +132,13 @@ export function* prepareApplySliced(
     adopted,
     redeclared,
     skipsPolicyIfSame,
+    caller: request.caller,
   }
   const { compiled, job, body } = yield* planJob(preparation, request, intent, compile)
   const violations = validateValues(
     preparation,
     request,
-    { declared, compiled: compiled.compiled, pathRequests },
+    { declared, compiled: compiled.compiled, pathRequests, isUndo: job.immediate === 'undo' },
     changedPaths,
   )
   // No policy judges an undo.
@@ -144,7 +146,8 @@ export function* prepareApplySliced(
     job.immediate === 'undo'
       ? []
       : weakerPolicyWarnings(preparation, request.caller.principal, declared, compiled.compiled)
-  const warnings = [...violations, ...queueWarnings(job), ...weaker]
+  const gated = gateWarnings(preparation, request.caller.principal, compiled.refusals, compiled.plan.order)
+  const warnings = [...violations, ...gated, ...queueWarnings(job), ...weaker]
   const earlier = recordEarlierSpecs(preparation.view, declared)
   refuseChangedPlan(compiled, request, regular => prepareApply(preparation, regular, given, pathRequests))
   const input = declareInput(request, {

@@ -41,7 +41,9 @@ export function prepareRetry(
     changeOf: path => changes.get(path),
     coalesces: () => true,
   }
-  const compiled = isUnderWay ? undefined : compiledRetry(preparation, { retry: group, skipsWait, delivery })
+  const compiled = isUnderWay
+    ? undefined
+    : compiledRetry(preparation, { retry: group, skipsWait, delivery, caller: request.caller })
   const scope = { paths: pathScopesOf(changes), layers: [] }
   const job: JobInput = {
     ...jobOf(request, 'retry', compiled, { touched, relayered: [], scope, ...(skipsWait && { skipsWait }) }),

@@ -1,6 +1,6 @@
 import { configSetAddress } from '../../../../actors/domain/address.ts'
 import { groupAddress } from '../../../../actors/domain/addresses.ts'
-import { isSameLayering, pathsFor } from '../../../../actors/domain/layering.ts'
+import { isSameLayering, type Layered, pathsFor } from '../../../../actors/domain/layering.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import type { Caller } from '../../contract/caller.ts'
 import { mayBeBlockedByLayers } from '../../governance/access.ts'
@@ -34,6 +34,7 @@ import {
 } from '../../governance/schemas.ts'
 import type { Reader } from '../../governance/vocabulary.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
 import { changedKeys } from '../../manifest/edit-entries.ts'
 import { pointerOf } from '../../manifest/json-pointer.ts'
 import type { Entries, ManifestDocument } from '../../manifest/manifest-document.ts'
@@ -44,6 +45,7 @@ import { type EffectiveEntries, valuesOf } from '../../planner/resolve-bundle.ts
 import { agreedBaseline, baselineOf, liveVersions } from './baseline.ts'
 import { authorizeCommand } from '../commands/authorize.ts'
 import { pinnedEntries } from '../committed-values.ts'
+import type { GroupValues } from './gate-condition.ts'
 import { inputOf } from '../input-of.ts'
 import { jobsRelayering } from '../job-scope.ts'
 import { BlobsNeeded } from '../leader.ts'
@@ -51,6 +53,8 @@ import type { Preparation } from '../preparation.ts'
 import { groupNamed, groupsLayering } from '../state-queries.ts'
 
 const WARNINGS_MAX = 20
+/** A job stores one cause per group, and a problem can quote a long `enum`. */
+const CAUSE_LENGTH_MAX = 300
 
 /** The problems of one variant's merged values with one schema. */
 interface SchemaViolation {
@@ -73,33 +77,40 @@ export class SchemaCheck {
   readonly #sets: ReadonlyMap<string, Entries>
   /** The groups that the job creates, or whose layers it changes. */
   readonly #relayered: ReadonlyMap<string, NamedLayers>
+  readonly #plan: GroupValues | undefined
 
-  /** @param changed The paths among `documents` that differ from their heads. */
+  /**
+   * @param changed The paths among `documents` that differ from their heads, or those that `plan` changes.
+   * @param plan One group's committed and planned values. They take the place of the heads and of the job's ConfigSets.
+   */
   constructor(
     preparation: Preparation,
     caller: Caller,
     documents: readonly ManifestDocument[],
     changed: ReadonlySet<string>,
+    plan?: GroupValues,
   ) {
     this.#preparation = preparation
     this.#documents = documents
     this.#caller = caller
     this.#reader = readerOf(preparation.view, caller.principal)
-    const sets = documents.filter(one => one.kind === 'ConfigSet').filter(({ path }) => changed.has(path))
-    this.#sets = new Map(sets.map(({ path, entries }) => [path, entries]))
-    const groups = documents
-      .filter(one => one.kind === 'Group')
-      .filter(one => !isSameLayering(one, groupNamed(preparation.view, one.name) ?? { sets: [] }))
+    this.#plan = plan
+    const sets =
+      plan?.planned.entries ??
+      documents.filter(one => one.kind === 'ConfigSet').map(one => [one.path, one.entries] as const)
+    this.#sets = new Map([...sets].filter(([path]) => changed.has(path)))
+    const declared = plan ? this.#plannedGroups() : documents.filter(one => one.kind === 'Group')
+    const groups = declared.filter(one => !isSameLayering(one, this.#layersBefore(one.name) ?? { sets: [] }))
     this.#relayered = new Map(groups.map(group => [group.name, group]))
   }
 
   /**
    * Throws `KONOR_ENGINE_INVALID` for a violation that the job causes, and returns warnings about the others.
-   * @param mayRefuseMerges False for a job that the merged values must not block, such as an undo.
+   * @param refuses `sets` for a job that the merged values must not block, and `nothing` for an undo.
    */
-  validate(mayRefuseMerges: boolean): readonly string[] {
-    if (this.#preparation.view.list('schema').length === 0 && !this.#documents.some(isSchema)) return []
-    const warnings = [...this.#sets.keys()].flatMap(path => this.#validateSet(path))
+  validate(refuses: 'all' | 'sets' | 'nothing'): readonly string[] {
+    if (!hasSchemas(this.#preparation.view, this.#documents)) return []
+    const warnings = [...this.#sets.keys()].flatMap(path => this.#validateSet(path, refuses !== 'nothing'))
     const groups = [...this.#relayered.values(), ...[...this.#sets.keys()].flatMap(this.#groupsOf)]
     const blocking = new Set(groups.filter(group => this.#mayBlock(group)))
     // The groups that can block the job come first, so that no other group represents them or uses up the limits.
@@ -110,7 +121,7 @@ export class SchemaCheck {
     )
     const validated = withinLimits(variants, this.#declared)
     for (const violation of validated.flatMap(one => this.#violationsOf(one))) {
-      const caused = mayRefuseMerges ? this.#problemsCausedByJob(violation) : []
+      const caused = refuses === 'all' ? this.#problemsCausedByJob(violation) : []
       if (caused.length > 0) {
         const { text, problems } = this.#describe({ ...violation, problems: caused })
         throw schemaRefusal(text, problems, {})
@@ -119,6 +130,27 @@ export class SchemaCheck {
     }
     const skipped = `only the first ${validated.length} combinations of layers were validated against their schemas`
     return [...warnings.slice(0, WARNINGS_MAX), ...(variants.length > validated.length ? [skipped] : [])]
+  }
+
+  /** Returns why a write of the planned values would be refused. It names keys only if `audience` may view them. */
+  refusalOfPlan(audience: string): string | undefined {
+    const groups = this.#plannedGroups()
+    const variants = distinctVariants(groups.filter(group => this.#mayBlock(group))).filter(one =>
+      this.#isAffected(one),
+    )
+    const first = [
+      ...[...this.#sets.keys()].flatMap(path => this.#violationOfSet(path) ?? []),
+      ...withinLimits(this.#distinct(variants), this.#declared)
+        .flatMap(one => this.#violationsOf(one))
+        .map(one => ({ schema: one.schema, caused: this.#problemsCausedByJob(one) })),
+    ].find(({ caused }) => caused.length > 0)
+    if (first === undefined) return undefined
+    const paths = groups.flatMap(({ sets }) => sets)
+    const reader = readerOf(this.#preparation.view, audience)
+    if (!paths.every(path => reader.may('viewer', path)))
+      return "the group's values would not match their schema"
+    const problems = problemsText(this.#redacted(first.caused, paths)).trim()
+    return `the group's values would not match schema ${first.schema.at}: ${problems.slice(0, CAUSE_LENGTH_MAX)}`
   }
 
   /** Names what violates the schema in a stored ConfigSet, and in the variants that layer it. */
@@ -135,6 +167,16 @@ export class SchemaCheck {
       if (violation !== undefined) found.set(variantText(variant), this.#describe(violation).problems)
     }
     return found
+  }
+
+  #plannedGroups(): readonly NamedLayers[] {
+    if (this.#plan === undefined) return []
+    const { group, planned } = this.#plan
+    return [{ name: group, sets: planned.sets, layering: planned.layering }]
+  }
+
+  #layersBefore(group: string): Layered | undefined {
+    return this.#plan ? this.#plan.committed : groupNamed(this.#preparation.view, group)
   }
 
   #mayBlock({ name, sets }: NamedLayers): boolean {
@@ -164,7 +206,7 @@ export class SchemaCheck {
       const relevant = paths.filter(
         path => governed.includes(path) || this.#sets.has(path) || this.#keysOf(path).some(isSeen),
       )
-      const earlier = this.#relayered.has(group.name) && groupNamed(this.#preparation.view, group.name)
+      const earlier = this.#relayered.has(group.name) && this.#layersBefore(group.name)
       const key = JSON.stringify([
         relevant,
         group.layering && [group.layering.merge],
@@ -211,31 +253,39 @@ export class SchemaCheck {
     }
   }
 
+  #validateSet(path: string, mayRefuse: boolean): readonly string[] {
+    const violation = this.#violationOfSet(path)
+    if (violation === undefined) return []
+    const { schema, all, caused } = violation
+    const text = `${path} does not match schema ${schema.at}`
+    if (caused.length > 0 && mayRefuse)
+      throw schemaRefusal(`${text}: ${problemsText(caused)}`, caused, { path, schema: schema.at })
+    const where = caused.length > 0 ? 'after this undo' : 'in values that this change leaves untouched'
+    return [`${text} ${where}: ${problemsText(this.#redacted(all, [path]))}`]
+  }
+
   /** An unchanged value that predates a stricter schema does not block edits to other keys. */
-  #validateSet(path: string): readonly string[] {
+  #violationOfSet(path: string) {
     const schema = this.#schemaOf(path)
-    if (schema === undefined) return []
+    if (schema === undefined) return undefined
     const { view, seals } = this.#preparation
     const decrypt = (entries: Entries): Entries =>
       this.#mayOpen(schema, path) ? seals.openKnown(path, entries) : entries
-    const [entries, head] = [this.#entriesForSchema(schema, 'after')(path), this.#head(path)]
+    const entries = this.#entriesForSchema(schema, 'after')(path)
+    const running = this.#plan?.committed?.entries.get(path)
+    const head = running ?? this.#head(path)
     const all = this.#ownProblems(schema, path, entries, decrypt(head ?? NO_ENTRIES))
-    if (all.length === 0) return []
+    if (all.length === 0) return undefined
     // A job that also changes the schema must fix the old values.
-    const versions =
-      head !== undefined && isSchemaUnchanged(view, path, schema)
+    const versions = running
+      ? [decrypt(running)]
+      : head !== undefined && isSchemaUnchanged(view, path, schema)
         ? [head, ...liveVersions(this.#preparation, path)].map(decrypt)
         : []
     const isPreexisting = preexistingProblems(entries, versions, one =>
       this.#ownProblems(schema, path, one, one),
     )
-    const problems = all.filter(one => !isPreexisting(one))
-    const text = `${path} does not match schema ${schema.at}`
-    if (problems.length > 0)
-      throw schemaRefusal(`${text}: ${problemsText(problems)}`, problems, { path, schema: schema.at })
-    return [
-      `${text} in values that this change leaves untouched: ${problemsText(this.#redacted(all, [path]))}`,
-    ]
+    return { schema, all, caused: all.filter(one => !isPreexisting(one)) }
   }
 
   #ownProblems(schema: SchemaAt, path: string, entries: Entries, before: Entries): readonly Problem[] {
@@ -278,7 +328,7 @@ export class SchemaCheck {
   }: SchemaViolation): readonly Problem[] {
     const isUnder = this.#isUnder(schema)
     const isRelayered = this.#relayered.has(group.name)
-    const earlier = isRelayered ? groupNamed(this.#preparation.view, group.name) : group
+    const earlier = isRelayered ? this.#layersBefore(group.name) : group
     const entriesAt = this.#entriesForSchema(schema, 'before')
     const before = earlier && valuesUnder(schema, layersOf(earlier, labels, entriesAt), isUnder)
     const known = new Set(earlier === undefined ? [] : pathsFor(earlier, labels))
@@ -354,6 +404,8 @@ export class SchemaCheck {
   /** After a rollback, a group runs other layers than it declares. Both can receive the next change. */
   readonly #groupsOf = memoized((path): readonly NamedLayers[] => {
     const { view } = this.#preparation
+    // The groups of its owners decide whether a ConfigSet is complete, also in the plan of another team's group.
+    if (this.#plan && mayBeBlockedByLayers(view, this.#plan.group, path)) return this.#plannedGroups()
     const existing = groupsLayering(view, path).flatMap(({ name, sets, layering, committed }) => {
       if (this.#relayered.has(name)) return []
       const declared = { name, sets, layering }
@@ -367,7 +419,12 @@ export class SchemaCheck {
   readonly #schemaOf = memoized(path => schemaFor(this.#preparation.view, path, this.#documents))
 
   readonly #stored = memoized(
-    path => agreedBaseline(() => baselineOf(this.#preparation, path, {})) ?? this.#head(path) ?? NO_ENTRIES,
+    path =>
+      this.#plan?.committed?.entries.get(path) ??
+      this.#plan?.planned.entries.get(path) ??
+      agreedBaseline(() => baselineOf(this.#preparation, path, {})) ??
+      this.#head(path) ??
+      NO_ENTRIES,
   )
 
   /** The entries after the job, in their stored form. */
@@ -385,11 +442,11 @@ export class SchemaCheck {
   readonly #changedKeys = memoized(path => changedKeys(this.#before(path), this.#after(path)))
 }
 
-function isSchema(document: ManifestDocument): boolean {
-  return document.kind === 'Plain' && document.of === 'schema'
+export function hasSchemas(view: StateView, documents: readonly ManifestDocument[]): boolean {
+  return view.list('schema').length > 0 || documents.some(one => one.kind === 'Plain' && one.of === 'schema')
 }
 
-function memoized<Result>(compute: (path: string) => Result): (path: string) => Result {
+export function memoized<Result>(compute: (path: string) => Result): (path: string) => Result {
   const known = new Map<string, Result>()
   return path => {
     if (!known.has(path)) known.set(path, compute(path))

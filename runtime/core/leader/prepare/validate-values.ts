@@ -2,6 +2,7 @@ import { type CborValue, isCborMap } from '../../../../actors/domain/canonical/c
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { pathsFor } from '../../../../actors/domain/layering.ts'
 import { mayBeBlockedByLayers } from '../../governance/access.ts'
+import type { StateView } from '../../kernel/kernel-state.ts'
 import { flagIn } from '../../manifest/flags/flag.ts'
 import type { Entries, ManifestDocument } from '../../manifest/manifest-document.ts'
 import { changedKeys } from '../../manifest/edit-entries.ts'
@@ -19,12 +20,30 @@ import type { PathRequest } from './edited-set.ts'
 import { valueIn } from '../committed-values.ts'
 import { declaredSet } from './documents-to-changes.ts'
 import type { JobRequest, Preparation } from '../preparation.ts'
-import { SchemaCheck } from './schema-check.ts'
+import { hasSchemas, SchemaCheck } from './schema-check.ts'
 
 interface PlannedJob {
   readonly declared: readonly ManifestDocument[]
   readonly compiled: Compiled
   readonly pathRequests: readonly PathRequest[]
+  readonly isUndo: boolean
+}
+
+/** The actions whose values no user has just written. */
+const UNAUTHORED: ReadonlySet<string> = new Set([
+  SEAL_ACTION,
+  WITHDRAW_ACTION,
+  ROLLBACK_ACTION,
+  UNDO_ACTION,
+  OUTPUTS_ACTION,
+])
+
+/** Marks a job that merged values do not block, so that the gate does not block it either. */
+export function passesSchemasField(
+  view: StateView,
+  { action }: JobRequest,
+): { readonly passesSchemas?: true } {
+  return UNAUTHORED.has(action) && hasSchemas(view, []) ? { passesSchemas: true } : {}
 }
 
 /** Throws if a job's values violate a schema or turn a flag into text. Returns warnings about older violations. */
@@ -36,11 +55,12 @@ export function validateValues(
 ): readonly string[] {
   // Resealing does not change a value's validity.
   if (action === SEAL_ACTION || action === WITHDRAW_ACTION) return []
-  const isAuthored = action !== ROLLBACK_ACTION && action !== UNDO_ACTION && action !== OUTPUTS_ACTION
+  const isAuthored = !UNAUTHORED.has(action)
   for (const document of isAuthored ? job.declared : [])
     if (document.kind === 'ConfigSet' && changedPaths.has(document.path))
       refuseFlagsAsText(preparation, job, document.path, document.entries)
-  return new SchemaCheck(preparation, caller, job.declared, changedPaths).validate(isAuthored)
+  const refuses = job.isUndo ? 'nothing' : isAuthored ? 'all' : 'sets'
+  return new SchemaCheck(preparation, caller, job.declared, changedPaths).validate(refuses)
 }
 
 /**

@@ -4564,7 +4564,9 @@ type Group struct {
 
 	// Waiting the change that is waiting for the groups in `after`
 	Waiting *struct {
-		Job string `json:"job"`
+		// BlockedBy the job whose values the change needs first. Such a wait cannot be skipped
+		BlockedBy *string `json:"blockedBy,omitempty"`
+		Job       string  `json:"job"`
 
 		// NeedsPerson true if the wait is paused, because no upstream process runs the change
 		NeedsPerson *bool `json:"needsPerson,omitempty"`

@@ -77,7 +77,7 @@ function Wait({ job, name }: { readonly job: string; readonly name: string }) {
   const path = groupHref(name)
   const waiting = useResource<GroupView>(path).data?.waiting
   const blocker = usePermissionBlocker(`group/${name}`)
-  if (waiting?.job !== job) return null
+  if (waiting?.job !== job || waiting.blockedBy !== undefined) return null
   return (
     <>
       {waiting.until !== undefined && (

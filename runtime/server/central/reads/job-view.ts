@@ -217,7 +217,7 @@ function needsManualAction(at: PositionedState, record: ActorRecord<'job'>): boo
     const behindHalted = open.filter(({ group }) => {
       const wait = waitRecordOf(view, job.id, group)
       const holder = wait && holderBefore(view, wait)
-      return holder !== undefined && haltedGroup(view, holder.job, holder.group) !== undefined
+      return holder !== undefined && isHaltedUpTo(view, holder.job, holder.group)
     })
     return open.length > 0 && haltedGroups(view, job).length + behindHalted.length === open.length
   }
@@ -372,6 +372,13 @@ function haltedGroups(view: StateView, { id, outcomes }: JobContext): readonly H
   return outcomes
     .filter(({ outcome }) => outcome === 'pending')
     .flatMap(({ group }) => haltedGroup(view, id, group) ?? [])
+}
+
+/** Whether a job is halted in a group, or in an upstream group that it still waits for. */
+function isHaltedUpTo(view: StateView, job: string, group: string): boolean {
+  const wait = waitRecordOf(view, job, group)
+  const upstream = wait && isInState(wait, 'waiting') ? contextOf(wait).upstream : []
+  return [{ group }, ...upstream].some(one => haltedGroup(view, job, one.group) !== undefined)
 }
 
 function haltedGroup(view: StateView, job: string, name: string): HaltedGroup | undefined {

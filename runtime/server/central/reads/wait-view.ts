@@ -3,7 +3,7 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { TimeReference } from './rollout-view.ts'
 import type { WaitView } from '../../../core/contract/group-views.ts'
 import { lockOf } from '../../../../actors/job/locks.ts'
-import { waitOf } from '../../../core/leader/commands/waits.ts'
+import { blockedText, waitOf } from '../../../core/leader/commands/waits.ts'
 import { lockAddress, waitAddress } from '../../../../actors/domain/addresses.ts'
 import { isoTime } from '../../../lib/text/iso-time.ts'
 import { contextAt, contextOf, type ActorRecord, isInState } from '../../../core/kernel/actor-record.ts'
@@ -23,6 +23,7 @@ export function waitView(view: StateView, group: string, now: TimeReference): Wa
     job: wait.job,
     reason: waitText(view, record),
     ...(isWaitPaused(record) && { needsPerson: true as const }),
+    ...(wait.blocker && { blockedBy: wait.blocker.job }),
     ...(until !== undefined && { until }),
   }
 }
@@ -47,7 +48,8 @@ export function holderBefore(
   view: StateView,
   record: ActorRecord<'wait'>,
 ): { readonly job: string; readonly group: string } | undefined {
-  const { job, group, finished, ready } = contextOf(record)
+  const { job, group, finished, ready, blocker } = contextOf(record)
+  if (blocker !== undefined) return { job: blocker.job, group }
   const busy = finished.map(([name]) => name).filter(name => !ready.includes(name))
   const groups = isInState(record, 'due') ? [group] : isInState(record, 'waiting') ? busy : []
   return groups
@@ -56,7 +58,8 @@ export function holderBefore(
 }
 
 function waitText(view: StateView, record: ActorRecord<'wait'>): string {
-  const { group, upstream, ready, untested } = contextOf(record)
+  const { group, upstream, ready, untested, blocker } = contextOf(record)
+  if (blocker !== undefined) return blockedText(group, blocker)
   if (isWaitPaused(record)) return pausedWaitText(view, record)
   if (isInState(record, 'stalled')) return `not soaking because ${missingEvidence(record)}`
   const holder = holderBefore(view, record)

@@ -123,7 +123,7 @@ async function undoJob(context: WritesContext, id: string, caller: Caller): Prom
   const job = await submitJob(context, submission, preparation => {
     const prepared = prepareUndo(preparation, submission)
     const moves = movesOf(preparation.view, declaredGroups(prepared.from?.declared ?? []))
-    warnings = [...prepared.warnings, ...departureWarningsOf(moves)]
+    warnings = [...prepared.warnings, ...(prepared.from?.warnings ?? []), ...departureWarningsOf(moves)]
     earlier = prepared.isEmpty ? undoOf(preparation.view, id)?.id : undefined
     if (earlier === undefined) return prepared
     throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', `job ${earlier} has already undone job ${id}`)
