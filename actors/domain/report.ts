@@ -59,6 +59,8 @@ export interface ProcessReport {
   readonly exits?: number
   /** The process needs minutes to apply a revision, so its node gets a longer apply timeout. */
   readonly slow?: true
+  /** The process applies a revision by restarting. */
+  readonly restartsOnChange?: true
   /** The paths of its managed files that were changed or deleted by hand. Absent if there are none. */
   readonly drifted?: readonly string[]
 }

@@ -27,6 +27,8 @@ export interface Registration {
   readonly passiveAt?: number | undefined
   /** It needs minutes to apply a revision. */
   readonly slow?: true
+  /** The process applies a revision by restarting. */
+  readonly restartsOnChange?: true
 }
 
 export interface Acknowledgement {

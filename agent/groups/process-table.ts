@@ -50,6 +50,7 @@ export interface MissingProcess {
   /** Consecutive exits of instances that had not responded to any activation. */
   readonly exitsWithoutAck: number
   readonly slow?: true
+  readonly restartsOnChange?: true
 }
 
 /** The status of the processes that read a group on this node. */
@@ -64,21 +65,26 @@ interface Instance {
   readonly process: string
   readonly instance: string
   readonly slow?: true
+  readonly restartsOnChange?: true
+}
+
+/** How a process applies a revision, from its `hello`. */
+type Traits = Pick<Instance, 'slow' | 'restartsOnChange'>
+
+function traitsOf({ slow, restartsOnChange }: Traits): Traits {
+  return { ...(slow && { slow }), ...(restartsOnChange && { restartsOnChange }) }
 }
 
 /** Records that an instance connected or reconnected. */
-export function withConnected(
-  table: ProcessTable,
-  { process, instance, slow }: Instance,
-  now: Now,
-): ProcessTable {
+export function withConnected(table: ProcessTable, one: Instance, now: Now): ProcessTable {
+  const { process, instance } = one
   const key = keyOf({ process, instance })
   if (table.connected.has(key)) return table
   const before = table.missed.get(process)
   const revision = before?.instance === instance ? before.revision : null
   const since = { sinceMs: now.wallMs, connectedAtMs: now.monotonicMs }
   const connected = { process, instance, revision, state: 'running', ...since, answered: 0 } as const
-  return { ...table, connected: new Map(table.connected).set(key, slow ? { ...connected, slow } : connected) }
+  return { ...table, connected: new Map(table.connected).set(key, { ...connected, ...traitsOf(one) }) }
 }
 
 /** Records an instance's response to the served generation. `refusal` is the reason if it rejected it. */
@@ -165,7 +171,7 @@ export function withDisconnected(table: ProcessTable, one: Instance, now: Now): 
   if (hasInstance(connected, one.process)) return { ...table, connected }
   const before = table.missed.get(one.process)
   const exitsWithoutAck = left.answered > 0 ? 0 : (before?.exitsWithoutAck ?? 0) + 1
-  const { process, instance, revision, status, slow } = left
+  const { process, instance, revision, status } = left
   const message = (status?.state === 'failed' ? status.said : undefined) ?? status?.unhealthy ?? before?.said
   const known = {
     process,
@@ -174,7 +180,7 @@ export function withDisconnected(table: ProcessTable, one: Instance, now: Now): 
     said: message,
     exitsWithoutAck,
     sinceMs: now.wallMs,
-    ...(slow && { slow }),
+    ...traitsOf(left),
   }
   if (before?.state === 'refused' || exitsWithoutAck >= STARTUP_EXITS_MAX) {
     const reason = message ?? `exited at startup ${exitsWithoutAck} times in a row`
@@ -307,7 +313,7 @@ function reportOf(one: ConnectedInstance | MissingProcess): ProcessReport {
     sinceMs: Math.trunc(sinceMs),
     ...health,
     ...drift,
-    ...(one.slow && { slow: one.slow }),
+    ...traitsOf(one),
   }
   return message === undefined ? report : { ...report, said: message }
 }
@@ -319,11 +325,11 @@ function reportedStateOf(one: ConnectedInstance | MissingProcess): ProcessReport
 }
 
 function toRejectedProcess(
-  { process, instance, revision, sinceMs, said: message, slow }: ConnectedInstance,
+  { process, instance, revision, sinceMs, said: message, ...rest }: ConnectedInstance,
   now: Now,
 ): MissingProcess {
   const dueMs = now.monotonicMs + FORGET_PROCESS_AFTER_MS
-  const known = { process, instance, revision, sinceMs, said: message, ...(slow && { slow }) }
+  const known = { process, instance, revision, sinceMs, said: message, ...traitsOf(rest) }
   return { ...known, state: 'refused', dueMs, exitsWithoutAck: 0 }
 }
 
@@ -356,13 +362,13 @@ export function processesToPersist(table: ProcessTable): readonly ProcessReport[
  */
 export function restoreProcesses(known: readonly ProcessReport[], now: Now): ProcessTable {
   const missed = known.map(
-    ({ process, instance, revision, state, sinceMs, said: message, slow }): MissingProcess => {
+    ({ process, instance, revision, state, sinceMs, said: message, ...rest }): MissingProcess => {
       const isMissed = state === 'gone' || state === 'refused'
       const forgottenMs = Math.max(0, sinceMs + FORGET_PROCESS_AFTER_MS - now.wallMs)
       const dueMs =
         now.monotonicMs + (isMissed ? Math.min(forgottenMs, FORGET_PROCESS_AFTER_MS) : RECONNECT_MS)
       const program = { process, instance, revision, sinceMs, said: message, dueMs, exitsWithoutAck: 0 }
-      return { ...program, state: isMissed ? state : 'away', ...(slow && { slow }) }
+      return { ...program, state: isMissed ? state : 'away', ...traitsOf(rest) }
     },
   )
   return { connected: new Map(), missed: new Map(missed.map(one => [one.process, one])) }

@@ -219,6 +219,7 @@ class CommandRun {
         onStoreWait: () => (this.#hasWaitedForStore = true),
         signal: this.#shutdown.signal,
         hasLastValues,
+        restartsOnChange: this.#delivery.onChange.does === 'restart',
       },
     )
     return opening

@@ -64,6 +64,8 @@ export interface ConnectInternals {
   readonly dial?: DialLocal
   /** The process needs minutes to apply a revision. An agent that cannot report this is refused. */
   readonly isSlow?: boolean
+  /** The process applies a revision by restarting. */
+  readonly restartsOnChange?: boolean
   /** Lets the agent skip the prepare round while the process has no validator. */
   readonly mayBePassive?: boolean
   /** Default: the current process ID. */
@@ -163,6 +165,7 @@ export async function connectClient(
     prepare: options.prepare ?? true,
     mayBePassive: internals.mayBePassive,
     isSlow: internals.isSlow,
+    restartsOnChange: internals.restartsOnChange,
     clock,
     random,
     faults: internals.faults ?? noFaults,

@@ -45,6 +45,7 @@ export interface GroupFeedOptions {
   readonly prepare: boolean
   readonly mayBePassive?: boolean | undefined
   readonly isSlow?: boolean | undefined
+  readonly restartsOnChange?: boolean | undefined
   readonly clock: Clock
   readonly random: Random
   readonly faults: Faults
@@ -276,6 +277,7 @@ export class GroupFeed {
       prepare,
       deltas: true,
       ...(isSlow === true && { slow: true }),
+      ...(this.#options.restartsOnChange === true && { restartsOnChange: true }),
       groups: [held === 0 ? { group } : { group, activation: held }],
     })
     if (isSlow === true && response['slow'] !== true)

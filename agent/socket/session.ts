@@ -294,14 +294,15 @@ export class ProcessSession implements RegistrationHolder {
   /** Registers every group of the `hello`, and returns which of them need an acknowledgement. */
   #registerAll(hello: Hello): Map<string, Registered> {
     const { service, holders } = this.#context
-    const { process, instance, pid, prepare, slow } = hello
+    const { process, instance, pid, prepare, slow, restartsOnChange } = hello
+    const traits = { ...(slow && { slow }), ...(restartsOnChange && { restartsOnChange }) }
     const taken = new Set<RegistrationHolder>()
     for (const { group, observe } of hello.groups) {
       if (observe) {
         this.#observed.add(group)
         continue
       }
-      const registration: Registration = { group, process, instance, pid, prepare, ...(slow && { slow }) }
+      const registration: Registration = { group, process, instance, pid, prepare, ...traits }
       const holder = holders.get(holderKey(registration))
       if (holder !== undefined && holder !== this) taken.add(holder)
       holders.set(holderKey(registration), this)

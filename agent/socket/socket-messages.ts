@@ -36,6 +36,7 @@ export type SocketRequest =
       /** Present if the client asks for the node's labels. */
       readonly labels?: true
       readonly slow?: true
+      readonly restartsOnChange?: true
     }
   | { readonly op: 'get'; readonly id: RequestId; readonly group: string; readonly key: string }
   | {
@@ -162,6 +163,7 @@ function helloOf(fields: Fields, id: RequestId): SocketRequest {
     deltas: optional(fields, 'deltas', readFlag) ?? false,
     ...(optional(fields, 'labels', readFlag) ? { labels: true } : {}),
     ...(optional(fields, 'slow', readFlag) ? { slow: true } : {}),
+    ...(optional(fields, 'restartsOnChange', readFlag) ? { restartsOnChange: true } : {}),
   }
 }
 

@@ -2256,6 +2256,7 @@ export interface PostGroupsNameRolloutSkipWaitBody {
 
 export interface GetGroupsNameUndoAnswer {
   readonly to: number | null
+  readonly warnings?: ReadonlyArray<string>
 }
 
 export interface PostGroupsNameRollbackBody {
@@ -4057,6 +4058,8 @@ export interface GetGroupsNameUndoParameters {
   readonly index?: string | undefined
   /** perform a linearizable read */
   readonly fresh?: boolean | undefined
+  /** the revision to restore instead of the default */
+  readonly to?: number | undefined
   readonly name: string
 }
 
@@ -5318,7 +5321,7 @@ export interface Operations {
   postGroupsNameRolloutSkipWait(parameters: PostGroupsNameRolloutSkipWaitParameters, options?: WriteOptions): Promise<Job>
   /** `POST /api/v1/groups/{name}/rollout/keep`: Accept a rollback: make the running version the head of each held path */
   postGroupsNameRolloutKeep(parameters: PostGroupsNameRolloutKeepParameters, options?: WriteOptions): Promise<Job>
-  /** `GET /api/v1/groups/{name}/undo`: Get the revision that a rollback would restore by default */
+  /** `GET /api/v1/groups/{name}/undo`: Get the revision that a rollback would restore, and its warnings */
   getGroupsNameUndo(parameters: GetGroupsNameUndoParameters, options?: CallOptions): Promise<GetGroupsNameUndoAnswer>
   /** `POST /api/v1/groups/{name}/rollback`: Roll back: create a revision that restores revision `to`, or the previous revision */
   postGroupsNameRollback(parameters: PostGroupsNameRollbackParameters, options?: WriteOptions): Promise<Job>

@@ -120,7 +120,10 @@ export class Admins {
   async #outcome(operation: AdminOperation): Promise<Outcome> {
     try {
       const answer = await this.#perform(operation)
-      return isJob(answer) ? { job: answer.id, index: answer.index, warnings: answer.warnings ?? [] } : {}
+      if (!isJob(answer)) return {}
+      // Checkers excuse a key, group or job that a warning names. The warning about an undone value excuses nothing.
+      const warnings = (answer.warnings ?? []).filter(text => !/ repeats an? \S+ change of /.test(text))
+      return { job: answer.id, index: answer.index, warnings }
     } catch (error) {
       return { refusal: isKonorError(error) ? error.code : `an unexpected exception: ${String(error)}` }
     }

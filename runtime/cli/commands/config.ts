@@ -25,6 +25,7 @@ import { sequence, usageError } from '../arguments.ts'
 import { submitJob } from '../follow-job.ts'
 import type { FoundView, SearchView } from '../../core/contract/overview-views.ts'
 import type { Column } from '../../core/kinds/column.ts'
+import { previewUndo } from '../preview-undo.ts'
 
 interface ReadOptions {
   readonly at?: string
@@ -41,6 +42,7 @@ interface WriteOptions extends QueueFlags {
 }
 
 interface UndoOptions {
+  readonly dryRun?: boolean
   readonly to?: string
   readonly wait?: boolean
 }
@@ -306,6 +308,7 @@ function declareConfigUndo(config: CliCommand): void {
     .argument('<path>', 'ConfigSet path')
     .option('--to <version>', 'version to restore (default: the previous version)')
     .option('--wait', 'wait for the job to finish')
+    .option('--dry-run', 'print the effective change in each group without making it')
     .example('konor config undo /teams/payments --wait', 'Undo the last change or deletion')
     .example('konor config undo /teams/payments --to 12', 'Restore version 12')
     .next(
@@ -313,7 +316,10 @@ function declareConfigUndo(config: CliCommand): void {
     )
     .run(async (session, namespace: string, options: UndoOptions) => {
       const version = sequence('--to', options.to, 'a version')
-      await submitJob(session, '/api/v1/admin/rollback', { namespace, version }, options)
+      const route = '/api/v1/admin/rollback'
+      if (options.dryRun === true)
+        return previewUndo(session, `configset${absolute(namespace)}`, route, { namespace, version })
+      await submitJob(session, route, { namespace, version }, options)
     })
 }
 

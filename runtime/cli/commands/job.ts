@@ -1,12 +1,11 @@
 import { visibleText } from '../../lib/text/printable-text.ts'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
-import type { DiffView, JobView } from '../../core/contract/views.ts'
+import type { JobView } from '../../core/contract/views.ts'
 import { finishWrite, refuseIfSucceeded, isStatusPrinted, printJobStatus, submitJob } from '../follow-job.ts'
 import { watchRetry } from '../node-responses.ts'
 import { jobColumns } from '../output/columns.ts'
 import { printableItem } from '../output/print.ts'
-import { renderDiff } from '../output/render-diff.ts'
-import { printWarnings } from '../cli-io.ts'
+import { previewUndo } from '../preview-undo.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { jobRoute } from '../client/routes.ts'
 import { requestLines } from '../output/job-text.ts'
@@ -81,12 +80,8 @@ function declareUndo(job: CliCommand): void {
     .next('konor get jobs lists the job IDs, newest first.')
     .run(async (session, id: string, options: { readonly wait?: boolean; readonly dryRun?: boolean }) => {
       const route = `${jobRoute(id)}/undo`
-      if (options.dryRun !== true) return void (await submitJob(session, route, undefined, options))
-      const query = { dryRun: true }
-      const data = await session.client().write<{ readonly diff: DiffView }>('POST', route, { query })
-      await session.print({ data, names: [`job/${id}`], text: () => renderDiff(data.diff, session.io) })
-      printWarnings(session.io, data.diff)
-      session.io.note('dry run: nothing was changed')
+      if (options.dryRun === true) return previewUndo(session, `job/${id}`, route)
+      await submitJob(session, route, undefined, options)
     })
 }
 

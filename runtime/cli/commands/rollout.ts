@@ -12,6 +12,8 @@ import { watchUndo } from '../output/report-undo.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { usageError, positiveInteger } from '../arguments.ts'
 import { groupRoute } from '../client/routes.ts'
+import { printWarnings } from '../cli-io.ts'
+import { previewRollback } from '../preview-undo.ts'
 
 const ACTIONS: Readonly<Record<RolloutAction, string>> = {
   pause: 'pause a rollout, so that no more nodes get the candidate',
@@ -24,6 +26,7 @@ const ACTIONS: Readonly<Record<RolloutAction, string>> = {
 const GROUP_OR_PATH = 'group name, deployment path, or offer/NAME'
 
 interface ControlOptions {
+  readonly dryRun?: boolean
   readonly wait?: boolean
   readonly plan?: string
   readonly to?: string
@@ -144,6 +147,7 @@ function declareUndo(rollout: CliCommand): void {
     .argument('<group>', GROUP_OR_PATH)
     .option('--to <revision>', 'revision to restore (default: the previous revision)')
     .option('--wait', 'wait for the job to finish')
+    .option('--dry-run', 'print the change of a group without making it')
     .example('konor rollout undo payments-prod --wait', 'Roll back to the previous revision')
     .example('konor rollout undo payments-prod --to 12', 'Restore revision 12')
     .next(
@@ -151,12 +155,16 @@ function declareUndo(rollout: CliCommand): void {
     )
     .run(async (session, group: string, options: ControlOptions) => {
       const offer = offerNamed(group)
+      if (options.dryRun === true && (offer !== undefined || isDeployment(group)))
+        throw usageError(`--dry-run requires a group name, got ${group}`)
       if (offer !== undefined) return controlUpgrade(session, offer, 'undo', options)
       if (isDeployment(group)) return controlDeployment(session, group, 'undo', options)
       const client = session.client()
-      const report = options.to === undefined ? await watchUndo(session, client, group) : undefined
       const to = options.to === undefined ? undefined : positiveInteger('--to', options.to, 'a revision')
+      if (options.dryRun === true) return previewRollback(session, group, to)
+      const report = options.to === undefined ? await watchUndo(session, client, group) : undefined
       const job = await client.post<JobView>(`${groupRoute(group)}/rollback`, { to })
+      printWarnings(session.io, job)
       await finishWrite(session, client, job, options)
       await report?.(job)
       if (options.wait === true) await refuseDegraded(client, group)

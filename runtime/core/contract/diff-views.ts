@@ -85,3 +85,9 @@ export const dryRunSchema = object({
   diff: ref<DiffView>('Diff'),
 })
 export interface DryRunView extends Omit<Infer<typeof dryRunSchema>, 'dryRun'> {}
+
+export interface RollbackPreview {
+  /** The revision whose content the rollback would restore now, or null. */
+  readonly to: number | null
+  readonly warnings?: readonly string[]
+}

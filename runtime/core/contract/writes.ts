@@ -14,6 +14,7 @@ import type { PoliciesVerdict } from './verdict-views.ts'
 import type { DiffView, DryRunView, JobView, NewToken, NodeView } from './views.ts'
 import type { OperationFlags } from '../../../actors/domain/engine-plan.ts'
 import type { ComparedKey, PromotionView, EvidenceView } from './promotion-views.ts'
+import type { RollbackPreview } from './diff-views.ts'
 
 export interface DeclarationWrites {
   apply(sources: readonly ManifestSource[], options: ApplyOptions, caller: Caller): Promise<JobView>
@@ -98,8 +99,8 @@ export interface RolloutWrites {
   skipWait(group: string, caller: Caller, isRetry: boolean): Promise<JobView>
   /** Declares the versions that a group runs as the heads of its held paths. `seen` is as in `rollout`. */
   keepRunning(group: string, caller: Caller, seen?: number): Promise<JobView>
-  /** Returns the revision whose content an undo would restore now, or null. */
-  undoTarget(group: string): Promise<number | null>
+  /** Previews a rollback to `chosen`, or to the default revision. */
+  undoTarget(group: string, principal: string, chosen?: number): Promise<RollbackPreview>
   rollback(group: string, toRevision: number | undefined, caller: Caller, seen?: number): Promise<JobView>
   cancelJob(id: string, mode: 'stop-after-current' | 'abort-and-observe', caller: Caller): Promise<JobView>
   retryJob(id: string, caller: Caller): Promise<JobView>

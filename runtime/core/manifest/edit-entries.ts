@@ -68,7 +68,8 @@ export function changedKeys(before: CanonicalMap, after: CanonicalMap): Readonly
   return keys
 }
 
-function keysBetween(before: Uint8Array, after: Uint8Array): ReadonlySet<string> {
+/** Like `changedKeys`, for encoded maps. */
+export function keysBetween(before: Uint8Array, after: Uint8Array): ReadonlySet<string> {
   const keys = keysInDelta(before, mapDelta(before, after))
   if (!keys.has(ORDER_KEY)) return keys
   const [old, updated] = [keyOrdersIn(before), keyOrdersIn(after)]

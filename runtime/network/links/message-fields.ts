@@ -249,6 +249,9 @@ function decodeProgram(fields: MessageFields): ProcessReport {
     ...(fields.has('crashes') ? { crashes: fields.integer('crashes') } : {}),
     ...(fields.has('unhealthy') && fields.boolean('unhealthy') ? { unhealthy: true } : {}),
     ...(fields.has('slow') && fields.boolean('slow') ? { slow: true } : {}),
+    ...(fields.has('restartsOnChange') && fields.boolean('restartsOnChange')
+      ? { restartsOnChange: true }
+      : {}),
     ...(fields.has('exits') ? { exits: fields.integer('exits') } : {}),
     ...(fields.has('drifted')
       ? { drifted: fields.textList('drifted', DRIFTED_FILES_MAX, 'path', DRIFTED_PATH_LENGTH_MAX) }

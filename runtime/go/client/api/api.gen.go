@@ -4078,7 +4078,8 @@ type GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs string
 
 // GetGroupsNameUndoAnswer defines model for GetGroupsNameUndoAnswer.
 type GetGroupsNameUndoAnswer struct {
-	To *int64 `json:"to"`
+	To       *int64   `json:"to"`
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // GetGroupsNameValuesAnswer defines model for GetGroupsNameValuesAnswer.
@@ -8971,6 +8972,9 @@ type GetGroupsNameUndoParams struct {
 
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+
+	// To the revision to restore instead of the default
+	To *int64 `form:"to,omitempty" json:"to,omitempty"`
 }
 
 // GetGroupsNameValuesParams defines parameters for GetGroupsNameValues.
@@ -12722,7 +12726,7 @@ type ClientInterface interface {
 	// Corresponds with POST /api/v1/groups/{name}/tokens (the `PostGroupsNameTokens` operationId).
 	PostGroupsNameTokens(ctx context.Context, name string, params *PostGroupsNameTokensParams, body PostGroupsNameTokensJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetGroupsNameUndo Get the revision that a rollback would restore by default
+	// GetGroupsNameUndo Get the revision that a rollback would restore, and its warnings
 	//
 	// Corresponds with GET /api/v1/groups/{name}/undo (the `GetGroupsNameUndo` operationId).
 	GetGroupsNameUndo(ctx context.Context, name string, params *GetGroupsNameUndoParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -15297,7 +15301,7 @@ func (c *Client) PostGroupsNameTokens(ctx context.Context, name string, params *
 	return c.Client.Do(req)
 }
 
-// GetGroupsNameUndo Get the revision that a rollback would restore by default
+// GetGroupsNameUndo Get the revision that a rollback would restore, and its warnings
 //
 // Corresponds with GET /api/v1/groups/{name}/undo (the `GetGroupsNameUndo` operationId).
 func (c *Client) GetGroupsNameUndo(ctx context.Context, name string, params *GetGroupsNameUndoParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -27540,6 +27544,18 @@ func NewGetGroupsNameUndoRequest(server string, name string, params *GetGroupsNa
 
 		}
 
+		if params.To != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "to", *params.To, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -38873,7 +38889,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /api/v1/groups/{name}/tokens (the `PostGroupsNameTokens` operationId).
 	PostGroupsNameTokensWithResponse(ctx context.Context, name string, params *PostGroupsNameTokensParams, body PostGroupsNameTokensJSONRequestBody, reqEditors ...RequestEditorFn) (*PostGroupsNameTokensResponse, error)
 
-	// GetGroupsNameUndoWithResponse Get the revision that a rollback would restore by default
+	// GetGroupsNameUndoWithResponse Get the revision that a rollback would restore, and its warnings
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -49713,7 +49729,7 @@ func (c *ClientWithResponses) PostGroupsNameTokensWithResponse(ctx context.Conte
 	return ParsePostGroupsNameTokensResponse(rsp)
 }
 
-// GetGroupsNameUndoWithResponse Get the revision that a rollback would restore by default
+// GetGroupsNameUndoWithResponse Get the revision that a rollback would restore, and its warnings
 //
 // Returns a wrapper object for the known response body format(s).
 //

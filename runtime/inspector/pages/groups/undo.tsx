@@ -6,9 +6,10 @@ import { usePointInTime } from '../../data/point-in-time.ts'
 import { useResource } from '../../data/resource.ts'
 import { Action } from '../../parts/action.tsx'
 import { EntryChanges } from '../../parts/diff.tsx'
-import { Loaded } from '../../parts/panel.tsx'
+import { Loaded, Warnings } from '../../parts/panel.tsx'
 import { Reason } from '../../parts/status.tsx'
 import { plural, groupHref } from '../../parts/format-text.ts'
+import type { RollbackPreview } from '../../../core/contract/diff-views.ts'
 
 interface UndoProps {
   readonly group: GroupView
@@ -56,9 +57,7 @@ function useUndoTarget({ name, candidate, committed, previous }: GroupView, chos
   // The target is not always the previous revision. Central skips revisions that differ only in the ciphertext of
   // sealed values.
   const asksCentral = chosen === undefined && candidate === undefined && previous !== undefined && !isPast
-  const { data, problem } = useResource<{ readonly to: number | null }>(
-    asksCentral ? `${groupHref(name)}/undo` : undefined,
-  )
+  const { data, problem } = useResource<RollbackPreview>(asksCentral ? `${groupHref(name)}/undo` : undefined)
   if (chosen !== undefined) return { revision: chosen, isSent: true }
   // A running rollout is aborted, and the committed revision stays.
   if (candidate !== undefined) return { revision: committed?.revision }
@@ -81,6 +80,9 @@ interface UndoPreviewProps {
 function UndoPreview({ group: { name, counts, candidate, wentBack }, from, to }: UndoPreviewProps) {
   const path = `${groupHref(name)}/diff?from=${from}&to=${to}`
   const diff = useResource<DiffView>(from === undefined || to === undefined ? undefined : path)
+  const preview = useResource<RollbackPreview>(
+    to === undefined ? undefined : `${groupHref(name)}/undo?to=${to}`,
+  )
   return (
     <>
       {candidate === undefined && wentBack !== undefined && (
@@ -90,6 +92,7 @@ function UndoPreview({ group: { name, counts, candidate, wentBack }, from, to }:
           />
         </p>
       )}
+      <Warnings of={preview.data?.warnings} />
       <p>
         {candidate === undefined
           ? `Central creates a new revision with the content of revision ${to} and delivers it to ${plural(counts.live, 'node')} at once, without waves:`

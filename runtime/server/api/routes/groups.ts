@@ -6,7 +6,16 @@ import { atQuery, readerOf, readsAt } from '../consistency.ts'
 import { requireListed } from '../guard-reads.ts'
 import { pageOf } from '../schemas/components.ts'
 import { jobResponses, nameParam, pageQuery, query, addRoute } from '../schemas/route-schema.ts'
-import { boolean, closed, integer, nullable, object, ref, text } from '../../../core/manifest/json-schema.ts'
+import {
+  array,
+  boolean,
+  closed,
+  integer,
+  nullable,
+  object,
+  ref,
+  text,
+} from '../../../core/manifest/json-schema.ts'
 import type { RolloutAction } from '../../../core/contract/writes.ts'
 import { respondWithJob } from '../respond-with-job.ts'
 import { callerOf } from '../authenticate.ts'
@@ -142,13 +151,15 @@ export function rolloutRoutes(app: FastifyInstance, context: ApiContext): void {
   addRoute(app, 'GET', '/api/v1/groups/:name/undo', {
     access: 'filtered',
     tag: 'rollouts',
-    summary: 'Get the revision that a rollback would restore by default',
+    summary: 'Get the revision that a rollback would restore, and its warnings',
+    query: query({ to: { ...integer, description: 'the revision to restore instead of the default' } }),
     params,
-    answers: { 200: object({ to: nullable(integer) }) },
+    answers: { 200: object({ to: nullable(integer) }, { warnings: array(text()) }) },
     config: { answeredBy: 'leader' },
-    handler: async request => ({
-      to: await control.undoTarget(requireListed(readerOf(context, request), 'group', request.params.name)),
-    }),
+    handler: async request => {
+      const group = requireListed(readerOf(context, request), 'group', request.params.name)
+      return control.undoTarget(group, callerOf(request).principal, request.query.to)
+    },
   })
 
   addRoute(app, 'POST', '/api/v1/groups/:name/rollback', {

@@ -76,7 +76,14 @@ export function programsAt({ processes, known = [] }: SubscriptionContext): Proc
 /** Returns the processes that read the group on this node, troubled ones first. */
 export function processViews({ known = [] }: SubscriptionContext): readonly ProcessView[] {
   return known.map(report => {
-    const { sinceMs, crashes: _crashes, exits: _exits, slow: _slow, ...one } = report
+    const {
+      sinceMs,
+      crashes: _crashes,
+      exits: _exits,
+      slow: _slow,
+      restartsOnChange: _restarts,
+      ...one
+    } = report
     return { ...one, ...causeField(processCause(report)), since: isoTime(sinceMs) }
   })
 }

@@ -17,6 +17,7 @@ import { rulesChanged, existingValueWarnings, withPlainSecrets, moduleWarnings }
 import { dryRunJob, jobRequest, type WritesContext } from './writes-context.ts'
 import type { JobRequest, Preparation } from '../../../core/leader/preparation.ts'
 import { declarationOf } from '../../../core/leader/input-of.ts'
+import { undoWarnings } from './undo-warnings.ts'
 
 /** Parses manifests and runs the checks that an apply by this caller runs before preparation. */
 export type CheckSources = (
@@ -81,6 +82,7 @@ export async function previewJob<Made extends PreparedApply>(
   })
   if (made.diff === undefined) throw viewDenied('some of the affected resources')
   const warnings = [
+    ...(await undoWarnings(context.leader.view, submission.caller.principal, made)(context.leader)),
     ...warningsOf(made),
     ...layerWarnings(made.from, context.leader, submission.caller.principal),
   ]
@@ -144,12 +146,14 @@ async function withWarnings(
   context: WritesContext,
   caller: Caller,
   documents: readonly ManifestDocument[],
-  { preview, from }: Previewed,
+  made: Previewed,
 ): Promise<DryRunView> {
+  const { preview, from } = made
   if (preview === undefined) throw viewDenied('some of the affected resources')
   const { view } = context.leader
   const { principal } = caller
   const warnings = [
+    ...(await undoWarnings(view, principal, made)(context.leader)),
     ...(preview.diff.warnings ?? []),
     ...(await existingValueWarnings(context, caller, documents, rulesChanged(view, documents))),
     ...layerWarnings(from, context.leader, principal),

@@ -41,17 +41,18 @@ import { weakerPolicyWarnings } from '../../../core/leader/prepare/weaker-polici
 import { layerWarnings } from './layer-warnings.ts'
 import { overridingPaths } from '../../../core/planner/overriding-paths.ts'
 import { variantsOf } from '../../../../actors/domain/layering.ts'
+import { returningValueWarnings } from './returning-values.ts'
 
 /**
  * Returns what applying these documents would change, even if the apply would be rejected. Users also review invalid
  * drafts.
  */
-export function previewDiff(
+export async function previewDiff(
   leader: SealingLeader,
   given: readonly ManifestDocument[],
   principal = 'system',
 ): Promise<DiffView> {
-  return withBlobs(leader, preparation => {
+  const made = await withBlobs(leader, preparation => {
     const declared = sealedDocuments(preparation, given)
     const from = { declared, compiled: compileDocuments(preparation, declared) }
     const diff = diffOf(preparation, given, from)
@@ -60,8 +61,13 @@ export function previewDiff(
       ...weakerPolicyWarnings(preparation, principal, declared, from.compiled),
       ...layerWarnings(from, preparation, principal),
     ]
-    return warnings.length === 0 ? diff : { ...diff, warnings }
+    return { diff, warnings, sets: declared.filter(document => document.kind === 'ConfigSet') }
   })
+  const warnings = [
+    ...(await returningValueWarnings(leader.view, principal, made.sets)(leader)),
+    ...made.warnings,
+  ]
+  return warnings.length === 0 ? made.diff : { ...made.diff, warnings }
 }
 
 /** Returns a prepared apply's plan and its changes to declared entries and to each group's effective configuration. */

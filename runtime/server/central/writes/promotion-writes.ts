@@ -28,6 +28,7 @@ import type { ComparedValue, ComparedKey } from '../../../core/contract/promotio
 import { Seals } from '../../../lib/sealing/seals.ts'
 import { sameValue } from '../../../core/planner/resolve-bundle.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
+import { returningValueWarnings } from './returning-values.ts'
 
 const TITLE_LENGTH_MAX = 200
 
@@ -45,7 +46,10 @@ export function promotionWrites(
       const { plan, needsRequest } = await dryRunPromotion(context, promotion, caller)
       const { evidence, warnings: ofEvidence } = await collectEvidence(context, caller.principal, plan)
       const { changes, unchanged, digest } = plan
-      const warnings = [...plan.warnings, ...ofEvidence]
+      const { path, set, remove } = plan.change
+      const written = { path, entries: set, keys: new Set([...Object.keys(set), ...remove]) }
+      const returning = await returningValueWarnings(leader.view, caller.principal, [written])(leader)
+      const warnings = [...returning, ...plan.warnings, ...ofEvidence]
       return {
         to: promotion.to,
         changes,

@@ -38,6 +38,7 @@ import { parseAhead, type ReadSources } from './parse-ahead.ts'
 import type { Preparation, Prepared, JobRequest } from '../../../core/leader/preparation.ts'
 import { outdatedEvidenceWarnings } from './promotion-evidence.ts'
 import type { Digest } from '../../../../actors/domain/canonical/digest.ts'
+import type { JobView } from '../../../core/contract/job-views.ts'
 
 type RequestWrites = Pick<
   ControlWrites,
@@ -94,8 +95,9 @@ export function requestWrites(context: WritesContext): RequestWrites {
       const submission = jobRequest(context, caller, action, { urgent })
       const read = await readStored(context, id)
       let prepared: PreparedApply | undefined
+      let job: JobView
       try {
-        await submitJob(context, submission, preparation => {
+        job = await submitJob(context, submission, preparation => {
           prepared = preparePublish(read, preparation, submission, {
             id,
             ...(why === undefined ? {} : { reason: why }),
@@ -107,7 +109,10 @@ export function requestWrites(context: WritesContext): RequestWrites {
         await markStale(context, caller, thrown)
         throw thrown
       }
-      return withWarnings(await reads.request(id), prepared?.from?.warnings ?? [])
+      return withWarnings(await reads.request(id), [
+        ...(job.warnings ?? []),
+        ...(prepared?.from?.warnings ?? []),
+      ])
     },
     requestDiff: (id, principal) => requestDiff(context, id, principal),
     previewRequest: (content, caller) => previewRequest(context, content, caller),

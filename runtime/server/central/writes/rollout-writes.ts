@@ -22,7 +22,7 @@ import { withBlobs } from './preview.ts'
 import { jobRequest, submitJob, submitPlain, type WritesContext, isAuthorized } from './writes-context.ts'
 import type { Preparation, Prepared, JobRequest } from '../../../core/leader/preparation.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
-import type { DiffView } from '../../../core/contract/diff-views.ts'
+import type { DiffView, RollbackPreview } from '../../../core/contract/diff-views.ts'
 import type { JobView } from '../../../core/contract/job-views.ts'
 import type { GroupRevision } from '../../../../actors/group/context.ts'
 import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
@@ -32,6 +32,7 @@ import { canonicalForm, mapInBlob } from '../../../core/manifest/canonical-entri
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { isSameLayering } from '../../../../actors/domain/layering.ts'
+import { rollbackRestartWarnings } from './restart-warnings.ts'
 
 /** Controls rollouts and jobs. These writes never queue behind the rollout that they control. */
 export function rolloutWrites(context: WritesContext): RolloutWrites {
@@ -65,11 +66,15 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
       const submission = jobRequest(context, caller, ROLLBACK_ACTION)
       return submitJob(context, submission, preparation => prepareKeep(preparation, submission, group, seen))
     },
-    undoTarget: group =>
+    undoTarget: (group, principal, chosen) =>
       withBlobs(leader, preparation => {
         const { committed, candidate, previous } = contextOf(groupRecord(leader, group))
-        if (candidate !== null) return committed?.revision ?? null
-        return undoTarget(preparation, group) ?? previous?.revision ?? null
+        const to =
+          chosen ?? undoTarget(preparation, group) ?? (candidate ? committed : previous)?.revision ?? null
+        return withWarnings<RollbackPreview>(
+          { to },
+          rollbackRestartWarnings(preparation.view, principal, group, to),
+        )
       }),
     async rollback(group, toRevision, caller, seen) {
       const submission = jobRequest(context, caller, 'rollout.rollback')
@@ -84,12 +89,15 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
         idempotency: idempotencyOf(caller),
         ...(seen === undefined ? {} : { seen }),
       }
-      return submitJob(context, submission, preparation => {
+      let warnings: readonly string[] = []
+      const accepted = await submitJob(context, submission, preparation => {
         const to = toRevision ?? undoTarget(preparation, group) ?? null
         if (to === null) refuseFirstRevisionUndo(preparation.view, group)
         refuseUndecryptable(preparation, group, to)
+        warnings = rollbackRestartWarnings(preparation.view, caller.principal, group, to)
         return { input: inputOf(caller, 'rollback', { ...body, to }) }
       })
+      return withWarnings(accepted, warnings)
     },
     cancelJob: (...args) => cancelJob(context, ...args),
     undoJob: (id, caller) => undoJob(context, id, caller),

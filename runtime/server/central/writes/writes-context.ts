@@ -27,6 +27,9 @@ import { groupAddress } from '../../../../actors/domain/addresses.ts'
 import { readerOf } from '../../../core/governance/reader.ts'
 import { keysText } from '../../../core/leader/committed-values.ts'
 import type { Input } from '../../../core/kernel/input.ts'
+import { asSliced, type Sliced } from '../../../core/kernel/slices.ts'
+import type { DeferredWarnings } from './returning-values.ts'
+import { undoWarnings } from './undo-warnings.ts'
 
 /** The part of a module that takes part in writes. */
 export interface WriteHooks {
@@ -81,13 +84,22 @@ export async function submitJob(
   prepare: Prepare,
 ): Promise<JobView> {
   const denied = deniedJob(submission)
+  let deferred: DeferredWarnings | undefined
+  function* prepareWithWarnings(preparation: Preparation): Sliced<Prepared> {
+    const prepared = yield* asSliced(prepare(preparation))
+    deferred = undoWarnings(preparation.view, submission.caller.principal, prepared)
+    return prepared
+  }
   const { body } = await leader.submit(
-    preparation => denied ?? prepareIfRepeated(preparation, submission) ?? prepare(preparation),
+    preparation => denied ?? prepareIfRepeated(preparation, submission) ?? prepareWithWarnings(preparation),
     ['rollout.rollback', ROLLBACK_ACTION, UNDO_ACTION].includes(submission.action),
   )
   const { job } = body as { readonly job: string }
   const view = reads.job(job)
-  const warnings = untestedWarnings(leader.view, view, submission.caller)
+  const warnings = [
+    ...untestedWarnings(leader.view, view, submission.caller),
+    ...((await deferred?.(leader)) ?? []),
+  ]
   return warnings.length === 0 ? view : { ...view, warnings }
 }
 

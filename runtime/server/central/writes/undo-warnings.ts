@@ -1,0 +1,44 @@
+import type { JobInput } from '../../../../actors/job/context.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { SEAL_ACTION } from '../../../core/leader/commands/declare-body.ts'
+import { declarationOf } from '../../../core/leader/input-of.ts'
+import { versionsAt } from '../../../core/leader/job-scope.ts'
+import type { PreparedApply } from '../../../core/leader/prepare/prepare-apply.ts'
+import { NO_ENTRIES } from '../../../core/planner/observed.ts'
+import { restartWarnings } from './restart-warnings.ts'
+import { type DeferredWarnings, returningValueWarnings, type WrittenSet } from './returning-values.ts'
+import { entriesDigest } from './reversals.ts'
+
+/** Returns the warnings about a job that is an undo, or that reverses one. `view` is the state before the job. */
+export function undoWarnings(
+  view: StateView,
+  principal: string,
+  { input, from }: PreparedApply,
+): DeferredWarnings {
+  if (input.route !== 'declare') return () => Promise.resolve([])
+  const { job, action } = declarationOf(input)
+  const restarts =
+    from && job.immediate === 'undo' ? restartWarnings(view, principal, from.compiled.groupPlans) : []
+  // A key rotation changes no value.
+  const returning = returningValueWarnings(
+    view,
+    principal,
+    action === SEAL_ACTION ? [] : writtenSets(view, job, from),
+  )
+  return async leader => [...restarts, ...(await returning(leader))]
+}
+
+function writtenSets(view: StateView, job: JobInput, from: PreparedApply['from']): readonly WrittenSet[] {
+  if (job.kind === 'retry')
+    return job.touched.flatMap(path => {
+      const [head] = versionsAt(view, path)
+      return head ? { path, entries: entriesDigest(head), group: job.groups[0] } : []
+    })
+  const edited = new Map(job.edits?.map(({ path, set, remove }) => [path, new Set([...set, ...remove])]))
+  return [
+    ...(from?.declared ?? [])
+      .filter(document => document.kind === 'ConfigSet')
+      .map(({ path, entries }) => ({ path, entries, keys: edited.get(path) })),
+    ...(from?.removed ?? []).map(path => ({ path, entries: NO_ENTRIES })),
+  ]
+}
