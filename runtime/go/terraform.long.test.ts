@@ -243,6 +243,32 @@ withTerraform('a rejected change fails the apply, and stays in the plan until it
   t.regex(await tf.changes(), /limit = 2 -> 3/)
 })
 
+withTerraform('the plan and the apply warn about a value that was undone', async t => {
+  const { folder, program, apply, ended, konor } = await startTerraform(t)
+  const tf = folder('own')
+  const limit = (value: number) =>
+    tf.write(configSet(`entries = { limit = ${value} }\nsealed_entries = { token = "hunter-${value}" }`))
+  limit(1)
+  t.notRegex(await tf.apply(), /has warnings/)
+  await ended(await apply('Group', { name: 'web' }, { sets: ['/web'], policy: 'strong' }))
+  await program('web')
+  limit(2)
+  t.notRegex(await tf.apply(), /has warnings/)
+  const viewer = (await konor(['key', 'create', 'plans', '--read-only'])).out.trim()
+  const warning = /\/web repeats an undone change of limit, token: job \w+ made/
+  for (const undo of ['rollout undo web', 'config undo /web']) {
+    t.like(await konor([...undo.split(' '), '--wait']), { code: 0 })
+    t.regex(await tf.run('plan', 0, { KONOR_API_KEY: viewer }), /repeats an undone change of limit/)
+    const plan = await tf.run('plan -out=saved')
+    t.is(plan.includes('retries every change that group web'), undo.startsWith('rollout'))
+    for (const output of [plan, await tf.run('apply saved')]) {
+      t.regex(output, warning)
+      t.notRegex(output, /hunter/)
+    }
+    await tf.isAtRest()
+  }
+})
+
 withTerraform('a timeout and a pending approval are reported as such, and taint nothing', async t => {
   const { folder, world, rolloutAction: steer, deployment, ended } = await startTerraform(t)
   const tf = folder('own')

@@ -44,6 +44,7 @@ var configSetKind = kind{
 	prepare: prepareConfigSet,
 	look:    lookAtConfigSet,
 	write:   writeConfigSet,
+	preview: previewConfigSet,
 }
 
 func configRoute(path string) string { return "/api/v1/config/" + url.PathEscape(path) + "/" }
@@ -229,6 +230,7 @@ func writeConfigSet(ctx context.Context, c *cluster, wanted record, found *sight
 	if err != nil {
 		return job, err
 	}
+	labelled.Warnings = warningsOf(job, labelled)
 	return labelled, nil
 }
 

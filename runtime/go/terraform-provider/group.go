@@ -149,5 +149,6 @@ func (s *standing) addWayOn(group *api.Group, path string) {
 		s.job = job
 	} else {
 		s.retries = append(s.retries, groupRoute(group.Name)+"/rollout/retry")
+		s.heldGroups = append(s.heldGroups, group.Name)
 	}
 }

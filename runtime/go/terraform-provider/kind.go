@@ -43,6 +43,8 @@ type kind struct {
 	// write declares what is wanted over what was found, which is nil for a new one. It sets the marks in
 	// wanted. With a job something was accepted, also where there is an error beside it.
 	write func(ctx context.Context, c *cluster, wanted record, found *sight) (*api.Job, error)
+	// preview returns central's warnings about a write, and changes nothing. It may be nil.
+	preview func(ctx context.Context, c *cluster, wanted, prior record) ([]string, error)
 }
 
 // sight is one resource as central has it now.
@@ -65,6 +67,8 @@ type standing struct {
 	job string
 	// retries are the routes that try it again. Without one it is declared again.
 	retries []string
+	// heldGroups are the groups that those routes retry.
+	heldGroups []string
 }
 
 type shape int

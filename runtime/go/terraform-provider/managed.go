@@ -90,6 +90,7 @@ func (m *managed) Create(ctx context.Context, request resource.CreateRequest, re
 		response.Diagnostics.AddError(explain(title, err))
 		return
 	}
+	warn(&response.Diagnostics, title, warningsOf(job))
 	if err == nil {
 		err = m.cluster.await(ctx, job)
 	}
@@ -130,6 +131,7 @@ func (m *managed) Update(ctx context.Context, request resource.UpdateRequest, re
 		response.Diagnostics.AddError(explain(m.title(wanted), err))
 		return
 	}
+	warn(&response.Diagnostics, m.title(wanted), warningsOf(jobs...))
 	for _, job := range jobs {
 		err = errors.Join(err, m.cluster.await(ctx, job))
 	}

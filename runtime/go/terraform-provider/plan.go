@@ -13,7 +13,8 @@ import (
 
 // ModifyPlan makes the plan from configuration and state alone. It has a change where the two mean something
 // else, and where what is declared does not run: the apply then waits for it, or tries it again.
-func (m *managed) ModifyPlan(_ context.Context, request resource.ModifyPlanRequest, response *resource.ModifyPlanResponse) {
+// Central only adds warnings.
+func (m *managed) ModifyPlan(ctx context.Context, request resource.ModifyPlanRequest, response *resource.ModifyPlanResponse) {
 	if request.Plan.Raw.IsNull() {
 		return
 	}
@@ -31,6 +32,9 @@ func (m *managed) ModifyPlan(_ context.Context, request resource.ModifyPlanReque
 	}
 	if prior != nil && m.isSameAs(planned, prior) {
 		models = slices.Insert(models, 0, request.State.Raw)
+	} else if m.cluster != nil && len(response.RequiresReplace) == 0 && request.Config.Raw.IsFullyKnown() {
+		wanted := m.wanted(maps.Clone(planned), recordOf(request.Config.Raw))
+		warn(&response.Diagnostics, "The plan for "+m.singular+" "+wanted.text(m.namedBy), m.plannedWarnings(ctx, wanted, prior))
 	}
 	response.Plan.Raw = planned.encode(models...)
 }
