@@ -5,7 +5,7 @@ import { KonorError } from './errors/konor-error.ts'
  * change that could fold the same records to different bytes. Each record stores its fold version and always replays
  * under it. The tests replay a golden journal for every version.
  */
-export const FOLD_VERSION = 20
+export const FOLD_VERSION = 21
 
 /**
  * Maps each behaviour change to the first fold version that has it. Code that preserves old behaviour compares against
@@ -151,6 +151,10 @@ export const SINCE = {
   // Version 20. Also: a job can queue behind a busy key, and records the selectors and policies that it overwrites.
   /** A node that goes offline before the end of its bake keeps its place in the wave. */
   lostNodesKeepPlaces: 20,
+
+  // Version 21. Also: a plan can be a batch, whose job plans again after a rejection.
+  /** A group retains a user's pause when another job ends the candidate. A paused start runs no policy. */
+  pausesOutlastCandidates: 21,
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

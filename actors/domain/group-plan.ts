@@ -45,6 +45,12 @@ export interface GroupPlan extends RevisionContent {
   readonly policy: ResolvedPolicy
   /** Additional nodes of the first wave. Only plans that version 0.4.0 recorded have it. */
   readonly firstWave?: readonly string[] | 'all'
+  /** The plan also carries the changes of queued jobs. */
+  readonly isBatch?: true
+  /** The plan adds a value that a user paused, so its rollout starts paused. */
+  readonly isPaused?: true
+  /** The revision of the group's last pause at compile time. If it changes, the plan is stale. */
+  readonly lastPause?: Revision
 }
 
 export type GroupOutcome = 'pending' | 'committed' | 'rolled-back' | 'aborted' | 'unchanged' | 'failed'

@@ -2,6 +2,9 @@ import { groupAddress } from './addresses.ts'
 import type { GroupOutcome, GroupPlan } from './group-plan.ts'
 import { type Instruction, send } from './instruction.ts'
 
+/** The stored reason of a user's pause under a built-in policy, and of a rollout that starts paused. */
+export const PAUSED_BY_USER = 'paused by an admin'
+
 /** How a job's plan starts in a group. */
 export interface StartOptions {
   readonly job: string

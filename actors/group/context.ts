@@ -30,8 +30,19 @@ export interface GroupRevision extends RevisionContent {
   /** A later job ended its rollout. Nothing is known against its content, and its job may roll out again. */
   readonly isWithdrawn?: true
   readonly isUrgent?: true
+  /** It carries queued jobs. A rejection makes it `split`, and each job runs alone. All fail if it is `stopped`. */
+  readonly batch?: 'whole' | 'split' | 'stopped'
   /** The group's `ranMs` at the commit. Absent before fold version 16. */
   readonly ranBeforeMs?: number
+}
+
+/** A candidate that a user paused. The paused values are those in which `content` differs from `base`. */
+export interface Pause {
+  readonly revision: Revision
+  readonly content: Pick<RevisionContent, 'sets' | 'pins' | 'layering'>
+  readonly base: Pause['content'] | null
+  /** The record that ended the candidate. */
+  readonly endedSeq?: number
 }
 
 /** The journal time in which a group's committed revision, or a later one, ran on some node. */
@@ -142,6 +153,10 @@ export interface GroupContext {
   readonly lostWaves?:
     | readonly { readonly revision: Revision; readonly nodes: readonly string[] }[]
     | undefined
+  /** The paused candidates that other jobs have ended since the last resume, oldest first. */
+  readonly pauses?: readonly Pause[] | undefined
+  /** Why the current rollout is paused, unless its policy decided that. */
+  readonly pausedBy?: 'user' | 'earlier-pause' | undefined
   /** The job that owns the current rollout. */
   readonly holder: string | null
   /** The content to commit as a new revision, with any earlier number. Null means the committed content. */
@@ -152,6 +167,8 @@ export interface GroupContext {
     readonly outcome: GroupOutcome
     readonly reason: string | null
     readonly settleMs?: number
+    /** The job's rejected batch. The job plans again instead of receiving the outcome. */
+    readonly split?: Revision
   }[]
   /** The content and record of the last rollout attempt. Later jobs with the same content share its outcome. */
   readonly attempt: {
@@ -244,11 +261,15 @@ export type GroupEvent =
       readonly activated: boolean
       readonly committed: boolean
       readonly reason: string
+      /** The policy rolled the revision back because a process or a check rejected it. */
+      readonly isRejected?: true
       /** The result of `exposedNodes`. */
       readonly exposed?: readonly string[]
     }
   | { readonly type: 'ROLLOUT_PAUSED'; readonly reason: string }
   | { readonly type: 'ROLLOUT_RESUMED' }
+  | { readonly type: 'USER_PAUSED' }
+  | { readonly type: 'USER_RESUMED' }
   | {
       readonly type: 'SUB_CHANGED'
       readonly node: string

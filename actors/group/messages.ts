@@ -4,6 +4,7 @@ import type { On, Stamped } from '../domain/statechart.ts'
 import { SINCE } from '../domain/fold-version.ts'
 import { storedText } from '../domain/stored-text.ts'
 import type { GroupContext, GroupEvent } from './context.ts'
+import { startsPaused } from './pauses.ts'
 import type { Digest } from '../domain/canonical/digest.ts'
 import { bundleDigests } from '../domain/layering.ts'
 import { type EventOf, type Instruction, send, spawn } from '../domain/instruction.ts'
@@ -35,8 +36,13 @@ export function reportToWaitingJobs(
   waiting: GroupContext['waiting'],
   revision: number | null,
 ): Instruction[] {
-  return waiting.flatMap(({ job, outcome, reason }) =>
-    sendToJob(job, { type: 'GROUP_ENDED', group, revision, outcome, reason }),
+  return waiting.flatMap(({ job, outcome, reason, split }) =>
+    sendToJob(
+      job,
+      split !== undefined
+        ? { type: 'GROUP_WITHDRAWN', group }
+        : { type: 'GROUP_ENDED', group, revision, outcome, reason },
+    ),
   )
 }
 
@@ -74,8 +80,9 @@ export function rollBackJobRevision(
 
 export function spawnRollout(
   { name, candidate, nodes, offline, programs }: GroupContext,
-  { plan, job, kind, passesFreeze, isPaused }: On<GroupEvent, 'ROLL'>,
+  event: On<GroupEvent, 'ROLL'>,
 ): readonly Instruction[] {
+  const { plan, job, kind, passesFreeze, isPaused } = event
   const rollout = spawn(rolloutAddress(name, candidate?.revision ?? 0), {
     group: name,
     revision: candidate?.revision ?? 0,
@@ -83,6 +90,7 @@ export function spawnRollout(
     ...(plan.variants && { bundles: bundleDigests(plan) }),
     ...(plan.firstWave && { firstWave: plan.firstWave }),
     ...(passesFreeze && { passesFreeze }),
+    ...(startsPaused(event) && { awaitsResume: true }),
     kind,
     job,
     policy: plan.policy,
@@ -90,8 +98,8 @@ export function spawnRollout(
     offline,
     ...(programs === undefined ? {} : { programs: { ...programs } }),
   })
-  // An interruption must not resume a rollout that waited for a person.
-  return isPaused
+  // Before fold version 21, the policy starts and is then paused.
+  return isPaused && !startsPaused(event)
     ? [rollout, send(policyRunAddress(name, candidate?.revision ?? 0), { type: 'PAUSE' })]
     : [rollout]
 }

@@ -3,6 +3,8 @@ import { SINCE } from '../domain/fold-version.ts'
 import { clearedLastRun, lastRunAfter } from './returning-nodes.ts'
 import { ranBeforeField, withRunTime } from './run-time.ts'
 import { clearedLostWaves, recordLostWave } from './lost-waves.ts'
+import { batchAfter } from './batches.ts'
+import { startsPaused } from './pauses.ts'
 import { outcomeOf } from './messages.ts'
 import type { RevisionContent } from '../domain/group-plan.ts'
 import type { Stamp } from '../domain/instruction.ts'
@@ -27,6 +29,7 @@ export function createCandidate(context: GroupContext, event: On<GroupEvent, 'RO
     ...variantFields(plan),
     atMs: event.at.wallMs,
     outcome: 'pending',
+    ...(plan.isBatch && { batch: 'whole' }),
     ...(event.isUrgent && { isUrgent: event.isUrgent }),
     ...decidedSeqField(event.at, event.at.seq),
   }
@@ -34,6 +37,7 @@ export function createCandidate(context: GroupContext, event: On<GroupEvent, 'RO
     lastRevision: revision,
     candidate,
     holder: job,
+    ...(startsPaused(event) && { pausedBy: 'earlier-pause' }),
     ...(context.isResuming && { isResuming: undefined }),
     restoreTo: null,
     reason: null,
@@ -84,7 +88,9 @@ export function recordRolloutRollbackAndSetRestoreTarget(
     ...recordLostWave(context, event),
     candidate: null,
     attempt: context.attempt && { ...context.attempt, outcome },
-    ...(undone === null ? {} : { revisions: withRevision(context.revisions, { ...undone, outcome }) }),
+    ...(undone === null
+      ? {}
+      : { revisions: withRevision(context.revisions, { ...undone, outcome, ...batchAfter(undone, event) }) }),
     // If a committed revision is rolled back, restore its predecessor. If an agent only reported a higher number
     // (`overtaken`), reissue the same content above that number.
     ...(event.committed &&

@@ -38,6 +38,8 @@ import {
   trackSilence,
 } from './returning-nodes.ts'
 import { watcherInstructions, watcherUpdates } from './watchers.ts'
+import { awaitsRetry, cancelRetry, splitField } from './batches.ts'
+import { havePausesChanged, pauseUpdates } from './pauses.ts'
 import { trackSurvivors } from './lost-waves.ts'
 import { recountRunning, withRunTime } from './run-time.ts'
 
@@ -50,6 +52,7 @@ type SubscriptionChanged = On<GroupEvent, 'SUB_CHANGED'>
 type RollbackEvent = On<GroupEvent, 'ROLLBACK'>
 
 const ROLL = [
+  { guard: 'havePausesChanged', actions: 'reportStalePlan' },
   { guard: 'isPlanBaseCurrent', target: 'rolling', actions: ['createCandidate', 'spawnRollout'] },
   { actions: 'reportStalePlan' },
 ] as const
@@ -111,6 +114,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
       REKEY: { actions: 'advanceKeyGeneration' },
       RETRY: { actions: 'advanceRetryNumber' },
       SHOWN: { actions: 'recordTakeoverReportAndRaiseLastRevision' },
+      USER_RESUMED: { actions: 'clearPauses' },
       REVERT: { actions: 'rollBackJobRevision' },
       WATCH: { actions: ['addWatcher', 'notifyNewWatcher'] },
       CRASHED: { actions: 'notifyOfCrash' },
@@ -237,8 +241,11 @@ export const groupStatechart = defineStatechart<GroupContext>()({
             on: { ROLLOUT_PAUSED: { target: 'paused', actions: ['setPauseReason', 'reportPaused'] } },
           },
           paused: {
-            exit: 'clearReason',
-            on: { ROLLOUT_RESUMED: { target: 'advancing', actions: 'reportResumed' } },
+            exit: ['retainPauseIfDisplaced', 'clearReason'],
+            on: {
+              USER_PAUSED: { actions: 'markPausedByUser' },
+              ROLLOUT_RESUMED: { target: 'advancing', actions: 'reportResumed' },
+            },
           },
         },
       },
@@ -256,6 +263,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
             { guard: 'hasNoRollbackTarget', actions: 'reportNoRollbackTarget' },
             { target: 'restoring', reenter: true, actions: ['prepareRollback', 'restoreContent'] },
           ],
+          UNDO: { guard: 'awaitsRetry', actions: 'cancelRetry' },
           // Stays in the state, so that an earlier undo ends only when nodes have applied this content.
           RESTORE: [
             {
@@ -312,6 +320,8 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     },
   },
   guards: {
+    awaitsRetry,
+    havePausesChanged,
     // The plan was compiled against the committed revision, or against the one that it reissues.
     isPlanBaseCurrent: ({ committed }, { plan, at }: On<GroupEvent, 'ROLL' | 'RESTORE'>) =>
       plan.base === (committed?.revision ?? null) ||
@@ -360,6 +370,8 @@ export const groupStatechart = defineStatechart<GroupContext>()({
   },
   updates: {
     ...watcherUpdates,
+    ...pauseUpdates,
+    cancelRetry,
     setSpec: (_, event: On<GroupEvent, 'RESPEC'>) => groupSpecOf(event),
     recordNonOperatorChange: (_, { at }: On<GroupEvent, 'CLAIM'>) => ({ claimedSeq: at.seq }),
     advanceKeyGeneration: ({ rekeyed = 0 }) => ({ rekeyed: rekeyed + 1 }),
@@ -389,9 +401,9 @@ export const groupStatechart = defineStatechart<GroupContext>()({
       // The default target is the committed revision before the commit, and the previous revision after it.
       restoreTo: to ?? (candidate === null ? previous : null),
     }),
-    makeJobWaitForRestore: ({ waiting, holder }, { reason }: UndoneEvent) => ({
+    makeJobWaitForRestore: (context, event: UndoneEvent) => ({
       holder: null,
-      waiting: holder === null ? waiting : [...waiting, { job: holder, outcome: outcomeOf(reason), reason }],
+      waiting: [...context.waiting, ...resultForHolder(context, event)],
     }),
     setDegradedReason: (_, { rejected, at }: On<GroupEvent, 'ROLLOUT_SETTLED' | 'ROLLOUT_TRACKED'>) => ({
       reason: storedText(at).committedRejected(rejected),
@@ -475,16 +487,12 @@ export const groupStatechart = defineStatechart<GroupContext>()({
         outcome: 'committed',
         reason: storedText(at).noEarlierRevision,
       }),
-    reportRolledBack: ({ name, holder, lastRevision, waiting }, { reason }: UndoneEvent) => [
-      ...sendToJob(holder, {
-        type: 'GROUP_ENDED',
-        group: name,
-        revision: lastRevision,
-        outcome: outcomeOf(reason),
-        reason,
-      }),
-      ...reportToWaitingJobs(name, waiting, lastRevision),
-    ],
+    reportRolledBack: (context, event: UndoneEvent) =>
+      reportToWaitingJobs(
+        context.name,
+        [...resultForHolder(context, event), ...context.waiting],
+        context.lastRevision,
+      ),
     reportRestoreResult,
     reportFailureToJobAndStopGroupChildren: ({ name, holder, candidate }) => [
       ...sendToJob(holder, {
@@ -503,6 +511,11 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     ],
   },
 })
+
+function resultForHolder(context: GroupContext, event: UndoneEvent): GroupContext['waiting'] {
+  const [job, reason] = [context.holder, event.reason]
+  return job === null ? [] : [{ job, outcome: outcomeOf(reason), reason, ...splitField(context, event) }]
+}
 
 /** Applies the change of one node to every count of the group. */
 function updateNodeCounts(

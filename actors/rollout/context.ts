@@ -62,6 +62,8 @@ export interface RolloutContext {
   readonly firstWave?: readonly string[] | 'all'
   /** The rollout is urgent, and a freeze does not hold it. */
   readonly passesFreeze?: true
+  /** The rollout started paused. Its policy starts only when a user resumes it. */
+  readonly awaitsResume?: true | undefined
   /** How long restored content may take to settle, if it differs from the default. */
   readonly settleMs?: number
 }
@@ -90,6 +92,8 @@ export type RolloutEvent =
   /** The policy pauses the rollout, until `CONTINUE`. */
   | { readonly type: 'HOLD'; readonly reason: string }
   | { readonly type: 'CONTINUE' }
+  /** A user resumes a rollout that started paused. */
+  | { readonly type: 'START' }
   | { readonly type: 'FINISH' }
   | { readonly type: 'UNDO'; readonly reason: string }
   /** Ends the rollout for a later job: a candidate is rolled back, and a committed revision stays. */
@@ -109,6 +113,7 @@ export interface RolloutInput extends Pick<
   | 'policy'
   | 'firstWave'
   | 'passesFreeze'
+  | 'awaitsResume'
   | 'settleMs'
 > {
   readonly nodes: number

@@ -3,6 +3,7 @@ import { defineStatechart, type On } from '../domain/statechart.ts'
 import { type Cohort, isOffered, needsMoreMembers } from '../domain/cohort.ts'
 import { type Counts, NO_COUNTS, phaseFor, recount, recountProcesses } from '../domain/counts.ts'
 import { SINCE } from '../domain/fold-version.ts'
+import { PAUSED_BY_USER } from '../domain/start-group.ts'
 import { nameOf } from '../domain/places.ts'
 import { reasonExcerpt } from '../domain/reason-excerpt.ts'
 import { emit, type Instruction, type Stamp, send, spawn } from '../domain/instruction.ts'
@@ -24,6 +25,10 @@ const REJECTION_LENGTH_MAX = 400
 const OLD_REJECTION_LENGTH_MAX = 200
 /** Policy reasons to which the nodes' rejection reasons and the lost nodes are appended. */
 const REASONS_WITH_REJECTIONS = new Set(['rejected', 'apply-failure', 'progress-timeout', 'stage-timeout'])
+/** The `NODE: REASON` of a process that timed out. The fold depends on this pattern, so it must not change. */
+const SILENT_PROCESS = /^\S+: (?:unacknowledged: |(?:(?!: ).)+ did not (?:acknowledge|answer) in time)/
+/** The end of the reason of a node that was lost, and has rebooted. It must not change either. */
+const HOST_CRASH = ', together with its host or agent'
 
 type SubscriptionChanged = On<RolloutEvent, 'SUB_CHANGED'>
 
@@ -45,9 +50,9 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
       ...(!restored && at.fold >= SINCE.lostNodesKeepPlaces && { roster: newRoster(at.seq) }),
       stage: restored,
       activate: restored,
-      paused: false,
+      paused: initial.awaitsResume === true,
       committed: restored,
-      reason: null,
+      reason: initial.awaitsResume ? PAUSED_BY_USER : null,
       refusals: [],
       startedAtMs: at.wallMs,
     }
@@ -55,7 +60,13 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
   config: {
     initial: 'born',
     states: {
-      born: { always: [{ guard: 'isRestore', target: 'restoring' }, { target: 'rolling' }] },
+      born: {
+        always: [
+          { guard: 'isRestore', target: 'restoring' },
+          { guard: 'awaitsResume', target: 'rolling', actions: 'reportPaused' },
+          { target: 'rolling' },
+        ],
+      },
       rolling: {
         entry: ['announceStarted', 'spawnPolicyRun'],
         on: {
@@ -82,6 +93,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
           ACTIVATE: { actions: 'allowActivation' },
           COMMIT: { target: 'committed', actions: ['markCommitted', 'dropRoster'] },
           HOLD: { actions: ['markPaused', 'reportPaused'] },
+          START: { actions: ['markStarted', 'markResumed', 'reportResumed', 'spawnPolicyRun'] },
           CONTINUE: { actions: ['markResumed', 'reportResumed'] },
           ROLL_BACK: { target: 'undone', actions: 'setRollbackReason' },
           UNDO: { target: 'undone', actions: ['setRollbackReason', 'stopPolicyRun'] },
@@ -123,6 +135,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
   },
   delays: { settle: ({ settleMs = 0 }) => Math.max(settleMs, RESTORE_SETTLE_MS) },
   guards: {
+    awaitsResume: ({ awaitsResume }) => awaitsResume === true,
     isRestore: ({ policy }) => policy === null,
     allLiveNodesResponded: ({ counts }) => countAwaitedNodes(counts) <= 0,
     // A new node's name is known before its labels.
@@ -207,6 +220,10 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
             },
           },
     markPaused: (_, { reason }: On<RolloutEvent, 'HOLD'>) => ({ paused: true, reason }),
+    markStarted: (_, { at }: On<RolloutEvent, 'START'>) => ({
+      awaitsResume: undefined,
+      roster: newRoster(at.seq),
+    }),
     markResumed: () => ({ paused: false, reason: null }),
     setRollbackReason(context, { reason }: { readonly reason: string }) {
       const lost = context.roster?.losses.status === 'lost' ? awaitedNodes(context) : []
@@ -228,8 +245,8 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
       at.fold < SINCE.processHealth
         ? []
         : emit('rollout.handed-over', { group, revision, policy: policy?.name ?? '' }),
-    spawnPolicyRun: ({ group, revision, policy, counts, programs, cohort }) =>
-      policy === null
+    spawnPolicyRun: ({ group, revision, policy, counts, programs, cohort, awaitsResume }) =>
+      policy === null || awaitsResume
         ? []
         : spawn(
             policyRunAddress(group, revision),
@@ -267,7 +284,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
     reportResumed: ({ group }) => send(groupAddress(group), { type: 'ROLLOUT_RESUMED' }),
     announceRolledBack: ({ group, revision, reason }) =>
       emit('rollout.undone', { group, revision, reason: reason ?? '' }),
-    reportRolledBack(context) {
+    reportRolledBack(context, event: RolloutEvent) {
       const { group, revision, activate, committed, reason, ran = false } = context
       const exposed = exposedNodes(context)
       return send(groupAddress(group), {
@@ -276,11 +293,19 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
         activated: activate || committed || ran,
         committed,
         reason: reason ?? '',
+        ...(event.type === 'ROLL_BACK' && isRejection(context, event.reason) && { isRejected: true }),
         ...(exposed && { exposed }),
       })
     },
   },
 })
+
+/** Whether a policy rolls back because a process or a check rejected the revision, and no node is lost. */
+function isRejection({ refusals, roster }: RolloutContext, reason: string): boolean {
+  if (reason === 'aborted' || roster?.losses.status === 'lost') return false
+  if (refusals.some(one => one.endsWith(HOST_CRASH))) return false
+  return reason.startsWith('check-failed') || refusals.some(one => !SILENT_PROCESS.test(one))
+}
 
 /** Sends no facts during cohort selection, because the policy would advance without the next members. */
 function sendCountsToPolicy(

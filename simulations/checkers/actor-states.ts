@@ -137,6 +137,7 @@ function rolloutRules(view: StateView, record: ActorRecord<'rollout'>): Rules {
     activate,
     offeredAtMs,
     ran,
+    awaitsResume,
   } = contextOf(record)
   const { candidate, tracked } = liveContextAt(view, groupAddress(group)) ?? {}
   const members = membersOf(view, group)
@@ -148,7 +149,7 @@ function rolloutRules(view: StateView, record: ActorRecord<'rollout'>): Rules {
     'is committed unless it rolls': committed !== isRolling,
     'has a policy until it settles':
       (liveAt(view, policyRunAddress(group, revision)) !== undefined) ===
-      (isRolling || isInState(record, 'committed')),
+      ((isRolling && !awaitsResume) || isInState(record, 'committed')),
     'has a reason if and only if it is paused': paused === (reason !== null),
     'remembers that an earlier policy activated its candidate':
       cohort === undefined || activate || ran === true,

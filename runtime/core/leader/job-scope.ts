@@ -64,7 +64,11 @@ export function mayStillDeliver(view: StateView, job: JobContext, group: string)
   // The job learns the outcome only when the nodes have settled.
   return !(groupNamed(view, group)?.revisions ?? []).some(
     one =>
-      one.job === job.id && one.kind !== 'restore' && one.outcome !== 'pending' && one.isWithdrawn !== true,
+      one.job === job.id &&
+      one.kind !== 'restore' &&
+      one.outcome !== 'pending' &&
+      one.isWithdrawn !== true &&
+      one.batch !== 'split',
   )
 }
 

@@ -12,8 +12,9 @@ import type { JobContext } from '../../../actors/job/context.ts'
 import { locksAtStart } from '../../../actors/job/locks.ts'
 import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { agreedBaseline, baselineOf } from './prepare/baseline.ts'
+import { mayCarry, sharedFailure, sharedOutcomes } from './prepare/batches.ts'
 import { packPlan } from './commands/declare-body.ts'
-import { type CompiledJob, compileJob, type CompileRequest, sharedOutcomes } from './prepare/compile-job.ts'
+import { type CompiledJob, compileJob, type CompileRequest } from './prepare/compile-job.ts'
 import { prepareSetChange, declaredSet } from './prepare/documents-to-changes.ts'
 import { refusalEvent } from './prepare/gate.ts'
 import { documentAt } from './prepare/edited-set.ts'
@@ -30,15 +31,21 @@ const compileStep: StepExecutor = {
   perform: effect =>
     Promise.resolve(preparation => {
       const job = jobOf(preparation, effect.data)
-      const rebased = rebaseEdits(preparation, job)
+      // The values of a stopped batch stay declared, so that a retry delivers all of them.
+      const hasFailed = job.groups.every(group => sharedFailure(preparation, job, group) !== undefined)
+      const rebased = hasFailed ? [] : rebaseEdits(preparation, job)
       const { plan, blobs } = compile(preparation, job, {
-        ...requestOf(preparation, job, group => job.immediate === undefined && locksAtStart(job, group)),
+        ...requestOf(
+          preparation,
+          job,
+          group => locksAtStart(job, group) && mayCarry(preparation, job, group),
+        ),
         documents: rebased.map(({ document }) => document),
         planned: job.documents,
         only: job.groups,
         skipsWait: job.skipsWait === true,
       })
-      const shared = job.immediate === undefined ? sharedOutcomes(preparation.view, plan, job) : []
+      const shared = sharedOutcomes(preparation, plan, job)
       return {
         event: {
           type: 'COMPILED',
@@ -66,6 +73,8 @@ const replanStep: StepExecutor = {
       const { view } = preparation
       const { group, isRevert } = effect.data as { readonly group: string; readonly isRevert: boolean }
       const job = jobOf(preparation, effect.data)
+      const shared = isRevert ? undefined : sharedFailure(preparation, job, group)
+      if (shared !== undefined) return { event: { type: 'PLAN_FAILED', reason: shared.reason } }
       const committed = groupNamed(view, group)?.committed ?? undefined
       const hasOtherLayers = jobsRelayering(view, group).some(({ id }) => id !== job.id)
       const { plan, blobs, refusals } = compile(preparation, job, {

@@ -187,7 +187,7 @@ type Row = readonly [
   sizeBytes: number,
   policy: number,
   layers: readonly number[],
-  varying?: Pick<GroupPlan, 'layering' | 'variants' | 'firstWave'>,
+  varying?: Pick<GroupPlan, 'layering' | 'variants' | 'firstWave' | 'isBatch' | 'isPaused' | 'lastPause'>,
 ]
 
 interface Packed {
@@ -222,7 +222,13 @@ export function packPlan(plan: JobPlan): RecordedPlan {
       policies.intern(`${policy.name} ${policy.digest}`, policy),
       places,
     ] as const
-    const varying = variantFields(rest)
+    const { isBatch, isPaused, lastPause } = rest
+    const varying = {
+      ...variantFields(rest),
+      ...(isBatch && { isBatch }),
+      ...(isPaused && { isPaused }),
+      ...(lastPause && { lastPause }),
+    }
     return Object.keys(varying).length === 0 ? row : [...row, varying]
   })
   return { ...plan, groups: [], packed: { policies: policies.items, layers: layers.items, rows } }

@@ -74,7 +74,12 @@ export const controlCommand: CommandHandler<ControlBody> = (view, input, at, pos
   }
   const otherWave = wave === undefined ? undefined : refuseOtherWave(view, { group, revision, wave }, audit)
   if (otherWave !== undefined) return otherWave
-  const whenAccepted = storeReceipt(view, input, position, holder === null ? {} : { job: holder })
+  const type = action === 'pause' ? 'USER_PAUSED' : 'USER_RESUMED'
+  const isRecorded = (action === 'pause' || action === 'resume') && at.fold >= SINCE.pausesOutlastCandidates
+  const whenAccepted = [
+    ...storeReceipt(view, input, position, holder === null ? {} : { job: holder }),
+    ...(isRecorded ? [send(groupAddress(group), { type })] : []),
+  ]
   const run = policyRunAddress(group, revision)
   if (
     action === 'abort' &&
@@ -85,6 +90,12 @@ export const controlCommand: CommandHandler<ControlBody> = (view, input, at, pos
     return { audit, reply: null, instructions: [undo], whenAccepted }
   }
   const rollout = rolloutAddress(group, revision)
+  if (contextAt(view, rollout)?.awaitsResume === true) {
+    if (action === 'resume')
+      return { audit, reply: null, instructions: [send(rollout, { type: 'START' })], whenAccepted }
+    const message = `cannot ${action}: the rollout of group ${group} is paused. To start it, run konor rollout resume ${group}`
+    return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { group, state: 'paused' }, audit)
+  }
   if (action === 'resume' && waitsForNodes(contextAt(view, rollout))) {
     const instructions = [send(rollout, { type: 'REFILL' }), send(run, { type: 'RESUME' })]
     return { audit, reply: null, instructions, whenAccepted }

@@ -67,7 +67,7 @@ const INTERRUPTIONS: Record<string, [(pipeline: Pipeline) => Promise<unknown>, n
     9,
   ],
   'a write during a pause': [
-    one => one.writes.rollout('dev', 'pause', ADMIN).then(() => write(one, { pool: 9 })),
+    one => one.writes.rollout('dev', 'pause', ADMIN).then(() => write(one, { pool: 9, color: 'green' })),
     9,
   ],
 }

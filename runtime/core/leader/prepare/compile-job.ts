@@ -1,4 +1,4 @@
-import type { JobDocument, JobOutcome, JobPlan } from '../../../../actors/job/context.ts'
+import type { JobDocument, JobPlan } from '../../../../actors/job/context.ts'
 import { type Digest, digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
 import {
   type DeclaredPolicy,
@@ -33,6 +33,9 @@ import type { Caller } from '../../contract/caller.ts'
 import { checkGate, gatedField, type GateRefusal } from './gate.ts'
 import { joinedOrder, ordered, upstreamAfter } from './group-order.ts'
 import { type Delivery, PartialPins } from './partial-pins.ts'
+import { pauseFields } from './paused-values.ts'
+import { pinnedEntries } from '../committed-values.ts'
+import type { Pin } from '../../../../actors/domain/revision.ts'
 import { eventualPolicy, urgentPolicy } from './immediate-jobs.ts'
 import { needsImmediateRevision } from './replacing-plans.ts'
 import { runAtOnce, type Sliced } from '../../kernel/slices.ts'
@@ -107,7 +110,6 @@ export function* compileJobSliced(preparation: Preparation, request: CompileRequ
   if (isWide) yield
   const before = new Map(compiled.groupPlans.flatMap(plan => predecessorsOf(view, plan)))
   const planBlob = { digest: digestOfBytes(planBytes), bytes: planBytes }
-  const groups = compiled.groupPlans
   const { delivery, documents, removed, caller } = request
   const job = delivery && {
     delivery,
@@ -117,6 +119,12 @@ export function* compileJobSliced(preparation: Preparation, request: CompileRequ
     declaredGroups: declaredGroupNames(request),
   }
   const refusals = job ? yield* checkGate(preparation, job, compiled) : []
+  const load = (pin: Pin): Entries => pins?.entriesOf(pin.digest) ?? pinnedEntries(preparation, pin)
+  const groups = compiled.groupPlans.map(plan => ({
+    ...plan,
+    ...(pins?.batches.has(plan.group) && { isBatch: true as const }),
+    ...pauseFields(preparation, plan, load, delivery?.job.immediate !== undefined),
+  }))
   return {
     compiled,
     refusals,
@@ -216,36 +224,6 @@ function withLayers(observed: Observed, request: CompileRequest): Observed {
     return [name, { ...group, sets, layering }] as const
   })
   return { ...observed, groups: Object.fromEntries(groups) }
-}
-
-/**
- * Finds attempts at the same content that other jobs made after this job was accepted. This job shares their outcomes
- * instead of repeating them.
- */
-export function sharedOutcomes(
-  view: StateView,
-  plan: JobPlan,
-  job: { readonly id: string; readonly createdSeq: number },
-): readonly (JobOutcome & { readonly job: string })[] {
-  return plan.groups.flatMap(({ group, digest }) => {
-    const context = groupNamed(view, group)
-    const attempt = context?.attempt
-    if (attempt === undefined || attempt === null || attempt.job === job.id) return []
-    if (attempt.digest !== digest || attempt.seq < job.createdSeq || attempt.outcome === 'pending') return []
-    // A manual rollback or a failed sibling may have rolled the commit back since.
-    const isRolledBack = attempt.outcome === 'committed' && context?.committed?.digest !== digest
-    // Otherwise the other job delivered the content, so this job changed nothing and has nothing to roll back.
-    const fromCommit = isRolledBack ? 'rolled-back' : 'unchanged'
-    return [
-      {
-        group,
-        revision: context?.lastRevision ?? null,
-        outcome: attempt.outcome === 'committed' ? fromCommit : attempt.outcome,
-        reason: `shared with ${attempt.job}`,
-        job: attempt.job,
-      },
-    ]
-  })
 }
 
 /** Pairs each planned bundle with the committed bundle that it probably resembles. */

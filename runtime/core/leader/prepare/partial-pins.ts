@@ -19,6 +19,7 @@ import { canonicalForm } from '../../manifest/canonical-entries.ts'
 import { changedKeys } from '../../manifest/edit-entries.ts'
 import type { Entries } from '../../manifest/manifest-document.ts'
 import { groupsBehindHead } from './baseline.ts'
+import { failedNeighbors, hasValue, mayBeCarried } from './batches.ts'
 import { overwrittenValues } from './busy-keys.ts'
 import { editedKeys } from './patches.ts'
 import { pinnedEntries } from '../committed-values.ts'
@@ -51,17 +52,23 @@ export interface Delivery {
   readonly ended?: ReadonlySet<string>
 }
 
+interface Choice {
+  readonly pin: Pin
+  readonly isBatch: boolean
+}
+
 /** Chooses the pins of one plan, and collects the entries of those that are partial. */
 export class PartialPins {
   /** The open jobs that a new group must join. */
   readonly joins = new Map<string, { readonly job: JobContext; readonly group: string }>()
+  /** The groups whose pins carry values of queued jobs. */
+  readonly batches = new Set<string>()
   readonly #preparation: Preparation
   readonly #delivery: Delivery
   readonly #entries: Map<Digest, Entries>
   readonly #blobs = new Map<Digest, Blob>()
-  readonly #pins = new Map<string, Pin>()
+  readonly #pins = new Map<string, Choice>()
   readonly #others = new Map<string, readonly JobContext[]>()
-  readonly #ownParts = new Map<string, boolean>()
 
   /** @param declared The entries of the heads that are not stored yet. */
   constructor(preparation: Preparation, delivery: Delivery, declared: readonly Entries[]) {
@@ -88,12 +95,21 @@ export class PartialPins {
     if (running.digest === head.digest) return head
     const { view } = this.#preparation
     const pending = this.#otherJobsAt(path).filter(job => mayStillDeliver(view, job, group))
-    const coalesces =
-      pending.length > 0 && this.#delivery.coalesces(group) && this.#hasOwnPart(path, running, head)
-    const joining = coalesces ? pending.filter(mayJoinOtherPlan) : []
-    const key = JSON.stringify([path, running, coalesces, pending.map(({ id }) => id)])
-    const pin = this.#pins.get(key) ?? this.#choose(path, running, head, pending, joining)
-    this.#pins.set(key, pin)
+    const joining =
+      pending.length > 0 && this.#delivery.coalesces(group)
+        ? pending.filter(job => mayBeCarried(view, job, group, one => this.#delivery.changeOf(one)))
+        : []
+    const failed = failedNeighbors(view, this.#delivery.job, group).flatMap(({ pins }) => pins[path] ?? [])
+    const key = JSON.stringify([
+      path,
+      running,
+      failed,
+      [pending, joining].map(all => all.map(({ id }) => id)),
+    ])
+    const { pin, isBatch } =
+      this.#pins.get(key) ?? this.#choose(path, running, head, pending, joining, failed)
+    this.#pins.set(key, { pin, isBatch })
+    if (isBatch) this.batches.add(group)
     return pin
   }
 
@@ -117,7 +133,7 @@ export class PartialPins {
     for (const job of passing)
       if (!job.groups.includes(group) || outcomeIn(job.outcomes, group)?.reason === 'group-deleted')
         this.joins.set(`${job.id} ${group}`, { job, group })
-    return this.#choose(path, oldest, head, passing, [])
+    return this.#choose(path, oldest, head, passing, []).pin
   }
 
   /** Returns the head, with the job's own values in place of those that queue behind it. */
@@ -143,21 +159,6 @@ export class PartialPins {
     return this.pinOf(path, restored, own, plus)
   }
 
-  /** A queued job whose values a group already runs carries no others. Their failure would be reported as its own. */
-  #hasOwnPart(path: string, running: Pin, head: Pin): boolean {
-    if (this.#delivery.job.createdSeq === Infinity) return true
-    const id = `${path} ${running.digest}`
-    const known = this.#ownParts.get(id)
-    if (known !== undefined) return known
-    const own = this.#delivery.changeOf(path) ?? { keys: undefined }
-    const declared = this.#load(head)
-    const differs = [...changedKeys(this.#load(running), declared)].some(
-      key => names(own, key) || includesUnnamed(own, declared, key),
-    )
-    this.#ownParts.set(id, differs)
-    return differs
-  }
-
   #otherJobsAt(path: string): readonly JobContext[] {
     const { job, ended } = this.#delivery
     const others =
@@ -173,17 +174,19 @@ export class PartialPins {
     head: Pin,
     pending: readonly JobContext[],
     joining: readonly JobContext[],
-  ): Pin {
+    failed: readonly Pin[] = [],
+  ): Choice {
     const [committed, declared] = [this.#load(running), this.#load(head)]
     const differing = [...changedKeys(committed, declared)]
-    const mayDeliver = this.#keyTest(path, declared, pending, joining)
+    const mayDeliver = this.#keyTest(path, declared, pending, joining, failed)
     const [delivered, withheld] = [differing.filter(mayDeliver), differing.filter(key => !mayDeliver(key))]
-    if (withheld.length === 0) return head
-    if (delivered.length === 0) return running
+    const isBatch = joining.length > 0 && !delivered.every(this.#keyTest(path, declared, pending, [], failed))
+    if (withheld.length === 0) return { pin: head, isBatch }
+    if (delivered.length === 0) return { pin: running, isBatch }
     const entries = withValuesOf(declared, committed, withheld)
     const versions = [...(running.plus ?? []), ...this.#versionsOf(path, head, declared, delivered)]
     const plus = [...new Set(versions)].filter(one => one > running.version).sort((a, b) => a - b)
-    return this.pinOf(path, entries, running, plus)
+    return { pin: this.pinOf(path, entries, running, plus), isBatch }
   }
 
   #withGroupValues(path: string, running: Pin, digest: Digest): Pin {
@@ -211,7 +214,13 @@ export class PartialPins {
     return { version: running.version, digest, ...(plus.length > 0 && { plus }) }
   }
 
-  #keyTest(path: string, head: Entries, pending: readonly JobContext[], joining: readonly JobContext[]) {
+  #keyTest(
+    path: string,
+    head: Entries,
+    pending: readonly JobContext[],
+    joining: readonly JobContext[],
+    failed: readonly Pin[],
+  ) {
     const { job } = this.#delivery
     const own = this.#delivery.changeOf(path) ?? { keys: new Set() }
     if (job.immediate !== undefined) return (key: string): boolean => names(own, key)
@@ -225,7 +234,9 @@ export class PartialPins {
     return (key: string): boolean =>
       names(delivering, key)
         ? !names(earlier, key)
-        : !names(reserved, key) && includesUnnamed(delivering, head, key)
+        : !names(reserved, key) &&
+          includesUnnamed(delivering, head, key) &&
+          !failed.some(pin => hasValue(this.#preparation, pin, head, key))
   }
 
   /** Returns the versions that last changed these keys. A removed key has none, and counts as the job's own change. */
@@ -240,11 +251,6 @@ export class PartialPins {
   #load(pin: Pin): Entries {
     return this.#entries.get(pin.digest) ?? pinnedEntries(this.#preparation, pin)
   }
-}
-
-/** The head has values that must still wait for upstream groups, at the gate, or for the job ahead. */
-function mayJoinOtherPlan({ plan, behind, next }: JobContext): boolean {
-  return plan?.order === undefined && plan?.gated === undefined && behind === undefined && next === undefined
 }
 
 function pinBefore(view: StateView, job: JobContext, path: string): readonly Pin[] {

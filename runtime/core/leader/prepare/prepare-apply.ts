@@ -11,6 +11,7 @@ import type { ManifestDocument } from '../../manifest/manifest-document.ts'
 import type { Compiled } from '../../planner/planning.ts'
 import { addedReferences, refuseHidden } from './added-references.ts'
 import { baselineOf, groupsBehindHead, jobDeliveringHead } from './baseline.ts'
+import { pauseWarnings } from './paused-values.ts'
 import { queueWarnings } from './busy-keys.ts'
 import { type CompiledJob, declaredPolicies, headOf } from './compile-job.ts'
 import { intentOf, planJob, type JobIntent } from './plan-job.ts'
@@ -147,7 +148,8 @@ export function* prepareApplySliced(
       ? []
       : weakerPolicyWarnings(preparation, request.caller.principal, declared, compiled.compiled)
   const gated = gateWarnings(preparation, request.caller.principal, compiled.refusals, compiled.plan.order)
-  const warnings = [...violations, ...gated, ...queueWarnings(job), ...weaker]
+  const paused = pauseWarnings(preparation, request.caller.principal, compiled.plan.groups)
+  const warnings = [...violations, ...gated, ...queueWarnings(job), ...paused, ...weaker]
   const earlier = recordEarlierSpecs(preparation.view, declared)
   refuseChangedPlan(compiled, request, regular => prepareApply(preparation, regular, given, pathRequests))
   const input = declareInput(request, {

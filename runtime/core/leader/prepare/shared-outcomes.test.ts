@@ -3,6 +3,8 @@ import { declare, TestCore } from '../core.test.kit.ts'
 
 /** Adds keys, so that the job queues instead of replacing the one before. */
 const adding = (keys: string, text: string) => text.replace('greeting:', `${keys}: 1, greeting:`)
+/** Declares the same entries as a new version. */
+const labeled = (text: string) => text.replace('path: /a', 'path: /a, labels: { run: next }')
 
 test('queued jobs with the same content share one outcome', async t => {
   const core = await TestCore.start()
@@ -11,7 +13,7 @@ test('queued jobs with the same content share one outcome', async t => {
   await core.applied('web', 1, 'n1')
   await core.apply(declare('two'))
   const third = await core.apply(adding('c', declare('two')))
-  const fourth = await core.apply(adding('c: 1, d', declare('two')))
+  const fourth = await core.apply(labeled(adding('c', declare('two'))))
   await core.applied('web', 2, 'n1')
   await core.quiet()
   await core.rejected('web', 3, 'n1')
@@ -28,29 +30,24 @@ test('queued jobs with the same content share one outcome', async t => {
 
 test('a queued job does not share a success that was rolled back since', async t => {
   const core = await TestCore.start()
-  const api = `
+  const both = (value: string) => `${declare(value)}---
 apiVersion: konorkestra/v1
 kind: Group
 metadata: { name: api }
 spec: { sets: [/a], policy: eventual }
 `
-  const both = (value: string) => `${declare(value)}---${api}`
   await core.apply(both('one'))
   await core.join('web', 'n1')
   await core.join('api', 'n2')
   await core.applied('web', 1, 'n1')
   await core.applied('api', 1, 'n2')
-  const first = await core.apply(both('two'))
+  await core.apply(both('two'))
   const whole = await core.apply(adding('c', both('two')), { onFailure: 'rollback-all' })
-  const last = await core.apply(adding('c: 1, d', both('two')))
-  for (const [group, node] of [
-    ['web', 'n1'],
-    ['api', 'n2'],
-  ] as const)
-    await core.applied(group, 2, node)
+  const last = await core.apply(labeled(adding('c', both('two'))))
+  await core.applied('web', 2, 'n1')
+  await core.applied('api', 2, 'n2')
   await core.quiet()
-  t.is(core.job(first).state, 'succeeded')
-  // The queued changes roll out together with the last job's content. One group commits and must then roll back.
+  // One group commits and must then roll back.
   await core.applied('web', 3, 'n1')
   t.is(core.group('web').committed?.revision, 3)
   await core.rejected('api', 3, 'n2')

@@ -77,9 +77,7 @@ export function upstreamsOfStoppedLayerChanges(
   if (!running || isSameLayering(running, plan)) return []
   return undeliveredRelayerings(view, plan.group).flatMap(job => {
     const stopped = planIn(job, plan.group) ?? plan
-    const common = running.sets.filter(path => stopped.sets.includes(path) && plan.sets.includes(path))
-    if (!isCarried(layerFacts(stopped, common), layerFacts(running, common), layerFacts(plan, common)))
-      return []
+    if (!hasPartOfLayers(stopped, running, plan)) return []
     return upstreamParts(job, plan.group).map(part => {
       const own = job.relayered.includes(part.group) ? planIn(job, part.group) : undefined
       if (own === undefined) return part
@@ -109,6 +107,12 @@ function undeliveredRelayerings(view: StateView, group: string): readonly JobCon
       job =>
         orderOfGroup(job, group) !== undefined && (outcomeIn(job.outcomes, group)?.revision ?? null) === null,
     )
+}
+
+/** Whether a plan has any part of the change from the running layers to the stopped ones. */
+export function hasPartOfLayers(stopped: Layered, running: Layered, plan: Layered): boolean {
+  const common = running.sets.filter(path => stopped.sets.includes(path) && plan.sets.includes(path))
+  return isCarried(layerFacts(stopped, common), layerFacts(running, common), layerFacts(plan, common))
 }
 
 /** Splits layers into facts that change separately: each path's conditions, the rules, and the order of `common`. */

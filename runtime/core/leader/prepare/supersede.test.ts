@@ -70,6 +70,8 @@ test('superseding with manifests that are queued or rolling out delivers them', 
     await core.apply(declare('two'))
     await writes.rollout('web', 'pause', ADMIN)
     const last = await core.apply(declare('two'), { supersede: true })
+    t.like(await settle(), { greeting: 'one' }, 'the value is still paused')
+    await writes.rollout('web', 'resume', ADMIN)
     t.deepEqual({ ...(await settle()) }, { greeting: 'two' })
     t.like(reads.job(last), { state: 'succeeded', groups: [{ outcome: 'committed' }] })
     t.deepEqual(reads.group('web').held, [])

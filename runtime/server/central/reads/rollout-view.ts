@@ -55,7 +55,7 @@ export function rolloutView(
     policy: rollout.policy?.name ?? group.policy,
     by: (rollout.programs?.known ?? 0) > 0 ? 'programs' : 'agents',
     ...unprovedField(view, rollout),
-    phase: stateText(run ?? record),
+    phase: rollout.awaitsResume ? 'paused' : stateText(run ?? record),
     job: rollout.job,
     counts: {
       ...rollout.counts,
@@ -70,7 +70,8 @@ export function rolloutView(
     ...(rollout.cohort === undefined ? {} : { wave: waveView(rollout, rollout.cohort) }),
     ...(waiting === undefined ? {} : { waitsFor: waiting.text }),
     ...(waiting?.cause && { waitCause: waiting.cause }),
-    ...(group.candidate !== null && (freezeOf(view) !== null || (run !== undefined && awaitsUser(run)))
+    ...(group.candidate !== null &&
+    (freezeOf(view) !== null || rollout.awaitsResume || (run !== undefined && awaitsUser(run)))
       ? { needsPerson: true as const }
       : {}),
     startedAt: isoTime(rollout.startedAtMs),
