@@ -303,10 +303,10 @@ function declareConfigUndo(config: CliCommand): void {
     .command('undo')
     .summary('restore an earlier version of a ConfigSet')
     .description(
-      'Restore an earlier version of a ConfigSet as a new version. The undo does not wait for group order, soak times, windows, waves or a freeze. The command skips versions that a group rolled back. Each further undo restores the next older version. Publishers need no approvals for an undo, unless the Namespace requires them.',
+      'Remove the last change of a ConfigSet, or restore an earlier version. The undo does not wait for group order, soak times, windows, waves or a freeze. Each group gets the values that it ran before the change. Each further undo removes the next older change. Publishers need no approvals for an undo, unless the Namespace requires them.',
     )
     .argument('<path>', 'ConfigSet path')
-    .option('--to <version>', 'version to restore (default: the previous version)')
+    .option('--to <version>', 'version to restore (default: remove the last change)')
     .option('--wait', 'wait for the job to finish')
     .option('--dry-run', 'print the effective change in each group without making it')
     .example('konor config undo /teams/payments --wait', 'Undo the last change or deletion')

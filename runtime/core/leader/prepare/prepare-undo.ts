@@ -11,7 +11,7 @@ import { authorizeCommand } from '../commands/authorize.ts'
 import { keysText } from '../committed-values.ts'
 import type { EarlierSpec } from './earlier-specs.ts'
 import { declareInput } from '../input-of.ts'
-import { versionOfJob } from '../job-scope.ts'
+import { jobsChanging, versionOfJob } from '../job-scope.ts'
 import type { JobRequest, Preparation } from '../preparation.ts'
 import { plainJob, type PreparedApply } from './prepare-apply.ts'
 import { groupDocument, restoredSpecs, specText } from './restored-specs.ts'
@@ -24,8 +24,8 @@ import { conflict, prepareRestorations, refuseLaterChange, wholeUndo } from './u
 export interface PreparedUndo extends PreparedApply {
   /** The parts of the job that stay. */
   readonly warnings: readonly string[]
-  /** Whether nothing of the job is left to undo. */
-  readonly isEmpty: boolean
+  /** If nothing of the job is left to undo, the undo that removed it. Nodes may not have applied that one yet. */
+  readonly earlier?: string | undefined
 }
 
 const OBSTACLES_NAMED_MAX = 20
@@ -58,7 +58,7 @@ export function prepareUndo(
     )
   // Authorize first, because the errors below describe the job. The fold denies this input and audits that.
   const bare = declareInput(request, { job: { ...plainJob(request, 'apply', [], []), undoes } })
-  if (authorizeCommand(preparation, bare) !== undefined) return { input: bare, warnings: [], isEmpty: false }
+  if (authorizeCommand(preparation, bare) !== undefined) return { input: bare, warnings: [] }
   const jobs = withTakenOver(view, job)
   const patches = jobs.flatMap(one => patchesOf(preparation, one, one === job))
   const relayered = job.relayered.length > createdGroups(view, job).length
@@ -72,7 +72,7 @@ export function prepareUndo(
   const isEmpty = specs.documents.length === 0 && undo.restorations.every(({ keys }) => keys.length === 0)
   const [obstacle] = specs.obstacles
   if (isEmpty && obstacle !== undefined && undoOf(view, job.id) === undefined) {
-    if (obstacle.denied !== undefined) return { input: obstacle.denied, warnings: [], isEmpty: false }
+    if (obstacle.denied !== undefined) return { input: obstacle.denied, warnings: [] }
     throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', `cannot undo job ${job.id}: ${obstacle.reason}`)
   }
   const others = [...new Set(undo.patches.map(one => one.job))].filter(id => id !== job.id && !isEmpty)
@@ -85,7 +85,15 @@ export function prepareUndo(
     ...remaining,
     ...specs.obstacles.slice(0, OBSTACLES_NAMED_MAX).map(({ reason }) => reason),
   ]
-  return { ...prepareRestorations(preparation, request, undo, specs.documents), warnings, isEmpty }
+  const earlier = isEmpty ? (undoOf(view, job.id) ?? runningUndo(view, job))?.id : undefined
+  return { ...prepareRestorations(preparation, request, undo, specs.documents), warnings, earlier }
+}
+
+/** A `config undo`, a revert or the undo of a successor also removes a job's values. */
+function runningUndo(view: StateView, { touched, createdSeq }: JobContext): JobContext | undefined {
+  return touched
+    .flatMap(path => jobsChanging(view, path))
+    .find(one => one.immediate === 'undo' && one.createdSeq > createdSeq)
 }
 
 function createdGroups(view: StateView, job: JobContext): readonly string[] {

@@ -10,7 +10,7 @@ import { prepareKeep, prepareRetry } from '../../../core/leader/prepare/prepare-
 import { ROLLBACK_ACTION, UNDO_ACTION } from '../../../core/leader/commands/declare-body.ts'
 import { policyNamed } from '../../../core/leader/prepare/compile-job.ts'
 import { settleField } from '../../../core/leader/prepare/immediate-jobs.ts'
-import { prepareUndo, undoOf } from '../../../core/leader/prepare/prepare-undo.ts'
+import { prepareUndo } from '../../../core/leader/prepare/prepare-undo.ts'
 import { previewingCaller, previewJob } from './preview-writes.ts'
 import { formatNames } from './format-names.ts'
 import { withWarnings } from './warnings.ts'
@@ -132,7 +132,7 @@ async function undoJob(context: WritesContext, id: string, caller: Caller): Prom
     const prepared = prepareUndo(preparation, submission)
     const moves = movesOf(preparation.view, declaredGroups(prepared.from?.declared ?? []))
     warnings = [...prepared.warnings, ...(prepared.from?.warnings ?? []), ...departureWarningsOf(moves)]
-    earlier = prepared.isEmpty ? undoOf(preparation.view, id)?.id : undefined
+    earlier = prepared.earlier
     if (earlier === undefined) return prepared
     throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', `job ${earlier} has already undone job ${id}`)
   }).catch((thrown: unknown) => {
