@@ -40,8 +40,9 @@ import { overwrittenValues } from './busy-keys.ts'
 import { declaredSet } from './documents-to-changes.ts'
 import type { GateCondition, GatedJob, GroupCheck, GroupValues, LayerValues } from './gate-condition.ts'
 import { schemaCondition } from './schema-condition.ts'
+import { wholeJobsCondition } from './whole-jobs.ts'
 
-const CONDITIONS: readonly GateCondition[] = [schemaCondition]
+const CONDITIONS: readonly GateCondition[] = [wholeJobsCondition, schemaCondition]
 
 /** Maximum number of open jobs that are tried one by one. The others are tried only all together. */
 const RESOLVERS_TRIED_MAX = 8

@@ -23,7 +23,7 @@ test('an urgent change passes the order and a freeze, and carries no soaking val
   t.deepEqual(await pipeline.values('prod'), { pool: 2, color: 'blue', third: 1, name: 'prod' })
 })
 
-test('the other keys of a job that an urgent change replaces keep their soak, also after a rejection', async t => {
+test('the other keys of a job that an urgent change replaces keep their soak, and stop if it is rejected', async t => {
   for (const isRejected of [false, true]) {
     const pipeline = await Pipeline.start(t)
     const mixed = await pipeline.set('/base', { pool: 666, color: 'blue' })
@@ -32,7 +32,7 @@ test('the other keys of a job that an urgent change replaces keep their soak, al
     t.like(await pipeline.values('prod'), { pool: 5, color: 'red' })
     if (isRejected) await pipeline.reject('prod')
     await pipeline.finish()
-    t.like(await pipeline.values('prod'), { pool: isRejected ? 1 : 5, color: 'blue' })
+    t.like(await pipeline.values('prod'), isRejected ? { pool: 1, color: 'red' } : { pool: 5, color: 'blue' })
     t.regex(pipeline.view(mixed).note ?? '', /only its other changes/)
   }
 })

@@ -48,6 +48,8 @@ export interface Delivery {
   changeOf(path: string): Change | undefined
   /** Whether a group may also receive the changes of queued jobs, which then need no rollout of their own. */
   coalesces(group: string): boolean
+  /** What a new job itself declares, without the changes that it takes over. */
+  readonly declared?: ReadonlyMap<string, Change & { readonly entries: Entries }>
   /** Open jobs that this job ends in the same record. */
   readonly ended?: ReadonlySet<string>
 }

@@ -279,6 +279,7 @@ function compileWith(
       // A plan that waits for upstream groups can outlive the jobs that it would include.
       coalesces: group => groupNamed(view, group)?.after === undefined,
       ended: gone,
+      declared: own.changes,
     },
   })
 }

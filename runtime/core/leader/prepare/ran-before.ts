@@ -1,4 +1,4 @@
-// What one group ran before a job. Only the group's committed revisions are evidence of that, and version numbers are not.
+// What one group ran before a job. Only its committed revisions are evidence of that, and version numbers are not.
 
 import type { GroupContext, GroupRevision } from '../../../../actors/group/context.ts'
 import { jobAddress } from '../../../../actors/domain/addresses.ts'

@@ -1,12 +1,16 @@
 /*
  * The gate's whole-jobs condition: a group with one of a job's own values has, for that job's other keys in its layers,
- * that job's value or a newer one. A plan can break it in two ways. It adds only part of a job, or it removes only part.
+ * that job's value or a newer one. A plan breaks it if it adds or removes only part of a job.
  */
 import { jobAddress } from '../../../../actors/domain/addresses.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
 import type { Entries } from '../../manifest/manifest-document.ts'
-import { versionOfJob, versionsAt } from '../job-scope.ts'
+import { changedKeys } from '../../manifest/edit-entries.ts'
+import { memoized } from './schema-check.ts'
+import { declaredChange, versionOfJob, versionsAt } from '../job-scope.ts'
+import { groupNamed } from '../state-queries.ts'
+import type { GateCondition } from './gate-condition.ts'
 import type { Preparation } from '../preparation.ts'
 import { agreeAt, changeVersions, editedKeys, type Patch, patchOf } from './patches.ts'
 import { entriesIn, ranBefore } from './ran-before.ts'
@@ -14,12 +18,8 @@ import { entriesIn, ranBefore } from './ran-before.ts'
 /** A job of which a group would have only a part. */
 export interface Split {
   readonly job: string
-  readonly group: string
   /** The job's patches in the group's layers. */
   readonly patches: readonly Patch[]
-  /** The path of a value that the group would have, and of one that it would lack. */
-  readonly present: string
-  readonly missing: string
 }
 
 /** A group's entries of a path after a plan, or undefined if it lacks that layer. */
@@ -35,6 +35,30 @@ interface JobKey {
   readonly isPresent: boolean
   /** Whether the plan changes the key. */
   readonly isMoving: boolean
+}
+
+/** An undo is checked before it is accepted, with `removedInPart`, because it may not wait. */
+export const wholeJobsCondition: GateCondition = (preparation, { delivery: { job, declared } }) => {
+  if (job.immediate === 'undo' || job.isGoingBack === true) return undefined
+  const { view } = preparation
+  const check = new WholeJobs(preparation)
+  const stored = contextAt(view, jobAddress(job.id))
+  const changeOf = memoized(
+    path => declared?.get(path) ?? (stored && declaredChange(preparation, stored, path)),
+  )
+  const declares = (path: string, key: string): boolean => changeOf(path)?.keys?.has(key) === true
+  return ({ group: name, committed, planned }) => {
+    const group = committed && groupNamed(view, name)
+    if (group === undefined) return undefined
+    // A new job that repeats a waiting job's value leaves its delivery to that job.
+    const lacksOwn = [...(declared ?? [])].some(([path, { entries }]) => {
+      const [agree, own] = [agreeAt(preparation, path), planned.entries.get(path) ?? entries]
+      return [...changedKeys(own, entries)].some(key => declares(path, key) && !agree(key, own, entries))
+    })
+    if (lacksOwn) return 'the group would get only some of its values'
+    const split = check.addedInPart(group, path => planned.entries.get(path), { job: job.id, declares })
+    return split && `the group would get only some of the values of job ${split.job}`
+  }
 }
 
 /** Checks the groups of one plan. */
@@ -99,13 +123,11 @@ export class WholeJobs {
       const patches = this.#patchesOf(job, bases).filter(({ path }) => planned(path) !== undefined)
       const keys = patches.flatMap(patch => this.#keysOf(patch, group, planned))
       if (keys.every(one => one.isPresent)) continue
-      const present = keys.find(
+      const hasOwn = keys.some(
         one => one.isOwn && one.isPresent && counts.isPresent(one) && !this.#isNewer(one),
       )
-      const missing =
-        present && keys.find(one => !one.isPresent && counts.isMissing(one) && !this.#isNewer(one))
-      if (present && missing)
-        return { job, group: group.name, patches, present: present.patch.path, missing: missing.patch.path }
+      if (hasOwn && keys.some(one => !one.isPresent && counts.isMissing(one) && !this.#isNewer(one)))
+        return { job, patches }
     }
     return undefined
   }
