@@ -7,7 +7,7 @@
  *     n=5     queues behind the job of n=4, which keeps its value although the head has moved
  *     n=6     takes over the job of n=5, and starts when the job of n=4 has ended
  */
-import type { JobContext, JobInput } from '../../../../actors/job/context.ts'
+import { isBeforeRollout, type JobContext, type JobInput } from '../../../../actors/job/context.ts'
 import { lockOf } from '../../../../actors/job/locks.ts'
 import {
   groupAddress,
@@ -39,6 +39,15 @@ export function mustFinishFirst(view: StateView, job: JobContext, principal: str
   const { streak } = job
   if (streak === undefined || streak.count < REPLACEMENTS_MAX) return false
   return streak.callers.includes(principal) && !waitsForUser(view, job)
+}
+
+/**
+ * Returns whether an urgent job has started its only wave in every group. A write that replaced some of its keys now
+ * would make the others wait for that write's waves and soak.
+ */
+export function isUrgentUnderWay(view: StateView, job: JobContext): boolean {
+  const hasStarted = job.outcomes.length > 0 && !job.outcomes.some(isBeforeRollout)
+  return job.immediate === 'urgent' && hasStarted && !waitsForUser(view, job)
 }
 
 /** Returns the `streak` of a job that replaces these jobs. A job that queued behind another has none to continue. */
@@ -110,10 +119,17 @@ export function overwrittenValues(
   return { keys, entries }
 }
 
-export function queueWarnings({ behind: [job] = [] }: Pick<JobInput, 'behind'>): readonly string[] {
+export function queueWarnings(
+  view: StateView,
+  { behind: [job] = [] }: Pick<JobInput, 'behind'>,
+): readonly string[] {
   if (job === undefined) return []
+  const why =
+    contextAt(view, jobAddress(job))?.immediate === 'urgent'
+      ? 'it is urgent and has other values'
+      : `${REPLACEMENTS_MAX} writes in a row have already replaced that rollout`
   return [
-    `this change queues behind job ${job}, which still delivers its own value, because ${REPLACEMENTS_MAX} writes in a row ` +
-      'have already replaced that rollout. To stop it and start now, write the change with --supersede',
+    `this change queues behind job ${job}, which still delivers its own value, because ${why}. ` +
+      'To stop it and start now, write the change with --supersede',
   ]
 }

@@ -8,7 +8,7 @@ import { canonicalForm } from '../../manifest/canonical-entries.ts'
 import { changedKeys } from '../../manifest/edit-entries.ts'
 import type { Entries, ManifestDocument } from '../../manifest/manifest-document.ts'
 import { NO_ENTRIES } from '../../planner/observed.ts'
-import { jobsAhead, mustFinishFirst, streakField } from './busy-keys.ts'
+import { isUrgentUnderWay, jobsAhead, mustFinishFirst, streakField } from './busy-keys.ts'
 import { type DeclareBody, isOverwrittenBy, SEAL_ACTION } from '../commands/declare-body.ts'
 import { sameAt, valueIn } from '../committed-values.ts'
 import { type CompiledJob, compileJobSliced, type CompileRequest } from './compile-job.ts'
@@ -157,7 +157,11 @@ export function* planJob(
   const mayQueue =
     immediate === undefined && !own.isSuperseding && own.layers.length + compile.removed.length === 0
   const ahead = mayQueue
-    ? overlapping(preparation, own).filter(job => mustFinishFirst(view, job, principal))
+    ? overlapping(preparation, own).filter(
+        job =>
+          mustFinishFirst(view, job, principal) ||
+          (replacement.replans.has(job.id) && isUrgentUnderWay(view, job)),
+      )
     : []
   const queues = ahead.length > 0
   const { ended, replans, changes, layers, repeatsWaiting } = queues

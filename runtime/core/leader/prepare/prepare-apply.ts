@@ -149,7 +149,7 @@ export function* prepareApplySliced(
       : weakerPolicyWarnings(preparation, request.caller.principal, declared, compiled.compiled)
   const gated = gateWarnings(preparation, request.caller.principal, compiled.refusals, compiled.plan.order)
   const paused = pauseWarnings(preparation, request.caller.principal, compiled.plan.groups)
-  const warnings = [...violations, ...gated, ...queueWarnings(job), ...paused, ...weaker]
+  const warnings = [...violations, ...gated, ...queueWarnings(preparation.view, job), ...paused, ...weaker]
   const earlier = recordEarlierSpecs(preparation.view, declared)
   refuseChangedPlan(compiled, request, regular => prepareApply(preparation, regular, given, pathRequests))
   const input = declareInput(request, {
