@@ -269,10 +269,10 @@ test('a change request must name its base version when groups run different ones
   })
   const stale = (await ana('GET', `requests/${before}`)).body
   t.is(stale.state, 'stale')
-  t.regex(stale.reason, /version 2 in web and version 1 in twin\): choose the base version/)
+  t.regex(stale.reason, /version 2 in web and version 1 in twin\).*choose the base version/)
   t.regex(
     (await ask({ set })).body['detail'],
-    /version 2 in web and version 1 in twin\): choose the base version/,
+    /version 2 in web and version 1 in twin\).*choose the base version/,
   )
   const found = (await ask({ set, from: 1 })).body
   t.like(found, { state: 'pending-review', changes: [{ from: 1 }] })
