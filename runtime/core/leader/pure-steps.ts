@@ -195,11 +195,11 @@ function reversalOf(preparation: Preparation, job: JobContext, name: string): Pa
   const first = layersOfJob(job).includes(name) ? jobs.find(one => one.relayered.includes(name)) : undefined
   return {
     layersOf: () => (first && layersBefore(preparation, group, first)) ?? group.committed ?? undefined,
-    pinFor: pins => (_, path, running) => {
+    pinFor: pins => (_, path, running, head) => {
       const entries = restorationOf(preparation, path, deliveredPatches(preparation, jobs, path), [
         group,
       ]).groups.get(name)
-      return entries === undefined ? running : pins.restoredPin(path, entries, running)
+      return entries === undefined ? running : pins.restoredPin(path, entries, running, head)
     },
   }
 }

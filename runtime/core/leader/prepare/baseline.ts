@@ -11,7 +11,7 @@ import type { Entries } from '../../manifest/manifest-document.ts'
 import { NO_ENTRIES_DIGEST } from '../../planner/observed.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import { overwrittenValues } from './busy-keys.ts'
-import { agreeAt, changeVersions, editedKeys, patchOf } from './patches.ts'
+import { writerOf } from './patches.ts'
 import { pinnedEntries } from '../committed-values.ts'
 import { groupNamed, groupsLayering } from '../state-queries.ts'
 import type { Preparation } from '../preparation.ts'
@@ -110,7 +110,7 @@ export function baselineOf(
     edit === undefined ? entries : withEdit(entries, edit.set, edit.remove)
   const [first = head, ...others] = found.length > 1 ? found.map(edited) : []
   const keys = new Set(others.flatMap(one => [...changedKeys(first, one)]))
-  if (keys.size > 0) throw versionsDiffer(path, running, jobWithValues(preparation, path, keys, found))
+  if (keys.size > 0) throw versionsDiffer(path, running, writerOf(preparation, path, keys, found)?.job)
   return found[0]
 }
 
@@ -122,24 +122,6 @@ function mayStillReach(view: StateView, job: JobContext, group: string): boolean
   const isWaiting = groupNamed(view, group)?.holder !== job.id
   const upstream = isWaiting ? (orderOfGroup(job, group)?.upstream ?? []) : []
   return mayStillDeliver(view, job, group) && !upstream.some(one => isRolledBackIn(one.group))
-}
-
-/** Returns the newest job whose value of one of these keys is in one of these entries. */
-function jobWithValues(
-  preparation: Preparation,
-  path: string,
-  keys: ReadonlySet<string>,
-  among: readonly Entries[],
-): string | undefined {
-  const agree = agreeAt(preparation, path)
-  return changeVersions(preparation.view, path).find(version => {
-    if (editedKeys(preparation.view, version.job, path)?.every(key => !keys.has(key))) return false
-    const patch = patchOf(preparation, path, version)
-    return (
-      patch.version > 1 &&
-      patch.keys.some(key => keys.has(key) && among.some(one => agree(key, one, patch.entries)))
-    )
-  })?.job
 }
 
 /** A write that was canceled while it queued behind a job leaves its value in a key that the job still delivers. */

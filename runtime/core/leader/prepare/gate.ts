@@ -16,6 +16,7 @@ import type { GroupOrder } from '../../../../actors/domain/group-order.ts'
 import type { ActorEvent } from '../../../../actors/domain/instruction.ts'
 import type { Layering } from '../../../../actors/domain/layering.ts'
 import { pinsDigest } from '../../../../actors/wait/statechart.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { readerOf } from '../../governance/reader.ts'
 import { contextAt, liveContextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -115,6 +116,19 @@ export function gateWarnings(
     return `this change waits for job ${resolver.id} in ${group}, because without that job ${cause}`
   })
   return [...new Set(warnings)]
+}
+
+/** Throws if an urgent change needs values of a job that it would replace in part. Neither job could then pass. */
+export function refuseDependentUrgency(
+  preparation: Preparation,
+  refusals: readonly GateRefusal[],
+  narrowed: string | undefined,
+): void {
+  if (narrowed === undefined) return
+  const refusal = refusals.slice(0, WARNINGS_MAX).find(one => resolverOf(preparation, one) === undefined)
+  if (refusal === undefined) return
+  const message = `this urgent change replaces a value of job ${narrowed}, and without that job's other values ${refusal.cause}. Add those values to this change`
+  throw new KonorError('KONOR_ENGINE_INVALID', message, { details: { job: narrowed } })
 }
 
 function isUndo({ delivery: { job } }: GatedJob): boolean {

@@ -11,9 +11,9 @@
 import { type JobContext, outcomeIn } from '../../../../actors/job/context.ts'
 import { jobAddress } from '../../../../actors/domain/addresses.ts'
 import type { Digest } from '../../../../actors/domain/canonical/digest.ts'
-import type { Pin } from '../../../../actors/domain/revision.ts'
+import { includesVersion, type Pin } from '../../../../actors/domain/revision.ts'
 import type { Blob } from '../../../journal/journal.ts'
-import { contextAt } from '../../kernel/actor-record.ts'
+import { contextAt, liveContextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { canonicalForm } from '../../manifest/canonical-entries.ts'
 import { changedKeys } from '../../manifest/edit-entries.ts'
@@ -21,12 +21,13 @@ import type { Entries } from '../../manifest/manifest-document.ts'
 import { groupsBehindHead } from './baseline.ts'
 import { failedNeighbors, hasValue, mayBeCarried } from './batches.ts'
 import { overwrittenValues } from './busy-keys.ts'
-import { editedKeys } from './patches.ts'
+import { editedKeys, writerOf } from './patches.ts'
 import { pinnedEntries } from '../committed-values.ts'
 import { declaredSet, versionOfKey } from './documents-to-changes.ts'
 import {
   type Change,
   changeOfJob,
+  declaredChange,
   includesUnnamed,
   jobsChanging,
   mayStillDeliver,
@@ -92,7 +93,7 @@ export class PartialPins {
     const restored = this.#delivery.job.groupValues?.find(
       one => one.path === path && one.groups.includes(group),
     )
-    if (restored !== undefined) return this.#withGroupValues(path, running, restored.digest)
+    if (restored !== undefined) return this.#withGroupValues(path, running, newest, restored.digest)
     const head = this.ownHead(path, newest, running)
     if (running.digest === head.digest) return head
     const { view } = this.#preparation
@@ -191,19 +192,30 @@ export class PartialPins {
     return { pin: this.pinOf(path, entries, running, plus), isBatch }
   }
 
-  #withGroupValues(path: string, running: Pin, digest: Digest): Pin {
+  #withGroupValues(path: string, running: Pin, head: Pin, digest: Digest): Pin {
     const [committed, values] = [this.#load(running), this.#load({ version: 0, digest })]
     const { job } = this.#delivery
     const keys = this.#delivery.changeOf(path)?.keys ?? editedKeys(this.#preparation.view, job.id, path) ?? []
-    return this.restoredPin(path, withValuesOf(committed, values, [...keys]), running)
+    return this.restoredPin(path, withValuesOf(committed, values, [...keys]), running, head)
   }
 
   /** Returns the pin of entries from which a change was removed in one group. */
-  restoredPin(path: string, entries: Entries, running: Pin): Pin {
+  restoredPin(path: string, entries: Entries, running: Pin, head: Pin): Pin {
     const { digest } = canonicalForm(entries)
     if (digest === running.digest) return running
-    const same = versionsAt(this.#preparation.view, path).find(one => one.digest === digest && !one.deleted)
-    return same ? { version: same.version, digest } : this.pinOf(path, entries, running, running.plus ?? [])
+    const versions = versionsAt(this.#preparation.view, path)
+    const same = versions.find(one => one.digest === digest && !one.deleted)
+    if (same !== undefined) return { version: same.version, digest }
+    // A downstream group must not take this pin as evidence for the head's values.
+    const declared = this.#load(head)
+    const lacking = [...changedKeys(entries, declared)].flatMap(
+      key => writerOf(this.#preparation, path, [key], [declared])?.version ?? [],
+    )
+    const version = Math.min(running.version, ...lacking.map(one => one - 1))
+    const plus = versions
+      .map(one => one.version)
+      .filter(one => one > version && includesVersion(running, one) && !lacking.includes(one))
+    return this.pinOf(path, entries, { ...running, version }, plus.reverse())
   }
 
   /** Returns a pin for entries that derive from a running pin. It is partial unless a version declares them. */
@@ -247,7 +259,16 @@ export class PartialPins {
     const unstored = changedKeys(stored.entries, declared)
     const own = versionOfJob(this.#preparation.view, this.#delivery.job.id, path)?.version ?? head.version
     const versions = keys.map(key => (unstored.has(key) ? head.version : versionOfKey(stored, key) || own))
-    return this.#delivery.job.immediate === undefined ? versions : [...versions, own]
+    if (this.#delivery.job.immediate === undefined) return versions
+    // The group also has a version whose keys all got newer values. That version's job may still wait for it.
+    const { view } = this.#preparation
+    const change = this.#delivery.changeOf(path) ?? { keys: new Set() }
+    const overwritten = versionsAt(view, path).filter(({ job: id, version }) => {
+      const job = version < own ? liveContextAt(view, jobAddress(id)) : undefined
+      const theirs = job && declaredChange(this.#preparation, job, path).keys
+      return theirs !== undefined && [...theirs].every(key => names(change, key))
+    })
+    return [...versions, ...overwritten.map(({ version }) => version), own]
   }
 
   #load(pin: Pin): Entries {

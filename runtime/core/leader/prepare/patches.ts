@@ -55,6 +55,22 @@ export function patchOf(preparation: Preparation, path: string, own: VersionEntr
   return { job, atMs, path, version, keys, entries }
 }
 
+/** Returns the newest change, other than the creation, whose value of one of these keys is in one of these entries. */
+export function writerOf(
+  preparation: Preparation,
+  path: string,
+  given: Iterable<string>,
+  among: readonly Entries[],
+): VersionEntry | undefined {
+  const [keys, agree] = [new Set(given), agreeAt(preparation, path)]
+  return changeVersions(preparation.view, path).find(own => {
+    if (own.version === 1 || editedKeys(preparation.view, own.job, path)?.every(key => !keys.has(key)))
+      return false
+    const patch = patchOf(preparation, path, own)
+    return patch.keys.some(key => keys.has(key) && among.some(one => agree(key, one, patch.entries)))
+  })
+}
+
 /** Returns a job and the retained jobs that it took over, directly or through others, oldest first. */
 export function withTakenOver(
   view: StateView,

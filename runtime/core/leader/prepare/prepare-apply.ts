@@ -44,7 +44,7 @@ import {
 import { authorizeCommand } from '../commands/authorize.ts'
 import { refuseFailedChecks } from '../../manifest/deferred-checks.ts'
 import type { Preparation, Prepared, PreparedOrder, JobRequest } from '../preparation.ts'
-import { gateWarnings } from './gate.ts'
+import { gateWarnings, refuseDependentUrgency } from './gate.ts'
 import { refuseBadOrder } from './group-order.ts'
 import { refuseChangedSpec } from './declared-spec.ts'
 import { prunedSets } from './pruned-sets.ts'
@@ -147,6 +147,8 @@ export function* prepareApplySliced(
     job.immediate === 'undo'
       ? []
       : weakerPolicyWarnings(preparation, request.caller.principal, declared, compiled.compiled)
+  if (job.immediate === 'urgent')
+    refuseDependentUrgency(preparation, compiled.refusals, body.replans?.find(one => one.scope)?.job)
   const gated = gateWarnings(preparation, request.caller.principal, compiled.refusals, compiled.plan.order)
   const paused = pauseWarnings(preparation, request.caller.principal, compiled.plan.groups)
   const warnings = [...violations, ...gated, ...queueWarnings(preparation.view, job), ...paused, ...weaker]

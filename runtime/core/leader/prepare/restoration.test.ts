@@ -1,5 +1,6 @@
 import test from 'ava'
 import { manifests } from '../../../../simulations/kit/central.test.kit.ts'
+import { ADMIN } from '../core.test.kit.ts'
 import { GROUPS, MINUTE, Pipeline } from '../pipeline.test.kit.ts'
 
 const UNDO = { isRollback: true }
@@ -96,4 +97,22 @@ test("a correction does not restart the same job's rollout in another Namespace"
   await pipeline.set('/shop/app', { a: 3 })
   t.is(pipeline.core.group('bank').candidate?.revision, 2)
   t.deepEqual(await pipeline.values('shop'), { a: 3, b: 2 })
+})
+
+test('after an undo, a retry does not send production a value that staging rejected', async t => {
+  const pipeline = await Pipeline.start(t)
+  await pipeline.set('/base', { pool: 666 })
+  await pipeline.accept('dev')
+  await pipeline.reject('staging')
+  await pipeline.accept('staging')
+  const job = await pipeline.set('/base', { pool: 3 })
+  await pipeline.set('/base', { color: 'blue' })
+  await pipeline.finish()
+  await pipeline.undo(job)
+  await pipeline.accept(...GROUPS)
+  await pipeline.set('/base', { third: 1 }, { urgent: true })
+  await pipeline.accept(...GROUPS)
+  await pipeline.writes.rollout('prod', 'retry', ADMIN)
+  await pipeline.finish()
+  t.deepEqual(await pipeline.valuesOf('pool'), [666, 1, 1])
 })
