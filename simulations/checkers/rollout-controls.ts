@@ -39,6 +39,8 @@ function withoutEffect(history: RolloutHistory, { seq, atMs, data }: JournalEven
   if (effects === undefined || step === undefined || data['outcome'] !== 'accepted') return []
   if (action === 'rollout.promote' && isLastWave(step) && !isBaking(history, step, atMs)) return []
   if (action === 'rollout.resume' && refillsWave(history, step, seq)) return []
+  // A rollout that is already paused only records that a user paused it too.
+  if (action === 'rollout.pause' && isPausedAfter(step, seq - 1)) return []
   const hasEffect = history.ofType(...effects).some(one => one.seq === seq && one.group === step.group.name)
   return hasEffect ? [] : [`${stepName(step)} accepted ${action} ${timeOf(atMs)}, which had no effect`]
 }

@@ -90,6 +90,9 @@ export const controlCommand: CommandHandler<ControlBody> = (view, input, at, pos
     return { audit, reply: null, instructions: [undo], whenAccepted }
   }
   const rollout = rolloutAddress(group, revision)
+  // A user's pause holds the candidate's values, even if the rollout is already paused for another reason.
+  if (action === 'pause' && isRecorded && isInState(record, 'rolling', 'paused'))
+    return { audit, reply: null, instructions: [], whenAccepted }
   if (contextAt(view, rollout)?.awaitsResume === true) {
     if (action === 'resume')
       return { audit, reply: null, instructions: [send(rollout, { type: 'START' })], whenAccepted }

@@ -7,6 +7,7 @@
  *     2    /prod tls=true        fails the gate, and waits for job 1. It fails if job 1 is rejected.
  *
  * A first plan only marks such a group. The job decides when the group is due, from a new plan.
+ * The pause condition refuses no plan: `paused-values.ts` makes its rollout start paused.
  */
 import type { JobContext } from '../../../../actors/job/context.ts'
 import { locksAtStart } from '../../../../actors/job/locks.ts'

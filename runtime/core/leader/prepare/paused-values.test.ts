@@ -68,6 +68,14 @@ test('a pause survives many takeovers and a restart, and ends when its last valu
   t.like(await fleet.committed('dev'), { fee: 2, log: 0 })
 })
 
+test('a second pause also holds the values of the takeover', async t => {
+  const fleet = await paused(t)
+  await fleet.set('/dev', { log: 2 })
+  await fleet.writes.rollout('dev', 'pause', ADMIN)
+  await fleet.set('/dev', { fee: 2 })
+  t.true(isHeld(fleet))
+})
+
 test('a retry after an abort proceeds', async t => {
   const fleet = await paused(t)
   await fleet.set('/dev', { log: 2 })

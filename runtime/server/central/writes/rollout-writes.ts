@@ -43,10 +43,13 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
         const submission = jobRequest(context, caller, 'rollout.retry')
         return submitJob(context, submission, preparation => prepareRetry(preparation, submission, group))
       }
-      const holder = groupNamed(leader.view, group)?.holder
+      const { holder, pausedBy } = groupNamed(leader.view, group) ?? {}
       // Pausing is idempotent. A repeat writes no record and does not fail.
       const isDone =
-        action === 'pause' && isPaused(context, group) && isAuthorized(context, caller, 'control', { group })
+        pausedBy === 'user' &&
+        action === 'pause' &&
+        isPaused(context, group) &&
+        isAuthorized(context, caller, 'control', { group })
       const answer = isDone
         ? undefined
         : await submitPlain(context, caller, 'control', {
