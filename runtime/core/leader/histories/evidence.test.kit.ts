@@ -165,7 +165,9 @@ export class Evidence {
     return this.between(from, to, 'write', 'revert', 'job undo').some(one => {
       const target = this.targetOf(one)
       if (one.operation.do !== 'job undo') return has({ ...one.repeats, ...one.changes }, key, value)
-      return target?.operation.do !== 'write' && target?.declared[key] === value
+      return (
+        target?.operation.do !== 'write' && (target?.declared[key] === value || has(one.changes, key, value))
+      )
     })
   }
 

@@ -173,7 +173,9 @@ function* compileUnordered(
         immediate === undefined && groupNamed(view, group)?.committed
           ? pins.ownHead(path, head)
           : pins.firstPinFor(group, upstreamAfter(view, groups, group), path, pins.ownHead(path, head))),
-    needsRevision: immediate && needsImmediateRevision(view, declaredGroupNames(request), request.withdrawn),
+    needsRevision:
+      immediate &&
+      needsImmediateRevision(view, declaredGroupNames(request), request.withdrawn, immediate === 'undo'),
   }
   const needed = retry === undefined ? digestsNeeded(desired, observed) : digestsOfGroup(retry, observed)
   const stored = entriesIn(preparation, needed)

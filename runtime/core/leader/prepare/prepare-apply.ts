@@ -30,6 +30,7 @@ import {
   sealedDocuments,
 } from './documents-to-changes.ts'
 import { documentAt, editedSet, type PathRequest, pathRequestOf, namedIn } from './edited-set.ts'
+import { undeliveredKeys } from '../job-scope.ts'
 import { adoptedGroups } from '../own-history.ts'
 import {
   type AddedReference,
@@ -111,7 +112,7 @@ export function* prepareApplySliced(
   const orders = hooks.flatMap(hook => hook.validate?.(preparation, request, declared, edits) ?? [])
   const adopted = adoptedGroups(preparation.view, declared, edits.length > 0)
   // Reapplying a manifest must not reintroduce a rejected version, but setting a key again is an explicit retry.
-  const retry = [...new Set(pathRequests.flatMap(({ path }) => groupsBehindHead(preparation.view, path)))]
+  const retry = [...new Set(pathRequests.flatMap(one => groupsToRetry(preparation, one)))]
   const pruned = prunedSets(preparation.view, request, declared)
   const removed = pruned.map(({ path }) => path)
   const intent = intentOf(preparation, request, declared, { pathRequests, removed })
@@ -185,6 +186,13 @@ export function* prepareApplySliced(
     ],
     from: { declared, compiled: compiled.compiled, orders, removed, warnings },
   }
+}
+
+function groupsToRetry(preparation: Preparation, { path, edit }: PathRequest): readonly string[] {
+  const behind = groupsBehindHead(preparation.view, path)
+  if (behind.length === 0 || edit === undefined) return behind
+  const held = undeliveredKeys(preparation, path, declaredSet(preparation, path).entries)
+  return [...edit.set, ...edit.remove].some(key => held.has(key)) ? behind : []
 }
 
 function statesOf(orders: readonly PreparedOrder[]): readonly Blob[] {

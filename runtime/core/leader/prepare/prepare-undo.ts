@@ -11,7 +11,7 @@ import { authorizeCommand } from '../commands/authorize.ts'
 import { keysText } from '../committed-values.ts'
 import type { EarlierSpec } from './earlier-specs.ts'
 import { declareInput } from '../input-of.ts'
-import { jobsChanging, versionOfJob } from '../job-scope.ts'
+import { versionOfJob } from '../job-scope.ts'
 import type { JobRequest, Preparation } from '../preparation.ts'
 import { plainJob, type PreparedApply } from './prepare-apply.ts'
 import { groupDocument, restoredSpecs, specText } from './restored-specs.ts'
@@ -82,18 +82,12 @@ export function prepareUndo(
       : [
           `job ${job.id} completed the change of job ${keysText(others)}, so this undo removes that change too`,
         ]),
+    ...(isEmpty ? [`no ConfigSet declares a value of job ${job.id}, and no group has one committed`] : []),
     ...remaining,
     ...specs.obstacles.slice(0, OBSTACLES_NAMED_MAX).map(({ reason }) => reason),
   ]
-  const earlier = isEmpty ? (undoOf(view, job.id) ?? runningUndo(view, job))?.id : undefined
+  const earlier = isEmpty ? undoOf(view, job.id)?.id : undefined
   return { ...prepareRestorations(preparation, request, undo, specs.documents), warnings, earlier }
-}
-
-/** A `config undo`, a revert or the undo of a successor also removes a job's values. */
-function runningUndo(view: StateView, { touched, createdSeq }: JobContext): JobContext | undefined {
-  return touched
-    .flatMap(path => jobsChanging(view, path))
-    .find(one => one.immediate === 'undo' && one.createdSeq > createdSeq)
 }
 
 function createdGroups(view: StateView, job: JobContext): readonly string[] {

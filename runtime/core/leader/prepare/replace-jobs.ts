@@ -187,18 +187,16 @@ function withoutWaitingKeys(
 ): readonly (readonly [string, Change])[] {
   return [...own.changes].flatMap(([path, { entries, replaced }]) => {
     const change = changes.get(path)
-    const waiting = jobsChanging(preparation.view, path).filter(
-      job =>
-        job.plan?.order !== undefined && !ended.some(({ id }) => id === job.id) && !own.isSuperseded(job),
+    const open = jobsChanging(preparation.view, path).filter(
+      job => !ended.some(({ id }) => id === job.id) && !own.isSuperseded(job),
     )
+    const waiting = open.filter(job => job.plan?.order !== undefined)
     if (change?.keys === undefined || waiting.length === 0) return []
-    const reserved = unionOf(
-      waiting.map(job =>
-        changeOfJob(preparation, { ...job, scope: replans.get(job.id)?.scope ?? job.scope }, path),
-      ),
-    )
-    const unnamed = [...undeliveredKeys(preparation, path, entries)].filter(key =>
-      includesUnnamed(change, entries, key),
+    const changeOf = (job: JobContext): Change =>
+      changeOfJob(preparation, { ...job, scope: replans.get(job.id)?.scope ?? job.scope }, path)
+    const [reserved, coming] = [unionOf(waiting.map(changeOf)), unionOf(open.map(changeOf))]
+    const unnamed = [...undeliveredKeys(preparation, path, entries)].filter(
+      key => includesUnnamed(change, entries, key) && !names(coming, key),
     )
     const keys = [...change.keys, ...unnamed].filter(key => replaced.has(key) || !names(reserved, key))
     return [[path, { keys: new Set(keys) }] as const]

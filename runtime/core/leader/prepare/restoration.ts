@@ -76,8 +76,7 @@ export function restorationOf(
     const others = all.filter(one => !agree(key, one, stored))
     const declared = declaredBefore(preparation, path, first.version)
     // The earlier declaration may have been rejected, so it counts only if a group keeps it or no group knows better.
-    const source =
-      others.find(one => declared && agree(key, one, declared)) ?? others[0] ?? all[0] ?? declared
+    const source = all.find(one => declared && agree(key, one, declared)) ?? others[0] ?? all[0] ?? declared
     if (source === undefined) throw notRetained(first.job, path)
     return source
   }

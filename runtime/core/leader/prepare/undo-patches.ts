@@ -22,8 +22,10 @@ import {
   type Patch,
   patchOf,
   withTakenOver,
+  writerOf,
 } from './patches.ts'
 import { type PreparedApply, prepareApply } from './prepare-apply.ts'
+import { isStillRestoring } from './replacing-plans.ts'
 import { entriesIn, ranBefore } from './ran-before.ts'
 import { deliveredPatches, type Restoration, restorationOf } from './restoration.ts'
 import { type Split, WholeJobs } from './whole-jobs.ts'
@@ -135,6 +137,20 @@ export function conflict(
   return new KonorError('KONOR_ENGINE_UNDO_CONFLICT', message, { details: { job: later, ...details } })
 }
 
+/** An undo succeeds only when the values are gone, so it repeats a rollback that nodes have not applied yet. */
+function withUnsettledKeys(
+  preparation: Preparation,
+  restoration: Restoration,
+  patches: readonly Patch[],
+): Restoration {
+  const { path, keys, head, groups } = restoration
+  if (keys.length > 0 || ![...groups.keys()].some(name => isStillRestoring(preparation.view, name)))
+    return restoration
+  const [agree, all] = [agreeAt(preparation, path), [...new Set(groups.values())]]
+  const own = new Set(patches.flatMap(one => (one.path === path ? one.keys : [])))
+  return { ...restoration, keys: [...own].filter(key => all.every(one => agree(key, one, head))) }
+}
+
 /** Declares the restored heads and `others` as an immediate job. Groups that ran other values get those. */
 export function prepareRestorations(
   preparation: Preparation,
@@ -143,7 +159,9 @@ export function prepareRestorations(
   others: readonly ManifestDocument[] = [],
 ): PreparedApply {
   const { view } = preparation
-  const restorations = undo.restorations.filter(({ keys }) => keys.length > 0)
+  const restorations = undo.restorations
+    .map(one => withUnsettledKeys(preparation, one, undo.patches))
+    .filter(({ keys }) => keys.length > 0)
   const edits = restorations.map(({ path, head, keys }) => ({ path, ...editTo(head, keys), urgent: true }))
   // A deleted ConfigSet keeps its labels.
   const sets = edits.map(edit => ({
@@ -186,5 +204,26 @@ export function prepareRestorations(
     [...sets, ...others],
     edits.map(edit => ({ ...pathRequestOf(edit), written: [] })),
   )
-  return { ...prepared, blobs: [...(prepared.blobs ?? []), ...blobs] }
+  const warnings = [
+    ...(prepared.from?.warnings ?? []),
+    ...restorations.flatMap(one => differenceWarning(preparation, one) ?? []),
+  ]
+  return {
+    ...prepared,
+    ...(prepared.from && { from: { ...prepared.from, warnings } }),
+    blobs: [...(prepared.blobs ?? []), ...blobs],
+  }
+}
+
+function differenceWarning(
+  preparation: Preparation,
+  { path, keys, head, groups }: Restoration,
+): string | undefined {
+  const [agree, all] = [agreeAt(preparation, path), [...new Set(groups.values())]]
+  const differing = keys.filter(key => !all.every(one => agree(key, one, head)))
+  const job = differing.length === 0 ? undefined : writerOf(preparation, path, differing, all)?.job
+  return (
+    job &&
+    `groups return to different values of ${keysText(differing)} in ${path}, because job ${job} reached only some of them. To remove that change too, run konor job undo ${job}`
+  )
 }
