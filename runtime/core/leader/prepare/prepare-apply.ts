@@ -12,6 +12,7 @@ import type { Compiled } from '../../planner/planning.ts'
 import { addedReferences, refuseHidden } from './added-references.ts'
 import { baselineOf, groupsBehindHead, jobDeliveringHead } from './baseline.ts'
 import { pauseWarnings } from './paused-values.ts'
+import { restOfCorrectedJobs } from './corrected-jobs.ts'
 import { queueWarnings } from './busy-keys.ts'
 import { type CompiledJob, declaredPolicies, headOf } from './compile-job.ts'
 import { intentOf, planJob, type JobIntent } from './plan-job.ts'
@@ -94,11 +95,13 @@ export function prepareApply(
   return runAtOnce(prepareApplySliced(preparation, request, given, pathRequests))
 }
 
+/** `repeated` lists unchanged paths that the job delivers again. */
 export function* prepareApplySliced(
   preparation: Preparation,
   request: JobRequest,
   given: readonly ManifestDocument[],
   pathRequests: readonly PathRequest[] = [],
+  repeated: readonly string[] = [],
 ): Sliced<PreparedApply> {
   const references = authorizedReferences(preparation, request, given)
   if ('input' in references) return references
@@ -116,7 +119,7 @@ export function* prepareApplySliced(
   const pruned = prunedSets(preparation.view, request, declared)
   const removed = pruned.map(({ path }) => path)
   const intent = intentOf(preparation, request, declared, { pathRequests, removed })
-  const redeclared = pathsToRedeclare(preparation.view, intent, request.options.supersede === true)
+  const redeclared = [...pathsToRedeclare(preparation.view, intent, request), ...repeated]
   const { changes, blobs, unchanged, changedPaths } = newVersions(preparation, declared, redeclared)
   const documents = retry.length > 0 ? declared : declared.filter(document => !unchanged.has(document))
   const plain = documentChanges(preparation.view, declared)
@@ -137,6 +140,11 @@ export function* prepareApplySliced(
     caller: request.caller,
   }
   const { compiled, job, body } = yield* planJob(preparation, request, intent, compile)
+  const rest =
+    repeated.length > 0
+      ? []
+      : restOfCorrectedJobs(preparation, { ...intent, immediate: job.immediate }, compiled.refusals)
+  if (rest.length > 0) return yield* prepareApplySliced(preparation, request, given, pathRequests, rest)
   const violations = validateValues(
     preparation,
     request,
@@ -443,8 +451,9 @@ function documentsToDeclare(
 function pathsToRedeclare(
   view: StateView,
   { changes, immediate }: JobIntent,
-  isSuperseding: boolean,
+  { options }: JobRequest,
 ): readonly string[] {
+  const isSuperseding = options.supersede === true
   return [...changes]
     .filter(
       ([path, { replaced }]) =>

@@ -3,7 +3,7 @@
  * that job's value or a newer one. A plan breaks it if it adds or removes only part of a job.
  */
 import { jobAddress } from '../../../../actors/domain/addresses.ts'
-import type { GroupContext } from '../../../../actors/group/context.ts'
+import type { GroupContext, GroupRevision } from '../../../../actors/group/context.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
 import type { Entries } from '../../manifest/manifest-document.ts'
 import { changedKeys } from '../../manifest/edit-entries.ts'
@@ -13,7 +13,7 @@ import { groupNamed } from '../state-queries.ts'
 import type { GateCondition } from './gate-condition.ts'
 import type { Preparation } from '../preparation.ts'
 import { agreeAt, changeVersions, editedKeys, type Patch, patchOf } from './patches.ts'
-import { entriesIn, ranBefore } from './ran-before.ts'
+import { committedRevisions, entriesIn, ranBefore } from './ran-before.ts'
 
 /** A job of which a group would have only a part. */
 export interface Split {
@@ -35,6 +35,13 @@ interface JobKey {
   readonly isPresent: boolean
   /** Whether the plan changes the key. */
   readonly isMoving: boolean
+}
+
+/** Which keys of a job count toward a split, and which splits are allowed. */
+interface SplitRules {
+  isPresent(key: JobKey): boolean
+  isMissing(key: JobKey): boolean
+  isAccepted?(keys: readonly JobKey[]): boolean
 }
 
 /** An undo is checked before it is accepted, with `removedInPart`, because it may not wait. */
@@ -105,10 +112,16 @@ export class WholeJobs {
       const before = isReceived ? entriesIn(preparation, revision, patch.path) : undefined
       return before !== undefined && !agreeAt(preparation, patch.path)(key, before, patch.entries)
     }
+    // A user may have set one value of a rejected job again. The group may return to that combination.
+    const ran = (revision: GroupRevision, { patch: { path }, key, planned: entries }: JobKey): boolean => {
+      const committed = entriesIn(preparation, revision, path)
+      return committed !== undefined && agreeAt(preparation, path)(key, committed, entries)
+    }
     return this.#find(group, planned, bases, {
       isPresent: one =>
         !one.isMoving && !this.#isUndone(one.patch.path, one.patch.version) && cameWithJob(one),
       isMissing: one => one.isMoving,
+      isAccepted: keys => committedRevisions(group).some(revision => keys.every(one => ran(revision, one))),
     })
   }
 
@@ -116,7 +129,7 @@ export class WholeJobs {
     group: GroupContext,
     planned: Planned,
     bases: readonly { readonly path: string; readonly baseVersion: number }[],
-    counts: Readonly<Record<'isPresent' | 'isMissing', (key: JobKey) => boolean>>,
+    counts: SplitRules,
   ): Split | undefined {
     const jobs = bases.flatMap(({ path, baseVersion }) => this.#changesAfter(path, baseVersion))
     for (const job of new Set(jobs.map(one => one.job))) {
@@ -126,8 +139,9 @@ export class WholeJobs {
       const hasOwn = keys.some(
         one => one.isOwn && one.isPresent && counts.isPresent(one) && !this.#isNewer(one),
       )
-      if (hasOwn && keys.some(one => !one.isPresent && counts.isMissing(one) && !this.#isNewer(one)))
-        return { job, patches }
+      const isSplit =
+        hasOwn && keys.some(one => !one.isPresent && counts.isMissing(one) && !this.#isNewer(one))
+      if (isSplit && counts.isAccepted?.(keys) !== true) return { job, patches }
     }
     return undefined
   }

@@ -1,0 +1,42 @@
+import test, { type ExecutionContext } from 'ava'
+import { manifests } from '../../../../simulations/kit/central.test.kit.ts'
+import { Pipeline } from '../pipeline.test.kit.ts'
+
+function files(base: string) {
+  return manifests(`ConfigSet /base { entries: { ${base} } }`, 'ConfigSet /dev { entries: { name: test } }')
+}
+
+async function afterRejection(t: ExecutionContext): Promise<Pipeline> {
+  const pipeline = await Pipeline.start(t)
+  await pipeline.core.apply(files('pool: 2, color: typo'))
+  await pipeline.reject('dev')
+  await pipeline.accept('dev')
+  return pipeline
+}
+
+test('an apply that corrects one file of a rejected job also delivers its unchanged file', async t => {
+  const pipeline = await afterRejection(t)
+  const job = await pipeline.core.apply(files('pool: 2, color: blue'))
+  await pipeline.finish()
+  t.deepEqual(await pipeline.committed('dev'), { pool: 2, color: 'blue', name: 'test' })
+  t.deepEqual(await pipeline.valuesOf('pool'), [2, 2, 2])
+  await pipeline.undo(job)
+  t.deepEqual(await pipeline.committed('dev'), { pool: 1, color: 'red', name: 'dev' })
+})
+
+test('an apply that corrects nothing does not retry a rejected job', async t => {
+  const pipeline = await afterRejection(t)
+  await pipeline.core.apply(files('pool: 2, color: typo, other: 1'))
+  await pipeline.core.quiet()
+  t.deepEqual(await pipeline.values('dev'), { pool: 1, color: 'red', name: 'dev' })
+})
+
+test('an undo keeps a value of a rejected job that a user had set again on its own', async t => {
+  const pipeline = await afterRejection(t)
+  await pipeline.set('/dev', { name: 'test' })
+  await pipeline.accept('dev')
+  const job = await pipeline.set('/base', { color: 'blue' })
+  await pipeline.accept('dev')
+  await pipeline.undo(job)
+  t.deepEqual(await pipeline.committed('dev'), { pool: 1, color: 'red', name: 'test' })
+})
