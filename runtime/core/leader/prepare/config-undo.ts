@@ -44,7 +44,7 @@ export function prepareConfigUndo(
     })
     // Skip a change that is no longer declared and runs nowhere.
     if (undo.restorations.every(({ keys }) => keys.length === 0)) continue
-    refuseLaterChange(preparation, last.job, undo)
+    refuseLaterChange(preparation, request, last.job, undo)
     return prepareRestorations(preparation, request, undo)
   }
   const message = `${path} has no earlier, different version that was not rolled back: specify the version to restore`

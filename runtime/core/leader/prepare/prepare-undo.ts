@@ -65,7 +65,7 @@ export function prepareUndo(
   const remaining = remainingParts(job, createdGroups(view, job))
   if (patches.length === 0 && !relayered && job.specs === undefined) throw cannotUndo(job, remaining)
   const undo = wholeUndo(preparation, patches)
-  refuseLaterChange(preparation, job.id, undo)
+  refuseLaterChange(preparation, request, job.id, undo)
   const groups = restoredGroups(preparation, job, jobs)
   const specs = restoredSpecs(preparation, request, job, groups)
   refuseLaterSpecChange(view, job, specs.restored)

@@ -1,5 +1,6 @@
 import test from 'ava'
 import { manifests } from '../../../../simulations/kit/central.test.kit.ts'
+import { ringSecret } from '../../../lib/sealing/key-ring.ts'
 import { ADMIN } from '../core.test.kit.ts'
 import { GROUPS, MINUTE, Pipeline } from '../pipeline.test.kit.ts'
 
@@ -115,4 +116,50 @@ test('after an undo, a retry does not send production a value that staging rejec
   await pipeline.writes.rollout('prod', 'retry', ADMIN)
   await pipeline.finish()
   t.deepEqual(await pipeline.valuesOf('pool'), [666, 1, 1])
+})
+
+test('an undo gives no group a value whose seal key was removed', async t => {
+  const pipeline = await Pipeline.start(t)
+  const { ring } = pipeline.core.leader.seals
+  await pipeline.set('/base', { pool: 'first' }, { seal: ['pool'] })
+  await pipeline.finish()
+  let secrets = [...ring.secrets(), ringSecret('2025-01-01T00:00:00.000Z', new Uint8Array(32).fill(1))]
+  ring.secrets = () => secrets
+  await rejectedInProduction(pipeline)
+  const job = await pipeline.set('/base', { pool: 3 })
+  await pipeline.finish()
+  secrets = secrets.slice(1)
+  await t.throwsAsync(pipeline.undo(job), { code: 'KONOR_SEAL_KEY_UNKNOWN' })
+})
+
+test('an undo does not restore a rejected value after the earlier revisions were evicted', async t => {
+  const pipeline = await Pipeline.start(t)
+  await pipeline.set('/dev', { name: 'typo' })
+  await pipeline.reject('dev')
+  await pipeline.accept('dev')
+  const job = await pipeline.set('/dev', { name: 'test' })
+  for (let count = 0; count <= 100; count++) {
+    await pipeline.accept('dev')
+    await pipeline.set('/dev', { count })
+  }
+  await t.throwsAsync(pipeline.undo(job), { code: 'KONOR_ENGINE_NOT_POSSIBLE', message: /was rolled back/ })
+})
+
+test('an undo conflict does not name a ConfigSet that the caller cannot view', async t => {
+  const pipeline = await Pipeline.start(t)
+  await pipeline.core.apply(
+    manifests('ConfigSet /base { entries: { pool: 2 } }', 'ConfigSet /dev { entries: { name: test } }'),
+  )
+  const job = await pipeline.set('/base', { pool: 3 }, { urgent: true })
+  await pipeline.finish()
+  await pipeline.set('/dev', { name: 'later' })
+  await pipeline.core.apply(
+    manifests(
+      'Namespace /base { approvals: 0, roles: { publisher: [everyone] } }',
+      'Namespace /dev { approvals: 0, roles: { publisher: [bank] } }',
+    ),
+  )
+  await t.throwsAsync(pipeline.writes.undoJob(job, { ...ADMIN, principal: 'team/shop' }), {
+    message: /also changed a ConfigSet that you cannot view/,
+  })
 })

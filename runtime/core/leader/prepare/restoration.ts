@@ -41,6 +41,8 @@ export interface Restoration {
   readonly groups: ReadonlyMap<string, Entries>
   /** Every group ran at least this version before the patches. */
   readonly baseVersion: number
+  /** The keys whose earlier value no group's revisions have. They get the earlier declared value. */
+  readonly assumed: readonly string[]
 }
 
 /** The groups that run the same entries, and ran the same ones before each patch that they received. */
@@ -69,6 +71,7 @@ export function restorationOf(
   const sourceIn = ({ running, before }: History, key: string): Entries | undefined =>
     before.has(key) && isUndone(key, running) ? before.get(key) : running
   const stored = declaredSet(preparation, path).entries
+  const assumed = new Set<string>()
   const sourceOfHead = (key: string): Entries => {
     const [first] = byKey.get(key) ?? []
     if (first === undefined || !isUndone(key, stored)) return stored
@@ -78,6 +81,7 @@ export function restorationOf(
     // The earlier declaration may have been rejected, so it counts only if a group keeps it or no group knows better.
     const source = all.find(one => declared && agree(key, one, declared)) ?? others[0] ?? all[0] ?? declared
     if (source === undefined) throw notRetained(first.job, path)
+    if (all.length === 0 && histories.length > 0) assumed.add(key)
     return source
   }
   const changed = new Set<string>()
@@ -95,7 +99,7 @@ export function restorationOf(
     return history.groups.map(group => [group, entries] as const)
   })
   const baseVersion = histories.at(-1)?.baseVersion ?? Infinity
-  return { path, keys: [...changed], head, groups: new Map(groups), baseVersion }
+  return { path, keys: [...changed], head, groups: new Map(groups), baseVersion, assumed: [...assumed] }
 }
 
 /** The newest base version comes first. */

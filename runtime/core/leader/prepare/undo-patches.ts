@@ -5,6 +5,7 @@ import { configSetAddress } from '../../../../actors/domain/address.ts'
 import { jobAddress } from '../../../../actors/domain/addresses.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { findMap } from '../../../lib/collections/find-map.ts'
+import { isPathHidden } from '../../governance/reader.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
 import { canonicalForm } from '../../manifest/canonical-entries.ts'
 import type { ManifestDocument } from '../../manifest/manifest-document.ts'
@@ -88,6 +89,7 @@ export function patchesOfVersion(
 /** Throws `KONOR_ENGINE_UNDO_CONFLICT` if a later change of an undone key is in effect. */
 export function refuseLaterChange(
   preparation: Preparation,
+  { caller }: JobRequest,
   id: string,
   { patches, restorations }: Undo,
 ): void {
@@ -110,7 +112,10 @@ export function refuseLaterChange(
         restorationOf(preparation, path, patchesOfVersion(preparation, path, later)).keys,
       )
       const keys = shared.filter(key => inEffect.has(key))
-      if (keys.length > 0) throw conflict(id, later.job, `${keysText(keys)} in ${path}`, { path, keys })
+      if (keys.length === 0) continue
+      if (isPathHidden(view, caller.principal, path))
+        throw conflict(id, later.job, 'a ConfigSet that you cannot view', {})
+      throw conflict(id, later.job, `${keysText(keys)} in ${path}`, { path, keys })
     }
   }
 }
@@ -149,6 +154,22 @@ function withUnsettledKeys(
   const [agree, all] = [agreeAt(preparation, path), [...new Set(groups.values())]]
   const own = new Set(patches.flatMap(one => (one.path === path ? one.keys : [])))
   return { ...restoration, keys: [...own].filter(key => all.every(one => agree(key, one, head))) }
+}
+
+/** No policy judges an undo, so it must not restore a value that was rejected, or that central cannot decrypt. */
+function refuseUnusableValues(
+  preparation: Preparation,
+  { path, keys, head, groups, assumed }: Restoration,
+): void {
+  for (const entries of new Set(groups.values())) preparation.seals.openAll(path, editTo(entries, keys).set)
+  const rejected = assumed.filter(key => {
+    const writer = writerOf(preparation, path, [key], [head])
+    const job = writer && contextAt(preparation.view, jobAddress(writer.job))
+    return job?.outcomes.some(({ group, outcome }) => outcome === 'rolled-back' && groups.has(group))
+  })
+  if (rejected.length === 0) return
+  const message = `cannot restore ${keysText(rejected)} in ${path}: the earlier declared value was rolled back, and no group retains a revision from that time. Set the values that you want with konor config set --urgent`
+  throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', message, { details: { path } })
 }
 
 /** Declares the restored heads and `others` as an immediate job. Groups that ran other values get those. */
@@ -204,6 +225,8 @@ export function prepareRestorations(
     [...sets, ...others],
     edits.map(edit => ({ ...pathRequestOf(edit), written: [] })),
   )
+  // Without `from`, the input is a denial, and no error may describe the paths.
+  if (prepared.from !== undefined) for (const one of restorations) refuseUnusableValues(preparation, one)
   const warnings = [
     ...(prepared.from?.warnings ?? []),
     ...restorations.flatMap(one => differenceWarning(preparation, one) ?? []),
