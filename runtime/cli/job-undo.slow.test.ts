@@ -83,3 +83,19 @@ test('--wait on a repeated write follows the job that still rolls the value out'
   t.not(code, 0)
   t.true(err.includes(`job ${rolling} is still running`), err)
 })
+
+test('a group that runs parts of two versions is reported so, and --from names what it reverts', async t => {
+  const { root, konor, set } = await startShop(t)
+  await root('POST', 'apply', manifests('Group prod { sets: [/shop], policy: eventual }'), {
+    prefer: 'wait=20',
+  })
+  const undone = await set({ pool: 50 })
+  await konor('rollout undo prod --wait')
+  await konor('config set /shop x=2 --urgent --message incident --wait')
+  for (const line of ['config get /shop', 'config export /shop --as configmap', 'config set /shop y=1'])
+    t.regex((await konor(line)).err, /version 1 plus changes from version 3/, line)
+  t.regex((await konor('rollout status prod')).err, new RegExp(`the change of job ${undone} is missing`))
+  const { err } = await konor('config set /shop y=1 --from 1')
+  t.regex(err, /also changes x in group prod/)
+  t.regex(err, /also changes pool, x in group shop/)
+})

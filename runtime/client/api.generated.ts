@@ -531,6 +531,10 @@ export interface Group {
     readonly head: number
     /** the job that may still roll out the head version */
     readonly job?: string
+    /** present if the running values differ from `pinned`. It lists the later versions that contributed, if any */
+    readonly plus?: ReadonlyArray<number>
+    /** with `plus`, a job whose change the group does not run */
+    readonly missingJob?: string
   }>
   readonly counts: {
     readonly nodes: number
@@ -1069,11 +1073,15 @@ export interface Path {
   readonly running?: ReadonlyArray<{
     readonly version: number
     readonly groups: ReadonlyArray<string>
+    /** present if the running values differ from `version`. It lists the later versions that contributed, if any */
+    readonly plus?: ReadonlyArray<number>
   }>
   /** the versions that an edit can be based on, newest first */
   readonly startsFrom?: ReadonlyArray<{
     readonly version: number
     readonly groups: ReadonlyArray<string>
+    /** present if the running values differ from `version`. It lists the later versions that contributed, if any */
+    readonly plus?: ReadonlyArray<number>
   }>
   readonly rules?: {
     readonly approvals: number
@@ -1862,6 +1870,10 @@ export interface GetNeedsAnswer {
         readonly head: number
         /** the job that may still roll out the head version */
         readonly job?: string
+        /** present if the running values differ from `pinned`. It lists the later versions that contributed, if any */
+        readonly plus?: ReadonlyArray<number>
+        /** with `plus`, a job whose change the group does not run */
+        readonly missingJob?: string
       }>
       readonly job?: string
       readonly by?: string

@@ -7,7 +7,7 @@ import { fileOption, manifestBody } from '../manifest-files.ts'
 import { finishWrite } from '../follow-job.ts'
 import { renderDiff } from '../output/render-diff.ts'
 import type { Session } from '../session.ts'
-import { findHeld, refuseHeld, printHeld } from '../output/held-text.ts'
+import { findHeld, refuseHeld, printHeld, warnOfMissingValues } from '../output/held-text.ts'
 import { printWarnings } from '../cli-io.ts'
 import { type PruneFlags, pruneQuery, addPruneOptions } from '../prune-options.ts'
 import type { CliCommand } from '../cli-command.ts'
@@ -29,7 +29,10 @@ export function declareApply(program: CliCommand): void {
       'Apply manifests atomically, as one job, and roll out the changes. The modules of an Offer are uploaded with it.',
     )
     .addOption(fileOption())
-    .option('--wait', 'wait for the job; exit with code 8 if it does not succeed or an applied path is held')
+    .option(
+      '--wait',
+      'wait for the job; exit with code 8 if it does not succeed or an applied path was already held',
+    )
     .option('--dry-run', 'validate and print the changes without applying them')
     .option('--plan <digest>', 'apply only if the plan has this digest (see `konor plan`)')
     .option(
@@ -65,10 +68,12 @@ export function declareApply(program: CliCommand): void {
       const isQuiet = session.settings.isOn('quiet') && options.wait !== true
       const held = isQuiet || job.kind === 'deploy' ? [] : await findHeld(session.client(body), job, body)
       if (options.wait !== true) printHeld(session, held)
-      await finishWrite(session, client, job, options)
+      const ended = await finishWrite(session, client, job, options)
+      if (options.wait !== true) return
       // An urgent change waits for no other job.
       const awaited = job.urgent === true ? held.filter(one => one.job === undefined) : held
-      if (options.wait === true) await refuseHeld(session, client, awaited)
+      await refuseHeld(session, client, awaited)
+      await warnOfMissingValues(session, session.client(body), ended, body)
     })
   addPruneOptions(subcommand)
 }

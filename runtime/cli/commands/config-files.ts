@@ -1,7 +1,7 @@
 import { Option } from 'commander'
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { type Entries, variableText, withoutKeys } from '../../../agent/run/entries-as-environment.ts'
-import type { PathView, UsageView } from '../../core/contract/views.ts'
+import type { PathView } from '../../core/contract/views.ts'
 import { API_VERSION } from '../../core/manifest/schemas.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import type { Client } from '../client/client.ts'
@@ -13,6 +13,7 @@ import { configRoute } from '../resources/config-sets.ts'
 import { usageError } from '../arguments.ts'
 import type { CliIo } from '../cli-io.ts'
 import type { CliCommand } from '../cli-command.ts'
+import { versionText } from '../../lib/text/version-text.ts'
 
 interface ExportOptions {
   readonly as: string
@@ -93,11 +94,12 @@ async function valuesAt(client: Client, path: string, query: ReadQuery): Promise
 /** The head can hold a value that was rolled back, which a ConfigMap would deploy without any check. */
 async function warnOfOtherVersions(client: Client, path: string, io: CliIo): Promise<void> {
   const head = await client.get<PathView>(configRoute(path), { limit: 1 })
-  for (const { group, version } of await client.list<UsageView>(`/api/v1/usage${head.path}`))
-    if (version !== null && version !== head.version)
-      io.note(
-        `warning: ${group} does not run this version ${head.version}: export its values with --at ${version}`,
-      )
+  for (const { groups, version, plus } of head.running ?? []) {
+    const hint =
+      plus === undefined ? `export its values with --at ${version}` : `it runs ${versionText(version, plus)}`
+    for (const group of groups)
+      io.note(`warning: ${group} does not run this version ${head.version}: ${hint}`)
+  }
 }
 
 /** The ConfigMap is named after the last part of the path, which reverses `config import --as configmap`. */

@@ -26,6 +26,7 @@ import { submitJob } from '../follow-job.ts'
 import type { FoundView, SearchView } from '../../core/contract/overview-views.ts'
 import type { Column } from '../../core/kinds/column.ts'
 import { previewUndo } from '../preview-undo.ts'
+import { versionText } from '../../lib/text/version-text.ts'
 
 interface ReadOptions {
   readonly at?: string
@@ -188,10 +189,15 @@ async function printConfig(
     if (version === undefined) {
       const { running = [], warnings = {} } = await client.get<PathView>(configRoute(path), { limit: 1 })
       for (const [key, warning] of Object.entries(warnings)) session.io.note(`${key} ${warning}`)
-      for (const one of running)
+      for (const one of running) {
+        const command =
+          one.plus === undefined
+            ? `config get ${path} --at ${one.version}`
+            : `get values ${one.groups[0] ?? 'GROUP'}`
         session.io.note(
-          `${groupsRunPhrase(one.groups)} version ${one.version}; read it with: konor config get ${path} --at ${one.version}`,
+          `${groupsRunPhrase(one.groups)} ${versionText(one.version, one.plus)}; read it with: konor ${command}`,
         )
+      }
     }
     const rows = query.reveal === true ? entries : redactedEntries(entries)
     const text = (isWide: boolean, isRedacted: boolean): string =>

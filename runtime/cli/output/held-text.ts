@@ -4,12 +4,15 @@ import type { Body, Client } from '../client/client.ts'
 import { finishWrite, untilEnded } from '../follow-job.ts'
 import type { Session } from '../session.ts'
 import { jobRoute } from '../client/routes.ts'
+import { versionText } from '../../lib/text/version-text.ts'
 
 /** Describes a held path in one line: the head version, why it is not running, and the version that nodes run. */
-export function heldText({ path, pinned, head, job }: HeldView, isStopped = false): string {
+export function heldText({ path, pinned, head, job, plus, missingJob }: HeldView, isStopped = false): string {
   const ended = isStopped ? 'was stopped before it reached the group' : 'was rolled back'
-  const what = job === undefined ? ended : `is queued in job ${job}`
-  const running = pinned === null ? 'without this path' : `version ${pinned}`
+  const partly = `does not run in full${missingJob === undefined ? '' : `: the change of job ${missingJob} is missing`}`
+  const stopped = plus === undefined ? ended : partly
+  const what = job === undefined ? stopped : `is queued in job ${job}`
+  const running = pinned === null ? 'without this path' : versionText(pinned, plus)
   return `version ${head} of ${path} ${what}; nodes run ${running}${job === undefined ? ' (held)' : ''}`
 }
 
@@ -26,8 +29,9 @@ export function rolledBackText({ job, outcome, revision, reason }: RolledBackVie
 }
 
 /** Returns the command that removes a held change from its ConfigSets. */
-export function discardCommand({ name, wentBack }: GroupView): string {
-  return wentBack === undefined ? `konor rollout keep ${name}` : `konor job undo ${wentBack.job}`
+export function discardCommand({ name, wentBack, held }: GroupView): string {
+  const job = wentBack?.job ?? held.find(one => one.missingJob !== undefined)?.missingJob
+  return job === undefined ? `konor rollout keep ${name}` : `konor job undo ${job}`
 }
 
 /** A ConfigSet that was just applied but that a group does not run. */
@@ -48,6 +52,35 @@ export async function findHeld(client: Client, job: JobView, body: Body): Promis
   )
   const groups = await client.list<GroupView>('/api/v1/groups')
   const holding = groups.filter(({ name }) => !rolling.has(name)).flatMap(heldPathsOf)
+  return declaredAmong(client, holding, body)
+}
+
+/** A job delivers only its own changes, so it can succeed in a group that rejected another value of its manifests. */
+export async function warnOfMissingValues(
+  { io }: Pick<Session, 'io'>,
+  client: Client,
+  ended: JobView,
+  body: Body,
+): Promise<void> {
+  if (ended.groups.length === 0) return
+  const outcomes = new Map(ended.groups.map(({ group, outcome }) => [group, outcome]))
+  const groups = await client.list<GroupView>('/api/v1/groups')
+  // If the job committed a whole version, the group holds a later write.
+  const holding = groups
+    .flatMap(heldPathsOf)
+    .filter(
+      ({ group, job, plus }) =>
+        job === undefined && (plus !== undefined || outcomes.get(group) === 'unchanged'),
+    )
+  for (const one of await declaredAmong(client, holding, body))
+    io.note(`warning: ${one.group} does not run all applied values: ${heldText(one)}`)
+}
+
+async function declaredAmong(
+  client: Client,
+  holding: readonly HeldPath[],
+  body: Body,
+): Promise<readonly HeldPath[]> {
   if (holding.length === 0) return []
   const { sets } = await client.write<DiffView>('POST', '/api/v1/diff', { body })
   const declared = new Set(sets.map(({ path }) => path))
@@ -130,8 +163,8 @@ export async function refuseHeld(
   if (first === undefined) return
   const groups = [...new Set(held.map(({ group }) => group))]
   const what = `${groups.join(', ')} ${groups.length === 1 ? 'does' : 'do'} not run the applied configuration`
-  const errors = held.map(one => ({
-    message: `${one.group}: ${heldText({ path: one.path, head: one.head, pinned: one.pinned })}. Retry with: konor rollout retry ${one.group}`,
+  const errors = held.map(({ job: _ended, ...one }) => ({
+    message: `${one.group}: ${heldText(one)}. Retry with: konor rollout retry ${one.group}`,
   }))
   throw new KonorError('KONOR_CLI_ROLLOUT_FAILED', what, { errors })
 }

@@ -85,7 +85,7 @@ const CLIENT_SETTINGS: readonly SettingDeclaration[] = [
     name: 'quiet',
     type: 'switch',
     short: 'q',
-    help: 'Print only errors on standard error, without notes or progress.',
+    help: 'Print only errors on standard error, without warnings, notes or progress.',
   },
   {
     name: 'verbose',

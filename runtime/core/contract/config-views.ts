@@ -21,7 +21,13 @@ import { originSchema } from './promotion-views.ts'
 
 const running = { version: integer, groups: array(text()) }
 
-const runningGroups = object(running)
+const runningGroups = object(running, {
+  plus: {
+    ...array(integer),
+    description:
+      'present if the running values differ from `version`. It lists the later versions that contributed, if any',
+  },
+})
 /** Groups that run a version of a path other than the head. */
 export interface RunningView extends Infer<typeof runningGroups> {}
 

@@ -26,6 +26,12 @@ export const heldSchema = object(
   {
     /** Omitted if a user must change or retry the head. */
     job: text('the job that may still roll out the head version'),
+    plus: {
+      ...array(integer),
+      description:
+        'present if the running values differ from `pinned`. It lists the later versions that contributed, if any',
+    },
+    missingJob: text('with `plus`, a job whose change the group does not run'),
   },
 )
 export interface HeldView extends Infer<typeof heldSchema> {}

@@ -92,6 +92,15 @@ export function pinnedEntries({ blob }: Pick<Preparation, 'blob'>, { digest }: P
   return digest === NO_ENTRIES_DIGEST ? NO_ENTRIES : mapInBlob(blob(digest))
 }
 
+/** Returns `plus` if a pin's entries are not those of its version. It is empty if no later version contributed. */
+export function plusField(view: StateView, path: string, pin: Pin): Pick<Pin, 'plus'> {
+  if (pin.plus !== undefined) return { plus: pin.plus }
+  const own = contextAt(view, configSetAddress(path))?.versions.find(({ version }) => version === pin.version)
+  return own === undefined || pin.digest === (own.deleted ? NO_ENTRIES_DIGEST : own.digest)
+    ? {}
+    : { plus: [] }
+}
+
 /** Maximum keys named in one message. */
 const KEYS_NAMED_MAX = 5
 

@@ -12,7 +12,7 @@ import { NO_ENTRIES_DIGEST } from '../../planner/observed.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import { overwrittenValues } from './busy-keys.ts'
 import { writerOf } from './patches.ts'
-import { pinnedEntries } from '../committed-values.ts'
+import { pinnedEntries, plusField } from '../committed-values.ts'
 import { groupNamed, groupsLayering } from '../state-queries.ts'
 import type { Preparation } from '../preparation.ts'
 import { changedKeys, withEdit } from '../../manifest/edit-entries.ts'
@@ -29,6 +29,7 @@ import {
   unionOf,
   withValuesOf,
 } from '../job-scope.ts'
+import { versionText } from '../../../lib/text/version-text.ts'
 
 /*
  * The baseline of a ConfigSet is the set of entries that a per-key edit starts from. It can differ from the head,
@@ -110,7 +111,7 @@ export function baselineOf(
     edit === undefined ? entries : withEdit(entries, edit.set, edit.remove)
   const [first = head, ...others] = found.length > 1 ? found.map(edited) : []
   const keys = new Set(others.flatMap(one => [...changedKeys(first, one)]))
-  if (keys.size > 0) throw versionsDiffer(path, running, writerOf(preparation, path, keys, found)?.job)
+  if (keys.size > 0) throw versionsDiffer(view, path, running, writerOf(preparation, path, keys, found)?.job)
   return found[0]
 }
 
@@ -236,14 +237,23 @@ function setAt(view: StateView, path: string): ConfigSetContext | undefined {
   return contextAt(view, configSetAddress(path))
 }
 
-function versionsDiffer(path: string, running: readonly RunningGroup[], job: string | undefined): KonorError {
+function versionsDiffer(
+  view: StateView,
+  path: string,
+  running: readonly RunningGroup[],
+  job: string | undefined,
+): KonorError {
   const versions = [...new Set(running.map(({ pin }) => pin.version))].map(version => ({
     version,
     groups: running.filter(({ pin }) => pin.version === version).map(({ group }) => group),
   }))
-  const what = versions.map(({ version, groups }) => `version ${version} in ${groups.join(', ')}`)
+  const texts = running.map(({ pin }) => versionText(pin.version, plusField(view, path, pin).plus))
+  const what = [...new Set(texts)].map(text => {
+    const groups = running.filter((_, at) => texts[at] === text).map(({ group }) => group)
+    return `${text} in ${groups.join(', ')}`
+  })
   const subject =
-    versions.length > 1
+    what.length > 1
       ? `groups run different versions of ${path} (${what.join(' and ')})`
       : `groups run or will receive different values of ${path}`
   const message =

@@ -153,3 +153,11 @@ test('a waiting plan is compiled again if the pauses of its group have changed',
   await fleet.finish()
   t.like(fleet.core.job(job), { state: 'succeeded', staleCount: 1 })
 })
+
+test('the previews of a change request warn that it would start paused', async t => {
+  const { writes } = await paused(t)
+  const content = { changes: [{ path: '/dev', set: { log: 2 }, remove: [] }], sources: [] }
+  t.regex(String((await writes.previewRequest(content, ADMIN)).warnings), /konor rollout resume dev/)
+  const { id } = await writes.createRequest({ title: 'log', ...content }, ADMIN)
+  t.regex(String((await writes.requestDiff(id, ADMIN.principal)).warnings), /konor rollout resume dev/)
+})

@@ -33,6 +33,7 @@ import { completingGroups } from '../../governance/merged-values.ts'
 import { groupsLayering } from '../state-queries.ts'
 import { editedSet } from './edited-set.ts'
 import { declaredSet } from './documents-to-changes.ts'
+import { versionText } from '../../../lib/text/version-text.ts'
 
 export interface PromotionPlan {
   readonly origin: Origin
@@ -245,7 +246,7 @@ function agreedEntries(
     )
     if (differing.length === 0) continue
     const where = [newest, other].map(
-      ({ group, pin }) => `${groupLabel(reader, group.name)} runs version ${pin.version}`,
+      ({ group, pin }) => `${groupLabel(reader, group.name)} runs ${versionText(pin.version, pin.plus)}`,
     )
     throw cannotPromote(
       path,

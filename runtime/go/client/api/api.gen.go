@@ -4163,9 +4163,15 @@ type GetNeedsAnswer struct {
 				Head int64 `json:"head"`
 
 				// Job the job that may still roll out the head version
-				Job    *string `json:"job,omitempty"`
-				Path   string  `json:"path"`
-				Pinned *int64  `json:"pinned"`
+				Job *string `json:"job,omitempty"`
+
+				// MissingJob with `plus`, a job whose change the group does not run
+				MissingJob *string `json:"missingJob,omitempty"`
+				Path       string  `json:"path"`
+				Pinned     *int64  `json:"pinned"`
+
+				// Plus present if the running values differ from `pinned`. It lists the later versions that contributed, if any
+				Plus []int64 `json:"plus,omitempty"`
 			} `json:"held,omitempty"`
 			Job     *string `json:"job,omitempty"`
 			Message *string `json:"message,omitempty"`
@@ -4521,9 +4527,15 @@ type Group struct {
 		Head int64 `json:"head"`
 
 		// Job the job that may still roll out the head version
-		Job    *string `json:"job,omitempty"`
-		Path   string  `json:"path"`
-		Pinned *int64  `json:"pinned"`
+		Job *string `json:"job,omitempty"`
+
+		// MissingJob with `plus`, a job whose change the group does not run
+		MissingJob *string `json:"missingJob,omitempty"`
+		Path       string  `json:"path"`
+		Pinned     *int64  `json:"pinned"`
+
+		// Plus present if the running values differ from `pinned`. It lists the later versions that contributed, if any
+		Plus []int64 `json:"plus,omitempty"`
 	} `json:"held"`
 	Labels map[string]string `json:"labels"`
 	Merge  *GroupMerge       `json:"merge,omitempty"`
@@ -5449,14 +5461,20 @@ type Path struct {
 		Schema *string `json:"schema,omitempty"`
 	} `json:"rules,omitempty"`
 	Running []struct {
-		Groups  []string `json:"groups"`
-		Version int64    `json:"version"`
+		Groups []string `json:"groups"`
+
+		// Plus present if the running values differ from `version`. It lists the later versions that contributed, if any
+		Plus    []int64 `json:"plus,omitempty"`
+		Version int64   `json:"version"`
 	} `json:"running,omitempty"`
 
 	// StartsFrom the versions that an edit can be based on, newest first
 	StartsFrom []struct {
-		Groups  []string `json:"groups"`
-		Version int64    `json:"version"`
+		Groups []string `json:"groups"`
+
+		// Plus present if the running values differ from `version`. It lists the later versions that contributed, if any
+		Plus    []int64 `json:"plus,omitempty"`
+		Version int64   `json:"version"`
 	} `json:"startsFrom,omitempty"`
 
 	// UpdatedAt ISO 8601, UTC

@@ -28,6 +28,7 @@ import { versionsChanging, withChanges } from './path-changes.ts'
 import { violationWarnings, type SchemaReading, valueWarnings, type Warnings } from './value-warnings.ts'
 import { versionEffectsOf } from './overridden-versions.ts'
 import { requestField } from './published-request.ts'
+import { plusField } from '../../../core/leader/committed-values.ts'
 
 /** Maximum versions per page of changes. The entries of each version must be read. */
 const CHANGES_PAGE_MAX = 20
@@ -60,7 +61,7 @@ export function createConfigReads(
       const view = { path, key, value, version: changedAt, ...changed, ...warned }
       if (version !== undefined) return view
       const nonHead = await Promise.all(
-        runningNonHead(leader.view, set).map(async ({ pin, ...running }) => {
+        runningNonHead(leader.view, set).map(async ({ pin, plus: _plus, ...running }) => {
           const there = pin.digest === NO_ENTRIES_DIGEST ? NO_ENTRIES : await blobs.get(pin.digest)
           return { ...running, ...(Object.hasOwn(there, key) ? { value: there[key] ?? null } : {}) }
         }),
@@ -138,12 +139,14 @@ function runningNonHead(
   view: StateView,
   { path, head }: ConfigSetContext,
 ): (RunningView & { readonly pin: Pin })[] {
-  const found = new Map<number, { readonly pin: Pin; readonly version: number; readonly groups: string[] }>()
+  const found = new Map<string, { readonly pin: Pin; readonly version: number; readonly groups: string[] }>()
   for (const { group, pin } of runningGroups(view, path)) {
-    if (pin.version === head.version) continue
-    const one = found.get(pin.version) ?? { pin, version: pin.version, groups: [] }
+    const partial = plusField(view, path, pin)
+    if (partial.plus === undefined ? pin.version === head.version : pin.digest === head.digest) continue
+    const key = `${pin.version} ${pin.digest}`
+    const one = found.get(key) ?? { pin, version: pin.version, groups: [], ...partial }
     one.groups.push(group)
-    found.set(pin.version, one)
+    found.set(key, one)
   }
   return [...found.values()]
 }

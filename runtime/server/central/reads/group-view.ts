@@ -6,8 +6,8 @@ import {
 import { isWaitingToStart } from '../../../core/kinds/group/revision-progress.ts'
 import type { SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
 import type { Revision } from '../../../../actors/domain/revision.ts'
-import { jobDeliveringHead, heldPaths } from '../../../core/leader/prepare/baseline.ts'
-import type { GroupView, HeldView, RevisionView, RolledBackView } from '../../../core/contract/views.ts'
+import { heldSets } from './held-sets.ts'
+import type { GroupView, RevisionView, RolledBackView } from '../../../core/contract/views.ts'
 import {
   type ActorRecord,
   contextAt,
@@ -171,14 +171,6 @@ function hasApplied(sub: SubscriptionContext, revision: Revision): boolean {
   const isWaiting =
     sub.known?.some(one => one.revision === null) === true && processViews(sub).some(isWaitingToStart)
   return !owed && programsAt(sub) === 'running' && !isWaiting
-}
-
-/** Computed on read, so that it never contradicts the heads. */
-function heldSets(view: StateView, group: GroupContext): readonly HeldView[] {
-  return heldPaths(view, group).map(held => {
-    const job = jobDeliveringHead(view, held.path, group.name)
-    return job === undefined ? held : { ...held, job }
-  })
 }
 
 /**

@@ -38,6 +38,7 @@ import type { Caller } from '../../../core/contract/caller.ts'
 import { documentAt, editedSet, pathRequestOf } from '../../../core/leader/prepare/edited-set.ts'
 import type { JobView } from '../../../core/contract/job-views.ts'
 import { asSliced, runAtOnce, type Sliced } from '../../../core/kernel/slices.ts'
+import { baseWarnings } from './base-warnings.ts'
 
 type DeclarationWrites = Pick<
   ControlWrites,
@@ -99,7 +100,12 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
       checkDocuments(policiesAmong(await documentsOf(sources)), yieldToEventLoop),
     previewEntries: (change, caller) => {
       const { submission, prepare } = entriesJob(context, change, previewingCaller(caller))
-      return previewJob(context, submission, preparation => runAtOnce(prepare(preparation)))
+      return previewJob(
+        context,
+        submission,
+        preparation => runAtOnce(prepare(preparation)),
+        made => baseWarnings(change, made.from, leader, caller.principal),
+      )
     },
     async changeEntries(change, caller) {
       const { submission, prepare } = entriesJob(context, change, caller)
@@ -110,6 +116,7 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
       })
       return withWarnings(job, [
         ...stoppedWarnings(prepared),
+        ...baseWarnings(change, prepared?.from, leader, caller.principal),
         ...undeliveredPathWarnings(leader.view, job, [change.path]),
         ...layerWarnings(prepared?.from, leader, caller.principal),
         ...(await remainingPlainSecrets(leader, [{ path: change.path, entries: change.set }])),

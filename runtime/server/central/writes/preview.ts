@@ -42,6 +42,7 @@ import { layerWarnings } from './layer-warnings.ts'
 import { overridingPaths } from '../../../core/planner/overriding-paths.ts'
 import { variantsOf } from '../../../../actors/domain/layering.ts'
 import { returningValueWarnings } from './returning-values.ts'
+import { canonicalForm } from '../../../core/manifest/canonical-entries.ts'
 
 /**
  * Returns what applying these documents would change, even if the apply would be rejected. Users also review invalid
@@ -214,7 +215,11 @@ function compileDocuments(preparation: Preparation, documents: readonly Manifest
   })
   const planned = plannedDocuments(preparation.view, documentChanges(preparation.view, documents), documents)
   const request = { documents: moving, touched: [], removed: [], relayered: [], planned }
-  return compileJob(preparation, request).compiled
+  // The check for paused values reads the new entries, which no journal has yet.
+  const forms = moving.flatMap(one => (one.kind === 'ConfigSet' ? canonicalForm(one.entries) : []))
+  const unstored = new Map(forms.map(({ digest, bytes }) => [digest, bytes]))
+  const blob = (digest: Digest): Uint8Array => unstored.get(digest) ?? preparation.blob(digest)
+  return compileJob({ ...preparation, blob }, request).compiled
 }
 
 /** Documents stored before webhook URLs were sealed contain them in plaintext. */

@@ -30,6 +30,7 @@ import { sealsAnything } from '../../../core/manifest/schema-annotations.ts'
 import { yamlText } from '../../../lib/text/yaml-text.ts'
 import { holdsSealed } from '../../../lib/sealing/sealed-value.ts'
 import { declarationOf } from '../../../core/leader/input-of.ts'
+import { baseWarnings } from './base-warnings.ts'
 
 /** Maximum problems stored per draft. */
 const PROBLEMS_MAX = 20
@@ -130,6 +131,26 @@ export function refuseChangedRequestPlan(
     documentsOf(preparation, read, content),
     content.changes.map(pathRequestOf),
   )
+}
+
+/** Returns the warnings of the job that would publish the content. An invalid draft has problems instead. */
+export function draftWarnings(
+  preparation: Preparation,
+  principal: string,
+  documents: readonly ManifestDocument[],
+  { changes }: RequestContent,
+): readonly string[] {
+  const submission = { id: '', caller: { principal, scopes: [] }, action: DRAFT_ACTION, options: {} }
+  try {
+    const { from } = prepareApply(preparation, submission, documents, changes.map(pathRequestOf))
+    return [
+      ...(from?.warnings ?? []),
+      ...changes.flatMap(change => baseWarnings(change, from, preparation, principal)),
+    ]
+  } catch (thrown) {
+    if (thrown instanceof KonorError) return []
+    throw thrown
+  }
 }
 
 function compiled(

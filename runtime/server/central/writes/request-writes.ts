@@ -30,6 +30,7 @@ import { previewDiff, withBlobs } from './preview.ts'
 import {
   contentOf,
   documentsOf,
+  draftWarnings,
   refuseChangedRequestPlan,
   requestNamed,
   compileDraft,
@@ -122,14 +123,37 @@ export function requestWrites(context: WritesContext): RequestWrites {
 async function requestDiff(context: WritesContext, id: string, principal: string): Promise<DiffView> {
   const { leader } = context
   const read = await readStored(context, id)
-  const { documents, outdated } = await withBlobs(leader, preparation => {
-    const content = contentOf(preparation, requestNamed(preparation, id))
+  const { content, outdated, isOpen } = await withBlobs(leader, preparation => {
+    const found = requestNamed(preparation, id)
+    const stored = contentOf(preparation, found)
     return {
-      documents: documentsOf(preparation, read, content),
-      outdated: outdatedEvidenceWarnings(preparation, content),
+      content: stored,
+      outdated: outdatedEvidenceWarnings(preparation, stored),
+      isOpen: !isDone(found),
     }
   })
-  return withWarnings(await withPlainSecrets(await previewDiff(leader, documents, principal)), outdated)
+  return withWarnings(await contentDiff(context, read, content, principal, isOpen), outdated)
+}
+
+async function contentDiff(
+  { leader }: WritesContext,
+  read: ReadSources,
+  content: RequestContent,
+  principal: string,
+  isOpen: boolean,
+): Promise<DiffView> {
+  const documents = await withBlobs(leader, preparation => documentsOf(preparation, read, content))
+  const diff = await withPlainSecrets(await previewDiff(leader, documents, principal))
+  if (!isOpen) return diff
+  const warnings = await withBlobs(
+    leader,
+    preparation => draftWarnings(preparation, principal, documents, content),
+    principal,
+  )
+  return withWarnings(
+    diff,
+    warnings.filter(one => diff.warnings?.includes(one) !== true),
+  )
 }
 
 /** The fold authorizes the draft first, because a diff would confirm a guess about a sealed value. */
@@ -148,8 +172,7 @@ async function previewRequest(
     const { wording, blobs = [] } = compileDraft(preparation, read, caller, content)
     return { input: inputOf(caller, 'propose', { ...create, wording }), blobs, problems: wording.problems }
   })
-  const documents = await withBlobs(leader, preparation => documentsOf(preparation, read, content))
-  const diff = await withPlainSecrets(await previewDiff(leader, documents, principal))
+  const diff = await contentDiff(context, read, content, principal, problems.length === 0)
   return withWarnings(
     diff,
     problems.map(({ pointer = '', message }) => `${pointer} ${message}`.trim()),

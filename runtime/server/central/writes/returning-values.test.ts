@@ -99,3 +99,16 @@ test("a warning shows no secret and no other team's path, and confirms no guess 
   t.regex(warning, new RegExp(`^/shop/app repeats an undone change of pin: job ${id} made`))
   t.notRegex(warning, /hunter|bank/)
 })
+
+test('a rollout undo and its preview warn only if they restore an undone value', async t => {
+  const pipeline = await Pipeline.start(t)
+  const preview = async () => returning(await pipeline.writes.undoTarget('dev', ADMIN.principal))
+  const bad = await pipeline.set('/dev', { pool: 90 })
+  await pipeline.accept('dev')
+  t.is(await preview(), '')
+  await pipeline.undo(bad)
+  await pipeline.accept('dev')
+  const expected = new RegExp(`repeats an undone change of pool: job ${bad} made`)
+  t.regex(await preview(), expected)
+  t.regex(returning(await pipeline.writes.rollback('dev', undefined, ADMIN)), expected)
+})

@@ -25,6 +25,8 @@ export interface WrittenSet {
   readonly entries: Entries | Digest
   /** The keys of an edit. A whole document declares every key. */
   readonly keys?: ReadonlySet<string> | undefined
+  /** The entries that these replace. A key that keeps its value does not return. */
+  readonly running?: Digest | undefined
   /** The only group that receives the entries. */
   readonly group?: string | undefined
 }
@@ -88,7 +90,11 @@ class ReturnSearch {
     for (const reversal of reversals) {
       const suspects = (await this.#suspects(set, entries, reversal)).filter(key => !named.has(key))
       let keys = [...(await equalIn(reversal.discarded, suspects))]
-      for (const digest of [reversal.restored, ...reversal.committedSince]) {
+      for (const digest of [
+        reversal.restored,
+        ...(set.running === undefined ? [] : [set.running]),
+        ...reversal.committedSince,
+      ]) {
         if (keys.length === 0) break
         const accepted = await equalIn(digest, keys)
         keys = keys.filter(key => !accepted.has(key))

@@ -32,7 +32,8 @@ import { canonicalForm, mapInBlob } from '../../../core/manifest/canonical-entri
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { isSameLayering } from '../../../../actors/domain/layering.ts'
-import { rollbackRestartWarnings } from './restart-warnings.ts'
+import type { DeferredWarnings } from './returning-values.ts'
+import { rollbackWarnings } from './undo-warnings.ts'
 
 /** Controls rollouts and jobs. These writes never queue behind the rollout that they control. */
 export function rolloutWrites(context: WritesContext): RolloutWrites {
@@ -69,16 +70,15 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
       const submission = jobRequest(context, caller, ROLLBACK_ACTION)
       return submitJob(context, submission, preparation => prepareKeep(preparation, submission, group, seen))
     },
-    undoTarget: (group, principal, chosen) =>
-      withBlobs(leader, preparation => {
+    async undoTarget(group, principal, chosen) {
+      const found = await withBlobs(leader, preparation => {
         const { committed, candidate, previous } = contextOf(groupRecord(leader, group))
         const to =
           chosen ?? undoTarget(preparation, group) ?? (candidate ? committed : previous)?.revision ?? null
-        return withWarnings<RollbackPreview>(
-          { to },
-          rollbackRestartWarnings(preparation.view, principal, group, to),
-        )
-      }),
+        return { to, warnings: rollbackWarnings(preparation.view, principal, group, to) }
+      })
+      return withWarnings<RollbackPreview>({ to: found.to }, await found.warnings(leader))
+    },
     async rollback(group, toRevision, caller, seen) {
       const submission = jobRequest(context, caller, 'rollout.rollback')
       const policy = policyNamed(leader.view, groupNamed(leader.view, group)?.policy ?? '')
@@ -92,15 +92,15 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
         idempotency: idempotencyOf(caller),
         ...(seen === undefined ? {} : { seen }),
       }
-      let warnings: readonly string[] = []
+      let warnings: DeferredWarnings | undefined
       const accepted = await submitJob(context, submission, preparation => {
         const to = toRevision ?? undoTarget(preparation, group) ?? null
         if (to === null) refuseFirstRevisionUndo(preparation.view, group)
         refuseUndecryptable(preparation, group, to)
-        warnings = rollbackRestartWarnings(preparation.view, caller.principal, group, to)
+        warnings = rollbackWarnings(preparation.view, caller.principal, group, to)
         return { input: inputOf(caller, 'rollback', { ...body, to }) }
       })
-      return withWarnings(accepted, warnings)
+      return withWarnings(accepted, (await warnings?.(leader)) ?? [])
     },
     cancelJob: (...args) => cancelJob(context, ...args),
     undoJob: (id, caller) => undoJob(context, id, caller),

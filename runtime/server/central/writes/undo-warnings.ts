@@ -5,9 +5,10 @@ import { declarationOf } from '../../../core/leader/input-of.ts'
 import { versionsAt } from '../../../core/leader/job-scope.ts'
 import type { PreparedApply } from '../../../core/leader/prepare/prepare-apply.ts'
 import { NO_ENTRIES } from '../../../core/planner/observed.ts'
-import { restartWarnings } from './restart-warnings.ts'
+import { restartWarnings, rollbackRestartWarnings } from './restart-warnings.ts'
 import { type DeferredWarnings, returningValueWarnings, type WrittenSet } from './returning-values.ts'
 import { entriesDigest } from './reversals.ts'
+import { groupNamed } from '../../../core/leader/state-queries.ts'
 
 /** Returns the warnings about a job that is an undo, or that reverses one. `view` is the state before the job. */
 export function undoWarnings(
@@ -25,6 +26,24 @@ export function undoWarnings(
     principal,
     action === SEAL_ACTION ? [] : writtenSets(view, job, from),
   )
+  return async leader => [...restarts, ...(await returning(leader))]
+}
+
+/** Returns the warnings about a group's undo. A null `to` means the default target. */
+export function rollbackWarnings(
+  view: StateView,
+  principal: string,
+  group: string,
+  to: number | null,
+): DeferredWarnings {
+  const restarts = rollbackRestartWarnings(view, principal, group, to)
+  const { committed, candidate, previous, revisions } = groupNamed(view, group) ?? {}
+  const fallback = candidate ? committed : previous
+  const target = to === null ? fallback : revisions?.find(({ revision }) => revision === to)
+  const sets = Object.entries(target?.pins ?? {})
+    .map(([path, { digest }]) => ({ path, entries: digest, running: committed?.pins[path]?.digest }))
+    .filter(({ entries, running }) => entries !== running)
+  const returning = returningValueWarnings(view, principal, sets)
   return async leader => [...restarts, ...(await returning(leader))]
 }
 
