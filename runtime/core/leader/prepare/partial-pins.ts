@@ -215,7 +215,7 @@ export class PartialPins {
     const plus = versions
       .map(one => one.version)
       .filter(one => one > version && includesVersion(running, one) && !lacking.includes(one))
-    return this.pinOf(path, entries, { ...running, version }, plus.reverse())
+    return this.pinOf(path, entries, { ...running, version }, plus.toReversed())
   }
 
   /** Returns a pin for entries that derive from a running pin. It is partial unless a version declares them. */
