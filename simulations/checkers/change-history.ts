@@ -60,7 +60,9 @@ export class ChangeHistory {
 
   constructor(evidence: Evidence) {
     const records = evidence.restores.length === 0 ? evidence.records : []
-    const edits = new Set(declaredJobs(records).flatMap(({ id, edits: own }) => (own ? [id] : [])))
+    const edits = new Set(
+      declaredJobs(records).flatMap(job => (job.edits && !job.undoneVersions ? [job.id] : [])),
+    )
     this.evidence = evidence
     this.immediate = immediateJobs(records)
     this.events = eventsOf(records)

@@ -4,6 +4,7 @@ import type { ReadRecord } from './evidence.ts'
 interface DeclaredJob {
   readonly id: string
   readonly edits?: readonly unknown[]
+  readonly undoneVersions?: readonly unknown[]
   readonly skipsWait?: true
   readonly onFailure?: 'keep' | 'rollback-all'
   readonly replaces?: readonly string[]

@@ -1,6 +1,5 @@
 import type { ConfigSetContext, VersionEntry } from '../../../../actors/configset/statechart.ts'
-import { orderOfGroup } from '../../../../actors/job/order.ts'
-import { isFailure, type JobContext } from '../../../../actors/job/context.ts'
+import type { JobContext, KeyEdit } from '../../../../actors/job/context.ts'
 import { configSetAddress } from '../../../../actors/domain/address.ts'
 import { jobAddress } from '../../../../actors/domain/addresses.ts'
 import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
@@ -8,11 +7,12 @@ import { includesVersion, type Pin } from '../../../../actors/domain/revision.ts
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { mapInBlob } from '../../manifest/canonical-entries.ts'
 import type { Entries } from '../../manifest/manifest-document.ts'
-import { NO_ENTRIES_DIGEST } from '../../planner/observed.ts'
+import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../../planner/observed.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import { overwrittenValues } from './busy-keys.ts'
 import { writerOf } from './patches.ts'
 import { pinnedEntries, plusField } from '../committed-values.ts'
+import { declaredSet } from './documents-to-changes.ts'
 import { groupNamed, groupsLayering } from '../state-queries.ts'
 import type { Preparation } from '../preparation.ts'
 import { changedKeys, withEdit } from '../../manifest/edit-entries.ts'
@@ -20,6 +20,7 @@ import type { EntryChange } from '../../contract/writes.ts'
 import { jobsInGroup } from '../commands/waits.ts'
 import { contextAt, contextOf, isInState, liveAt } from '../../kernel/actor-record.ts'
 import {
+  type Change,
   changeOfJob,
   entriesOfVersion,
   includesUnnamed,
@@ -93,7 +94,7 @@ export function baselineOf(
   const entriesByKey = new Map<string, Entries>()
   for (const { group, pin } of running) {
     const undone = without === 'rolling' ? jobsInGroup(view, group) : []
-    const pending = open.filter(job => !undone.includes(job.id) && mayStillReach(view, job, group))
+    const pending = open.filter(job => !undone.includes(job.id) && mayStillDeliver(view, job, group))
     const key = [pin.digest, ...pending.map(({ id }) => id)].join()
     if (entriesByKey.has(key)) continue
     const coming = unionOf(pending.map(job => changeOfJob(preparation, job, path)))
@@ -113,16 +114,6 @@ export function baselineOf(
   const keys = new Set(others.flatMap(one => [...changedKeys(first, one)]))
   if (keys.size > 0) throw versionsDiffer(view, path, running, writerOf(preparation, path, keys, found)?.job)
   return found[0]
-}
-
-/** A job learns of an upstream group's rollback only when its nodes have settled. */
-function mayStillReach(view: StateView, job: JobContext, group: string): boolean {
-  const isRolledBackIn = (name: string): boolean =>
-    !mayStillDeliver(view, job, name) &&
-    groupNamed(view, name)?.waiting.some(one => one.job === job.id && isFailure(one.outcome)) === true
-  const isWaiting = groupNamed(view, group)?.holder !== job.id
-  const upstream = isWaiting ? (orderOfGroup(job, group)?.upstream ?? []) : []
-  return mayStillDeliver(view, job, group) && !upstream.some(one => isRolledBackIn(one.group))
 }
 
 /** A write that was canceled while it queued behind a job leaves its value in a key that the job still delivers. */
@@ -219,6 +210,37 @@ export function groupsBehindHead(view: StateView, path: string): readonly string
     .filter(({ group, pin }) => !isHead(pin, head) && !isUnderWay(view, head.job, group))
     .filter(({ group, pin }) => pin.plus === undefined || jobDeliveringHead(view, path, group) === undefined)
     .map(({ group }) => group)
+}
+
+/** Returns the keys in which a held path's head differs from what the group runs, and which no open job delivers. */
+export function heldChange(
+  preparation: Preparation,
+  { name, committed }: GroupContext,
+  path: string,
+): Change {
+  const { view } = preparation
+  const pin = committed?.pins[path]
+  const differing = changedKeys(
+    pin ? pinnedEntries(preparation, pin) : NO_ENTRIES,
+    declaredSet(preparation, path).entries,
+  )
+  const coming = jobsChanging(view, path)
+    .filter(job => job.kind !== 'retry' && mayStillDeliver(view, job, name))
+    .map(job => changeOfJob(preparation, job, path))
+  return { keys: new Set([...differing].filter(key => !coming.some(change => names(change, key)))) }
+}
+
+/** Returns the groups in which a write that repeats the head would retry a held value. */
+export function groupsToRetry(
+  preparation: Preparation,
+  { path, edit }: { readonly path: string; readonly edit?: KeyEdit },
+): readonly string[] {
+  return groupsBehindHead(preparation.view, path).filter(name => {
+    const group = groupNamed(preparation.view, name)
+    if (edit === undefined || group === undefined) return true
+    const held = heldChange(preparation, group, path)
+    return [...edit.set, ...edit.remove].some(key => names(held, key))
+  })
 }
 
 /** Returns the entries of a retained or running version. */

@@ -10,7 +10,7 @@ import type { Blob } from '../../../journal/journal.ts'
 import type { ManifestDocument } from '../../manifest/manifest-document.ts'
 import type { Compiled } from '../../planner/planning.ts'
 import { addedReferences, refuseHidden } from './added-references.ts'
-import { baselineOf, groupsBehindHead, jobDeliveringHead } from './baseline.ts'
+import { baselineOf, groupsToRetry, jobDeliveringHead } from './baseline.ts'
 import { pauseWarnings } from './paused-values.ts'
 import { restOfCorrectedJobs } from './corrected-jobs.ts'
 import { queueWarnings } from './busy-keys.ts'
@@ -31,7 +31,6 @@ import {
   sealedDocuments,
 } from './documents-to-changes.ts'
 import { documentAt, editedSet, type PathRequest, pathRequestOf, namedIn } from './edited-set.ts'
-import { undeliveredKeys } from '../job-scope.ts'
 import { adoptedGroups } from '../own-history.ts'
 import {
   type AddedReference,
@@ -194,13 +193,6 @@ export function* prepareApplySliced(
     ],
     from: { declared, compiled: compiled.compiled, orders, removed, warnings },
   }
-}
-
-function groupsToRetry(preparation: Preparation, { path, edit }: PathRequest): readonly string[] {
-  const behind = groupsBehindHead(preparation.view, path)
-  if (behind.length === 0 || edit === undefined) return behind
-  const held = undeliveredKeys(preparation, path, declaredSet(preparation, path).entries)
-  return [...edit.set, ...edit.remove].some(key => held.has(key)) ? behind : []
 }
 
 function statesOf(orders: readonly PreparedOrder[]): readonly Blob[] {

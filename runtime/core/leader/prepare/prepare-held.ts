@@ -2,13 +2,11 @@ import type { JobInput } from '../../../../actors/job/context.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { jobDeliveringHead, heldPaths } from './baseline.ts'
+import { jobDeliveringHead, heldChange, heldPaths } from './baseline.ts'
 import { type CompiledJob, compileJob, type CompileRequest } from './compile-job.ts'
 import { pinnedEntries } from '../committed-values.ts'
-import { type Change, changeOfJob, jobsChanging, mayStillDeliver, names, pathScopesOf } from '../job-scope.ts'
+import { pathScopesOf } from '../job-scope.ts'
 import type { Delivery } from './partial-pins.ts'
-import { changedKeys } from '../../manifest/edit-entries.ts'
-import { NO_ENTRIES } from '../../planner/observed.ts'
 import { declaredSet } from './documents-to-changes.ts'
 import { documentAt } from './edited-set.ts'
 import { blockerAt } from './blockers.ts'
@@ -59,20 +57,6 @@ export function prepareRetry(
     action: request.action,
   }
   return { input: inputOf(request.caller, 'declare', body), blobs: compiled?.blobs ?? [] }
-}
-
-/** Returns the keys in which a held path's head differs from what the group runs, and which no open job delivers. */
-function heldChange(preparation: Preparation, { name, committed }: GroupContext, path: string): Change {
-  const { view } = preparation
-  const pin = committed?.pins[path]
-  const differing = changedKeys(
-    pin ? pinnedEntries(preparation, pin) : NO_ENTRIES,
-    declaredSet(preparation, path).entries,
-  )
-  const coming = jobsChanging(view, path)
-    .filter(job => job.kind !== 'retry' && mayStillDeliver(view, job, name))
-    .map(job => changeOfJob(preparation, job, path))
-  return { keys: new Set([...differing].filter(key => !coming.some(change => names(change, key)))) }
 }
 
 function compiledRetry(preparation: Preparation, request: Partial<CompileRequest>): CompiledJob | undefined {

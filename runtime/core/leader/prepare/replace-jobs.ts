@@ -7,10 +7,10 @@ import {
   outcomeIn,
   type Replan,
 } from '../../../../actors/job/context.ts'
-import { groupAddress } from '../../../../actors/domain/addresses.ts'
+import { groupAddress, jobAddress } from '../../../../actors/domain/addresses.ts'
 import { includesVersion } from '../../../../actors/domain/revision.ts'
 import { namespacesOf } from '../../governance/namespaces.ts'
-import { isInState } from '../../kernel/actor-record.ts'
+import { isInState, liveContextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { changedKeys } from '../../manifest/edit-entries.ts'
 import type { Entries } from '../../manifest/manifest-document.ts'
@@ -32,6 +32,7 @@ import {
   undeliveredKeys,
   unionOf,
   versionOfJob,
+  versionsAt,
 } from '../job-scope.ts'
 import type { Preparation } from '../preparation.ts'
 import { groupNamed, groupsLayering } from '../state-queries.ts'
@@ -188,7 +189,10 @@ function withoutWaitingKeys(
   return [...own.changes].flatMap(([path, { entries, replaced }]) => {
     const change = changes.get(path)
     const open = jobsChanging(preparation.view, path).filter(
-      job => !ended.some(({ id }) => id === job.id) && !own.isSuperseded(job),
+      job =>
+        job.groups.some(group => mayStillDeliver(preparation.view, job, group)) &&
+        !ended.some(({ id }) => id === job.id) &&
+        !own.isSuperseded(job),
     )
     const waiting = open.filter(job => job.plan?.order !== undefined)
     if (change?.keys === undefined || waiting.length === 0) return []
@@ -212,10 +216,23 @@ export function overlapping(preparation: Preparation, own: NewJob): readonly Job
     ...(own.isSuperseding && !own.isImmediate ? jobsChanging(view, path).filter(({ behind }) => behind) : []),
   ])
   const direct = [...byKey, ...own.layers.flatMap(group => jobsRelayering(view, group))]
-  const all = own.isImmediate ? direct : withQueueNeighbors(view, direct)
+  const all = own.isImmediate ? direct : withQueueNeighbors(view, withRemainders(view, direct))
   return [...new Map(all.map(job => [job.id, job])).values()]
     .filter(job => !own.isSuperseded(job) && job.groups.some(group => mayStillDeliver(view, job, group)))
     .sort((a, b) => a.createdSeq - b.createdSeq)
+}
+
+/** Adds the jobs that lost values to an urgent one among these. They need the values that replace it. */
+function withRemainders(view: StateView, jobs: readonly JobContext[]): readonly JobContext[] {
+  const remainders = jobs
+    .filter(({ immediate }) => immediate === 'urgent')
+    .flatMap(({ id, touched }) =>
+      touched
+        .flatMap(path => versionsAt(view, path))
+        .flatMap(({ job }) => liveContextAt(view, jobAddress(job)) ?? [])
+        .filter(job => job.narrowedBy === id && partsOf(job).size > 0),
+    )
+  return [...jobs, ...remainders]
 }
 
 /** Returns the open jobs that name one of these keys, or whose whole document repeats a rolled-back value of one. */

@@ -38,12 +38,13 @@ test('an edit after a rollback in one group names the job whose undo lets it pas
   t.deepEqual(await pipeline.declared(), { pool: 1, color: 'blue' })
 })
 
-test('an edit while the first group rolls back starts from the running values', async t => {
+test('an edit while the first group rolls back names the job, and no version', async t => {
   const pipeline = await Pipeline.start(t)
-  await pipeline.set('/base', { pool: 666 })
+  const job = await pipeline.set('/base', { pool: 666 })
   await pipeline.reject('dev')
-  await pipeline.set('/base', { color: 'blue' })
-  t.deepEqual(await pipeline.declared(), { pool: 1, color: 'blue' })
+  await t.throwsAsync(pipeline.set('/base', { color: 'blue' }), {
+    message: new RegExp(`different values of /base, because job ${job}`),
+  })
 })
 
 test('an undo of an urgent correction also removes the rest of the corrected job', async t => {

@@ -4,7 +4,7 @@
  */
 import { jobAddress } from '../../../../actors/domain/addresses.ts'
 import type { GroupContext, GroupRevision } from '../../../../actors/group/context.ts'
-import { contextAt } from '../../kernel/actor-record.ts'
+import { contextAt, liveContextAt } from '../../kernel/actor-record.ts'
 import type { Entries } from '../../manifest/manifest-document.ts'
 import { changedKeys } from '../../manifest/edit-entries.ts'
 import { memoized } from './schema-check.ts'
@@ -53,7 +53,10 @@ export const wholeJobsCondition: GateCondition = (preparation, { delivery: { job
   const changeOf = memoized(
     path => declared?.get(path) ?? (stored && declaredChange(preparation, stored, path)),
   )
-  const declares = (path: string, key: string): boolean => changeOf(path)?.keys?.has(key) === true
+  const declares = (path: string, key: string): boolean =>
+    changeOf(path)?.keys?.has(key) ?? declared?.has(path) === true
+  const advice = (id: string): string =>
+    liveContextAt(view, jobAddress(id)) === undefined ? ` (to discard them, run konor job undo ${id})` : ''
   return ({ group: name, committed, planned }) => {
     const group = committed && groupNamed(view, name)
     if (group === undefined) return undefined
@@ -64,7 +67,7 @@ export const wholeJobsCondition: GateCondition = (preparation, { delivery: { job
     })
     if (lacksOwn) return 'the group would get only some of its values'
     const split = check.addedInPart(group, path => planned.entries.get(path), { job: job.id, declares })
-    return split && `the group would get only some of the values of job ${split.job}`
+    return split && `the group would get only some of the values of job ${split.job}${advice(split.job)}`
   }
 }
 
@@ -191,7 +194,9 @@ export class WholeJobs {
       const named = editedKeys(preparation.view, later.job, path)
       if (this.#isUndone(path, later.version) || named?.includes(key) === false) return false
       const { keys, entries } = patchOf(preparation, path, later)
-      return (named ?? keys).includes(key) && agreeAt(preparation, path)(key, planned, entries)
+      return (
+        (later.deleted || (named ?? keys).includes(key)) && agreeAt(preparation, path)(key, planned, entries)
+      )
     })
   }
 }

@@ -201,7 +201,7 @@ async function configText({ view, keys }: JobSources, job: JobContext, path: str
   if (!job.touched.includes(path)) return 'no changes'
   const edit = job.edits?.find(one => one.path === path)
   const named = edit && keysText({ set: edit.set, removed: edit.remove })
-  if (named) return job.undoes === undefined ? named : `undo: ${named}`
+  if (named) return (job.undoes ?? job.undoneVersions) === undefined ? named : `undo: ${named}`
   const versions = contextAt(view, configSetAddress(path))?.versions ?? []
   const after = versions.find(one => one.job === job.id)
   if (after === undefined) return 'applied'
