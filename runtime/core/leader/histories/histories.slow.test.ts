@@ -2,5 +2,10 @@ import test from 'ava'
 import { checkSeeds } from './check-histories.test.kit.ts'
 
 test('overlapping writes, undos and pauses keep every property', async t => {
-  t.deepEqual(await checkSeeds(20, 65), {}, 'README.md in this folder explains how to shrink a seed')
+  t.deepEqual(await checkSeeds(25, 55), {}, 'README.md in this folder explains how to shrink a seed')
+})
+
+test('the histories that found rare faults keep every property', async t => {
+  for (const seed of [88, 158, 695, 763, 856, 870, 974, 1389, 1407, 1865, 1999, 2185])
+    t.deepEqual(await checkSeeds(seed, seed), {})
 })

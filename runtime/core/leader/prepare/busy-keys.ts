@@ -38,7 +38,8 @@ const CALLERS_KEPT_MAX = 64
 export function mustFinishFirst(view: StateView, job: JobContext, principal: string): boolean {
   const { streak } = job
   if (streak === undefined || streak.count < REPLACEMENTS_MAX) return false
-  return streak.callers.includes(principal) && !waitsForUser(view, job)
+  // A job that has lost a value may need the write in order to pass the gate.
+  return streak.callers.includes(principal) && job.narrowedBy === undefined && !waitsForUser(view, job)
 }
 
 /**

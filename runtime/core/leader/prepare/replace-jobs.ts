@@ -270,7 +270,8 @@ function remainingScope(
     const keys = [...(change.keys ?? undeliveredKeys(preparation, path, entries))].filter(
       key => !replaced.has(key),
     )
-    return keys.length === 0 ? [] : [[path, { ...change, keys: new Set(keys) }]]
+    // A whole document would deliver a replaced value again if an undo declared it.
+    return keys.length === 0 ? [] : [[path, { keys: new Set(keys) }]]
   })
   return {
     paths: pathScopesOf(new Map(remaining)),
