@@ -123,8 +123,8 @@ export class Evidence {
   /** Adds the open jobs of which these replaced only some keys. An undo may remove those too, to keep them whole. */
   withReplaced(requests: readonly Request[]): readonly Request[] {
     const all = new Set(requests)
-    for (const { at, changes, isQueued } of all)
-      for (const earlier of isQueued ? [] : this.between(0, at, 'write', 'revert'))
+    for (const { at, changes } of all)
+      for (const earlier of this.between(0, at, 'write', 'revert'))
         if (endOf(earlier) > at && Object.keys(changes).some(key => key in earlier.changes))
           for (const one of this.#companions(earlier, at)) all.add(one)
     return [...all]

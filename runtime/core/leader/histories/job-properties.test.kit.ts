@@ -28,7 +28,11 @@ export function* replaced(evidence: Evidence): Iterable<string> {
       )
     if (later === undefined || evidence.hadCommitted(group.name, key, value, at)) continue
     const isRetried = evidence.between(later.at, at, 'retry').some(({ declared }) => declared[key] === value)
-    if (!isRetried && !evidence.isRequested(key, value, later.at, at))
+    // Once the replacement is undone, an earlier manifest may deliver the value that it repeats.
+    const isRestored = evidence
+      .between(later.at, at, 'job undo', 'config undo')
+      .some(({ changes }) => changes[key] === value)
+    if (!isRetried && !evidence.isRequested(key, value, isRestored ? writer.at : later.at, at))
       yield `${text}, which ${nameOf(later)} replaced`
   }
 }
@@ -150,6 +154,8 @@ function mayRefuse(evidence: Evidence, request: Request): boolean {
   }
   if (operation.do !== 'write') return true
   if (code === 'INVALID') return mayViolateSchema(evidence, request, at)
+  // The repeat of a stopped removal is a retry, which needs the right to control each group.
+  if (code === 'DENIED') return operation.set.length === 0 && isDisturbed(evidence, at)
   if (code === 'NOT_FOUND') return operation.remove.length > 0
   return code === 'VERSIONS_DIFFER' && isDisturbed(evidence, at)
 }

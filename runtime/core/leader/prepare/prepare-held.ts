@@ -2,10 +2,10 @@ import type { JobInput } from '../../../../actors/job/context.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { jobDeliveringHead, heldChange, heldPaths } from './baseline.ts'
+import { heldChange, heldPaths } from './baseline.ts'
 import { type CompiledJob, compileJob, type CompileRequest } from './compile-job.ts'
 import { pinnedEntries } from '../committed-values.ts'
-import { pathScopesOf } from '../job-scope.ts'
+import { jobsChanging, mayStillDeliver, pathScopesOf } from '../job-scope.ts'
 import type { Delivery } from './partial-pins.ts'
 import { declaredSet } from './documents-to-changes.ts'
 import { documentAt } from './edited-set.ts'
@@ -122,7 +122,9 @@ function versionsToKeep(view: StateView, group: GroupContext) {
   for (const { path, version } of kept) {
     const digest = group.committed?.pins[path]?.digest
     for (const other of groupsLayering(view, path)) {
-      const job = jobDeliveringHead(view, path, other.name)
+      const job = jobsChanging(view, path).find(
+        one => one.groups.includes(other.name) && mayStillDeliver(view, one, other.name),
+      )?.id
       if (job !== undefined) throw refuse(`job ${job} is still delivering ${path} to ${other.name}`)
       if (other.committed?.pins[path]?.digest !== digest)
         throw refuse(

@@ -140,7 +140,7 @@ function partsOf(job: JobContext): ReadonlySet<string> {
 function keptParts(view: StateView, own: NewJob, job: JobContext): ReadonlySet<string> {
   const groupsOf = (path: string): readonly string[] => groupsLayering(view, path).map(({ name }) => name)
   const concerned = new Set([...own.layers, ...[...own.changes.keys()].flatMap(groupsOf)])
-  const stopped = new Set(job.groups.filter(group => !concerned.has(group) && isStoppedIn(view, job, group)))
+  if (job.groups.some(group => !concerned.has(group) && isStoppedIn(view, job, group))) return partsOf(job)
   const owners = new Set([...own.changes.keys()].map(path => namespacesOf(view, path)[0]?.path))
   const paths = pathsOfJob(job).filter(path => !owners.has(namespacesOf(view, path)[0]?.path))
   // Order, `rollback-all` and common layers tie groups together.
@@ -152,8 +152,7 @@ function keptParts(view: StateView, own: NewJob, job: JobContext): ReadonlySet<s
     (job.plan?.order ?? []).some(({ group, upstream }) =>
       upstream.some(one => foreign.has(one.group) !== foreign.has(group)),
     )
-  const isKept = (group: string): boolean => stopped.has(group) || (!isTied && foreign.has(group))
-  if (stopped.size > 0 && job.plan?.order !== undefined) return partsOf(job)
+  const isKept = (group: string): boolean => !isTied && foreign.has(group)
   return new Set([
     ...pathsOfJob(job).filter(path => groupsOf(path).some(isKept)),
     ...layersOfJob(job).filter(isKept),

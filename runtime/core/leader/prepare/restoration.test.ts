@@ -164,3 +164,11 @@ test('an undo conflict does not name a ConfigSet that the caller cannot view', a
     message: /also changed a ConfigSet that you cannot view/,
   })
 })
+
+test('after an undo, an edit that repeats a value on its way retries nothing', async t => {
+  const pipeline = await Pipeline.start(t)
+  await pipeline.set('/base', { pool: 2 })
+  await pipeline.undo(await pipeline.set('/base', { color: 'blue' }))
+  await pipeline.set('/base', { pool: 2 })
+  t.is(pipeline.core.group('prod').retry, 0)
+})
