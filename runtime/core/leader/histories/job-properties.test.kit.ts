@@ -8,9 +8,21 @@ export function* jobsEnd({ requests, crash }: Evidence): Iterable<string> {
     if (one.job !== undefined && one.end === undefined) yield `${nameOf(one)} never ends`
 }
 
+/** A node that was offline during a rollout may reject the committed values when it returns. */
+function followingNodes(evidence: Evidence) {
+  return (evidence.final?.nodes ?? []).filter(({ name }) => {
+    const last = evidence.events('runs', 'rejects').findLast(({ node }) => node === name)
+    const wasOffline = evidence
+      .accepted('offline')
+      .some(({ operation }) => 'node' in operation && operation.node === name)
+    return !wasOffline || last?.is !== 'rejects'
+  })
+}
+
 /** At rest, each node runs what is declared, or the path is held. */
-export function* atRest({ final }: Evidence): Iterable<string> {
-  for (const { name, paths, held, values } of final?.nodes ?? []) {
+export function* atRest(evidence: Evidence): Iterable<string> {
+  const { final } = evidence
+  for (const { name, paths, held, values } of followingNodes(evidence)) {
     const keys = keysOf(paths.filter(path => !held.includes(path))).filter(
       key => values[key] !== final?.declared[key],
     )
@@ -108,7 +120,7 @@ export function* successLasts(evidence: Evidence): Iterable<string> {
     const later = evidence.between(write.at, Infinity, 'write', 'revert')
     for (const [key, value] of Object.entries(write.changes)) {
       if (value === write.declared[key] || later.some(({ changes }) => key in changes)) continue
-      const nodes = final.nodes.filter(({ paths }) => paths.includes(pathOf(key)))
+      const nodes = followingNodes(evidence).filter(({ paths }) => paths.includes(pathOf(key)))
       for (const { name, values } of [...nodes, { name: pathOf(key), values: final.declared }])
         if (values[key] !== value)
           yield `${nameOf(write)} succeeded, but ${name} ends with ${valuesText(values, [key])}`
@@ -179,6 +191,8 @@ function mayViolateSchema(evidence: Evidence, write: Request, until: number): bo
   if (invalidKeys({ ...declared, ...changes }).length > 0) return true
   const removes = ({ changes: own }: Request) => SCHEMA_KEYS.some(key => key in own && own[key] === undefined)
   if (evidence.between(0, until, 'write').some(removes)) return true
+  // A write that queues behind this job cannot deliver the key first.
+  if (evidence.between(at, until, 'write').some(one => one.isQueued && 'cert' in one.changes)) return true
   const lacksCert = evidence.history.groups.some(({ name }) =>
     evidence
       .commits(name, until)

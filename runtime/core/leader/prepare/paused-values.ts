@@ -6,7 +6,7 @@ import { isSameLayering } from '../../../../actors/domain/layering.ts'
 import type { Pin } from '../../../../actors/domain/revision.ts'
 import type { GroupContext, Pause } from '../../../../actors/group/context.ts'
 import { pausesOf } from '../../../../actors/group/pauses.ts'
-import type { JobContext } from '../../../../actors/job/context.ts'
+import { type JobContext, outcomeIn } from '../../../../actors/job/context.ts'
 import { readerOf } from '../../governance/reader.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -14,14 +14,7 @@ import { changedKeys } from '../../manifest/edit-entries.ts'
 import type { Entries } from '../../manifest/manifest-document.ts'
 import { NO_ENTRIES } from '../../planner/observed.ts'
 import { keysText, sameAt, valueIn } from '../committed-values.ts'
-import {
-  changeOfJob,
-  includesUnnamed,
-  jobsChanging,
-  jobsRelayering,
-  mayStillDeliver,
-  names,
-} from '../job-scope.ts'
+import { jobsChanging, jobsRelayering, mayStillDeliver } from '../job-scope.ts'
 import type { Preparation } from '../preparation.ts'
 import { groupNamed } from '../state-queries.ts'
 import { hasPartOfLayers } from './stopped-changes.ts'
@@ -41,7 +34,7 @@ export function pauseFields(
   return { lastPause: last.revision, ...(isPaused && { isPaused }) }
 }
 
-/** A value stays paused while a job from the time of the pause, or its successor, may still deliver that key. */
+/** A value stays paused while a job from the time of the pause, or its successor, is open and was not stopped. */
 function addsPausedValue(
   preparation: Preparation,
   { name, committed }: GroupContext,
@@ -51,25 +44,20 @@ function addsPausedValue(
 ): boolean {
   const { view } = preparation
   const isBound = (job: JobContext): boolean =>
-    mayStillDeliver(view, job, name) && continuesJobFrom(view, job, endedSeq)
+    (mayStillDeliver(view, job, name) || outcomeIn(job.outcomes, name)?.outcome === 'committed') &&
+    continuesJobFrom(view, job, endedSeq)
   const hasLayers =
     (base === null || !isSameLayering(base, content)) && jobsRelayering(view, name).some(isBound)
   if (hasLayers && committed !== null && hasPartOfLayers(content, committed, plan)) return true
+  if (!hasLayers && !content.sets.some(path => jobsChanging(view, path).some(isBound))) return false
   return content.sets.some(path => {
     if (plan.pins[path] === undefined || content.pins[path]?.digest === base?.pins[path]?.digest) return false
-    const changes = jobsChanging(view, path)
-      .filter(isBound)
-      .map(job => changeOfJob(preparation, job, path))
-    if (changes.length === 0 && !hasLayers) return false
     const entriesIn = (one: Pause['base']): Entries => (one?.pins[path] ? load(one.pins[path]) : NO_ENTRIES)
     const [paused, planned] = [entriesIn(content), entriesIn(plan)]
     const added = changedKeys(entriesIn(committed), planned)
     const isSame = sameAt(preparation.seals, path)
     return [...changedKeys(entriesIn(base), paused)].some(
-      key =>
-        added.has(key) &&
-        isSame(key, valueIn(paused, key), valueIn(planned, key)) &&
-        (hasLayers || changes.some(change => names(change, key) || includesUnnamed(change, paused, key))),
+      key => added.has(key) && isSame(key, valueIn(paused, key), valueIn(planned, key)),
     )
   })
 }

@@ -33,7 +33,14 @@ import {
   versionsAt,
 } from '../job-scope.ts'
 import type { JobRequest, Preparation } from '../preparation.ts'
-import { type NewJob, overlapping, type OwnChange, type Replacement, replacementFor } from './replace-jobs.ts'
+import {
+  hasOtherChanges,
+  type NewJob,
+  overlapping,
+  type OwnChange,
+  type Replacement,
+  replacementFor,
+} from './replace-jobs.ts'
 import { isDeletionQueued } from './replacing-plans.ts'
 import { groupNamed } from '../state-queries.ts'
 import { passesSchemasField } from './validate-values.ts'
@@ -160,7 +167,7 @@ export function* planJob(
     ? overlapping(preparation, own).filter(
         job =>
           mustFinishFirst(view, job, principal) ||
-          (replacement.replans.has(job.id) && isUrgentUnderWay(view, job)),
+          (isUrgentUnderWay(view, job) && hasOtherChanges(preparation, job, own)),
       )
     : []
   const queues = ahead.length > 0

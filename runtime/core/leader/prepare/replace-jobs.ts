@@ -82,7 +82,7 @@ export function replacementFor(
   const ended: JobContext[] = []
   const replans = new Map<string, Replan>()
   for (const job of others) {
-    const mayTakeOver = !own.isImmediate && job.kind !== 'retry' && job.immediate !== 'urgent'
+    const mayTakeOver = !own.isImmediate && job.kind !== 'retry'
     const kept = mayTakeOver ? keptParts(preparation.view, own, job) : partsOf(job)
     for (const path of pathsOfJob(job).filter(one => !kept.has(one)))
       changes.set(path, unionOf([changeOfJob(preparation, job, path), changes.get(path) ?? []].flat()))
@@ -223,15 +223,13 @@ export function overlapping(preparation: Preparation, own: NewJob): readonly Job
 
 /** Adds the jobs that lost values to an urgent one among these. They need the values that replace it. */
 function withRemainders(view: StateView, jobs: readonly JobContext[]): readonly JobContext[] {
-  const remainders = jobs
-    .filter(({ immediate }) => immediate === 'urgent')
-    .flatMap(({ id, touched }) =>
-      touched
-        .flatMap(path => versionsAt(view, path))
-        .flatMap(({ job }) => liveContextAt(view, jobAddress(job)) ?? [])
-        .filter(job => job.narrowedBy === id && partsOf(job).size > 0),
-    )
-  return [...jobs, ...remainders]
+  const all = new Set(jobs)
+  for (const { id, immediate, touched } of all)
+    for (const version of immediate === 'urgent' ? touched.flatMap(path => versionsAt(view, path)) : []) {
+      const job = liveContextAt(view, jobAddress(version.job))
+      if (job?.narrowedBy === id && partsOf(job).size > 0) all.add(job)
+    }
+  return [...all]
 }
 
 /** Returns the open jobs that name one of these keys, or whose whole document repeats a rolled-back value of one. */
@@ -252,6 +250,12 @@ function jobsDelivering(
     if (change.keys === undefined || [...change.keys].some(key => keys.has(key))) return true
     return head !== undefined && repeated.some(key => includesUnnamed(change, head, key))
   })
+}
+
+/** Returns whether a job has changes that the new job does not replace. */
+export function hasOtherChanges(preparation: Preparation, job: JobContext, own: NewJob): boolean {
+  const { paths, layers } = remainingScope(preparation, job, own, partsOf(job))
+  return paths.length + layers.length > 0
 }
 
 function remainingScope(
