@@ -95,7 +95,10 @@ export function* undoneIsGone(evidence: Evidence): Iterable<string> {
       ...evidence.events('offers', 'restores').map(one => ({ ...one, text: `${one.group.name} ${one.is}` })),
     ]
     for (const { at, text, values } of places) {
-      if (at < end.at || evidence.between(request.at, at, 'rollout undo').length > 0) continue
+      const isRedone = evidence
+        .between(request.at, at, 'job undo')
+        .some(one => evidence.targetOf(one) === request)
+      if (at < end.at || isRedone || evidence.between(request.at, at, 'rollout undo').length > 0) continue
       for (const [key, value] of Object.entries(values))
         if (
           undone.some(one => one === evidence.numbered(value)) &&

@@ -17,6 +17,7 @@ import type { Entries } from '../../manifest/manifest-document.ts'
 import { overwrittenValues, withQueueNeighbors } from './busy-keys.ts'
 import { waitsOf } from '../commands/waits.ts'
 import { pinnedEntries } from '../committed-values.ts'
+import { agreeAt, patchOf } from './patches.ts'
 import { declaredSet } from './documents-to-changes.ts'
 import {
   type Change,
@@ -82,7 +83,7 @@ export function replacementFor(
   const ended: JobContext[] = []
   const replans = new Map<string, Replan>()
   for (const job of others) {
-    const mayTakeOver = !own.isImmediate && job.kind !== 'retry'
+    const mayTakeOver = !own.isImmediate && job.kind !== 'retry' && !hasLostValues(preparation, job)
     const kept = mayTakeOver ? keptParts(preparation.view, own, job) : partsOf(job)
     for (const path of pathsOfJob(job).filter(one => !kept.has(one)))
       changes.set(path, unionOf([changeOfJob(preparation, job, path), changes.get(path) ?? []].flat()))
@@ -157,6 +158,18 @@ function keptParts(view: StateView, own: NewJob, job: JobContext): ReadonlySet<s
     ...pathsOfJob(job).filter(path => groupsOf(path).some(isKept)),
     ...layersOfJob(job).filter(isKept),
   ])
+}
+
+/** Whether a value of a job was stopped and then dropped from its head. A successor could not deliver it. */
+function hasLostValues(preparation: Preparation, job: JobContext): boolean {
+  const { view } = preparation
+  if (job.next !== undefined || !job.groups.some(group => isStoppedIn(view, job, group))) return false
+  return pathsOfJob(job).some(path => {
+    const [own, change] = [versionOfJob(view, job.id, path), changeOfJob(preparation, job, path)]
+    const [head, agree] = [declaredSet(preparation, path).entries, agreeAt(preparation, path)]
+    const { keys = [], entries = head } = own ? patchOf(preparation, path, own) : {}
+    return keys.some(key => names(change, key) && !agree(key, entries, head))
+  })
 }
 
 function isStoppedIn(view: StateView, job: JobContext, name: string): boolean {

@@ -28,7 +28,7 @@ import {
 import type { Preparation } from '../preparation.ts'
 import { groupsLayering } from '../state-queries.ts'
 import { declaredSet } from './documents-to-changes.ts'
-import { agreeAt, declaredBefore, editedKeys, type Patch, patchOf } from './patches.ts'
+import { agreeAt, declaredBefore, editedKeys, type Patch, patchOf, writerOf } from './patches.ts'
 import { committedRevisions, entriesIn, ranBefore } from './ran-before.ts'
 
 /** One path without some patches. */
@@ -185,7 +185,16 @@ function offeredKeys(
   const own = group.revisions.find(one => one.job === id && one.kind !== 'restore')
   const base = own && committedRevisions(group).findLast(one => one.revision < own.revision)
   const [was, is] = [base, own].map(one => entriesIn(preparation, one, path))
-  return was && is ? [...changedKeys(was, is)].filter(key => !changedKeys(is, entries).has(key)) : []
+  const keys = was && is ? [...changedKeys(was, is)].filter(key => !changedKeys(is, entries).has(key)) : []
+  if (own?.batch === undefined) return keys
+  // A batch also has the values of the jobs that were still open.
+  return keys.filter(key => {
+    const writer = contextAt(
+      preparation.view,
+      jobAddress(writerOf(preparation, path, [key], [entries])?.job ?? id),
+    )
+    return writer === undefined || (writer.finishedAtMs ?? Infinity) < own.atMs
+  })
 }
 
 /** Returns the keys of these entries that only this open job may still deliver. */

@@ -15,6 +15,7 @@ import type { Preparation } from '../preparation.ts'
 import { jobAddress } from '../../../../actors/domain/addresses.ts'
 import type { GroupPlan } from '../../../../actors/domain/group-plan.ts'
 import { configSetAddress } from '../../../../actors/domain/address.ts'
+import { changeVersions } from './patches.ts'
 import { entriesAt } from './baseline.ts'
 import { neededVersions } from '../../planner/order.ts'
 import { includesVersion } from '../../../../actors/domain/revision.ts'
@@ -56,7 +57,7 @@ export function upstreamsOfStoppedChanges(
       )
       .flatMap(({ version, job: id }) => {
         const job = stoppedJob(view, id, group)
-        if (job === undefined) return []
+        if (job === undefined || !changeVersions(view, path).some(one => one.job === id)) return []
         const { before = [], after = [] } = explanations.find(one => one.group === group) ?? {}
         const [was = {}, will = {}] = [before, after].map(
           layers => layers.find(one => one.path === path)?.entries,
