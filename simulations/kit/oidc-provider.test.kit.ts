@@ -193,6 +193,8 @@ export class TestOidcProvider {
     this.#codes.delete(code)
     const proof = atob(request.headers.authorization?.replace('Basic ', '') ?? '')
     const isTerminal = form.get('client_id') === TERMINAL_CLIENT_ID
+    // Google does not decode characters that need no encoding.
+    if (/%(2D|2E|5F)/.test(proof)) return [401, { error: 'invalid_client' }]
     if (!isTerminal && decodeURIComponent(proof) !== `${CLIENT.clientId}:${CLIENT.clientSecret()}`)
       return [401, { error: 'invalid_client' }]
     if (authRequest?.challenge !== challengeOf(form) || authRequest.redirect !== form.get('redirect_uri'))

@@ -139,7 +139,7 @@ export class OidcProvider implements IdentityProvider {
     })
     const metadata = found.serverMetadata()
     const { token_endpoint_auth_methods_supported: methods = ['client_secret_basic'] } = metadata
-    const proof = methods.includes('client_secret_basic') ? client.ClientSecretBasic : client.ClientSecretPost
+    const proof = methods.includes('client_secret_basic') ? basicProof : client.ClientSecretPost
     const config = new client.Configuration(
       metadata,
       clientId,
@@ -254,4 +254,10 @@ function omittedClaimsIn(claims: Claims): { readonly untold?: readonly string[] 
 
 export function refused(why: string): KonorError {
   return new KonorError('KONOR_API_UNAUTHENTICATED', `authentication failed: ${why}`)
+}
+
+/** Like `ClientSecretBasic`, but leaves `-`, `.`, `_` and `~` as they are. Google does not decode them. */
+function basicProof(secret: string): client.ClientAuth {
+  return (_, { client_id: id }, __, headers) =>
+    headers.set('authorization', `Basic ${btoa(`${encodeURIComponent(id)}:${encodeURIComponent(secret)}`)}`)
 }
