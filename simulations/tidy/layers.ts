@@ -164,6 +164,7 @@ export const PACKAGE_OWNERS: Readonly<Record<string, string>> = {
   liquidjs: 'agent/run/templates',
   nodemailer: 'runtime/monitoring/notifications/alerts',
   'openid-client': 'runtime/core/identity',
+  '@prometheus-io/lezer-promql': 'runtime/monitoring/checks',
   pino: 'runtime/lib/ports/node',
   sqlite3: 'runtime/journal',
   undici: 'runtime/lib/ports/node',

@@ -54,8 +54,9 @@ function prepared() {
         : { verdict: 'passed', how: 'exited with 0', value: 7 }
     },
     askPrometheus: async query => {
-      requests.push(query)
-      return { values: [1] }
+      const isAge = query.includes('timestamp(')
+      if (!isAge) requests.push(query)
+      return { series: [{ labels: {}, value: isAge ? 0 : 1 }] }
     },
   })
   const judge = async (checks: readonly CborValue[], group = GROUP, span = {}) => {

@@ -1,11 +1,11 @@
-import { groupAddress, rolloutAddress } from '../../../actors/domain/addresses.ts'
+import { groupAddress, nodeAddress, rolloutAddress } from '../../../actors/domain/addresses.ts'
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Revision } from '../../../actors/domain/revision.ts'
 import { CHECKS_MAX } from '../../../policies/kit/check-options.ts'
 import type { HealthStore } from '../health/health-store.ts'
 import type { StepExecutor } from '../../core/leader/step-runner.ts'
-import { contextOf, liveContexts } from '../../core/kernel/actor-record.ts'
+import { contextAt, contextOf, liveContexts } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import { type Check, checkOf, isProbe, probeName } from './check.ts'
@@ -19,7 +19,8 @@ import {
 import { type MeasurementStore, bucketAt } from './measurement-store.ts'
 import { resolveNamedCheck } from './named-checks.ts'
 import type { RunProbe, ProbeResult } from './probes/probe.ts'
-import type { QueryPrometheus, PrometheusResult } from './prometheus/prometheus.ts'
+import { gatherEvidence } from './prometheus/gather-evidence.ts'
+import type { QueryPrometheus } from './prometheus/prometheus.ts'
 
 export interface CheckStepOptions {
   readonly view: StateView
@@ -61,8 +62,12 @@ export function createCheckStep(options: CheckStepOptions): StepExecutor {
     // A check has no side effects, so the next leader can repeat it.
     class: 'pure',
     async perform(effect) {
-      const judgement = await runChecks(options, effect.data as unknown as CheckEffect)
-      return () => ({ event: checkedEvent(judgement) })
+      const data = effect.data as unknown as CheckEffect
+      const waveOf = () => contextAt(options.view, rolloutAddress(data.group, data.revision))?.cohort?.wave
+      const wave = waveOf()
+      const judgement = await runChecks(options, data)
+      // A check may wait for a scrape while a user promotes its wave. Policies ignore this event.
+      return () => ({ event: waveOf() === wave ? checkedEvent(judgement) : { type: 'CHECK_OUTDATED' } })
     },
     failed: (_, cause) => {
       const why = isKonorError(cause) ? `${cause.code}: ${cause.message}` : "see central's log"
@@ -120,10 +125,15 @@ async function evidenceFor(
   const metrics = sources.flatMap(source => ('metric' in source ? [source.metric] : []))
   const heartbeats = sources.flatMap(source => ('heartbeat' in source ? [source.heartbeat] : []))
   const queries = new Set(sources.flatMap(source => ('prometheus' in source ? [source.prometheus] : [])))
-  const answers = [...queries].map(async (query): Promise<[string, PrometheusResult]> => [
-    query,
-    await options.askPrometheus(query, options.closing),
-  ])
+  const { view } = options
+  const nodes = {
+    fromMs: trial.fromMs,
+    candidates: new Set(queries.size === 0 ? [] : (trial.members ?? nodesOf(view, trial.group))),
+    isNode: (name: string) => view.get(nodeAddress(name)) !== undefined,
+  }
+  const answers = [...queries].map(
+    async query => [query, await gatherEvidence(options, query, nodes)] as const,
+  )
   const probes = runProbes(options, checks, trial)
   return {
     metrics: Object.fromEntries(

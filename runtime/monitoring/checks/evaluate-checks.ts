@@ -3,7 +3,7 @@ import { type Check, isProbe, probeName } from './check.ts'
 import { compareWithControl, PAIRS_MIN } from './compare-with-control.ts'
 import { HEARTBEAT_NAMES, isHeartbeatName } from './heartbeat-evidence.ts'
 import type { ProbeResult } from './probes/probe.ts'
-import type { PrometheusResult } from './prometheus/prometheus.ts'
+import type { PrometheusEvidence } from './prometheus/gather-evidence.ts'
 import { meanOf, type Bucket } from './measurement-store.ts'
 
 /** Check verdicts, worst first. `unknown` means that there was no data, which does not count as healthy. */
@@ -24,7 +24,7 @@ export interface ComparedSides {
 export interface CheckEvidence {
   readonly metrics: Readonly<Record<string, ComparedSides>>
   readonly heartbeats: Readonly<Record<string, ComparedSides>>
-  readonly prometheus: Readonly<Record<string, PrometheusResult>>
+  readonly prometheus: Readonly<Record<string, PrometheusEvidence>>
   /** Keyed by `probeName`. */
   readonly probes?: Readonly<Record<string, ProbeResult>>
 }
@@ -75,13 +75,15 @@ function findingsOf(check: Check, evidence: CheckEvidence): Finding[] {
 function evaluatePrometheus(
   check: Check,
   query: string,
-  answers: Readonly<Record<string, PrometheusResult>>,
+  answers: Readonly<Record<string, PrometheusEvidence>>,
 ): Finding[] {
   const answer = Object.hasOwn(answers, query) ? answers[query] : undefined
   const name = clipText(query, NAME_SHOWN_MAX)
   if (answer === undefined) return [{ verdict: 'unknown', text: `${name} was not queried` }]
   if ('failure' in answer) return [{ verdict: 'unknown', text: `${name}: ${answer.failure}` }]
-  return evaluateBounds(name, check, answer.values)
+  const gaps: Finding[] =
+    answer.gap === undefined ? [] : [{ verdict: 'unknown', text: `${name}: ${answer.gap}` }]
+  return [...evaluateBounds(name, check, answer.values), ...gaps]
 }
 
 /** Compares a probe's value with its limits only if the probe itself passed. */

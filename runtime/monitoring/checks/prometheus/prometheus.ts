@@ -1,8 +1,16 @@
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { type WebAddress, webAddressOf } from '../web-address.ts'
 
-/** The result of an instant query: one value per series (at least one), or a failure message. */
-export type PrometheusResult = { readonly values: readonly number[] } | { readonly failure: string }
+export interface Series {
+  readonly labels: Readonly<Record<string, string>>
+  /** May be NaN. */
+  readonly value: number
+}
+
+/** The result of an instant query: at least one series, or a failure message. `warning` means that some are missing. */
+export type PrometheusResult =
+  | { readonly series: readonly Series[]; readonly warning?: string }
+  | { readonly failure: string }
 
 /** Runs an instant query. `closing` aborts it. Never throws. */
 export type QueryPrometheus = (query: string, closing: AbortSignal) => Promise<PrometheusResult>

@@ -18,7 +18,9 @@ import {
   QUERY_PAUSE_MS,
   QUERY_TIMEOUT_MS,
 } from './query-over-http.ts'
-import { prometheusAddressOf, type PrometheusResult } from './prometheus.ts'
+import type { PrometheusEvidence } from './gather-evidence.ts'
+import { sampleAgeQueries } from './sample-ages.ts'
+import { prometheusAddressOf } from './prometheus.ts'
 
 const testWithPrometheus = testWith('prometheus')
 
@@ -28,8 +30,10 @@ const noPauseClock: Clock = {
   startTimer: (delayMs, fire) => nodeClock.startTimer(delayMs === QUERY_PAUSE_MS ? 0 : delayMs, fire),
 }
 
-function ask(url: string, query: string, clock = noPauseClock): Promise<PrometheusResult> {
-  return queryOverHttp(prometheusAddressOf(url), clock)(query, new AbortController().signal)
+async function ask(url: string, query: string, clock = noPauseClock): Promise<PrometheusEvidence> {
+  const answer = await queryOverHttp(prometheusAddressOf(url), clock)(query, new AbortController().signal)
+  if ('failure' in answer) return answer
+  return answer.warning ? { failure: answer.warning } : { values: answer.series.map(({ value }) => value) }
 }
 
 /** Starts a loopback HTTP server and resolves with `HOST:PORT`. */
@@ -55,14 +59,21 @@ const success = (resultType: string, result: unknown) =>
 test('reads scalar and vector values', async t => {
   t.deepEqual(await answerTo(t, 200, success('scalar', [1, '0.5'])), [0.5])
   const series = ['3', 'NaN', '+Inf'].map(value => ({ metric: {}, value: [1, value] }))
-  t.deepEqual(await answerTo(t, 200, success('vector', series)), [3, Infinity])
+  t.deepEqual(await answerTo(t, 200, success('vector', series)), [3, NaN, Infinity])
+})
+
+test('marks a partial answer, but not advice on style', async t => {
+  const answer = (more: object) =>
+    answerTo(t, 200, JSON.stringify({ ...JSON.parse(success('scalar', [1, '1'])), ...more }))
+  t.regex(String(await answer({ warnings: ['remote_read: 503'] })), /partial answer/)
+  t.regex(String(await answer({ isPartial: true })), /partial answer/)
+  t.deepEqual(await answer({ warnings: ['PromQL info: metric might not be a counter'] }), [1])
 })
 
 test('describes each kind of failure without exposing the credentials', async t => {
   const error = JSON.stringify({ status: 'error', errorType: 'bad_data', error: 'parse error: no "("' })
   const cases: [number, string, string][] = [
     [200, success('vector', []), 'Prometheus at HOST returned no data for the query'],
-    [200, success('scalar', [1, 'NaN']), 'Prometheus at HOST returned no data for the query'],
     [200, success('matrix', []), 'the query returns a matrix instead of one number per series'],
     [400, error, 'Prometheus at HOST returned an error: parse error: no "("'],
     [401, '', 'Prometheus at HOST rejected the credentials in --prometheus (401)'],
@@ -121,7 +132,13 @@ testWithPrometheus('queries a real Prometheus with basic authentication', async 
   const directory = tempDir(t)
   const host = `127.0.0.1:${await freePort()}`
   writeFileSync(join(directory, 'web.yml'), USERS)
-  writeFileSync(join(directory, 'prometheus.yml'), 'global: { scrape_interval: 1s }\n')
+  let status = 200
+  const target = await serve(
+    t,
+    (_, response) => void response.writeHead(status, { 'content-type': 'text/plain' }).end('served 1\n'),
+  )
+  const job = `{ job_name: app, scrape_interval: 200ms, static_configs: [{ targets: ['${target}'] }] }`
+  writeFileSync(join(directory, 'prometheus.yml'), `scrape_configs: [${job}]\n`)
   const child = new ChildProgram(t, prometheus, [
     `--config.file=${join(directory, 'prometheus.yml')}`,
     `--web.config.file=${join(directory, 'web.yml')}`,
@@ -135,6 +152,14 @@ testWithPrometheus('queries a real Prometheus with basic authentication', async 
   t.deepEqual(await asked('nobody_measures_this'), {
     failure: `Prometheus at ${host} returned no data for the query`,
   })
+  t.deepEqual(await asked('(vector(NaN)) >= -Inf or vector(3)'), { values: [3] })
+  const ages = sampleAgeQueries('sum by (job) (rate(served{job="app"}[1m])) / served offset 1h + missing')
+  const ageOf = async (query = '') => Object.values(await asked(query)).flat()[0] as number
+  t.is(ages.length, 2)
+  t.is(await ageOf(ages[1]), 0)
+  await child.waitUntil('it has scraped', async () => (await ageOf(ages[0])) > 0)
+  status = 500
+  await child.waitUntil('the target is down', async () => (await ageOf(ages[0])) === Infinity)
   const wrong = await asked('sum(')
   t.true(
     'failure' in wrong && wrong.failure.startsWith(`Prometheus at ${host} returned an error: `),

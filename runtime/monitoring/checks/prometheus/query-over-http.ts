@@ -4,7 +4,7 @@ import { readBodyText } from '../../../lib/io/http-response.ts'
 import { outboundFetch } from '../../../lib/ports/node/outbound-fetch.ts'
 import { tryParseJson } from '../../../lib/text/try-parse-json.ts'
 import type { WebAddress } from '../web-address.ts'
-import type { QueryPrometheus, PrometheusResult } from './prometheus.ts'
+import type { QueryPrometheus, PrometheusResult, Series } from './prometheus.ts'
 
 /** Timeout for one query, including reading the response. */
 export const QUERY_TIMEOUT_MS = 10_000
@@ -82,10 +82,7 @@ async function resultOf(response: Response, server: string): Promise<AttemptResu
 /** Maximum number of characters to show from a Prometheus error message. */
 const ERROR_LENGTH_MAX = 160
 
-/**
- * Parses a `/api/v1/query` response: a scalar, or a vector with one series per label set. Ignores NaN values (0/0),
- * and fails if no value remains.
- */
+/** Parses a `/api/v1/query` response: a scalar, or a vector with one series per label set. */
 function parseResponse(status: number, text: string, server: string): PrometheusResult {
   const body = fieldsOf(tryParseJson(text))
   if (body['status'] === 'error' && typeof body['error'] === 'string')
@@ -98,10 +95,25 @@ function parseResponse(status: number, text: string, server: string): Prometheus
     return { failure: `${server} did not return a query result` }
   if (resultType !== 'scalar' && resultType !== 'vector')
     return { failure: `the query returns a ${String(resultType)} instead of one number per series` }
-  const samples: readonly unknown[] =
-    resultType === 'scalar' ? [result] : result.map(series => fieldsOf(series)['value'])
-  const values = samples.map(sampleValue).filter(value => !Number.isNaN(value))
-  return values.length === 0 ? { failure: `${server} returned no data for the query` } : { values }
+  const series = resultType === 'scalar' ? [{ labels: {}, value: sampleValue(result) }] : result.map(seriesOf)
+  if (series.length === 0) return { failure: `${server} returned no data for the query` }
+  // A warning can quote the address of a remote store with its credentials.
+  const warning = `${server} returned a partial answer or a warning: run the query there to read it`
+  return { series, ...(isPartial(body) && { warning }) }
+}
+
+/** Some versions of Prometheus list advice on style among the warnings. VictoriaMetrics sets `isPartial`. */
+function isPartial({ warnings, isPartial: isMarked }: Readonly<Record<string, unknown>>): boolean {
+  return (
+    isMarked === true ||
+    (Array.isArray(warnings) && warnings.some(one => !String(one).startsWith('PromQL info')))
+  )
+}
+
+function seriesOf(given: unknown): Series {
+  const { metric, value } = fieldsOf(given)
+  const labels = Object.entries(fieldsOf(metric)).map(([name, text]) => [name, String(text)] as const)
+  return { labels: Object.fromEntries(labels), value: sampleValue(value) }
 }
 
 /** A sample is `[time, "number as text"]`. */
