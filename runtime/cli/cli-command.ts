@@ -1,5 +1,6 @@
-import { Command } from 'commander'
+import { Command, type ErrorOptions } from 'commander'
 import { capitalized } from './command-help.ts'
+import { redactNatsLogins } from './run-program.ts'
 import { openSession, type Session } from './session.ts'
 import type { ResourceType } from './resources/resource-type.ts'
 import type { Rehearser } from '../core/rehearsals/rehearsal-outcome.ts'
@@ -14,6 +15,10 @@ export class CliCommand extends Command {
 
   override createCommand(name?: string): CliCommand {
     return new CliCommand(name)
+  }
+
+  override error(message: string, options?: ErrorOptions): never {
+    return super.error(redactNatsLogins(message), options)
   }
 
   /** Adds a working command line to the help and the CLI reference. */

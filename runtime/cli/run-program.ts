@@ -16,10 +16,17 @@ export async function runProgram(program: Command): Promise<void> {
     await program.parseAsync(process.argv)
   } catch (thrown) {
     const { exitCode, text } = reportError(thrown, program.opts()['verbose'] === true)
-    process.stderr.write(visibleText(text))
+    process.stderr.write(visibleText(redactNatsLogins(text)))
     // Set the code instead of exiting, so that pending writes to a pipe are flushed.
     process.exitCode = exitCode
   }
+}
+
+/** An error may quote a misplaced argument. A URL that was resolved as a path has only one slash. */
+export function redactNatsLogins(text: string): string {
+  return text
+    .replace(/\b((?:nats|tls):\/+)\S*@/gi, '$1***@')
+    .replace(/(--[\w-]*(?:pass|password|token)=).*'/g, "$1***'")
 }
 
 /** Exits the command with a code and no message, because its output is already printed. */

@@ -111,6 +111,11 @@ withCluster(
     const variants = {
       one: [],
       three: [SEVERAL],
+      password: [
+        SEVERAL,
+        'central.nats.user=konor,central.nats.passwordSecret=password',
+        'central.nats.tlsSecret=client,central.nats.tlsFirst=true',
+      ],
       secured: [SEVERAL, 'central.tlsSecret=tls,central.nats.credsSecret=creds,central.nats.caSecret=ca'],
       tuned: [
         'ipv6=true,imagePullSecrets[0].name=pull,central.storage.className=fast,central.nodeSelector.pool=system',
@@ -152,6 +157,7 @@ withCluster('invalid values are rejected with an error that names what is missin
   for (const [values, message] of [
     ['central.replicas=3', /needs central\.nats\.url/],
     ['central.nats.url=nats://nats:4222', /needs central\.clusterKeySecret/],
+    ['central.clusterKeySecret=key,central.nats.url=nats://a:b@nats:4222', /without credentials/],
     ['agents.enabled=true', /needs agents\.tokenSecret/],
     ['central.replica=3', /replica/],
     ['agents.dataDir=/var', /dataDir/],

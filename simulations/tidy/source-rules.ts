@@ -25,7 +25,7 @@ const inTests = (path: string) => path.endsWith('.test.ts')
 const outsideTestKit = (path: string) => !path.startsWith('simulations/kit/')
 
 /** The parser, the trace export that cuts a reason after its code, and the errors of the NATS client. */
-const MAY_MATCH_REASONS = /\/(?:parse-cause|rollout-spans|connect-nats)\.ts$/
+const MAY_MATCH_REASONS = /\/(?:parse-cause|rollout-spans|connect-nats|nats-transport)\.ts$/
 
 const RULES: readonly SourceRule[] = [
   {

@@ -63,6 +63,7 @@ export const ADAPTERS: Readonly<Record<string, string>> = {
   'runtime/journal/backup.ts': 'copies of the journal on a disk',
   'runtime/journal/compact.ts': 'archived segments on a disk',
   'runtime/journal/jetstream/nats-files.ts': 'reads NATS credentials and CA files',
+  'runtime/journal/jetstream/nats-transport.ts': 'adapts the TLS connections of the NATS client',
   'runtime/journal/restore.ts': 'copies of the journal on a disk',
   'runtime/journal/segment-file.ts': 'archived segments on a disk',
   'runtime/journal/sqlite': 'the journal on a disk',

@@ -104,7 +104,7 @@ export const journalErrors = errorTable({
     exit: 5,
     retryable: false,
     title: "The journal's NATS servers denied access",
-    help: 'Nothing was written. Check the credentials in the `--nats-creds` file, the permissions of that user, and that the account can use JetStream.',
+    help: 'Nothing was written. Check the credentials and certificates of the `--nats-…` settings, the permissions of the NATS user, and that the account can use JetStream.',
   },
   KONOR_JOURNAL_UNSAFE: {
     status: 503,

@@ -7,6 +7,8 @@ import { nodeRandom } from '../../lib/ports/node/node-random.ts'
 import { ExitWith } from '../run-program.ts'
 import type { Session } from '../session.ts'
 import { defaultDataDir } from '../settings/default-paths.ts'
+import { declareNatsAccess, natsAccessOf } from '../settings/nats-settings.ts'
+import { camelCase } from '../settings/resolve-settings.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { sequence } from '../arguments.ts'
 
@@ -70,13 +72,13 @@ function declareExport(journal: CliCommand): void {
 
 interface CopyOptions {
   readonly journalName?: string
-  readonly natsCreds?: string
-  readonly natsTlsCa?: string
+  readonly [natsFlag: string]: unknown
 }
 
 function declareCopy(journal: CliCommand): void {
-  journal
-    .command('copy')
+  const copy = journal.command('copy')
+  declareNatsAccess(copy)
+  copy
     .summary('copy a journal between SQLite and NATS')
     .description(
       'Copy a journal between a data directory and NATS, and verify that the hash chains match. The source is not modified. Centrals on NATS can keep running while you copy their journal, which is how you back them up. Stop all other centrals first. If a copy is interrupted, run the command again to resume it. Central does not start on an incomplete copy. On a complete copy, it stays in read-only recovery mode until you start it with --take-over.',
@@ -84,8 +86,6 @@ function declareCopy(journal: CliCommand): void {
     .argument('<from>', 'source: a data directory or nats://HOST:PORT[,…]')
     .argument('<to>', 'destination in the same form: empty, or an earlier copy to resume')
     .option('--journal-name <name>', 'journal name on NATS')
-    .option('--nats-creds <file>', 'NATS credentials file')
-    .option('--nats-tls-ca <file>', 'CA certificate of the NATS servers, in PEM format')
     .example(
       'konor journal copy DIR nats://n1:4222,nats://n2:4222,nats://n3:4222',
       'Move a single central to high availability',
@@ -126,9 +126,9 @@ async function openToCopy(location: string, options: CopyOptions, create: boolea
     return openSqliteToCopy(location.replace(/^sqlite:/, ''), create)
   }
   const { openStreamToCopy, openStreamToFill } = await import('../../journal/jetstream/open-to-copy.ts')
-  const { journalName: name, natsCreds: credsFile, natsTlsCa: tlsCaFile } = options
+  const access = natsAccessOf(name => options[camelCase(name)])
   const ports = { clock: nodeClock, random: nodeRandom, logger: silentLogger }
-  const address = natsAddressOf(location, { name, credsFile, tlsCaFile })
+  const address = natsAddressOf(location, { name: options.journalName, ...access })
   return await (create ? openStreamToFill(address, ports) : openStreamToCopy(address, ports))
 }
 

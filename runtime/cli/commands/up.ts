@@ -16,6 +16,7 @@ import { programPorts, runUntilSignalled, swarmSettings } from '../daemon.ts'
 import { programVersion } from '../program-version.ts'
 import { openSession, sectionSettings } from '../session.ts'
 import { writableDataDir } from '../settings/default-paths.ts'
+import { natsAccessOf } from '../settings/nats-settings.ts'
 import { startReloads, reloadedSecret, SignalledReloads } from '../settings/reloads.ts'
 import { declareSettings, type Settings } from '../settings/resolve-settings.ts'
 import { traceSettings } from '../settings/trace-settings.ts'
@@ -118,15 +119,16 @@ async function start(
 }
 
 /** The NATS client re-reads these files for each connection and does not report an invalid one. A reload reports it. */
-async function checkNatsFilesAtReloads(
-  { credsFile, tlsCaFile }: SharedJournal['log'],
-  reloads: Reloads,
-): Promise<void> {
-  const { readCaCertificate, readCredentials } = await import('../../journal/jetstream/nats-files.ts')
-  if (credsFile !== undefined)
-    reloadedSecret(reloads, 'the NATS credentials', () => readCredentials(credsFile))
-  if (tlsCaFile !== undefined)
-    reloadedSecret(reloads, 'the NATS CA certificate', () => readCaCertificate(tlsCaFile))
+async function checkNatsFilesAtReloads(log: SharedJournal['log'], reloads: Reloads): Promise<void> {
+  const { natsFileReaders } = await import('../../journal/jetstream/nats-files.ts')
+  const { credentials, seed, password, authority, identity } = natsFileReaders(log)
+  const readers = {
+    'the NATS credentials': credentials ?? seed ?? password,
+    'the NATS CA certificate': authority,
+    'the NATS client certificate': identity,
+  }
+  for (const [what, read] of Object.entries(readers))
+    if (read !== undefined) reloadedSecret<unknown>(reloads, what, read)
 }
 
 /** Loads the OIDC client only if a provider is configured. */
@@ -176,7 +178,7 @@ type SharedJournal = Pick<
 function sharedJournal(settings: Settings): SharedJournal | undefined {
   const url = settings.text('journal') ?? ''
   if (url === 'sqlite:' || url === 'sqlite') return undefined
-  if (!isNatsUrl(url)) throw usageError(`--journal ${url}: expected sqlite: or nats://HOST:PORT[,…]`)
+  if (!isNatsUrl(url)) throw usageError('--journal: expected sqlite: or nats://HOST:PORT[,…]')
   const clusterKeyFile = settings.text('cluster-key')
   if (clusterKeyFile === undefined)
     throw usageError(
@@ -187,8 +189,7 @@ function sharedJournal(settings: Settings): SharedJournal | undefined {
   return {
     log: natsAddressOf(url, {
       name: settings.text('journal-name'),
-      credsFile: settings.text('nats-creds'),
-      tlsCaFile: settings.text('nats-tls-ca'),
+      ...natsAccessOf(name => settings.value(name)),
     }),
     ...(maxFileStore === undefined ? {} : { serverBytesMax: natsSizeBytes(maxFileStore) }),
     clusterKeyFile,

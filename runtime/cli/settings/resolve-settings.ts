@@ -179,7 +179,8 @@ export function givenFlags(command: Command, section: SettingSection): Record<st
   return flags
 }
 
-function camelCase(name: string): string {
+/** Returns Commander's name for a flag's value. */
+export function camelCase(name: string): string {
   return name.replace(/-([a-z])/g, (_, letter: string) => letter.toUpperCase())
 }
 
@@ -210,11 +211,12 @@ async function parseFile(file: string): Promise<FileSettings> {
   const text = readText(file, 'the configuration')
   const { parse } = await import('yaml')
   try {
-    return asMap(parse(text) ?? {}, file, '')
+    return asMap(parse(text, { logLevel: 'error' }) ?? {}, file, '')
   } catch (cause) {
     if (cause instanceof KonorError) throw cause
-    const why = cause instanceof Error ? cause.message : String(cause)
-    throw new KonorError('KONOR_CLI_CONFIG_INVALID', `${file} is not valid YAML: ${why}`, { cause })
+    // The parser quotes the file after the first line, and the file may contain a password.
+    const why = (cause instanceof Error ? cause.message : String(cause)).replace(/:?\n.*/s, '')
+    throw new KonorError('KONOR_CLI_CONFIG_INVALID', `${file} is not valid YAML: ${why}`)
   }
 }
 

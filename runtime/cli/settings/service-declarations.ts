@@ -1,6 +1,50 @@
 import { ENGINES } from '../../../actors/domain/engine-plan.ts'
 import type { SettingDeclaration } from './setting.ts'
 
+/** Credentials and TLS settings of every command that connects to NATS. */
+export const NATS_ACCESS_SETTINGS: readonly SettingDeclaration[] = [
+  {
+    name: 'nats-user',
+    value: 'name',
+    help: 'NATS user name. Requires --nats-password-file.',
+  },
+  {
+    name: 'nats-password-file',
+    value: 'file',
+    help: 'File with the password of the NATS user. Without --nats-user, the file contains a token.',
+  },
+  {
+    name: 'nats-nkey',
+    value: 'file',
+    help: 'File with the NKey seed of the NATS user.',
+  },
+  {
+    name: 'nats-creds',
+    value: 'file',
+    help: 'NATS credentials file with a JWT, for servers in operator mode.',
+  },
+  {
+    name: 'nats-tls-ca',
+    value: 'file',
+    help: 'CA certificate of the NATS servers, in PEM format. Each --nats-tls setting enforces TLS.',
+  },
+  {
+    name: 'nats-tls-cert',
+    value: 'file',
+    help: 'Client certificate for NATS, in PEM format.',
+  },
+  {
+    name: 'nats-tls-key',
+    value: 'file',
+    help: 'Private key of the client certificate for NATS, in PEM format.',
+  },
+  {
+    name: 'nats-tls-first',
+    type: 'switch',
+    help: 'Start with the TLS handshake, for NATS servers with handshake_first.',
+  },
+]
+
 /** Settings for central's storage, and for the keys that centrals on one journal share. */
 export const JOURNAL_SETTINGS: readonly SettingDeclaration[] = [
   {
@@ -25,16 +69,7 @@ export const JOURNAL_SETTINGS: readonly SettingDeclaration[] = [
     value: 'file',
     help: 'File with the keys that encrypt sealed values. Central creates it if it is missing. With several centrals, use one file on shared storage. Default: values.keys in the data directory.',
   },
-  {
-    name: 'nats-creds',
-    value: 'file',
-    help: 'NATS credentials file.',
-  },
-  {
-    name: 'nats-tls-ca',
-    value: 'file',
-    help: 'CA certificate of the NATS servers, in PEM format. With this setting, central connects only over TLS.',
-  },
+  ...NATS_ACCESS_SETTINGS,
   {
     name: 'nats-max-file-store',
     value: 'size',

@@ -70,7 +70,7 @@ test('parses the servers of a log from its URL', async t => {
   const { servers, name } = natsAddressOf('nats://a:1,nats://[::1]:2, b', { name: undefined })
   t.deepEqual([servers, name], [['a:1', '[::1]:2', 'b:4222'], 'konor'])
   for (const [url, given] of [
-    ['nats://user:secret@a:1', 'x'],
+    ['nats://user:sec,ret@a:1', 'x'],
     ['nats://a:99999', 'x'],
     ['nats://a', 'Ü'],
   ] as const)

@@ -17,6 +17,7 @@ import type {
   PutOutcome,
 } from '../stream/log-service.ts'
 import { unreachable } from '../stream/service-error.ts'
+import { refusalOf } from './connect-nats.ts'
 import { type StorageUsage, readUsage } from './log-storage.ts'
 import { type LogStatus, logStatusOf } from './log-watch.ts'
 import type { LogNames } from './log-names.ts'
@@ -113,6 +114,11 @@ export class JetStreamLogService implements LogService {
   /** Why the servers did not accept a write, if no message has been seen stored since. */
   get writeFailure(): 'full' | 'unanswered' | undefined {
     return this.#publishFailure
+  }
+
+  /** The TLS or authentication error that keeps the client from reconnecting. */
+  get refusal(): string | undefined {
+    return refusalOf(this.#connection)
   }
 
   async publish({ messageId, expectedSeq, bytes }: LogDraft): Promise<PublishOutcome> {
@@ -279,7 +285,10 @@ export class JetStreamLogService implements LogService {
     } catch (cause) {
       // Avoid `KONOR_JOURNAL_DENIED`, which stops central. The permission may be restored while it runs.
       const denied = deniedIn(cause, this.#names)
-      throw unreachable(denied === undefined ? 'NATS is not responding' : describeMissing([denied]), cause)
+      throw unreachable(
+        denied === undefined ? (this.refusal ?? 'NATS is not responding') : describeMissing([denied]),
+        cause,
+      )
     }
   }
 }

@@ -1,9 +1,5 @@
 import { jetstreamManager } from '@nats-io/jetstream'
-import {
-  AuthorizationError,
-  type NatsConnection,
-  UserAuthenticationExpiredError,
-} from '@nats-io/transport-node'
+import type { NatsConnection } from '@nats-io/transport-node'
 import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 import { PAYLOAD_BYTES_MIN } from '../stream/log-service.ts'
@@ -11,7 +7,7 @@ import { retryWhileUnreachable, unreachable } from '../stream/service-error.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import type { Random } from '../../lib/ports/random.ts'
 import { RETRY_BUDGET_MS, RetryDelays } from '../stream/retry-budget.ts'
-import { connectNats } from './connect-nats.ts'
+import { connectNats, refusalOf } from './connect-nats.ts'
 import { JetStreamLogService, PUBLISH_TIMEOUT_MS } from './jetstream-log-service.ts'
 import { logNames } from './log-names.ts'
 import { logStream, openStream, valueStream } from './log-streams.ts'
@@ -104,7 +100,7 @@ export function awaitJetStream(
   })
 }
 
-/** Logs once why the servers reject this client, which keeps retrying. Resolves when the connection closes. */
+/** Logs once why TLS or authentication fails. The client keeps retrying. Resolves when the connection closes. */
 export async function logRejections(connection: NatsConnection, logger: Logger): Promise<void> {
   let isRefused = false
   for await (const event of connection.status()) {
@@ -112,15 +108,9 @@ export async function logRejections(connection: NatsConnection, logger: Logger):
       isRefused = false
       logger.info({}, 'NATS accepted this client again')
     }
-    if (event.type !== 'error' || isRefused || !isRefusal(event.error)) continue
+    const refusal = event.type === 'reconnecting' && !isRefused ? refusalOf(connection) : undefined
+    if (refusal === undefined) continue
     isRefused = true
-    logger.error(
-      { reason: event.error.message },
-      'NATS rejected this client; retrying, and rereading the credentials file each time',
-    )
+    logger.error({}, `${refusal}; retrying, and rereading the credentials and certificates each time`)
   }
-}
-
-function isRefusal(error: Error): boolean {
-  return error instanceof AuthorizationError || error instanceof UserAuthenticationExpiredError
 }

@@ -17,10 +17,19 @@ central:
     # Example: nats://nats-0.nats:4222,nats://nats-1.nats:4222,nats://nats-2.nats:4222
     # If empty, central stores the journal on its volume.
     url: ''
-    # Name of a Secret with the key nats.creds.
+    user: ''
+    # Name of a Secret with the key password. Without a user, the key holds a token.
+    passwordSecret: ''
+    # Name of a Secret whose key nats.nk holds an NKey seed.
+    nkeySecret: ''
+    # Name of a Secret with the key nats.creds, for operator mode.
     credsSecret: ''
     # Name of a Secret with the key ca.crt. If set, central requires TLS for NATS.
     caSecret: ''
+    # Name of a Secret with a client certificate in tls.crt and tls.key.
+    tlsSecret: ''
+    # Set this if the servers have handshake_first.
+    tlsFirst: false
   # Name of a Secret whose key cluster.key holds the output of `konor cluster-key`.
   clusterKeySecret: ''
   # Name of a Secret with tls.crt, tls.key and ca.crt. If empty, the API uses plain HTTP.

@@ -24,6 +24,7 @@ type Permissions = Pick<PermissionWatch, 'missing' | 'stop'>
 
 /** The part of the log service that reports its condition. */
 export interface MonitoredLog extends Pick<JetStreamLogService, 'status' | 'usage' | 'writeFailure'> {
+  readonly refusal?: JetStreamLogService['refusal']
   watchPermissions(options: Parameters<JetStreamLogService['watchPermissions']>[0]): Permissions
 }
 
@@ -91,7 +92,7 @@ export class LogHealth {
     const { isLost } = this.#quorum
     const isUnexplained = isLost && this.#lost()?.code === 'KONOR_JOURNAL_UNREACHABLE'
     return [
-      { name: 'log', ok: !isLost, detail: isUnexplained ? `${detail}. ${MAYBE_FULL}` : detail },
+      { name: 'log', ok: !isLost, detail: isUnexplained ? `${detail}. ${this.#likelyCause()}` : detail },
       {
         name: 'permissions',
         ok: this.unable === undefined,
@@ -115,7 +116,7 @@ export class LogHealth {
     const message =
       untaken === 'full'
         ? `NATS storage is full: ${detail}. ${FREE_SPACE_ADVICE}`
-        : `NATS does not acknowledge writes: ${detail}. ${MAYBE_FULL}`
+        : `NATS does not acknowledge writes: ${detail}. ${this.#likelyCause()}`
     return { name: 'storage', ok: untaken !== 'full', detail: message }
   }
 
@@ -126,8 +127,12 @@ export class LogHealth {
     if (this.#service.writeFailure === 'full') return full()
     return new KonorError(
       'KONOR_JOURNAL_UNREACHABLE',
-      `cannot write to the journal: ${status.detail}. ${MAYBE_FULL}`,
+      `cannot write to the journal: ${status.detail}. ${this.#likelyCause()}`,
     )
+  }
+
+  #likelyCause(): string {
+    return this.#service.refusal ?? MAYBE_FULL
   }
 
   #missingVitalPermissions(): readonly Permission[] {

@@ -2,15 +2,25 @@
 {{- $central := .Values.central }}
 {{- $name := include "konor.name" . }}
 {{- $scheme := include "konor.scheme" . }}
-{{- $secrets := dict "cluster" $central.clusterKeySecret "nats" $central.nats.credsSecret "nats-ca" $central.nats.caSecret "tls" $central.tlsSecret }}
+{{- $secrets := dict "cluster" $central.clusterKeySecret "nats" $central.nats.credsSecret "nats-ca" $central.nats.caSecret "nats-password" $central.nats.passwordSecret "nats-nkey" $central.nats.nkeySecret "nats-tls" $central.nats.tlsSecret "tls" $central.tlsSecret }}
 {{- if and (gt (int $central.replicas) 1) (not $central.nats.url) }}
 {{- fail "central.replicas above 1 needs central.nats.url: a high availability cluster stores its journal in NATS JetStream" }}
 {{- end }}
 {{- if and $central.nats.url (not $central.clusterKeySecret) }}
 {{- fail "central.nats.url needs central.clusterKeySecret. Create the Secret with: konor cluster-key | kubectl create secret generic NAME --from-file=cluster.key=/dev/stdin" }}
 {{- end }}
-{{- if and (not $central.nats.url) (or $central.clusterKeySecret $central.nats.credsSecret $central.nats.caSecret) }}
+{{- if and (not $central.nats.url) (or $central.clusterKeySecret $central.nats.credsSecret $central.nats.caSecret $central.nats.passwordSecret $central.nats.nkeySecret $central.nats.tlsSecret) }}
 {{- fail "central.clusterKeySecret and the Secrets of central.nats need central.nats.url: a single central stores its key on its volume" }}
+{{- end }}
+{{- if gt (len (compact (list $central.nats.credsSecret $central.nats.passwordSecret $central.nats.nkeySecret))) 1 }}
+{{- fail "set only one of central.nats.credsSecret, passwordSecret and nkeySecret" }}
+{{- end }}
+{{- if and $central.nats.user (not $central.nats.passwordSecret) }}
+{{- fail "central.nats.user needs central.nats.passwordSecret" }}
+{{- end }}
+{{- /* The schema does not check the URL, because its error would print a password. */}}
+{{- if not (regexMatch "^((nats|tls)://[^\\s,@]+(,(nats|tls)://[^\\s,@]+)*)?$" ($central.nats.url | default "")) }}
+{{- fail "central.nats.url must be nats://HOST:PORT[,…] without credentials: use central.nats.passwordSecret" }}
 {{- end }}
 {{- $extraEnv := dict }}
 {{- range $central.extraEnv }}
@@ -80,6 +90,22 @@ spec:
             {{- end }}
             {{- if $central.nats.credsSecret }}
             - --nats-creds=/etc/konor/nats/nats.creds
+            {{- end }}
+            {{- if $central.nats.user }}
+            - {{ printf "--nats-user=%s" $central.nats.user | quote }}
+            {{- end }}
+            {{- if $central.nats.passwordSecret }}
+            - --nats-password-file=/etc/konor/nats-password/password
+            {{- end }}
+            {{- if $central.nats.nkeySecret }}
+            - --nats-nkey=/etc/konor/nats-nkey/nats.nk
+            {{- end }}
+            {{- if $central.nats.tlsSecret }}
+            - --nats-tls-cert=/etc/konor/nats-tls/tls.crt
+            - --nats-tls-key=/etc/konor/nats-tls/tls.key
+            {{- end }}
+            {{- if $central.nats.tlsFirst }}
+            - --nats-tls-first
             {{- end }}
             {{- if $central.nats.caSecret }}
             - --nats-tls-ca=/etc/konor/nats-ca/ca.crt
