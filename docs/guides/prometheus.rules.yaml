@@ -14,6 +14,22 @@ groups:
         for: 1m
         annotations:
           summary: '{{ $labels.instance }} cannot write to the journal. Check its disk space and the NATS servers.'
+      - alert: KonorCentralLost
+        expr: max(konor_anomalies{kind="lost-central"}) > 0
+        annotations:
+          summary: A central stopped unexpectedly or cannot reach NATS. `konor get alerts` names it.
+      - alert: KonorCentralDown
+        # Also covers a graceful stop. After a scale-down, remove the scrape target.
+        expr: up == 0 and on (job, instance) max_over_time(konor_leader[1d])
+        for: 5m
+        annotations:
+          summary: 'The central {{ $labels.instance }} does not respond.'
+      - alert: KonorLogReplicaLost
+        # The minimum ignores a replica that briefly lags in the view of one central.
+        expr: min(konor_log_servers{state="away"}) > 0
+        for: 5m
+        annotations:
+          summary: A NATS server has no current replica of the journal. `/health/ready` names it.
       - alert: KonorLogStorageLow
         # Applies only to a NATS journal with a known storage limit.
         expr: max(konor_log_storage_bytes / konor_log_storage_max_bytes) > 0.75

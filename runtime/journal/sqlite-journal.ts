@@ -17,6 +17,7 @@ import { withCodedErrors } from './sqlite/journal-error.ts'
 import { writeMeta } from './sqlite/meta.ts'
 import { upgradeDatabase } from './sqlite/open-database.ts'
 import { readBatches, verifyTail } from './sqlite/read-chain.ts'
+import { type LossCheck, lossCheck } from './sqlite/loss-check.ts'
 import { isReadOnly } from './sqlite/read-only.ts'
 import { findRecord } from './sqlite/record-reader.ts'
 import {
@@ -43,6 +44,8 @@ export interface SqliteJournalOptions extends StoreOptions {
 export class SqliteJournal implements CopyableJournal {
   /** Only for the journal's own modules: compaction, verification and backup. */
   readonly store: SqliteStore
+  /** Returns `KONOR_JOURNAL_LOST` if the database was deleted or replaced since it was opened. */
+  readonly loss: LossCheck
   readonly #faults: Faults
   readonly #writer: RecordWriter
   /** A failed commit may have reached the disk. `store.head` is unreliable until that is resolved. */
@@ -51,6 +54,7 @@ export class SqliteJournal implements CopyableJournal {
 
   private constructor(store: SqliteStore, faults: Faults) {
     this.store = store
+    this.loss = lossCheck(store.paths.database)
     this.#faults = faults
     this.#writer = new RecordWriter(store.connection)
   }
@@ -108,6 +112,8 @@ export class SqliteJournal implements CopyableJournal {
       const { store } = this
       if (store.witness === undefined)
         throw invalid('cannot append to a journal that was opened for inspection')
+      const loss = this.loss()
+      if (loss !== undefined) throw loss
       checkAppend(store.head, request)
       const records = chainRecords(store.head, request.records)
       await this.#upgrade()

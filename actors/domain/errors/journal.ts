@@ -127,6 +127,20 @@ export const journalErrors = errorTable({
     title: 'Journal not found',
     help: "Check the path. A data directory contains `journal/journal.db`, and a backup is a single file. Set central's data directory with `--data DIR` or KONOR_DATA.",
   },
+  KONOR_JOURNAL_LOST: {
+    status: 500,
+    exit: 20,
+    retryable: false,
+    title: 'The journal of an existing cluster is missing or empty',
+    help: 'Check `--data`, `--journal`, `--journal-name` and the mounted volumes. If the data is gone, restore a backup with `konor restore` or `konor journal copy`. To start a new cluster instead, give each central an empty data directory. `docs/guides/operate/backup-and-restore.md` lists the steps.',
+  },
+  KONOR_JOURNAL_OTHER_CLUSTER: {
+    status: 500,
+    exit: 20,
+    retryable: false,
+    title: 'The journal belongs to another cluster',
+    help: "Check `--data`, `--journal` and `--journal-name`. To restore this cluster, run `konor restore FILE --data NEW-DIR`, or `konor journal copy DIR nats://HOST:PORT --journal-name NEW`. To serve the other cluster instead, use a new data directory with that cluster's keys.",
+  },
   KONOR_JOURNAL_KEY_MISSING: {
     status: 500,
     exit: 3,

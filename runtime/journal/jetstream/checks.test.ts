@@ -51,10 +51,15 @@ test('classifies publish errors and reports unrecognized ones as unknown', t => 
 test('a silent server counts as unreachable long before NATS marks it offline', t => {
   const replica = (activeMs: number) => ({ name: `n${activeMs}`, current: true, active: activeMs * 1e6 })
   const status = (leader: string | undefined, ...ages: readonly number[]) =>
-    logStatusOf(3, {
-      ...(leader === undefined ? {} : { leader }),
-      replicas: ages.map(replica),
-    } as ClusterInfo)
+    logStatusOf([
+      {
+        config: { num_replicas: 3 },
+        cluster: {
+          ...(leader === undefined ? {} : { leader }),
+          replicas: ages.map(replica),
+        } as ClusterInfo,
+      },
+    ])
   t.like(status('n', 5, 1_500), { hasQuorum: true, detail: '3 of 3 replicas are online' })
   t.like(status('n', 5, 9_000), {
     hasQuorum: true,
@@ -63,7 +68,19 @@ test('a silent server counts as unreachable long before NATS marks it offline', 
   t.deepEqual(status('n', 5, 9_000).servers, { there: 2, away: 1 })
   t.false(status('n', 9_000, 9_001).hasQuorum)
   t.is(status(undefined, 5, 6, 7).hasQuorum, undefined, 'they are choosing')
-  t.true(logStatusOf(1, undefined).hasQuorum)
+  t.true(logStatusOf([{ config: { num_replicas: 1 } }]).hasQuorum)
+})
+
+test('a server counts only with current replicas of both streams', t => {
+  const stream = (...peers: readonly object[]) => {
+    const replicas = peers.map((peer, at) => ({ name: `n${at}`, current: true, active: 1, ...peer }))
+    return { config: { num_replicas: 3 }, cluster: { leader: 'n', replicas } as ClusterInfo }
+  }
+  const behind = { current: false }
+  for (const values of [stream({}, behind), stream({}, { active: 0 }), stream({})])
+    t.like(logStatusOf([stream({}, {}), values]), { hasQuorum: true, servers: { there: 2, away: 1 } })
+  t.like(logStatusOf([stream(behind, {}), stream({}, behind)]), { hasQuorum: true, servers: { there: 1 } })
+  t.false(logStatusOf([stream({}, {}), stream(behind, behind)]).hasQuorum)
 })
 
 test('parses the servers of a log from its URL', async t => {

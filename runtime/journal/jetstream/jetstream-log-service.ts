@@ -4,6 +4,7 @@ import {
   JetStreamApiError,
   type JetStreamClient,
   type JetStreamManager,
+  type StreamInfo,
 } from '@nats-io/jetstream'
 import { errors, type Msg, type NatsConnection, type Subscription } from '@nats-io/transport-node'
 import type { KonorError } from '../../../actors/domain/errors/konor-error.ts'
@@ -20,6 +21,7 @@ import { unreachable } from '../stream/service-error.ts'
 import { refusalOf } from './connect-nats.ts'
 import { type StorageUsage, readUsage } from './log-storage.ts'
 import { type LogStatus, logStatusOf } from './log-watch.ts'
+import { findStream, streamLoss } from './log-streams.ts'
 import type { LogNames } from './log-names.ts'
 import { deniedIn, describeMissing, violationIn } from './nats-permissions.ts'
 import { PermissionWatch, type PermissionWatchOptions } from './permission-watch.ts'
@@ -98,6 +100,8 @@ export class JetStreamLogService implements LogService {
   readonly #client: JetStreamClient
   readonly #names: LogNames
   readonly #subscriptions: RenewableSubscriptions
+  /** The streams that `status` has seen with messages. */
+  readonly #filled = new Set<string>()
   #publishFailure: 'full' | 'unanswered' | undefined
   #isClosing = false
 
@@ -218,14 +222,26 @@ export class JetStreamLogService implements LogService {
     return Object.keys(info?.state.subjects ?? {}).map(subject => subject.slice(begin))
   }
 
-  /** Reports whether the log has a quorum. Never throws. */
+  /** Reports whether both streams exist and have a quorum. Never throws. */
   async status(): Promise<LogStatus> {
-    try {
-      const { config, cluster } = await this.#manager.streams.info(this.#names.log)
-      return logStatusOf(config.num_replicas, cluster)
-    } catch {
-      return { hasQuorum: undefined, detail: 'no NATS server responds as the stream leader' }
+    const { log, values } = this.#names
+    const streams: StreamInfo[] = []
+    const losses: string[] = []
+    const inspect = async (name: string): Promise<void> => {
+      const info = await findStream(this.#manager, name)
+      const loss = streamLoss(name, info, this.#filled.has(name))
+      if (loss !== undefined) losses.push(loss)
+      if (info === undefined) return
+      streams.push(info)
+      if (info.state.messages > 0) this.#filled.add(name)
     }
+    const [ofLog, ofValues] = await Promise.allSettled([inspect(log), inspect(values)])
+    if (losses.length > 0)
+      return { hasQuorum: false, detail: losses.toSorted().join(', and '), isMissing: true }
+    // Writes do not need the permission to inspect the value stream. `PermissionWatch` reports its loss.
+    if (ofLog.status === 'rejected' || (ofValues.status === 'rejected' && !violationIn(ofValues.reason)))
+      return { hasQuorum: undefined, detail: 'no NATS server responds as the stream leader' }
+    return logStatusOf(streams)
   }
 
   /** See `readUsage`. */

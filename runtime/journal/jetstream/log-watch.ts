@@ -1,4 +1,4 @@
-import type { ClusterInfo } from '@nats-io/jetstream'
+import type { ClusterInfo, PeerInfo } from '@nats-io/jetstream'
 import type { CancelTimer, Clock } from '../../lib/ports/clock.ts'
 
 const POLL_INTERVAL_MS = 1_000
@@ -18,6 +18,10 @@ export interface LogStatus {
   readonly detail: string
   /** Omitted unless a stream leader reported it. */
   readonly servers?: { readonly there: number; readonly away: number }
+  /** The servers that lack a current replica of a stream. Omitted like `servers`. */
+  readonly unavailable?: readonly string[]
+  /** Set if NATS reports that a stream or its content is gone. `detail` names the stream. */
+  readonly isMissing?: true
 }
 
 /** The part of the log service that the watch uses. `status` never throws. */
@@ -81,18 +85,42 @@ export class LogWatch {
 /** The stream leader has contact with the other servers every second, but marks them offline only after minutes. */
 const SILENT_NS = 4_000_000_000
 
-/** Derives the log's status from the responding server's view of the other replicas. */
-export function logStatusOf(count: number, cluster: ClusterInfo | undefined): LogStatus {
-  if (cluster !== undefined && count > 1 && cluster.leader === undefined)
-    return { hasQuorum: undefined, detail: `none of the stream's ${count} servers is its leader` }
-  const away = (cluster?.replicas ?? [])
-    .filter(({ offline, active }) => offline === true || active > SILENT_NS)
-    .map(({ name }) => name)
-  const there = count - away.length
-  const missing = away.length === 0 ? '' : `; unavailable: ${away.join(', ')}`
-  return {
-    hasQuorum: there > count / 2,
-    detail: `${there} of ${count} replicas are online${missing}`,
-    servers: { there, away: away.length },
+/** Represents a replica that NATS has assigned to no server, for example after a peer removal. */
+const UNASSIGNED = '(unassigned)'
+
+interface ReplicatedStream {
+  readonly config: { readonly num_replicas: number }
+  readonly cluster?: ClusterInfo | undefined
+}
+
+/** Derives the log's status from the stream leaders' views. A server counts only if all its replicas are current. */
+export function logStatusOf(streams: readonly ReplicatedStream[]): LogStatus {
+  const count = Math.max(...streams.map(({ config }) => config.num_replicas))
+  const away = new Set<string>()
+  let [fewest, hasQuorum] = [count, true]
+  for (const { config, cluster } of streams) {
+    if (cluster !== undefined && config.num_replicas > 1 && cluster.leader === undefined)
+      return { hasQuorum: undefined, detail: `none of the stream's ${count} servers is its leader` }
+    const followers = cluster?.replicas ?? []
+    const behind = followers.filter(peer => !isCurrent(peer))
+    for (const { name } of behind) away.add(name)
+    if (1 + followers.length < count) away.add(UNASSIGNED)
+    const current = 1 + followers.length - behind.length
+    fewest = Math.min(fewest, current)
+    hasQuorum &&= current > config.num_replicas / 2
   }
+  const there = Math.max(0, Math.min(fewest, count - away.size))
+  const unavailable = [...away].toSorted()
+  const missing = away.size === 0 ? '' : `; unavailable: ${unavailable.join(', ')}`
+  return {
+    hasQuorum,
+    detail: `${there} of ${count} replicas are online${missing}`,
+    servers: { there, away: count - there },
+    unavailable,
+  }
+}
+
+/** `active` is 0 for a server that has never responded to this leader. */
+function isCurrent({ current, offline, active }: PeerInfo): boolean {
+  return current && offline !== true && active > 0 && active <= SILENT_NS
 }

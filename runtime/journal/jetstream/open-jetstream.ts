@@ -10,7 +10,7 @@ import { RETRY_BUDGET_MS, RetryDelays } from '../stream/retry-budget.ts'
 import { connectNats, refusalOf } from './connect-nats.ts'
 import { JetStreamLogService, PUBLISH_TIMEOUT_MS } from './jetstream-log-service.ts'
 import { logNames } from './log-names.ts'
-import { logStream, openStream, valueStream } from './log-streams.ts'
+import { type MissingJournal, openStreams } from './log-streams.ts'
 import type { NatsAddress } from './nats-address.ts'
 import { deniedIn, permissionsMissing } from './nats-permissions.ts'
 
@@ -18,7 +18,7 @@ import { deniedIn, permissionsMissing } from './nats-permissions.ts'
 const OLDEST_SERVER = [2, 12, 3] as const
 
 /**
- * Connects to the servers of a log, creates missing streams and checks that they are safe. Throws
+ * Connects to the servers of a log, opens its streams (`openStreams`) and checks that they are safe. Throws
  * `KONOR_JOURNAL_UNSAFE` if they are not, `…_DENIED` for a missing permission, and `…_UNREACHABLE` if the servers do
  * not respond.
  */
@@ -26,6 +26,7 @@ export async function openJetStream(
   address: NatsAddress,
   clientName: string,
   logger: Logger,
+  missing?: MissingJournal,
 ): Promise<JetStreamLogService> {
   const connection = await connectNats(address, clientName)
   const names = logNames(address.name)
@@ -33,8 +34,7 @@ export async function openJetStream(
   try {
     checkServer(connection.info?.version ?? '', connection.info?.max_payload ?? 0)
     const manager = await jetstreamManager(connection, { timeout: PUBLISH_TIMEOUT_MS })
-    const { config } = await openStream(manager, logStream(names))
-    await openStream(manager, valueStream(names))
+    const { config } = await openStreams(manager, names, missing)
     if (config.num_replicas < 3)
       logger.warn(
         { stream: config.name, replicas: config.num_replicas },
@@ -86,11 +86,12 @@ export function awaitJetStream(
   address: NatsAddress,
   clientName: string,
   { clock, random, logger }: JetStreamPorts,
+  missing?: MissingJournal,
 ): Promise<JetStreamLogService> {
   let isLogged = false
   return retryWhileUnreachable(new RetryDelays(clock, random).begin(), async () => {
     try {
-      return await openJetStream(address, clientName, logger)
+      return await openJetStream(address, clientName, logger, missing)
     } catch (thrown) {
       if (!isLogged && isKonorError(thrown, 'KONOR_JOURNAL_UNREACHABLE'))
         logger.warn({}, `${thrown.message}; retrying for ${RETRY_BUDGET_MS / 1_000} s`)

@@ -7,6 +7,7 @@ import type { LogService } from '../stream/log-service.ts'
 import { BLOB_PREFIX, isCollected } from '../stream/stream-blobs.ts'
 import { StreamJournal } from '../stream/stream-journal.ts'
 import { awaitJetStream, type JetStreamPorts } from './open-jetstream.ts'
+import type { MissingJournal } from './log-streams.ts'
 import type { NatsAddress } from './nats-address.ts'
 
 /** Leaders send a heartbeat every two seconds. */
@@ -14,10 +15,10 @@ const LISTEN_MS = 5_000
 
 /** Opens a shared journal as a copy source. Its centrals may keep running. Throws `KONOR_JOURNAL_UNFINISHED_COPY`. */
 export async function openStreamToCopy(address: NatsAddress, ports: JetStreamPorts): Promise<CopySource> {
-  const { service, source, isUnfinished } = await openStream(address, ports)
-  if (isUnfinished) {
+  const { service, source, isUnfinished, isEmpty } = await openStream(address, ports, noJournal)
+  if (isUnfinished || isEmpty) {
     await source.journal.close()
-    throw unfinishedCopy('on NATS')
+    throw isUnfinished ? unfinishedCopy('on NATS') : noJournal(`the journal ${address.name} on NATS is empty`)
   }
   const leaderDetected = detectLeader(service, ports.clock)
   return { ...source, hasLeader: () => leaderDetected }
@@ -34,8 +35,14 @@ export async function openStreamToFill(address: NatsAddress, ports: JetStreamPor
   })
 }
 
-async function openStream(address: NatsAddress, ports: JetStreamPorts) {
-  const service = await awaitJetStream(address, 'konor journal copy', ports)
+function noJournal(what: string): KonorError {
+  return new KonorError('KONOR_JOURNAL_MISSING', `no journal found: ${what}`, {
+    help: 'Check the servers, the NATS account and `--journal-name`.',
+  })
+}
+
+async function openStream(address: NatsAddress, ports: JetStreamPorts, missing?: MissingJournal) {
+  const service = await awaitJetStream(address, 'konor journal copy', ports, missing)
   const journal = new StreamJournal({ service, ...ports })
   const source: CopySource = {
     journal,

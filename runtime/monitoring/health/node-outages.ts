@@ -39,8 +39,10 @@ export function nodeOutages(outageKind: OutageKind, clock: Clock): Condition {
     evaluate(view) {
       const affected = affectedNodes(view, outageKind)
       if (affected.length === 0) return []
-      const outages = raised(view, kind).filter(outage => affected.some(node => isInOutage(outage, node)))
-      const silent = new Set(raised(view, 'silent-group').map(({ subject }) => subject))
+      const outages = raisedAlerts(view, kind).filter(outage =>
+        affected.some(node => isInOutage(outage, node)),
+      )
+      const silent = new Set(raisedAlerts(view, 'silent-group').map(({ subject }) => subject))
       const unreported = affected.filter(
         node =>
           !outages.some(outage => isInOutage(outage, node)) &&
@@ -65,7 +67,8 @@ function affectedNodes(view: StateView, outageKind: OutageKind): readonly Affect
     .sort((a, b) => a.sinceMs - b.sinceMs)
 }
 
-function raised(view: StateView, kind: string): readonly AlertContent[] {
+/** Returns the active alerts of one kind. */
+export function raisedAlerts(view: StateView, kind: string): readonly AlertContent[] {
   return view
     .listBelow(`alert/${kind}/`)
     .filter(record => isInState(record, 'raised'))

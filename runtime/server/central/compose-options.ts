@@ -1,3 +1,4 @@
+import type { StateView } from '../../core/kernel/kernel-state.ts'
 import type { AccessMode } from '../../../actors/cluster/statechart.ts'
 import type { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Condition } from '../../monitoring/health/watch-conditions.ts'
@@ -82,6 +83,8 @@ export interface ComposeOptions {
   leaderForUsers?(leader: SealingLeader): SealingLeader
   /** Set if the data directory is a copy or the operator requested a takeover. Omitted for a normal restart. */
   readonly arrival?: StartMode
+  /** Throws if central must not run on this folded state. Called before each claim. */
+  checkCluster?(view: StateView): void
   /** Called when this central loses leadership. The caller should then stop it. */
   onDeposed?(cause: unknown): void
 }

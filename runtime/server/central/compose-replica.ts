@@ -1,3 +1,4 @@
+import { CLUSTER } from '../../../actors/domain/addresses.ts'
 import type { Control } from '../../core/contract/control.ts'
 import { Follower } from '../../core/leader/follower.ts'
 import { type OpenedKernel, openKernel } from '../../core/leader/open-kernel.ts'
@@ -166,6 +167,8 @@ export class Replica {
   async #followAndLead(opened: OpenedKernel): Promise<OpenedKernel | undefined> {
     const { logger } = this.#options
     const { kernel } = opened
+    // An empty state may come from a lagging replica, so it is checked only before a claim.
+    if (kernel.state.get(CLUSTER) !== undefined) this.#options.checkCluster?.(kernel.state)
     const follower = new Follower({ ...this.#options, kernel, leaseMs: this.#leaseMs })
     this.#follower = follower
     const control = followerControl(follower, kernel, this.#options)
@@ -178,6 +181,7 @@ export class Replica {
       if (!takesOver) await follower.followUntilLeaderless()
       const { epoch, seq } = kernel.position
       if (!takesOver && (!isEligible() || this.#options.mayClaim?.(epoch) === false)) continue
+      this.#options.checkCluster?.(kernel.state)
       logger.info({ ...kernel.position }, 'no leader; claiming leadership')
       const contending = this.#contend(opened)
       this.#contending = contending

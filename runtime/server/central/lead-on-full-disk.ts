@@ -26,6 +26,7 @@ export async function leadWhenDiskHasSpace(
   { hasRoom, serveReads }: FullDiskOptions,
 ): Promise<ComposedCentral> {
   const opened = await openKernel(options.registry, options.journal, options.logger)
+  options.checkCluster?.(opened.kernel.state)
   let stopReads: (() => Promise<void>) | undefined
   try {
     for (;;) {

@@ -1,6 +1,6 @@
 import { expiringTokens } from '../../monitoring/health/expiring-tokens.ts'
 import { offlineNodes } from '../../monitoring/health/offline-nodes.ts'
-import { mkdir } from 'node:fs/promises'
+import { mkdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { AccessMode } from '../../../actors/cluster/statechart.ts'
 import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
@@ -13,6 +13,8 @@ import { journalPaths } from '../../journal/journal-paths.ts'
 import { sqliteHistory } from '../../journal/sqlite-history.ts'
 import { SqliteJournal } from '../../journal/sqlite-journal.ts'
 import { hasFreeSpace } from '../../journal/sqlite/has-free-space.ts'
+import { withCodedErrors } from '../../journal/sqlite/journal-error.ts'
+import { unlessMissing } from '../../lib/io/system-error.ts'
 import { WAL_PREALLOCATED_BYTES } from '../../journal/sqlite/write-ahead-log.ts'
 import { openSnapshotSocket } from '../../journal/sqlite/snapshot-socket.ts'
 import { formatLinkAddress, parseLinkAddress } from '../../network/links/link.ts'
@@ -25,6 +27,7 @@ import { derivedSecret } from '../../lib/sealing/key-ring.ts'
 import { type ClusterKeys, clusterKeys } from './keys/cluster-keys.ts'
 import { closeAll, type Closers, type GossipOpener } from './compose-options.ts'
 import { feedGossipMetrics, feedMetrics } from './operations/feed-metrics.ts'
+import { KnownCluster } from './history/known-cluster.ts'
 import { readStartMode } from './history/start-mode.ts'
 import { startMaintenance } from './operations/journal-maintenance.ts'
 import { leadWhenDiskHasSpace, type FullDiskOptions } from './lead-on-full-disk.ts'
@@ -41,6 +44,8 @@ import { adminKey, keepAdminKey, whenKeyRotated } from './keys/admin-key.ts'
 import { centralAnalytics, type AnalyticsSettings } from './central-analytics.ts'
 import { openSandbox } from './sandbox/sandbox.ts'
 import { threadReaderOption } from './writes/read-in-thread.ts'
+
+const JOURNAL_POLL_MS = 1_000
 
 export interface CentralOptions extends RestOptions, CheckSettings {
   readonly dataDir: string
@@ -122,7 +127,7 @@ async function open(
   close: () => Promise<void>,
 ): Promise<RunningCentral> {
   const { dataDir, advertise, clock, random, logger, version, registry } = options
-  const { journal, isNew } = await openJournal(options, closers)
+  const { journal, known, isNew } = await openJournal(options, closers)
   const metrics = createMetrics(version)
   const addresses = await gossipAddresses(options.gossip, advertise)
   const writes = new WriteWatch(clock, metrics)
@@ -138,6 +143,7 @@ async function open(
       keys,
       ...(await ownSecrets(options, keys, isNew)),
       arrival: readStartMode(options),
+      checkCluster: view => known.check(view),
       transport: createTcpTransport(),
       ...threadReaderOption(options),
       evaluator: openSandbox(clock, closers),
@@ -153,6 +159,7 @@ async function open(
     reading,
   )
   writes.follow(leader)
+  await known.remember(leader.view)
   closers.push(startJournalMaintenance(journal, options))
   feedMetrics(metrics, registry, leader, links)
   if (gossip !== undefined) feedGossipMetrics(metrics, leader, links, gossip)
@@ -169,12 +176,32 @@ async function open(
   return { httpUrl, linkAddress, gossipAddress, adminKeyFile: join(dataDir, 'admin.key'), control, close }
 }
 
-async function openJournal({ dataDir, faults, logger }: CentralOptions, closers: Closers) {
+async function openJournal(options: CentralOptions, closers: Closers) {
+  const { dataDir, faults, logger } = options
   await mkdir(dataDir, { recursive: true, mode: 0o700 })
+  const known = new KnownCluster(options, 'sqlite')
+  const { database } = journalPaths(dataDir)
+  if (known.hadJournal) {
+    const file = await withCodedErrors(`open the journal in ${dataDir}`, () => unlessMissing(stat(database)))
+    if (file === undefined || file.size === 0) throw known.lost(`${database} is missing or empty`)
+  }
   const journal = await SqliteJournal.open(dataDir, { faults })
-  closers.push(() => journal.close())
+  closers.push(() => journal.close(), watchJournalFile(journal, options))
   closers.push(await openBackupSocket(journal, dataDir, logger))
-  return { journal, isNew: (await journal.head()).seq === 0 }
+  const isNew = (await journal.head()).seq === 0
+  if (isNew) await known.begin()
+  return { journal, known, isNew }
+}
+
+/** Stops an idle central whose journal was deleted. It would otherwise stay ready until its next write. */
+function watchJournalFile(journal: SqliteJournal, { clock, onDeposed }: CentralOptions): () => void {
+  const poll = (): void => {
+    const loss = journal.loss()
+    if (loss === undefined) cancel = clock.startTimer(JOURNAL_POLL_MS, poll)
+    else onDeposed?.(loss)
+  }
+  let cancel = clock.startTimer(JOURNAL_POLL_MS, poll)
+  return () => cancel()
 }
 
 /** Loads the root key and the value key ring, and creates them at first start. */

@@ -19,6 +19,7 @@ import { type ClusterKeys, givenClusterKeys } from './keys/cluster-keys.ts'
 import { closeAll, type Closers } from './compose-options.ts'
 import { checkBackends } from './open-checks.ts'
 import type { Replica, ReplicaRole } from './compose-replica.ts'
+import { KnownCluster } from './history/known-cluster.ts'
 import { readStartMode } from './history/start-mode.ts'
 import { startMaintenance } from './operations/journal-maintenance.ts'
 import { CentralMember } from './membership/central-member.ts'
@@ -72,11 +73,19 @@ export async function startSharedCentral(options: SharedCentralOptions): Promise
     const { logger, clock, random } = options
     await mkdir(options.dataDir, { recursive: true, mode: 0o700 })
     const keys = givenClusterKeys(options.clusterKeyFile)
-    const service = await awaitJetStream(options.log, `konor ${options.http}`, { clock, random, logger })
+    const known = new KnownCluster(options, 'nats')
+    const missing = known.hadJournal ? (what: string) => known.lost(what) : undefined
+    const service = await awaitJetStream(
+      options.log,
+      `konor ${options.http}`,
+      { clock, random, logger },
+      missing,
+    )
     closers.push(() => service.close())
     service.watchLoss(cause => options.onDeposed?.(cause))
     await requirePermissions(service, clock)
     const journal = await openSharedJournal(service, options, closers)
+    await known.begin()
     const isBootstrapped = async (): Promise<boolean> => (await journal.head()).seq > 0
     const ring = await openSharedRing(options.dataDir, options.valueKeysFile, keys.tokenSecret, {
       clock,
@@ -84,7 +93,7 @@ export async function startSharedCentral(options: SharedCentralOptions): Promise
       reloads: options.reloads,
       isBootstrapped,
     })
-    return await new SharedCentral(options, { keys, ring, service, journal, closers }).start(close)
+    return await new SharedCentral(options, { keys, known, ring, service, journal, closers }).start(close)
   } catch (thrown) {
     await close()
     throw thrown
@@ -93,6 +102,7 @@ export async function startSharedCentral(options: SharedCentralOptions): Promise
 
 interface Parts {
   readonly keys: ClusterKeys
+  readonly known: KnownCluster
   readonly ring: KeyRing
   readonly service: JetStreamLogService
   readonly journal: StreamJournal
@@ -131,6 +141,7 @@ class SharedCentral {
       version,
       metrics: this.#metrics,
       probe: probePort,
+      onMissing: cause => this.#fail(cause),
     })
     const { control } = this.#roles
     this.#adminKey = new SharedAdminKey({ ...options, keys, control, replica: () => this.#roles.replica })
@@ -158,6 +169,7 @@ class SharedCentral {
     }
     const { ring, journal } = this.#parts
     const { view } = replica
+    await this.#parts.known.remember(view)
     const maintenance = startMaintenance({
       ...this.#options,
       history: journal.history,
@@ -238,12 +250,15 @@ class SharedCentral {
         analytics: await centralAnalytics(this.#options, keys, this.#metrics, closers),
         conditions: [...this.#operations.conditions, offlineNodes(clock), expiringTokens(clock)],
         onRole: role => this.#onRoleChanged(role),
-        onFailed: cause => {
-          this.#failure = cause
-          this.#options.onDeposed?.(cause)
-        },
+        checkCluster: view => this.#parts.known.check(view),
+        onFailed: cause => this.#fail(cause),
       },
     )
+  }
+
+  #fail(cause: unknown): void {
+    this.#failure = cause
+    this.#options.onDeposed?.(cause)
   }
 
   #onRoleChanged(role: ReplicaRole | undefined): void {

@@ -75,7 +75,15 @@ const KINDS: Readonly<Record<string, KindText>> = {
     title: 'node is flapping',
     advice: "Check the node's network and load. Run konor node health NAME to see its measurements.",
   },
+  'log-replicas': {
+    title: 'NATS replica is unavailable',
+    advice: 'Start or replace that NATS server. Do not restart another one until this alert clears.',
+  },
   'log-storage': { title: 'NATS storage is filling up', advice: 'Increase the file storage of NATS.' },
+  'lost-central': {
+    title: 'central is lost',
+    advice: 'Start or replace that central. Run konor centrals to see the running ones.',
+  },
   'low-disk': { title: "central's disk is nearly full" },
   'missing-program': {
     title: 'process is not running',

@@ -68,6 +68,24 @@ ${fires('8m', 'KonorDiskLow', 'instance: a', 'a has 1GiB of free disk space left
 ${fires('8m', 'KonorAgentDiskLow', 'instance: n1', 'n1 has 1MiB of free disk space left.')}
 ${fires('12m', 'KonorAgentStale', 'instance: n1, group: web', 'n1 may serve stale values for group web. Check the agent log.')}
       - { eval_time: 18m, alertname: KonorAgentStale }
+  # Central a restarts, b fails, and c is removed. A NATS server restarts, and later fails.
+  - interval: 1m
+    input_series:
+      - { series: 'konor_leader{instance="a"}', values: '1 stale _ 1x15' }
+      - { series: 'up{instance="a"}', values: '1 0 0 1x15' }
+      - { series: 'konor_leader{instance="b"}', values: '0x5 stale' }
+      - { series: 'up{instance="b"}', values: '1x5 0x10' }
+      - { series: 'konor_leader{instance="c"}', values: '0 stale' }
+      - { series: 'up{instance="c"}', values: '1 0 stale' }
+      - { series: 'up{instance="unrelated"}', values: '0x15' }
+      - { series: 'konor_anomalies{kind="lost-central"}', values: '_x8 1x8' }
+      - { series: 'konor_log_servers{state="away"}', values: '0 1 1 0 0 1x10' }
+    alert_rule_test:
+      - { eval_time: 2m, alertname: KonorCentralDown }
+      - { eval_time: 2m, alertname: KonorLogReplicaLost }
+${fires('14m', 'KonorCentralDown', 'instance: b', 'The central b does not respond.')}
+${fires('14m', 'KonorCentralLost', '', 'A central stopped unexpectedly or cannot reach NATS. `konor get alerts` names it.')}
+${fires('14m', 'KonorLogReplicaLost', '', 'A NATS server has no current replica of the journal. `/health/ready` names it.')}
 `
 
 /** Expects exactly one instance of the alert at this time. */

@@ -153,7 +153,7 @@ export const GAUGES = table({
     labels: ['of'],
   },
   konor_log_servers: {
-    help: 'NATS servers that store the journal, by state (`there` is reachable, `away` is unreachable). Absent while they have no leader.',
+    help: 'NATS servers that store the journal, by state (`there` has current replicas of both streams, `away` is unreachable or behind). Absent while they have no leader.',
     labels: ['state'],
   },
   konor_log_storage_bytes: {

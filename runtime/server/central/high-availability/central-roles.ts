@@ -18,6 +18,7 @@ import {
 import { failFastOnLostLog } from './fail-fast-on-lost-log.ts'
 import { HandOver } from './hand-over.ts'
 import { LogHealth, type LogHealthOptions, type MonitoredLog } from './log-health.ts'
+import { LostCentrals } from './lost-centrals.ts'
 import { PeerProbes, type ProbePort } from './peer-probes.ts'
 import { SwitchingControl } from './switching-control.ts'
 
@@ -69,6 +70,7 @@ export class CentralRoles {
   readonly #registry: CentralsRegistry
   readonly #switching: SwitchingControl
   readonly #probes: PeerProbes
+  readonly #lostCentrals: LostCentrals
   #started: Started | undefined
   #roleSinceMs = 0
   /** In monotonic time. */
@@ -80,6 +82,7 @@ export class CentralRoles {
   #laggedAtMs = -Infinity
   #wasStale = false
   #isAbandoned = false
+  #isLeaving = false
 
   constructor(options: CentralRolesOptions) {
     const { service, secret, clock, metrics, version } = options
@@ -87,11 +90,13 @@ export class CentralRoles {
     this.#log = new LogHealth({ ...options, onDenied: () => this.#stepDownIfDenied() })
     this.#writes = new WriteWatch(clock, metrics, () => this.#log.refusal() !== undefined)
     this.#probes = new PeerProbes({ ...options, peers: () => this.#peers() })
+    this.#lostCentrals = new LostCentrals(clock)
     this.#registry = new CentralsRegistry({
       service,
       secret,
       clock,
       own: () => this.#status(),
+      onStatus: status => this.#lostCentrals.observe(status),
       onTick: lagMs => this.#reviewLeadership(lagMs),
     })
     this.#switching = new SwitchingControl({
@@ -134,7 +139,7 @@ export class CentralRoles {
       ...options,
       name,
       addressesFor: own => this.#registry.linkAddresses(own),
-      conditions: [...this.#log.conditions, ...(options.conditions ?? [])],
+      conditions: [...this.#log.conditions, this.#lostCentrals.condition, ...(options.conditions ?? [])],
       onAppended: appended => this.#writes.appended(appended),
       onRefused: cause => this.#writes.refused(cause),
       leaderForUsers: forUsers,
@@ -165,6 +170,8 @@ export class CentralRoles {
 
   /** Hands over, and ends the role after `closeListener` has finished the pending requests. */
   async leave(closeListener: () => Promise<void>): Promise<void> {
+    this.#isLeaving = true
+    this.#registry.broadcast()
     await this.#started?.handOver.beforeShutdown()
     await closeListener()
     await this.replica?.close()
@@ -283,6 +290,7 @@ export class CentralRoles {
       seq: position.seq,
       ...addresses,
       sinceMs: this.#roleSinceMs,
+      isLeaving: this.#isLeaving,
       ...(unable === undefined ? {} : { unable }),
       ...(successor === undefined ? {} : { successor }),
       ...(unreached.length === 0 ? {} : { unreached }),

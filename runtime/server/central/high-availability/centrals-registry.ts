@@ -45,6 +45,8 @@ export interface CentralStatus {
   readonly unreached?: readonly string[]
   /** An admin's request for a handover, which it cannot forward. */
   readonly handOver?: HandOverRequest
+  /** Whether it is stopping gracefully. Older centrals omit it. */
+  readonly isLeaving?: boolean
 }
 
 /** Valid only for the leader of `epoch`, so that a replayed message has no effect. */
@@ -63,6 +65,8 @@ export interface CentralsRegistryOptions {
   own(): CentralStatus | undefined
   /** Called before each periodic broadcast, with the delay of its timer. */
   onTick?(lagMs: number): void
+  /** Called for each received status, including this central's own. */
+  onStatus?(status: CentralStatus): void
 }
 
 interface ReceivedStatus {
@@ -185,6 +189,7 @@ export class CentralsRegistry {
     const status = this.#messages.decode(message) as CentralStatus | undefined
     if (status === undefined) return
     const received = { status, atMs: this.#options.clock.monotonicMs() }
+    this.#options.onStatus?.(status)
     this.#received.set(status.name, received)
     if (status.successor !== undefined) this.#successorStatus = received
     if (status.role === 'leading') this.#compareWith(received)

@@ -2,7 +2,7 @@ import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Condition } from '../../../monitoring/health/watch-conditions.ts'
 import type { Metrics } from '../../api/metrics/create-metrics.ts'
 import type { JetStreamLogService } from '../../../journal/jetstream/jetstream-log-service.ts'
-import { LogWatch } from '../../../journal/jetstream/log-watch.ts'
+import { type LogStatus, LogWatch } from '../../../journal/jetstream/log-watch.ts'
 import {
   describeMissing,
   type Permission,
@@ -15,6 +15,11 @@ import { type Logger, silentLogger } from '../../../lib/ports/logger.ts'
 import type { HealthCheck } from '../reads/health-view.ts'
 import { CLUSTER } from '../../../../actors/domain/addresses.ts'
 import type { StorageUsage } from '../../../journal/jetstream/log-storage.ts'
+import { lostJournal } from '../../../journal/journal-errors.ts'
+import { LostReplicas } from './lost-replicas.ts'
+
+/** Consecutive polls that must miss a stream. Servers that have just restarted may not have loaded it yet. */
+const POLLS_WITHOUT_STREAM = 10
 
 /** A server with a full disk reports no error. To clients it appears unreachable. */
 const MAYBE_FULL =
@@ -37,6 +42,8 @@ export interface LogHealthOptions {
   readonly metrics: Metrics
   /** Called when this central loses a permission that it needs to lead. */
   onDenied(): void
+  /** Called when a stream is gone. Central must then stop, so that it cannot write into a restore. */
+  onMissing?(cause: KonorError): void
 }
 
 /** Monitors the NATS servers for quorum, this central's permissions, and storage. */
@@ -45,10 +52,20 @@ export class LogHealth {
   readonly #quorum: LogWatch
   readonly #permissions: Permissions
   readonly #storage: StorageWatch
+  readonly #replicas: LostReplicas
 
-  constructor({ service, serverBytesMax, clock, logger, metrics, onDenied }: LogHealthOptions) {
+  constructor({ service, serverBytesMax, clock, logger, metrics, onDenied, onMissing }: LogHealthOptions) {
     this.#service = service
-    this.#quorum = new LogWatch(service, clock, () => {
+    this.#replicas = new LostReplicas(clock)
+    let misses = 0
+    const poll = async (): Promise<LogStatus> => {
+      const status = await service.status()
+      this.#replicas.observe(status)
+      misses = status.isMissing ? misses + 1 : 0
+      if (misses === POLLS_WITHOUT_STREAM) onMissing?.(lostJournal('nats', status.detail))
+      return status
+    }
+    this.#quorum = new LogWatch({ status: poll }, clock, () => {
       const lost = this.#lost()
       if (lost === undefined)
         logger.info({}, `the journal accepts writes again: ${this.#quorum.status.detail}`)
@@ -67,7 +84,7 @@ export class LogHealth {
 
   /** Conditions for which the leader raises alerts. */
   get conditions(): readonly Condition[] {
-    return [this.#storage.condition]
+    return [this.#storage.condition, this.#replicas.condition]
   }
 
   /**
@@ -123,6 +140,7 @@ export class LogHealth {
   #lost(): KonorError | undefined {
     const { isLost, status } = this.#quorum
     if (!isLost) return undefined
+    if (status.isMissing) return lostJournal('nats', status.detail)
     // Servers that reach `max_file_store` report it once, and then elect no leader.
     if (this.#service.writeFailure === 'full') return full()
     return new KonorError(
