@@ -255,6 +255,12 @@ export class JetStreamLogService implements LogService {
     return new PermissionWatch({ ...options, connection: this.#connection, names: this.#names, resubscribe })
   }
 
+  /** Calls `onChange` when a server leaves or joins. Resolves when the connection closes. */
+  async watchServers(onChange: () => void): Promise<void> {
+    for await (const { type } of this.#connection.status())
+      if (type === 'update' || type === 'disconnect' || type === 'reconnect') onChange()
+  }
+
   /** Calls `onLost` if the connection closes permanently without a call to `close`. No retry can succeed after that. */
   watchLoss(onLost: (cause: KonorError) => void): void {
     void this.#connection.closed().then(cause => {

@@ -2,10 +2,11 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import test from 'ava'
 import { createMetrics } from '../../api/metrics/create-metrics.ts'
 import { natsSizeBytes } from '../../../journal/jetstream/log-storage.ts'
+import type { LogStatus } from '../../../journal/jetstream/log-watch.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { silentLogger } from '../../../lib/ports/logger.ts'
 import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'
-import { StorageWatch } from './log-health.ts'
+import { LogHealth, StorageWatch } from './log-health.ts'
 
 test('low storage causes one warning, which lasts until usage drops well below the threshold', async t => {
   const [clock, metrics] = [new VirtualClock(), createMetrics('test')]
@@ -27,6 +28,43 @@ test('low storage causes one warning, which lasts until usage drops well below t
   t.regex(await metrics.text(), /^konor_log_storage_bytes\{of="server"\} 60$/m)
   watch.stop()
   t.is(clock.pending, 0)
+})
+
+test('a full count is withheld after a server restart, and only a lasting loss of a stream stops central', async t => {
+  const clock = new VirtualClock()
+  const codes: string[] = []
+  let status: LogStatus = { hasQuorum: true, detail: '3 of 3', servers: { there: 3, away: 0 } }
+  let restartServer = (): void => {}
+  const health = new LogHealth({
+    service: {
+      status: async () => status,
+      usage: async () => undefined,
+      writeFailure: undefined,
+      watchPermissions: () => ({ missing: [], stop() {} }),
+      watchServers: async onChange => void (restartServer = onChange),
+    },
+    serverBytesMax: undefined,
+    clock,
+    logger: silentLogger,
+    metrics: createMetrics('test'),
+    onDenied() {},
+    onMissing: ({ code }) => void codes.push(code),
+  })
+  const checkAfter = async (seconds: number) => {
+    for (let second = 0; second < seconds; second++) {
+      clock.advanceBy(1_000)
+      await nextTurn()
+    }
+    return health.checks(true)[0]
+  }
+  restartServer()
+  t.regex((await checkAfter(1))?.detail ?? '', /counting/)
+  t.like(await checkAfter(5), { ok: true, detail: '3 of 3' })
+  status = { hasQuorum: false, detail: 'gone', isMissing: true }
+  t.like(await checkAfter(3), { ok: false })
+  t.deepEqual(codes, [])
+  await checkAfter(20)
+  t.deepEqual(codes, ['KONOR_JOURNAL_LOST'])
 })
 
 test('sizes are parsed as NATS parses them', t => {

@@ -20,6 +20,8 @@ import { LostReplicas } from './lost-replicas.ts'
 
 /** Consecutive polls that must miss a stream. Servers that have just restarted may not have loaded it yet. */
 const POLLS_WITHOUT_STREAM = 10
+/** For up to this long, the last status can show a server as current although it has restarted without its data. */
+const RECOUNT_MS = 5_000
 
 /** A server with a full disk reports no error. To clients it appears unreachable. */
 const MAYBE_FULL =
@@ -31,6 +33,7 @@ type Permissions = Pick<PermissionWatch, 'missing' | 'stop'>
 export interface MonitoredLog extends Pick<JetStreamLogService, 'status' | 'usage' | 'writeFailure'> {
   readonly refusal?: JetStreamLogService['refusal']
   watchPermissions(options: Parameters<JetStreamLogService['watchPermissions']>[0]): Permissions
+  watchServers?: JetStreamLogService['watchServers']
 }
 
 export interface LogHealthOptions {
@@ -53,9 +56,13 @@ export class LogHealth {
   readonly #permissions: Permissions
   readonly #storage: StorageWatch
   readonly #replicas: LostReplicas
+  readonly #clock: Clock
+  #serversChangedAtMs = -Infinity
 
   constructor({ service, serverBytesMax, clock, logger, metrics, onDenied, onMissing }: LogHealthOptions) {
     this.#service = service
+    this.#clock = clock
+    void service.watchServers?.(() => (this.#serversChangedAtMs = clock.monotonicMs()))
     this.#replicas = new LostReplicas(clock)
     let misses = 0
     const poll = async (): Promise<LogStatus> => {
@@ -105,7 +112,7 @@ export class LogHealth {
   /** @param isWriting False while this central's writes fail. */
   checks(isWriting: boolean): readonly HealthCheck[] {
     const { missing } = this.#permissions
-    const { detail } = this.#quorum.status
+    const detail = this.#replicaDetail()
     const { isLost } = this.#quorum
     const isUnexplained = isLost && this.#lost()?.code === 'KONOR_JOURNAL_UNREACHABLE'
     return [
@@ -123,6 +130,15 @@ export class LogHealth {
     this.#quorum.stop()
     this.#permissions.stop()
     this.#storage.stop()
+  }
+
+  /** Operators restart the next server when they see a full count, so an outdated one is withheld. */
+  #replicaDetail(): string {
+    const { detail, servers } = this.#quorum.status
+    const isOutdated = this.#clock.monotonicMs() - this.#serversChangedAtMs < RECOUNT_MS
+    return isOutdated && servers?.away === 0
+      ? 'a NATS server left or joined; counting the replicas again'
+      : detail
   }
 
   /** Low storage does not fail readiness. Otherwise a load balancer would drop all centrals while they still work. */
