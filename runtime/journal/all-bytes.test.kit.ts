@@ -18,7 +18,7 @@ export async function allBytesIn(dataDir: string): Promise<Buffer> {
       found.push(payload, outputs)
     const { connection } = journal.store
     for (const row of await connection.all('SELECT digest FROM blob', []))
-      found.push((await readBlob(connection, digestIn(row, 'digest'))) ?? Buffer.alloc(0))
+      found.push((await readBlob(connection, digestIn(row, 'digest')))?.bytes ?? Buffer.alloc(0))
   } finally {
     await journal.close()
   }

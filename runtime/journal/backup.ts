@@ -6,13 +6,15 @@ import { inspectJournal } from './inspect-journal.ts'
 import { corruptJournal } from './journal-errors.ts'
 import { decodeSegment, readSegmentFile } from './segment-file.ts'
 import { SqliteJournal } from './sqlite-journal.ts'
-import { hasCopyMark } from './sqlite/copy-mark.ts'
+import { hasCopyMark, isUnfinishedFirstCopy } from './sqlite/copy-mark.ts'
 import { withCodedErrors } from './sqlite/journal-error.ts'
 import { pathExists, openDatabase } from './sqlite/open-database.ts'
 import { readSegments } from './sqlite/segments.ts'
 import type { SqliteStore } from './sqlite/store.ts'
 import { syncDirectory, syncFile } from './sync-directory.ts'
 import { type JournalReport, verifyBackup } from './verify-journal.ts'
+import type { CheckOptions } from './blob-references.ts'
+import { unfinishedCopy } from './copy-journal.ts'
 
 /** Pages copied per step. A step blocks appends for about 0.25 ms. */
 const PAGES_PER_STEP = 64
@@ -22,14 +24,25 @@ const PAGES_PER_STEP = 64
  * steps, and the backup contains those that precede its end. The file gets its final name only after it is complete,
  * verified and synced. Throws `KONOR_JOURNAL_TARGET_EXISTS`, `…_CORRUPT` (for the journal), `…_FULL` or `…_IO`.
  */
-export function backupJournal(journal: SqliteJournal, targetFile: string): Promise<JournalReport> {
-  return withCodedErrors(`write the backup ${targetFile}`, () => makeBackup(journal, targetFile))
+export function backupJournal(
+  journal: SqliteJournal,
+  targetFile: string,
+  options: CheckOptions = {},
+): Promise<JournalReport> {
+  return withCodedErrors(`write the backup ${targetFile}`, () => makeBackup(journal, targetFile, options))
 }
 
-async function makeBackup(journal: SqliteJournal, targetFile: string): Promise<JournalReport> {
+async function makeBackup(
+  journal: SqliteJournal,
+  targetFile: string,
+  options: CheckOptions = {},
+): Promise<JournalReport> {
   if (await pathExists(targetFile)) {
     throw new KonorError('KONOR_JOURNAL_TARGET_EXISTS', `${targetFile} already exists: specify a new file`)
   }
+  // A backup has no copy mark, so it would pass for a complete journal.
+  const { paths } = journal.store
+  if (await isUnfinishedFirstCopy(paths)) throw unfinishedCopy(`in ${dirname(paths.database)}`)
   const partial = `${targetFile}.partial`
   await rm(partial, { force: true })
   try {
@@ -37,7 +50,7 @@ async function makeBackup(journal: SqliteJournal, targetFile: string): Promise<J
     await (await open(partial, 'wx', 0o600)).close()
     await copyDatabase(journal.store, partial)
     await addSegments(journal.store, partial)
-    const report = await verifyBackup(partial)
+    const report = await verifyBackup(partial, options)
     if (report.problemCount > 0) {
       const what = report.problems[0]?.message ?? ''
       throw corruptJournal(`no backup was created because the journal is damaged: ${what}`, {
@@ -47,7 +60,7 @@ async function makeBackup(journal: SqliteJournal, targetFile: string): Promise<J
     await syncFile(partial)
     await rename(partial, targetFile)
     await syncDirectory(dirname(targetFile))
-    return (await hasCopyMark(journal.store.paths)) ? { ...report, isUnfinishedCopy: true } : report
+    return (await hasCopyMark(paths)) ? { ...report, isUnfinishedCopy: true } : report
   } catch (error) {
     await rm(partial, { force: true })
     throw error
@@ -55,10 +68,14 @@ async function makeBackup(journal: SqliteJournal, targetFile: string): Promise<J
 }
 
 /** Backs up the journal of a data directory, even while central runs on it. Throws like `inspectJournal`. */
-export async function backupDataDirectory(dataDir: string, targetFile: string): Promise<JournalReport> {
+export async function backupDataDirectory(
+  dataDir: string,
+  targetFile: string,
+  options: CheckOptions = {},
+): Promise<JournalReport> {
   let isMade = false
   const copy = async (journal: SqliteJournal): Promise<JournalReport> => {
-    const report = await backupJournal(journal, targetFile)
+    const report = await backupJournal(journal, targetFile, options)
     isMade = true
     return report
   }

@@ -32,6 +32,8 @@ export interface Blob {
   readonly bytes: Uint8Array
   /** A similar blob, such as the previous version. An adapter may store only the delta. */
   readonly like?: Digest
+  /** For a copy: the blob's place in the source's delta chain, where `like` is its base. */
+  readonly place?: number
 }
 
 export interface AppendRequest {

@@ -17,6 +17,7 @@ import { pathExists } from './sqlite/open-database.ts'
 import { readSegmentBytes } from './sqlite/segments.ts'
 import { syncDirectory } from './sync-directory.ts'
 import { verifyJournal } from './verify-journal.ts'
+import type { CheckOptions } from './blob-references.ts'
 
 /** Staging directory inside the target. A crash leaves it behind, and the next restore recreates it. */
 const STAGE = 'restoring'
@@ -40,8 +41,8 @@ export function restoreJournal(
   return withCodedErrors(`restore ${backupFile}`, () => restore(backupFile, dataDir, ports))
 }
 
-/** Sources for this restore's unique timeline ID. */
-export interface RestorePorts {
+/** Sources for this restore's unique timeline ID, and the options of its verification. */
+export interface RestorePorts extends CheckOptions {
   readonly clock: Clock
   readonly random: Random
 }
@@ -82,7 +83,7 @@ async function beginTimeline(
 ): Promise<void> {
   const journal = await SqliteJournal.inspect({ ...backupPaths(stage.database), segments: segmentsDirectory })
   try {
-    await assertIntact(journal)
+    await assertIntact(journal, ports)
     const { connection, head, meta, segments } = journal.store
     for (const segment of segments) {
       const bytes = await readSegmentBytes(connection, segmentsDirectory, segment)
@@ -100,8 +101,8 @@ async function beginTimeline(
   }
 }
 
-async function assertIntact(journal: SqliteJournal): Promise<void> {
-  const { problemCount, problems } = await verifyJournal(journal)
+async function assertIntact(journal: SqliteJournal, options: CheckOptions): Promise<void> {
+  const { problemCount, problems } = await verifyJournal(journal, options)
   if (problemCount === 0) return
   throw corruptJournal(
     `nothing was restored because the backup is damaged: ${problems[0]?.message ?? ''}. Use an older backup`,

@@ -191,7 +191,7 @@ export class SqliteJournal implements CopyableJournal {
   }
 
   getBlob(digest: Digest): Promise<Uint8Array | undefined> {
-    return this.#enqueue(() => readBlob(this.store.connection, digest))
+    return this.#enqueue(async () => (await readBlob(this.store.connection, digest))?.bytes)
   }
 
   getCheckpoint(atSeq?: number): Promise<Checkpoint | undefined> {

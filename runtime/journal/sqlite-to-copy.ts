@@ -2,17 +2,26 @@ import type { Digest } from '../../actors/domain/canonical/digest.ts'
 import type { CopySource } from './copy-journal.ts'
 import { SqliteJournal } from './sqlite-journal.ts'
 import { digestIn, numberIn } from './sqlite/connection.ts'
+import { journalPaths } from './journal-paths.ts'
+import { readBlob } from './sqlite/blobs.ts'
+import { markNewCopy } from './sqlite/copy-mark.ts'
 
 const PAGE_ROWS = 1_000
 
 /** Opens the journal of a data directory whose central is stopped. Throws like `SqliteJournal.open`. */
 export async function openSqliteToCopy(dataDir: string, create: boolean): Promise<CopySource> {
+  if (create) await markNewCopy(journalPaths(dataDir))
   const journal = await (create
     ? SqliteJournal.open(dataDir, { mayBeUnfinished: true })
     : SqliteJournal.openToRead(dataDir))
   const { connection, turns } = journal.store
   return {
     journal,
+    async readWithBases(digest) {
+      // A base is an older row, so it was listed earlier.
+      const blob = await turns.run(() => readBlob(connection, digest))
+      return blob === undefined ? [] : [blob]
+    },
     async *blobDigests(): AsyncGenerator<Digest> {
       const sql = `SELECT key, digest FROM blob WHERE key > ? ORDER BY key LIMIT ${PAGE_ROWS}`
       for (let afterKey = 0; ;) {

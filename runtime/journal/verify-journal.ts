@@ -7,7 +7,7 @@ import { type ChainEnd, GENESIS, linkProblem } from './record-hash.ts'
 import { decodeSegment } from './segment-file.ts'
 import { SqliteJournal } from './sqlite-journal.ts'
 import type { DeltaChain } from './sqlite/delta-chain.ts'
-import { verifiedChain } from './sqlite/blobs.ts'
+import { missingBlobs, ROWS_PER_STATEMENT, verifiedChain } from './sqlite/blobs.ts'
 import { verifiedCheckpoint } from './sqlite/checkpoints.ts'
 import { type Connection, digestIn, numberIn } from './sqlite/connection.ts'
 import { hasCopyMark } from './sqlite/copy-mark.ts'
@@ -15,11 +15,15 @@ import type { Anchor } from './sqlite/meta.ts'
 import { isInline, loadRecord, readPage } from './sqlite/record-reader.ts'
 import { readSegmentBytes } from './sqlite/segments.ts'
 import type { SqliteStore } from './sqlite/store.ts'
+import { type CheckOptions, describeMissingBlob, inBatches } from './blob-references.ts'
 
 /** Maximum number of problems listed in a report. Further ones are only counted. */
 export const PROBLEMS_LISTED_MAX = 100
 /** Size limit for the cache of delta bases. */
 const CACHE_BYTES_MAX = 64 * 1024 * 1024
+/** Added to the size of each entry, so that the limit also holds for tiny blobs. */
+const CACHE_ENTRY_BYTES = 4_096
+const NEXT_BLOB_SQL = 'SELECT * FROM blob WHERE key > ? ORDER BY key LIMIT 1'
 
 export interface JournalProblem {
   /** The sequence number at or after which the problem is, if any. */
@@ -52,9 +56,12 @@ export interface JournalReport {
 /**
  * Verifies the hash and link of every live and archived record, the digest of every blob and segment, the seal of
  * every checkpoint, and SQLite's own structures. Lists damage instead of stopping at it. Appends may continue, but
- * wait during SQLite's integrity check.
+ * wait during SQLite's integrity check. With `references`, also lists each referenced blob that is missing.
  */
-export async function verifyJournal(journal: SqliteJournal): Promise<JournalReport> {
+export async function verifyJournal(
+  journal: SqliteJournal,
+  options: CheckOptions = {},
+): Promise<JournalReport> {
   const { store } = journal
   const problems = new Problems()
   if (store.openProblem !== undefined) problems.add(store.openProblem.message, seqOf(store.openProblem))
@@ -62,7 +69,10 @@ export async function verifyJournal(journal: SqliteJournal): Promise<JournalRepo
   await verifyStructure(store, problems)
   const chain = await verifyChain(store, head.seq, problems)
   const checkpoints = await verifyCheckpoints(store, head.seq, problems)
-  const blobs = await verifyBlobs(store, problems)
+  // A replay of damaged records would only repeat their problem.
+  if (problems.count === 0)
+    await problems.during(() => verifyReferences(journal, head.seq, problems, options))
+  const blobs = await verifyBlobs(store, problems, options)
   const { anchor } = store.meta
   return {
     ...chain,
@@ -82,19 +92,19 @@ export async function verifyJournal(journal: SqliteJournal): Promise<JournalRepo
 }
 
 /** Verifies the journal of a data directory, even while central runs on it. Throws like `inspectJournal`. */
-export function verifyDataDirectory(dataDir: string): Promise<JournalReport> {
-  return inspectJournal(dataDir, verifyJournal)
+export function verifyDataDirectory(dataDir: string, options: CheckOptions = {}): Promise<JournalReport> {
+  return inspectJournal(dataDir, journal => verifyJournal(journal, options))
 }
 
 /** Verifies a backup file, including its segments. */
-export function verifyBackup(file: string): Promise<JournalReport> {
-  return verifyFiles(backupPaths(file))
+export function verifyBackup(file: string, options: CheckOptions = {}): Promise<JournalReport> {
+  return verifyFiles(backupPaths(file), options)
 }
 
-async function verifyFiles(paths: JournalPaths): Promise<JournalReport> {
+async function verifyFiles(paths: JournalPaths, options: CheckOptions = {}): Promise<JournalReport> {
   const journal = await SqliteJournal.inspect(paths)
   try {
-    return await verifyJournal(journal)
+    return await verifyJournal(journal, options)
   } finally {
     await journal.close()
   }
@@ -239,7 +249,26 @@ async function verifyCheckpoints(store: SqliteStore, headSeq: number, problems: 
   return rows?.length ?? 0
 }
 
-async function verifyBlobs({ connection, turns }: SqliteStore, problems: Problems): Promise<number> {
+async function verifyReferences(
+  journal: SqliteJournal,
+  toSeq: number,
+  problems: Problems,
+  { references }: CheckOptions,
+): Promise<void> {
+  const { connection, meta, turns } = journal.store
+  const all = references?.(journal, { fromSeq: meta.anchor.seq, toSeq }) ?? []
+  for await (const batch of inBatches(all, ROWS_PER_STATEMENT)) {
+    const digests = batch.map(({ digest }) => digest)
+    const missing = await turns.run(() => missingBlobs(connection, digests))
+    for (const one of batch) if (missing.includes(one.digest)) problems.add(describeMissingBlob(one), one.seq)
+  }
+}
+
+async function verifyBlobs(
+  { connection, turns }: SqliteStore,
+  problems: Problems,
+  { onProgress }: CheckOptions,
+): Promise<number> {
   let blobs = 0
   let key = 0
   // Caches reconstructed blobs, because a blob's delta base was usually reconstructed just before it.
@@ -247,16 +276,17 @@ async function verifyBlobs({ connection, turns }: SqliteStore, problems: Problem
   let heldBytes = 0
   for (;;) {
     const row = await problems.during(() =>
-      turns.run(() => connection.get('SELECT * FROM blob WHERE key > ? ORDER BY key LIMIT 1', [key])),
+      turns.run(async () => (await (await connection.cached(NEXT_BLOB_SQL)).all([key]))[0]),
     )
     if (row === undefined) return blobs
     blobs++
+    onProgress?.('blobs verified', blobs)
     key = numberIn(row, 'key')
     await problems.during(async () => {
       const digest = digestIn(row, 'digest')
       const line = await turns.run(() => verifiedChain(connection, row, held))
       if (line === undefined) problems.add(`blob ${digest} does not match its digest`)
-      heldBytes += line?.at(-1)?.bytes.length ?? 0
+      heldBytes += CACHE_ENTRY_BYTES + (line?.at(-1)?.bytes.length ?? 0)
       if (heldBytes > CACHE_BYTES_MAX) {
         held.clear()
         heldBytes = 0

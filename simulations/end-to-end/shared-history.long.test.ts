@@ -71,7 +71,8 @@ async function copyThereAndBack(
   const service = await openJetStream(natsAddressOf(nextUrl, { name: undefined }), 'test', silentLogger)
   t.teardown(() => service.close())
   const shared = ['--journal', nextUrl, '--cluster-key', join(directory, 'cluster.key')]
-  const hasBlobs = async (): Promise<boolean> => (await service.keys(BLOB_PREFIX)).length > 0
+  const hasBlobs = async (): Promise<boolean> =>
+    (await service.readValues(1, 100)).some(({ key }) => key.startsWith(BLOB_PREFIX))
   await interruptCopy(t, [copy, nextUrl], hasBlobs, ['--data', join(directory, 'next'), ...shared])
 
   const ports = ['--http', '127.0.0.1:0', '--link', '127.0.0.1:0']

@@ -20,7 +20,7 @@ import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../lib/ports/node/node-random.ts'
 import type { Session } from '../session.ts'
 import { unreadableFile } from '../../../actors/domain/errors/unreadable-file.ts'
-import { dataDirOf, printReport } from './journal.ts'
+import { dataDirOf, journalChecks, printReport } from './journal.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { usageError } from '../arguments.ts'
 
@@ -101,7 +101,7 @@ function declareRestore(program: CliCommand): void {
 
 async function backUpToFile(session: Session, dataDir: string, file: string): Promise<void> {
   const keys = keysToBackUp(dataDir, backupKeysFile(file))
-  await printReport(session, await copyJournal(dataDir, file))
+  await printReport(session, await copyJournal(session.io, dataDir, file))
   session.io.note(`backed up ${dataDir}`)
   if (keys.write() > 0)
     session.io.note(
@@ -116,7 +116,7 @@ async function backUpToOutput({ io }: Session, dataDir: string): Promise<void> {
     })
   // The temporary file is unlinked before the first write, so an interrupted transfer leaves no copy.
   const { report, backup } = await withTemporaryFile(async file => ({
-    report: await copyJournal(dataDir, file),
+    report: await copyJournal(io, dataDir, file),
     backup: await open(file, 'r'),
   }))
   try {
@@ -146,10 +146,10 @@ function writeOutput(chunk: Uint8Array): Promise<void> {
   })
 }
 
-async function copyJournal(dataDir: string, file: string): Promise<JournalReport> {
+async function copyJournal(io: Session['io'], dataDir: string, file: string): Promise<JournalReport> {
   const { backupDataDirectory } = await import('../../journal/backup.ts')
   try {
-    return await backupDataDirectory(dataDir, file)
+    return await backupDataDirectory(dataDir, file, await journalChecks({ io }))
   } catch (cause) {
     if (!isKonorError(cause, 'KONOR_JOURNAL_MISSING')) throw cause
     throw new KonorError(cause.code, cause.message, {
@@ -196,7 +196,11 @@ async function restoreInto(session: Session, source: string, dataDir: string): P
 
 async function restoreFile(session: Session, file: string, keys: BackupKeys, dataDir: string): Promise<void> {
   const { restoreJournal } = await import('../../journal/restore.ts')
-  const head = await restoreJournal(file, dataDir, { clock: nodeClock, random: nodeRandom })
+  const head = await restoreJournal(file, dataDir, {
+    clock: nodeClock,
+    random: nodeRandom,
+    ...(await journalChecks(session)),
+  })
   for (const name of STREAM_KEY_FILES) {
     const encoded = keys[name]
     if (encoded !== undefined) await writeSecret(dataDir, name, Buffer.from(encoded, 'base64'))

@@ -11,8 +11,10 @@ import { declareNatsAccess, natsAccessOf } from '../settings/nats-settings.ts'
 import { camelCase } from '../settings/resolve-settings.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { sequence } from '../arguments.ts'
+import type { CheckOptions, OnProgress } from '../../journal/blob-references.ts'
 
 const UNFINISHED = 'UNFINISHED: the records are intact, but `konor journal copy` did not complete'
+const PROGRESS_INTERVAL_MS = 3_000
 
 interface DataOptions {
   readonly data?: string
@@ -41,8 +43,11 @@ function declareVerify(journal: CliCommand): void {
     .next('konor restore FILE --data DIR, if the journal is damaged.')
     .run(async (session, backup: string | undefined, options: DataOptions) => {
       const { verifyBackup, verifyDataDirectory } = await import('../../journal/verify-journal.ts')
+      const checks = await journalChecks(session)
       const report =
-        backup === undefined ? await verifyDataDirectory(dataDirOf(options)) : await verifyBackup(backup)
+        backup === undefined
+          ? await verifyDataDirectory(dataDirOf(options), checks)
+          : await verifyBackup(backup, checks)
       await printReport(session, report)
       if (report.problemCount > 0 || report.isUnfinishedCopy === true) throw new ExitWith(1)
     })
@@ -100,7 +105,11 @@ function declareCopy(journal: CliCommand): void {
       try {
         const target = await openToCopy(to, options, true)
         try {
-          const { records, blobs, head } = await copyJournal(source, target.journal)
+          const { records, blobs, head } = await copyJournal(
+            source,
+            target.journal,
+            await journalChecks(session),
+          )
           await session.print({
             data: { records, blobs, toSeq: head.seq, headHash: head.hash },
             names: [`journal/${head.seq}`],
@@ -130,6 +139,19 @@ async function openToCopy(location: string, options: CopyOptions, create: boolea
   const ports = { clock: nodeClock, random: nodeRandom, logger: silentLogger }
   const address = natsAddressOf(location, { name: options.journalName, ...access })
   return await (create ? openStreamToFill(address, ports) : openStreamToCopy(address, ports))
+}
+
+/** Makes a command check every referenced blob, and print its progress to standard error. */
+export async function journalChecks({ io }: Pick<Session, 'io'>): Promise<CheckOptions> {
+  const { REGISTRY } = await import('../../modules.ts')
+  const { referencedBlobs } = await import('../../core/replay/referenced-blobs.ts')
+  let printedMs = nodeClock.monotonicMs()
+  const onProgress: OnProgress = (step, count) => {
+    if (nodeClock.monotonicMs() - printedMs < PROGRESS_INTERVAL_MS) return
+    printedMs = nodeClock.monotonicMs()
+    io.note(`${count} ${step} so far`)
+  }
+  return { onProgress, references: (journal, range) => referencedBlobs(REGISTRY, journal, range, onProgress) }
 }
 
 /** Precedence: `--data`, `KONOR_DATA`, the default directory. */

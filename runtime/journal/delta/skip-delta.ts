@@ -26,13 +26,18 @@ export interface SkipDelta<Base> {
  * Encodes `bytes` as a delta against a member of `line`, which lists the bases of a similar blob and then that blob.
  * Uses skip-deltas: the base of place n is n without its lowest set bit, so a read takes at most ten steps across a
  * thousand versions. Returns undefined if storing the blob in full is better.
+ *
+ * With `copiedPlace`, the last member is the base, so that a copy has the same deltas as its source.
  */
 export async function nextDelta<Base extends PositionedBlob>(
   line: readonly Base[],
   bytes: Uint8Array,
+  copiedPlace = 0,
 ): Promise<SkipDelta<Base> | undefined> {
-  const place = (line.at(-1)?.place ?? 0) + 1
-  const base = line.find(blob => blob.place === (place & (place - 1)))
+  const lastPlace = line.at(-1)?.place ?? 0
+  const isCopied = copiedPlace > lastPlace
+  const place = isCopied ? copiedPlace : lastPlace + 1
+  const base = isCopied ? line.at(-1) : line.find(blob => blob.place === (place & (place - 1)))
   if (base === undefined || place >= CHAIN_BLOBS_MAX) return undefined
   const difference = deltaOf(base.bytes, bytes)
   if (difference === undefined) return undefined

@@ -214,12 +214,9 @@ export class JetStreamLogService implements LogService {
     return this.#subscriptions.add(this.#names.broadcastSubject, ({ data }) => onMessage(data))
   }
 
-  /** Returns the rest of each key that starts with `PREFIX.`. */
-  async keys(prefix: string): Promise<readonly string[]> {
-    const filter = { subjects_filter: this.#subjectOf(`${prefix}.>`) }
-    const info = await this.#ask(this.#manager.streams.info(this.#names.values, filter))
-    const begin = this.#subjectOf(`${prefix}.`).length
-    return Object.keys(info?.state.subjects ?? {}).map(subject => subject.slice(begin))
+  /** Returns the sequence number of the last message that the log's leader has stored, even if it is lost. */
+  async lastSeq(): Promise<number> {
+    return (await this.#ask(this.#manager.streams.info(this.#names.log)))?.state.last_seq ?? 0
   }
 
   /** Reports whether both streams exist and have a quorum. Never throws. */

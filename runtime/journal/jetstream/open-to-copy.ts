@@ -1,10 +1,8 @@
-import { type Digest, isDigest } from '../../../actors/domain/canonical/digest.ts'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import { type CopySource, unfinishedCopy } from '../copy-journal.ts'
 import { decodeHeartbeat } from '../stream/stream-message.ts'
 import type { LogService } from '../stream/log-service.ts'
-import { BLOB_PREFIX, isCollected } from '../stream/stream-blobs.ts'
 import { StreamJournal } from '../stream/stream-journal.ts'
 import { awaitJetStream, type JetStreamPorts } from './open-jetstream.ts'
 import type { MissingJournal } from './log-streams.ts'
@@ -44,16 +42,16 @@ function noJournal(what: string): KonorError {
 async function openStream(address: NatsAddress, ports: JetStreamPorts, missing?: MissingJournal) {
   const service = await awaitJetStream(address, 'konor journal copy', ports, missing)
   const journal = new StreamJournal({ service, ...ports })
-  const source: CopySource = {
-    journal,
-    async *blobDigests(): AsyncGenerator<Digest> {
-      for (const name of await service.keys(BLOB_PREFIX)) if (isDigest(name)) yield name
-    },
-    isCollected: digest => isCollected(service, digest),
-  }
+  const source: CopySource = { journal, ...journal.storedBlobs() }
   try {
-    const isUnfinished = await journal.isUnfinishedCopy()
-    return { service, source, isUnfinished, isEmpty: (await journal.head()).seq === 0 }
+    // An unfinished copy may have its anchor's checkpoint, but no record yet.
+    if (!(await journal.isUnfinishedCopy())) await journal.reachEnd(() => service.lastSeq())
+    return {
+      service,
+      source,
+      isUnfinished: await journal.isUnfinishedCopy(),
+      isEmpty: (await journal.head()).seq === 0,
+    }
   } catch (thrown) {
     await journal.close()
     throw thrown

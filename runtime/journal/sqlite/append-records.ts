@@ -210,7 +210,7 @@ function deltaBaseOf({ like, bytes }: Blob): Digest | undefined {
 
 async function newChain(blob: Blob, like: DeltaChain | undefined): Promise<DeltaChain> {
   const digest = digestBytes(blob.digest)
-  const extended = like && (await extendDeltaChain(like, digest, blob.bytes))
+  const extended = like && (await extendDeltaChain(like, digest, blob.bytes, blob.place))
   // A cached chain needs a copy, because the caller may mutate its bytes after the append.
   return extended ?? startDeltaChain(digest, new Uint8Array(blob.bytes))
 }

@@ -3,16 +3,18 @@ import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { damagedJournal } from '../journal-errors.ts'
 import { type DeltaChain, readDeltaChain } from './delta-chain.ts'
 import { type Connection, digestBytes, digestIn, type SqlRow } from './connection.ts'
+import type { Blob } from '../journal.ts'
 
-const ROWS_PER_STATEMENT = 128
+export const ROWS_PER_STATEMENT = 128
 
-/** Reads a blob and verifies its digest. */
-export async function readBlob(connection: Connection, digest: Digest): Promise<Uint8Array | undefined> {
+/** Reads a blob and verifies its digest. `like` and `place` describe its stored delta. */
+export async function readBlob(connection: Connection, digest: Digest): Promise<Blob | undefined> {
   const row = await rowOf(connection, digest)
   if (row === undefined) return undefined
-  const blob = (await verifiedChain(connection, row))?.at(-1)
-  if (blob !== undefined) return blob.bytes
-  throw damagedJournal(`blob ${digest} does not match its digest`, { digest })
+  const [blob, base] = (await verifiedChain(connection, row))?.toReversed() ?? []
+  if (blob === undefined) throw damagedJournal(`blob ${digest} does not match its digest`, { digest })
+  const delta = base && { like: Buffer.from(base.digest).toString('hex') as Digest, place: blob.place }
+  return { digest, bytes: blob.bytes, ...delta }
 }
 
 /** Returns a row's chain, with its blob last, or undefined if the blob does not match its digest. */
@@ -38,6 +40,14 @@ async function rowOf(connection: Connection, digest: Digest): Promise<SqlRow | u
   return row ?? (await connection.get('SELECT * FROM blob NOT INDEXED WHERE digest = ?', [key]))
 }
 
+/** Returns the digests that have no row, among at most `ROWS_PER_STATEMENT`. */
+export async function missingBlobs(connection: Connection, digests: readonly Digest[]): Promise<Digest[]> {
+  const sql = `SELECT digest FROM blob WHERE digest IN (${digests.map(() => '?').join(', ')})`
+  const rows = await connection.all(sql, digests.map(digestBytes))
+  const known = new Set(rows.map(row => digestIn(row, 'digest')))
+  return digests.filter(digest => !known.has(digest))
+}
+
 /** Marks existing blobs as referenced at `namedSeq`, and returns the digests of the missing ones. */
 export async function markBlobsReferenced(
   connection: Connection,
@@ -49,13 +59,11 @@ export async function markBlobsReferenced(
     const some = digests.slice(start, start + ROWS_PER_STATEMENT)
     const among = `digest IN (${some.map(() => '?').join(', ')})`
     const values = some.map(digestBytes)
-    const rows = await connection.all(`SELECT digest FROM blob WHERE ${among}`, values)
     await connection.run(`UPDATE blob SET named_seq = max(named_seq, ?) WHERE ${among}`, [
       namedSeq,
       ...values,
     ])
-    const known = new Set(rows.map(row => digestIn(row, 'digest')))
-    unknown.push(...some.filter(digest => !known.has(digest)))
+    unknown.push(...(await missingBlobs(connection, some)))
   }
   return unknown
 }

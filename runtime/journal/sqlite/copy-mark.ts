@@ -1,4 +1,4 @@
-import { rename, writeFile } from 'node:fs/promises'
+import { mkdir, rename, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { COPIED_FILE, type JournalPaths } from '../journal-paths.ts'
 import { syncDirectory } from '../sync-directory.ts'
@@ -11,6 +11,20 @@ const TEXT =
 /** Whether a copy into this journal is unfinished. A backup has no copy mark. */
 export function hasCopyMark(paths: JournalPaths): Promise<boolean> {
   return 'witness' in paths ? pathExists(markOf(paths)) : Promise.resolve(false)
+}
+
+/** Whether a copy into this journal is unfinished, and no earlier one has finished. */
+export async function isUnfinishedFirstCopy(paths: JournalPaths): Promise<boolean> {
+  return (await hasCopyMark(paths)) && !(await pathExists(join(dirname(paths.database), COPIED_FILE)))
+}
+
+/** Marks a target before its database exists, so that an early failure leaves no valid empty journal. */
+export function markNewCopy(paths: JournalPaths): Promise<void> {
+  return withCodedErrors('mark the copy', async () => {
+    if (await pathExists(paths.database)) return
+    await mkdir(dirname(paths.database), { recursive: true, mode: 0o700 })
+    await setCopyMark(paths, true)
+  })
 }
 
 /** Durably creates the mark of an unfinished copy, or renames it to the mark of a finished one. */

@@ -42,8 +42,9 @@ export async function extendDeltaChain(
   line: DeltaChain,
   digest: Uint8Array,
   bytes: Uint8Array,
+  copiedPlace?: number,
 ): Promise<DeltaChain | undefined> {
-  const delta = await nextDelta(line, bytes)
+  const delta = await nextDelta(line, bytes, copiedPlace)
   if (delta === undefined) return undefined
   const { base, place, encoded, packed } = delta
   return [...line.slice(0, line.indexOf(base) + 1), lazyBlob(base, encoded, { digest, place, packed })]

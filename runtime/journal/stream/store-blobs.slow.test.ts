@@ -23,7 +23,7 @@ import type { ChainPointer } from './chain-pointer.ts'
 import { openStreamJournal } from './faulty-log-service.test.kit.ts'
 import { MemoryLog, MemoryLogService } from './memory-log-service.ts'
 import { CHAINED_BYTES_MIN } from './store-blobs.ts'
-import { blobKey, contentOf, isCollected } from './stream-blobs.ts'
+import { blobKey, contentOf } from './stream-blobs.ts'
 import type { TreeRef } from './stream-values.ts'
 
 const open = (log: MemoryLog, label: string) => openStreamJournal(new MemoryLogService({ log }), label)
@@ -246,7 +246,7 @@ test('lost requests and responses do not fail an append of deltas', async t => {
   t.is(new Set(blobs.map(blob => pointerOf(service.log, blob)?.chainId)).size, 1)
 })
 
-test('a copy expands deltas, and skips a pointer that arrived after its chain was collected', async t => {
+test('a copy skips a pointer that arrived after its chain was collected', async t => {
   const service = new MemoryLogService()
   const journal = openStreamJournal(service)
   const [[orphan], blobs] = [sampleVersions('orphan', 1), sampleVersions('copied', 4)]
@@ -257,8 +257,7 @@ test('a copy expands deltas, and skips a pointer that arrived after its chain wa
   await service.put(blobKey(orphan.digest), late)
   const copy = await SqliteJournal.open(await temporaryDirectory(t))
   t.teardown(() => copy.close())
-  const blobDigests = () => [orphan, ...blobs].map(({ digest }) => digest)
-  await copyJournal({ journal, blobDigests, isCollected: digest => isCollected(service, digest) }, copy)
+  await copyJournal({ journal, ...journal.storedBlobs() }, copy)
   await assertReadable(t, copy, ...blobs)
   t.is(await copy.getBlob(orphan.digest), undefined)
 })

@@ -141,10 +141,10 @@ class BlobWriter {
     }
   }
 
-  async #extend(line: Lineage, { bytes }: Blob): Promise<Lineage | undefined> {
+  async #extend(line: Lineage, blob: Blob): Promise<Lineage | undefined> {
     // A chain is collected as a whole. Each undo starts a branch, so places alone would not limit its size.
     if (line.uses > CHAIN_BLOBS_MAX) return undefined
-    const delta = await nextDelta(line.members, bytes)
+    const delta = await nextDelta(line.members, blob.bytes, blob.place)
     if (delta === undefined) return undefined
     const { base, place, encoded, packed } = delta
     // A delta is used by as many blobs as it skips.

@@ -68,24 +68,30 @@ export async function loadBlob(
   values: StreamValues,
   digest: Digest,
 ): Promise<Uint8Array | undefined> {
-  const value = await values.load(blobKey(digest))
-  if (value === undefined) return undefined
+  return (await loadLine(service, values, digest, await values.load(blobKey(digest)))).at(-1)?.bytes
+}
+
+/** Like `loadBlob`, from the value under the blob's key. Returns its delta bases and then the blob, or nothing. */
+export async function loadLine(
+  service: LogService,
+  values: StreamValues,
+  digest: Digest,
+  value: Uint8Array | undefined,
+): Promise<readonly PositionedBlob[]> {
+  if (value === undefined) return []
   const content = contentOf(value)
   if (content === undefined) throw damagedBlob(digest)
   if (content.kind === 'chain') {
     const found = await loadChain(values, content.pointer, digest)
-    if (found !== undefined || (await isRetired(service, content.pointer.chainId))) return found?.bytes
+    // The last member would rebuild its bytes again.
+    if (found !== undefined)
+      return [...found.members.slice(0, -1), { place: found.members.at(-1)?.place ?? 0, bytes: found.bytes }]
+    if (await isRetired(service, content.pointer.chainId)) return []
     throw corruptJournal(`blob ${digest} is damaged: a part of its delta chain is missing`, { digest })
   }
   const bytes = content.kind === 'bytes' ? content.bytes : await values.loadTree(PART_PREFIX, content.tree)
   if (digestOfBytes(bytes) !== digest) throw damagedBlob(digest)
-  return bytes
-}
-
-/** Whether a blob's key outlived its chain. No retained record references such a blob, and a later sweep removes it. */
-export async function isCollected(service: LogService, digest: Digest): Promise<boolean> {
-  const content = await storedContent(service, digest)
-  return content?.kind === 'chain' && (await isRetired(service, content.pointer.chainId))
+  return [{ place: 0, bytes }]
 }
 
 /** Reads a blob's value from the leader. Returns undefined if it is missing or invalid. */

@@ -7,7 +7,7 @@ import { type Logger, silentLogger } from '../../lib/ports/logger.ts'
 import type { Random } from '../../lib/ports/random.ts'
 import { checkAppend, checkCheckpoint, conflict } from '../check-append.ts'
 import { type CopyableJournal, unfinishedCopy } from '../copy-journal.ts'
-import { closedJournal } from '../journal-errors.ts'
+import { closedJournal, damagedJournal } from '../journal-errors.ts'
 import type { AppendRequest, Checkpoint, JournalHead, JournalRecord } from '../journal.ts'
 import { type ChainEnd, chainRecords, GENESIS } from '../record-hash.ts'
 import { rowsOf } from '../record-rows.ts'
@@ -19,7 +19,7 @@ import { findMessage, READ_MESSAGES_MAX, readExistingFrom } from './read-message
 import { followStream } from './follow-stream.ts'
 import { ENVELOPE_BYTES_MAX, type LogService } from './log-service.ts'
 import { RetryDelays } from './retry-budget.ts'
-import { unlessUnreachable } from './service-error.ts'
+import { retryWhileUnreachable, unlessUnreachable } from './service-error.ts'
 import { storeBlobs } from './store-blobs.ts'
 import { loadBlob, PART_PREFIX } from './stream-blobs.ts'
 import { StreamCheckpoints } from './stream-checkpoints.ts'
@@ -27,6 +27,7 @@ import { verifyMessage } from './stream-end.ts'
 import { StreamHistory } from './stream-history.ts'
 import { StreamValues } from './stream-values.ts'
 import { StreamWriter } from './stream-writer.ts'
+import { type StoredBlobs, storedBlobs } from './stream-to-copy.ts'
 
 export interface StreamJournalOptions {
   /** Closed with the journal. */
@@ -171,6 +172,27 @@ export class StreamJournal implements SharedJournal, CopyableJournal {
       const base = { ...GENESIS, seq: checkpoint.seq, hash: first.prevHash }
       await this.#publish(base, [first], () => this.#check({ expectedSeq: 0, records: [], blobs: [] }))
     })
+  }
+
+  /** Returns the blobs as a copy reads them. */
+  storedBlobs(): StoredBlobs {
+    return storedBlobs(this.#service, this.#values, this.#waits)
+  }
+
+  /**
+   * Reads up to the message that the service reports as its last, and up to the newest checkpoint. A lagging or
+   * damaged replica ends earlier without an error. Throws `KONOR_JOURNAL_CORRUPT` if no replica has the rest.
+   */
+  async reachEnd(lastMessageSeq: () => Promise<number>): Promise<void> {
+    const messageSeq = await retryWhileUnreachable(this.#waits.begin(), lastMessageSeq)
+    const checkpointSeq = (await this.#checkpoints.list()).entries.at(-1)?.seq ?? 0
+    const retryBudget = this.#waits.begin()
+    for (;;) {
+      const { seq } = await this.head()
+      if (seq >= checkpointSeq && this.#writer.tail.end.messageSeq >= messageSeq) return
+      if (!(await retryBudget.pause()))
+        throw damagedJournal(`NATS has lost the records after ${seq}`, { seq })
+    }
   }
 
   async getBlob(digest: Digest): Promise<Uint8Array | undefined> {

@@ -7,8 +7,8 @@ import type { RetryBudget, RetryDelays } from './retry-budget.ts'
 import { full, retryWhileUnreachable, unlessUnreachable, unreachable } from './service-error.ts'
 
 /**
- * How long to retry a value before it counts as missing. Retries go to the leader. A partitioned NATS server acts as a
- * stale leader for up to 20 s, because it checks every 10 s for quorum contact in the last 10 s
+ * How long to retry a value before it counts as missing. Retries ask the leader first. A partitioned NATS server acts
+ * as a stale leader for up to 20 s, because it checks every 10 s for quorum contact in the last 10 s
  * (`lostQuorumCheckIntervalDefault`).
  */
 export const MISSING_AFTER_MS = 22_000
@@ -192,7 +192,9 @@ export class StreamValues {
   async #find(key: string, retryBudget: RetryBudget): Promise<Uint8Array | undefined> {
     let from: 'any' | 'leader' = 'any'
     do {
-      const found = await unlessUnreachable(this.#service.get(key, from))
+      let found = await unlessUnreachable(this.#service.get(key, from))
+      // A replica that lost messages can become the leader, while the others still have the value.
+      if (from === 'leader') found ??= await unlessUnreachable(this.#service.get(key, 'any'))
       if (found !== undefined) {
         this.#observeRevision(found)
         return found.bytes

@@ -1,0 +1,117 @@
+import type { Digest } from '../../../actors/domain/canonical/digest.ts'
+import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
+import type { RevisionContent } from '../../../actors/domain/group-plan.ts'
+import { bundleDigests } from '../../../actors/domain/layering.ts'
+import type { BlobReference, OnProgress, StateRange } from '../../journal/blob-references.ts'
+import type { Journal } from '../../journal/journal.ts'
+import { RecentDigests } from '../../journal/recent-digests.ts'
+import { type ActorRecord, contextOf, isKind } from '../kernel/actor-record.ts'
+import type { Registry } from '../leader/module.ts'
+import { NO_ENTRIES_DIGEST } from '../planner/observed.ts'
+
+/** A digest is listed again only after this many others. */
+const RECENT_DIGESTS = 16_384
+
+/**
+ * Replays a journal, and yields the blobs that any state in the range references. A record alone does not show them,
+ * because a rejected input may name a blob that was never stored.
+ */
+export async function* referencedBlobs(
+  registry: Registry,
+  journal: Journal,
+  { fromSeq, toSeq }: StateRange,
+  onProgress?: OnProgress,
+): AsyncGenerator<BlobReference> {
+  const kernel = registry.createKernel()
+  const finder = new ReferenceFinder()
+  const checkpoint = fromSeq === 0 ? undefined : await journal.getCheckpoint(fromSeq)
+  if (checkpoint !== undefined) kernel.restore(checkpoint.state)
+  const startSeq = kernel.position.seq
+  for (const actor of kernel.state.actors()) yield* finder.newIn(actor, startSeq)
+  try {
+    for await (const record of journal.read(startSeq + 1, toSeq)) {
+      const changed = [...kernel.replay(record).changed()].flatMap(address => kernel.state.get(address) ?? [])
+      yield* changed.flatMap(actor => finder.newIn(actor, record.seq))
+      onProgress?.('records replayed', record.seq - startSeq)
+    }
+  } catch (thrown) {
+    if (!isKonorError(thrown, 'KONOR_KERNEL_DIVERGED')) throw thrown
+    // Central starts from the newest checkpoint, so an earlier record that folds differently must not stop a backup.
+    const newest = await journal.getCheckpoint(toSeq)
+    if (newest === undefined || newest.seq <= kernel.position.seq) throw thrown
+    yield* referencedBlobs(registry, journal, { fromSeq: newest.seq, toSeq }, onProgress)
+  }
+}
+
+/**
+ * Knows which fields of the state name blobs. Most other digests are only fingerprints, such as those of a policy or
+ * a secret. Add each new field that names a blob here.
+ */
+export class ReferenceFinder {
+  readonly #listed = new RecentDigests<true>(RECENT_DIGESTS)
+  /** Contexts are immutable and share their unchanged parts, so each part needs one visit. */
+  readonly #visited = new WeakSet<object>()
+
+  /** Returns an actor's references, without those that a recent call returned. */
+  newIn(actor: ActorRecord, seq: number): BlobReference[] {
+    return this.#digestsOf(actor).flatMap(digest => {
+      if (digest === undefined || this.#listed.get(digest)) return []
+      this.#listed.set(digest, true)
+      return [{ digest, seq, owner: actor.address }]
+    })
+  }
+
+  #digestsOf(actor: ActorRecord): readonly (Digest | undefined)[] {
+    if (isKind(actor, 'configset'))
+      return this.#unvisited(contextOf(actor).versions).flatMap(one => [one.digest, one.versions])
+    if (isKind(actor, 'group')) {
+      const { committed, previous, candidate, lastRun, restoreTo, revisions } = contextOf(actor)
+      return this.#ofRevisions([committed, previous, candidate, lastRun, restoreTo, ...revisions])
+    }
+    if (isKind(actor, 'job')) {
+      const { plan, specs, scope, logs = [], groupValues = [], ownVersions = [] } = contextOf(actor)
+      const entries = [...groupValues, ...ownVersions].map(one => one.digest)
+      return [
+        ...this.#unvisited([plan]).flatMap(one => [one.blob, ...this.#ofRevisions(one.groups)]),
+        specs?.before,
+        ...logs.map(one => one.digest),
+        ...[...entries, ...(scope?.paths ?? []).map(one => one.whole)].filter(isStoredPin),
+      ]
+    }
+    if (isKind(actor, 'stack')) {
+      const { declared, order, next, touched, applied, previous, plan, state, kept } = contextOf(actor)
+      const operations = [declared, order, next, touched, applied, previous]
+      return [plan, state, kept, ...operations.flatMap(one => [one?.offer, one?.state])].map(
+        one => one?.digest,
+      )
+    }
+    if (isKind(actor, 'wait')) return this.#ofRevisions([contextOf(actor).plan])
+    if (isKind(actor, 'proposal')) return [contextOf(actor).content]
+    if (isKind(actor, 'offer'))
+      return contextOf(actor).versions.flatMap(one => (one.deleted ? [] : one.digest))
+    if (isKind(actor, 'upgrade')) return [contextOf(actor).to.digest]
+    if (isKind(actor, 'turn')) return [contextOf(actor).from.digest, contextOf(actor).to.digest]
+    return []
+  }
+
+  #ofRevisions(revisions: readonly (RevisionContent | null | undefined)[]): (Digest | undefined)[] {
+    return this.#unvisited(revisions).flatMap(one => [
+      ...bundleDigests(one),
+      ...Object.values(one.pins)
+        .map(pin => pin.digest)
+        .filter(isStoredPin),
+      one.adopted?.instead,
+    ])
+  }
+
+  #unvisited<Part extends object>(parts: readonly (Part | null | undefined)[]): Part[] {
+    const fresh = parts.filter((part): part is Part => !!part && !this.#visited.has(part))
+    for (const part of fresh) this.#visited.add(part)
+    return fresh
+  }
+}
+
+/** The pin of an undeclared path has no blob. */
+function isStoredPin(digest: Digest | undefined): boolean {
+  return digest !== NO_ENTRIES_DIGEST
+}
