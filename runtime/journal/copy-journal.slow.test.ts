@@ -4,10 +4,10 @@ import { collectBlobs, sqliteHistory } from './sqlite-history.ts'
 import { type CopyableJournal, copyJournal, type CopySource } from './copy-journal.ts'
 import { appendWithBlobs, checkpointWithBlobs, dropHistory } from './history-conformance.test.kit.ts'
 import { LIVE_RECORDS_MIN } from './retention.ts'
-import { fillJournal, readAll, sampleBlob, sampleDraft } from './sample-records.test.kit.ts'
+import { fillJournal, readAll, sampleBlob, sampleDraft, sampleVersions } from './sample-records.test.kit.ts'
 import { openSqliteToCopy } from './sqlite-to-copy.ts'
 import { MemoryLogService } from './stream/memory-log-service.ts'
-import { openStreamJournal } from './stream/faulty-log-service.test.kit.ts'
+import { cutLog, openStreamJournal } from './stream/faulty-log-service.test.kit.ts'
 import { temporaryDirectory } from './temporary-directory.test.kit.ts'
 import { throwsCode } from './throws-code.test.kit.ts'
 import { verifyJournal } from './verify-journal.ts'
@@ -218,4 +218,40 @@ test('a central that writes just before a copy starts keeps its journal', async 
   await place.lead()
   await throwsCode(t, 'KONOR_JOURNAL_CONFLICT', journal.beginCopy(0))
   await place.lead()
+})
+
+test('a copy and its restore keep deltas, also of a base that was rewritten or collected', async t => {
+  const [before, after] = [new MemoryLogService(), new MemoryLogService()]
+  const [journal, restored] = [openStreamJournal(before), openStreamJournal(after)]
+  const [collected, ...blobs] = sampleVersions('deltas', 40)
+  for (const blob of [collected, ...blobs, ...blobs.slice(0, 8)]) await appendWithBlobs(journal, blob)
+  before.log.values.delete(`blob.${collected.digest}`)
+  const copy = await openSqliteToCopy(await temporaryDirectory(t), true)
+  t.teardown(() => copy.journal.close())
+  await copyJournal({ journal, ...journal.storedBlobs() }, copy.journal)
+  await copyJournal(copy, restored)
+  const sizeOf = ({ log }: MemoryLogService) =>
+    [...log.values.values()].reduce((sum, { bytes }) => sum + bytes.length, 0)
+  t.true(sizeOf(after) < 1.1 * sizeOf(before))
+  for (const { digest, bytes } of blobs)
+    t.is(Buffer.compare((await restored.getBlob(digest)) ?? Buffer.of(), bytes), 0)
+})
+
+test('a log that ends before its last message or its newest checkpoint is damaged', async t => {
+  const service = new MemoryLogService()
+  const journal = openStreamJournal(service)
+  await fillJournal(journal, 2, 1)
+  await journal.reachEnd(async () => 2)
+  await throwsCode(
+    t,
+    'KONOR_JOURNAL_CORRUPT',
+    journal.reachEnd(async () => 3),
+  )
+  await checkpointWithBlobs(journal)
+  cutLog(service.log, 2)
+  await throwsCode(
+    t,
+    'KONOR_JOURNAL_CORRUPT',
+    openStreamJournal(service).reachEnd(async () => 2),
+  )
 })

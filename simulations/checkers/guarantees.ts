@@ -43,6 +43,8 @@ import { groupView } from '../../runtime/server/central/reads/group-view.ts'
 import { jobView } from '../../runtime/server/central/reads/job-view.ts'
 import { customGroups } from '../cluster/topology.ts'
 import type { ViewSample } from '../workload/on-call.ts'
+import { ReferenceFinder } from '../../runtime/core/replay/referenced-blobs.ts'
+import { describeMissingBlob } from '../../runtime/journal/blob-references.ts'
 
 type Checker = (evidence: Evidence) => Violation[]
 
@@ -102,9 +104,15 @@ export function checkGuarantees(gathered: Evidence): {
   const views = [...gathered.views]
   const custom = customGroups(gathered.topology)
   let states: string[] = []
+  const references = new ReferenceFinder()
+  const missing: string[] = []
   const folded = deterministicFold(gathered, (state, read) => {
     // The journal of a fork may have actors of older versions.
     if (gathered.isFork) return
+    for (const actor of state.actors())
+      if (actor.changedSeq === read.record.seq)
+        for (const one of references.newIn(actor, actor.changedSeq))
+          if (!gathered.blobs.has(one.digest)) missing.push(describeMissingBlob(one))
     views.push(...viewsAfter(state, read))
     if (states.length === 0)
       states = impossibleStates(state, custom).map(what => `${what}, ${timeOf(read.atMs)}`)
@@ -113,7 +121,12 @@ export function checkGuarantees(gathered: Evidence): {
   const checkers = evidence.isFork ? JOURNAL_CHECKERS : [...JOURNAL_CHECKERS, ...EXTERNAL_CHECKERS]
   return {
     evidence,
-    violations: [...folded, ...checkers.flatMap(holds => holds(evidence)), ...asViolations(21, states)],
+    violations: [
+      ...folded,
+      ...checkers.flatMap(holds => holds(evidence)),
+      ...asViolations(21, states),
+      ...asViolations(12, missing),
+    ],
   }
 }
 

@@ -25,7 +25,7 @@ export interface Central {
 
 interface Layout {
   readonly count?: number
-  /** Extra flags for `konor up`. */
+  /** Extra flags for `konor up`, read at each start. */
   readonly flags?: readonly string[]
   readonly hostOf?: (number: number) => string
   readonly isOneEach?: boolean
@@ -89,8 +89,8 @@ export class CentralsCluster {
       const shared = ['--journal', journal, '--cluster-key', keyFile]
       const asGroup =
         gidOf === undefined ? [] : [`--import=data:text/javascript,process.setgid(${gidOf(number)})`]
-      const args = [...asGroup, ...konorArgs(['up', '--data', dataDir, ...at, ...shared, ...flags])]
-      const member = new Member(t, `central-${number}`, 'central', () => args)
+      const args = [...asGroup, ...konorArgs(['up', '--data', dataDir, ...at, ...shared])]
+      const member = new Member(t, `central-${number}`, 'central', () => [...args, ...flags])
       centrals.push({
         member,
         ports: [http, link],

@@ -26,6 +26,10 @@ export class NatsServer {
     return this.#child
   }
 
+  get storeDir(): string {
+    return this.#configFile.replace(/\.conf$/, '')
+  }
+
   start(): void {
     this.#child = this.#spawn()
   }
