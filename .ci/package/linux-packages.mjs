@@ -5,9 +5,6 @@ import { join } from 'node:path'
 import { packageVersions } from './package-versions.mjs'
 import { ARCH, put, run, runAsync } from './tools.mjs'
 
-/** The glibc version that the official Node binary requires. */
-const GLIBC = '2.28'
-
 /**
  * Returns a maintainer script for both package formats: the functions in `maintainer-scripts.sh`, followed by `calls`.
  */
@@ -26,7 +23,7 @@ export async function writeDeb(build, tree) {
     Architecture: ARCH,
     Maintainer: 'The authors of Konorkestra',
     'Installed-Size': Number.parseInt(run('du', ['-sk', root]), 10),
-    Depends: `libc6 (>= ${GLIBC}), libstdc++6, passwd, procps`,
+    Depends: `libc6 (>= ${tree.glibc}), libstdc++6, passwd, procps`,
     ...(replaces === undefined
       ? {}
       : { Suggests: 'git', Provides: replaces, Conflicts: replaces, Replaces: replaces }),
@@ -68,7 +65,7 @@ Release: 1
 Summary: ${summary}
 License: MIT
 AutoReqProv: no
-Requires: glibc >= ${GLIBC}, libstdc++, /usr/sbin/useradd, /usr/bin/kill
+Requires: glibc >= ${tree.glibc}, libstdc++, /usr/sbin/useradd, /usr/bin/kill
 ${replaces === undefined ? '' : `Conflicts: ${replaces}\nSuggests: git`}
 %description
 ${summary}.

@@ -34,6 +34,8 @@ function load() {
     try {
       return loadIn(parent)
     } catch (error) {
+      // No other folder helps if the system's libraries are too old.
+      if (/version .* not found/.test(error.message)) throw error
       failures.push(error.message)
     }
   throw new Error(

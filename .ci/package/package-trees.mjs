@@ -3,12 +3,13 @@
 import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { packNpm } from './ecosystem-packages.mjs'
+import { requiredGlibc } from './required-glibc.mjs'
 import { copy, link, put, run } from './tools.mjs'
 
 const HOME = '/usr/lib/konorkestra'
 
 /** `konorkestra-agent`: the single executable. */
-export function agentTree({ work }, { program, licenses }) {
+export function agentTree({ work }, { program, licenses, sodium }) {
   const summary = 'Konorkestra for nodes: the agent, konor run and konor read'
   const tree = treeOf(
     work,
@@ -16,7 +17,8 @@ export function agentTree({ work }, { program, licenses }) {
     licenses,
   )
   copy(program, join(tree.root, 'usr/bin/konor'))
-  return tree
+  // The executable embeds libsodium as data, so its own headers do not cover it.
+  return { ...tree, glibc: requiredGlibc([tree.root, sodium]) }
 }
 
 /** `konorkestra`: the npm package with its locked dependencies and a bundled Node. */
@@ -37,7 +39,7 @@ export function wholeTree({ work }, node) {
     chmodSync(file, 0o755)
     link(`../lib/konorkestra/${script}`, join(tree.root, 'usr/bin', name))
   }
-  return { ...tree, home: HOME, replaces: 'konorkestra-agent' }
+  return { ...tree, home: HOME, replaces: 'konorkestra-agent', glibc: requiredGlibc([tree.root]) }
 }
 
 function treeOf(work, about, licenses) {

@@ -7,6 +7,7 @@ import { join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
 import { bundleScript } from '../bundle-programs.mjs'
+import { requiredGlibc } from './required-glibc.mjs'
 import { copy, put, run } from './tools.mjs'
 
 /** Node 25 and later need libatomic, which minimal installations lack. */
@@ -26,7 +27,7 @@ export function fetchNode({ work }) {
   return { program, license, postject: join(tools, 'node_modules/postject/dist/cli.js') }
 }
 
-/** Returns the executable's path and the licenses of everything in it. */
+/** Returns the paths of the executable and its native module, and the licenses of everything in it. */
 export async function buildSingleFile({ work, version }, node) {
   const [main, blob, config, program] = ['main.js', 'blob', 'sea.json', 'konor'].map(name => join(work, name))
   const packages = new Set()
@@ -65,7 +66,7 @@ export async function buildSingleFile({ work, version }, node) {
   const reported = run(program, ['--version']).trim()
   if (reported !== version)
     throw new Error(`the single-file binary reports version ${reported} instead of ${version}`)
-  return { program, licenses: licenses.join(`\n${'-'.repeat(80)}\n`) }
+  return { program, sodium: assets.sodium, licenses: licenses.join(`\n${'-'.repeat(80)}\n`) }
 }
 
 /**
@@ -110,11 +111,13 @@ function licenseOf(folder) {
 }
 
 /** Writes the self-extracting `konor-linux-ARCH` and its licenses. */
-export async function writeDownload({ out }, { program, licenses }) {
+export async function writeDownload({ out }, { program, licenses, sodium }) {
   const bytes = readFileSync(program)
   const template = readFileSync('.ci/package/unpack.sh', 'utf8')
   const head = template
     .replace('@DIGEST@', createHash('sha256').update(bytes).digest('hex').slice(0, 16))
+    .replaceAll('@NODE_GLIBC_MINOR@', requiredGlibc([program]).split('.')[1])
+    .replace('@GLIBC@', requiredGlibc([program, sodium]))
     .replace('@FIRST_LINE@', String(template.split('\n').length))
   const packed = await promisify(gzip)(bytes)
   put(join(out, `konor-linux-${process.arch}`), Buffer.concat([Buffer.from(head), packed]), 0o755)

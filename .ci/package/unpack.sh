@@ -5,6 +5,17 @@ cache=${XDG_CACHE_HOME:-${HOME:-/nonexistent}/.cache}
 [ "$(command -p id -u)" = 0 ] && cache=/var/cache
 program=$cache/konor-unpacked/@DIGEST@/konor
 if [ ! -f "$program" ]; then
+  # Without this check, the system would report that the unpacked file or a symbol is missing.
+  libc=$(command -p getconf GNU_LIBC_VERSION 2>/dev/null || command -p ldd --version 2>&1)
+  case $libc in
+    musl*) minor=0 ;;
+    'glibc 2.'*) minor=${libc#glibc 2.} ;;
+    *) minor=@NODE_GLIBC_MINOR@ ;;
+  esac
+  if [ "${minor%%.*}" -lt @NODE_GLIBC_MINOR@ ]; then
+    echo "konor: this system has musl or an old glibc. The agent needs glibc @GLIBC@ or later. Use a newer system or the container image." >&2
+    exit 2
+  fi
   (
     PATH=$PATH:/usr/bin:/bin
     umask 022

@@ -2,6 +2,10 @@
 #   npm pack && docker build --tag konorkestra:0.4.0 --file docs/install/Dockerfile .
 FROM node:22-slim
 
+# Git sources need Git, SSH, and the public CAs for HTTPS.
+RUN apt-get update && apt-get install --yes --no-install-recommends ca-certificates git openssh-client \
+ && rm -rf /var/lib/apt/lists/*
+
 # Use the full file name, because the build context may also contain packages of older versions.
 ARG PACKAGE=konorkestra-0.4.0.tgz
 COPY ${PACKAGE} /opt/konorkestra.tgz

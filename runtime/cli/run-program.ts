@@ -4,6 +4,7 @@ import { visibleText } from '../lib/text/printable-text.ts'
 import { type ErrorDetail, KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { RemoteError } from '../client/remote-error.ts'
 import { singleLine } from './client/free-text.ts'
+import { requirePlatform, unsupportedSystem } from './supported-system.ts'
 
 /** Runs the program with this process's arguments. Converts errors to a message and an exit code. */
 export async function runProgram(program: Command): Promise<void> {
@@ -11,6 +12,14 @@ export async function runProgram(program: Command): Promise<void> {
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (error.code === 'EPIPE') process.exit(0)
     throw error
+  })
+  program.hook('preAction', (_, command) => requirePlatform(command, process.platform))
+  // The agent loads libsodium in the background, after its start.
+  process.on('uncaughtExceptionMonitor', thrown => {
+    if (unsupportedSystem(thrown) === undefined) return
+    const { exitCode, text } = reportError(thrown, program.opts()['verbose'] === true)
+    process.stderr.write(text)
+    process.exit(exitCode)
   })
   try {
     await program.parseAsync(process.argv)
@@ -50,7 +59,8 @@ export interface ErrorReport {
  * Converts a thrown value to an exit code and a message with the error code, description, location, next step and
  * trace ID. `verbose` adds causes.
  */
-export function reportError(thrown: unknown, verbose: boolean): ErrorReport {
+export function reportError(caught: unknown, verbose: boolean): ErrorReport {
+  const thrown = unsupportedSystem(caught) ?? caught
   if (thrown instanceof ExitWith) return { exitCode: thrown.exitCode, text: '' }
   // Commander has already printed its message. Requested help or version exits with 0. Anything else is a usage error.
   if (thrown instanceof CommanderError) return { exitCode: thrown.exitCode === 0 ? 0 : 2, text: '' }

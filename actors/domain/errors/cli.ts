@@ -85,6 +85,13 @@ export const cliErrors = errorTable({
     title: 'The agent could not be installed or uninstalled',
     help: 'The error message shows the failed step and the system error. Fix the cause and run the command again.',
   },
+  KONOR_CLI_SYSTEM_UNSUPPORTED: {
+    status: 400,
+    exit: 2,
+    retryable: false,
+    title: 'The command does not run on this system',
+    help: 'Use a container image, or a system that `docs/guides/operate/install.md` lists as supported.',
+  },
   KONOR_CLI_INTERNAL: {
     status: 500,
     exit: 20,

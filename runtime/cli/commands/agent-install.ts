@@ -1,5 +1,6 @@
 import type { Command } from 'commander'
 import { sectionSettings } from '../session.ts'
+import { unsupportedSystem } from '../supported-system.ts'
 import type { CliCommand } from '../cli-command.ts'
 
 interface Options {
@@ -23,6 +24,14 @@ export function declareAgentInstall(agent: CliCommand): void {
     .example('konor agent install', 'Restart the service with this version after an upgrade')
     .next('konor run --group GROUP -- COMMAND.')
     .run(async (session, { dryRun, services }: Options, command: Command) => {
+      // Load libsodium first, so that an unsupported system gets no service that keeps restarting.
+      const { createKeyPair } = await import('../../network/links/secret-stream.ts')
+      try {
+        createKeyPair()
+      } catch (thrown) {
+        // Other failures, such as a `noexec` temporary directory, do not affect the service.
+        if (unsupportedSystem(thrown) !== undefined) throw thrown
+      }
       const { installAgent } = await import('../install/install-agent.ts')
       await installAgent(session, await sectionSettings(command, 'agent'), dryRun === true, services)
     })

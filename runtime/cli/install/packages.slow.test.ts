@@ -5,6 +5,7 @@ import test, { type ExecutionContext } from 'ava'
 import { findProgram } from '../../../simulations/kit/system-program.test.kit.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import { testWithout } from '../../../simulations/kit/test-with.test.kit.ts'
+import { GLIBC_MIN } from '../supported-system.ts'
 import { installSteps, PATHS } from './service-steps.ts'
 import { shippedUnit } from './single-file.ts'
 
@@ -74,4 +75,13 @@ onDebian('package versions follow commit order, regardless of the hashes', t => 
   ]
   for (const [index, later] of versions.slice(1).entries())
     t.is(spawnSync('dpkg', ['--compare-versions', versions[index] ?? '', 'lt', later]).status, 0, later)
+})
+
+onDebian('the CLI and the docs name the glibc version that the native modules require', t => {
+  const folders = ['sqlite3', 'sodium-native'].map(name => `node_modules/${name}/prebuilds/linux-x64`)
+  const module = JSON.stringify(resolve('.ci/package/required-glibc.mjs'))
+  const script = `import(${module}).then(m => console.log(m.requiredGlibc(process.argv.slice(1))))`
+  t.is(execFileSync(process.execPath, ['-e', script, ...folders], { encoding: 'utf8' }).trim(), GLIBC_MIN)
+  for (const page of ['README.md', 'docs/guides/operate/install.md'])
+    t.true(readFileSync(page, 'utf8').includes(`glibc ${GLIBC_MIN} or later`), page)
 })

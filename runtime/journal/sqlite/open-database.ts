@@ -66,6 +66,8 @@ async function identify(connection: Connection, file: string): Promise<boolean> 
 }
 
 async function setPragmas(connection: Connection, { sizeBytesMax }: DatabaseOptions): Promise<void> {
+  // On macOS, a plain fsync leaves the data in the drive's cache. This also covers checkpoints.
+  await connection.exec('PRAGMA fullfsync = ON')
   await connection.exec(`PRAGMA page_size = ${PAGE_BYTES}`)
   const mode = await connection.get('PRAGMA journal_mode = WAL')
   if (mode === undefined || textIn(mode, 'journal_mode') !== 'wal') {

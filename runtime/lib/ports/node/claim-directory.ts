@@ -14,12 +14,13 @@ export type ReleaseDirectory = () => Promise<void>
  *
  * The lock is a bound Unix socket named after the directory's device and inode, so all paths to a directory share one
  * lock, and the kernel releases it however the process exits. On Linux the socket is abstract: it leaves no file, and
- * is scoped to one network namespace.
+ * is scoped to one network namespace. On Windows it is a named pipe, which leaves no file either.
  */
 export async function claimDirectory(path: string): Promise<ReleaseDirectory | undefined> {
   const { dev, ino } = await stat(path)
   const name = `konor-${createHash('sha256').update(`${dev}:${ino}`).digest('hex').slice(0, 32)}`
   if (process.platform === 'linux') return releaseOf(await bind(`\0${name}`))
+  if (process.platform === 'win32') return releaseOf(await bind(`\\\\.\\pipe\\${name}`))
   const file = join(tmpdir(), name)
   const bound = await bind(file)
   if (bound !== undefined || (await isAlive(file))) return releaseOf(bound)
