@@ -149,7 +149,7 @@ testWith('nats-server')('after random damage to NATS, a copy fails or has all da
   const original = await writeJournal(t)
   const expected = await contentOf(original)
   let failures = 0
-  for (let seed = 0; seed < SEEDS; seed++) {
+  for (let seed = 0; seed < SEEDS / 2; seed++) {
     const random = new SeededRandom(`nats ${seed}`)
     const service = await openJetStream(natsAddressOf(url, { name: `seed${seed}` }), 'test', silentLogger)
     t.teardown(() => service.close())
@@ -157,7 +157,9 @@ testWith('nats-server')('after random damage to NATS, a copy fails or has all da
     const values = await service.readValues(1, 1_000)
     const value = values[Math.floor(random.fraction() * values.length)]
     if (value === undefined) return t.fail()
-    if (seed % 8 === 7) await service.truncate(await service.lastSeq())
+    const blobs = values.filter(({ key }) => key.startsWith('blob.') && random.fraction() < 0.5)
+    if (seed % 4 === 0) for (const { key, revision } of blobs) await service.remove(key, revision)
+    else if (seed % 4 === 3) await service.truncate(await service.lastSeq())
     else if (seed % 2 === 0) await service.remove(value.key, value.revision)
     else await service.put(value.key, flipBit(value.bytes, random.fraction()))
     const copy = tempDir(t)
