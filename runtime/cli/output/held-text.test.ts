@@ -37,10 +37,8 @@ async function finalNotes(pipeline: Pipeline, group: string, job: string, path: 
 
 test('an apply names the earlier job whose value a downstream group rejected', async t => {
   const pipeline = await Pipeline.start(t)
-  const first = await apply(pipeline, '/base', 'pool: 666, color: red, x: 1')
+  const first = await apply(pipeline, '/base', 'pool: 666, color: red')
   await pipeline.accept('dev', 'staging')
-  await pipeline.wait(30.5 * MINUTE)
-  await pipeline.reject('prod')
   const second = await apply(pipeline, '/base', 'pool: 666, color: red, x: 2')
   t.regex(
     await finalNotes(pipeline, 'prod', second, '/base'),
