@@ -16,7 +16,8 @@ install_tools() {
     install_conda argocd argocd-cli=3.4.3 redis-server &&
     install_conda linters ruff=0.16 mypy=2 actionlint=1 &&
     install_nats &&
-    install_debian age ansible-core binutils busybox-static chromium curl docker.io git-lfs haproxy iproute2 iptables \
+    install_debian age ansible-core binutils busybox-static chromium chromium-headless-shell curl \
+      docker.io git-lfs haproxy iproute2 iptables \
       nginx openssl postgresql prometheus || return
   [ "${1:-}" = full ] || return 0
   install_conda full kubernetes-node=1.34 coredns &&

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { type Browser, type BrowserContext, chromium, type Page } from 'playwright-core'
 import type { CrashCluster } from '../crash/crash-cluster.ts'
@@ -87,7 +87,9 @@ export class InspectorUser {
 }
 
 /** Opens a browser that closes with the test. Chromium's sandbox does not work as root. */
-export async function openBrowser(t: TeardownContext, executablePath: string): Promise<Browser> {
+export async function openBrowser(t: TeardownContext, path: string): Promise<Browser> {
+  // The headless shell loads no browser interface, which saves about a second of CPU time for each window.
+  const executablePath = existsSync(`${path}-headless-shell`) ? `${path}-headless-shell` : path
   const browser = await chromium.launch({ executablePath, args: ['--no-sandbox'] })
   t.teardown(() => browser.close())
   return browser
