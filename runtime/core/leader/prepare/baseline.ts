@@ -12,7 +12,6 @@ import type { GroupContext } from '../../../../actors/group/context.ts'
 import { overwrittenValues } from './busy-keys.ts'
 import { writerOf } from './patches.ts'
 import { pinnedEntries, plusField } from '../committed-values.ts'
-import { declaredSet } from './documents-to-changes.ts'
 import { groupNamed, groupsLayering } from '../state-queries.ts'
 import type { Preparation } from '../preparation.ts'
 import { changedKeys, withEdit } from '../../manifest/edit-entries.ts'
@@ -222,7 +221,7 @@ export function heldChange(
   const pin = committed?.pins[path]
   const differing = changedKeys(
     pin ? pinnedEntries(preparation, pin) : NO_ENTRIES,
-    declaredSet(preparation, path).entries,
+    entriesOfVersion(preparation, setAt(view, path)?.head),
   )
   const coming = jobsChanging(view, path)
     .filter(job => job.kind !== 'retry' && mayStillDeliver(view, job, name))

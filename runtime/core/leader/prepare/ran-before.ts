@@ -78,7 +78,7 @@ export function committedRevisions({
   const evicted = [previous, committed].flatMap(one =>
     one === null || revisions.some(({ revision }) => revision === one.revision) ? [] : [one],
   )
-  return [...evicted, ...revisions.filter(({ outcome }) => outcome === 'committed').reverse()]
+  return [...evicted, ...revisions.filter(({ outcome }) => outcome === 'committed').toReversed()]
 }
 
 /** Returns a revision's entries of a path, or undefined if it lacks that layer. */
