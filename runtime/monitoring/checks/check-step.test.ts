@@ -1,5 +1,5 @@
 import test from 'ava'
-import { groupAddress, rolloutAddress } from '../../../actors/domain/addresses.ts'
+import { groupAddress, nodeAddress, rolloutAddress } from '../../../actors/domain/addresses.ts'
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { CHECKS_MAX } from '../../../policies/kit/check-options.ts'
 import { createMemoryHealthStore } from '../health/memory-health-store.ts'
@@ -8,6 +8,7 @@ import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
 import { createCheckStep } from './check-step.ts'
 import { probeName } from './check.ts'
 import { MeasurementStore, BUCKET_MS } from './measurement-store.ts'
+import type { Series } from './prometheus/prometheus.ts'
 import type { Preparation } from '../../core/leader/preparation.ts'
 
 const GROUP = 'web'
@@ -15,7 +16,7 @@ const COMMITTED = 4
 const CANDIDATE = 5
 
 /** Sets up a three-node group that rolls out revision 5 to n1, with n2 as the control node. */
-function prepared() {
+function prepared(liveness = 'alive', series?: readonly Series[]) {
   const clock = new VirtualClock()
   const measured = new MeasurementStore(clock)
   const health = createMemoryHealthStore()
@@ -38,9 +39,12 @@ function prepared() {
       },
     ],
   ])
-  const recordOf = (context: unknown) => ({ snapshot: { context, value: 'declared' } }) as never
-  const get: StateView['get'] = address =>
-    contexts.has(address) ? recordOf(contexts.get(address)) : undefined
+  const recordOf = (context: unknown, value: unknown = 'declared') =>
+    ({ snapshot: { context, value } }) as never
+  const get: StateView['get'] = address => {
+    if (address === nodeAddress('n1')) return recordOf({}, { liveness })
+    return contexts.has(address) ? recordOf(contexts.get(address)) : undefined
+  }
   const step = createCheckStep({
     view: { get, list: () => [] } as unknown as StateView,
     clock,
@@ -56,7 +60,7 @@ function prepared() {
     askPrometheus: async query => {
       const isAge = query.includes('timestamp(')
       if (!isAge) requests.push(query)
-      return { series: [{ labels: {}, value: isAge ? 0 : 1 }] }
+      return { series: series ?? [{ labels: {}, value: isAge ? 0 : 1 }] }
     },
   })
   const judge = async (checks: readonly CborValue[], group = GROUP, span = {}) => {
@@ -126,6 +130,15 @@ test('sends each distinct Prometheus query once', async t => {
   ]
   t.like(await judge(checks), { verdict: 'passed' })
   t.deepEqual(requests, ['up'])
+})
+
+test('a Prometheus check needs no evidence from a member that is offline or has left', async t => {
+  const series = [
+    { labels: { node: 'n1' }, value: NaN },
+    { labels: { node: 'n3' }, value: 0 },
+  ]
+  for (const [liveness, verdict] of Object.entries({ alive: 'unknown', offline: 'passed', left: 'passed' }))
+    t.like(await prepared(liveness, series).judge([{ prometheus: 'ratio', max: 1 }]), { verdict })
 })
 
 test('an empty check list passes, but invalid checks and missing data are unknown', async t => {

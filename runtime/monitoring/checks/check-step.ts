@@ -5,7 +5,7 @@ import type { Revision } from '../../../actors/domain/revision.ts'
 import { CHECKS_MAX } from '../../../policies/kit/check-options.ts'
 import type { HealthStore } from '../health/health-store.ts'
 import type { StepExecutor } from '../../core/leader/step-runner.ts'
-import { contextAt, contextOf, liveContexts } from '../../core/kernel/actor-record.ts'
+import { contextAt, contextOf, isInState, liveContexts } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import { type Check, checkOf, isProbe, probeName } from './check.ts'
@@ -126,9 +126,10 @@ async function evidenceFor(
   const heartbeats = sources.flatMap(source => ('heartbeat' in source ? [source.heartbeat] : []))
   const queries = new Set(sources.flatMap(source => ('prometheus' in source ? [source.prometheus] : [])))
   const { view } = options
+  const members = queries.size === 0 ? [] : (trial.members ?? nodesOf(view, trial.group))
   const nodes = {
     fromMs: trial.fromMs,
-    candidates: new Set(queries.size === 0 ? [] : (trial.members ?? nodesOf(view, trial.group))),
+    candidates: new Set(members.filter(name => isOnline(view, name))),
     isNode: (name: string) => view.get(nodeAddress(name)) !== undefined,
   }
   const answers = [...queries].map(
@@ -185,6 +186,14 @@ async function readHeartbeatSides(
   const control = await readHeartbeats(health, controls, names, range)
   return Object.fromEntries(
     names.map(name => [name, { candidate: candidate[name] ?? [], control: control[name] ?? [] }]),
+  )
+}
+
+/** An offline node has no new samples. The rollout decides whether its wave may advance without it. */
+function isOnline(view: StateView, name: string): boolean {
+  const node = view.get(nodeAddress(name))
+  return (
+    node !== undefined && (isInState(node, 'liveness', 'alive') || isInState(node, 'liveness', 'suspect'))
   )
 }
 
