@@ -5,6 +5,8 @@ import { fileURLToPath } from 'node:url'
 import { gzipSync } from 'node:zlib'
 import test, { type ExecutionContext } from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
+import { startTestCentral } from '../../simulations/kit/central.test.kit.ts'
+import { keysToBackUp } from './commands/backup.ts'
 import { startCluster } from '../../simulations/kit/cluster.test.kit.ts'
 import { runKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
 
@@ -82,4 +84,47 @@ test('a backup of a data directory without a journal names the command for NATS'
   const { out, err } = await runKonor(home, ['backup', '-', '--data', home])
   t.is(out, '')
   t.regex(err, /KONOR_JOURNAL_MISSING[^]*konor journal copy/)
+})
+
+test('a backup with unusable keys is not intact, and one without keys warns', async t => {
+  const home = tempDir(t)
+  const at = (name: string) => join(home, name)
+  for (const name of ['ours', 'theirs']) await (await startTestCentral(t, { dataDir: at(name) })).close()
+  rmSync(at('ours/cluster.key'))
+  t.regex(
+    (await runKonor(home, ['backup', at('b'), '--data', at('ours')])).err,
+    /warning: .* no cluster\.key/,
+  )
+  const expectDamage = async (name: string, cause: RegExp) => {
+    const { code, out } = await runKonor(home, ['journal', 'verify', at(name)])
+    t.is(code, 1)
+    t.regex(out, cause)
+  }
+  writeFileSync(
+    at('cut'),
+    Buffer.concat([readFileSync(at('b')), readFileSync(at('b.keys'))]).subarray(0, -20),
+  )
+  await expectDamage('cut', /truncated/)
+  writeFileSync(at('b.keys'), '')
+  await expectDamage('b', /does not contain central's keys/)
+  rmSync(at('b.keys'))
+  keysToBackUp(at('theirs'), at('b.keys')).write()
+  await expectDamage('b', /do not belong/)
+  t.regex((await runKonor(home, ['restore', at('b'), '--data', at('new')])).err, /OTHER_CLUSTER/)
+  t.deepEqual(readdirSync(at('new')), [])
+})
+
+test('a wrong path or an empty file blames neither the disk nor NATS', async t => {
+  const home = tempDir(t)
+  const file = join(home, 'empty')
+  writeFileSync(file, '')
+  for (const [args, advice] of [
+    [['journal', 'verify', file], /use another backup/],
+    [['journal', 'copy', file, join(home, 'copy')], /konor restore/],
+    [['backup', join(home, 'no/b'), '--data', home], /cannot find the directory/],
+  ] as const) {
+    const { err } = await runKonor(home, [...args])
+    t.regex(err, advice)
+    t.notRegex(err, /disk|NATS/)
+  }
 })

@@ -4,6 +4,7 @@ import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { closeAfter } from '../lib/io/close-after.ts'
 import { inspectJournal } from './inspect-journal.ts'
 import { corruptJournal } from './journal-errors.ts'
+import { journalPaths } from './journal-paths.ts'
 import { decodeSegment, readSegmentFile } from './segment-file.ts'
 import { SqliteJournal } from './sqlite-journal.ts'
 import { hasCopyMark, isUnfinishedFirstCopy } from './sqlite/copy-mark.ts'
@@ -75,6 +76,7 @@ export async function backupDataDirectory(
 ): Promise<JournalReport> {
   let isMade = false
   const copy = async (journal: SqliteJournal): Promise<JournalReport> => {
+    await refuseAbandoned(dataDir)
     const report = await backupJournal(journal, targetFile, options)
     isMade = true
     return report
@@ -88,6 +90,15 @@ export async function backupDataDirectory(
     if (isMade) await rm(targetFile, { force: true })
     throw error
   }
+}
+
+async function refuseAbandoned(dataDir: string): Promise<void> {
+  const { abandoned } = journalPaths(dataDir)
+  if (!(await pathExists(abandoned))) return
+  throw new KonorError(
+    'KONOR_JOURNAL_MISSING',
+    `the journal of ${dataDir} has moved to NATS, and its SQLite journal is outdated (to back that up anyway, delete ${abandoned})`,
+  )
 }
 
 /** Copies through the journal's own connection, so that SQLite carries over writes made between steps. */

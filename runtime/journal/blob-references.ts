@@ -28,6 +28,8 @@ export interface CheckOptions {
    * it can check only the blobs that it finds.
    */
   readonly references?: (journal: Journal, range: StateRange) => AsyncIterable<BlobReference>
+  /** Runs after a verification that found no damage. It throws to reject the journal. */
+  readonly checkIntact?: (journal: Journal) => Promise<void>
   readonly onProgress?: OnProgress
 }
 

@@ -1,6 +1,7 @@
 import { dirname, join } from 'node:path'
 
 export const COPIED_FILE = 'copied'
+export const ABANDONED_FILE = 'abandoned'
 
 export interface JournalPaths {
   readonly database: string
@@ -18,6 +19,8 @@ export interface DataPaths extends JournalPaths {
   readonly snapshotSocket: string
   /** Exists from the end of a copy into this journal until a central has recorded the copy. */
   readonly copied: string
+  /** Exists from a start on NATS until a central starts on this journal again, or a copy has updated it. */
+  readonly abandoned: string
 }
 
 export function journalPaths(dataDir: string): DataPaths {
@@ -29,6 +32,7 @@ export function journalPaths(dataDir: string): DataPaths {
     witness: join(directory, 'head'),
     snapshotSocket: join(directory, 'door'),
     copied: join(directory, COPIED_FILE),
+    abandoned: join(directory, ABANDONED_FILE),
     segments: join(directory, 'segments'),
   }
 }

@@ -73,6 +73,7 @@ export async function verifyJournal(
   if (problems.count === 0)
     await problems.during(() => verifyReferences(journal, head.seq, problems, options))
   const blobs = await verifyBlobs(store, problems, options)
+  if (problems.count === 0) await options.checkIntact?.(journal)
   const { anchor } = store.meta
   return {
     ...chain,

@@ -142,6 +142,7 @@ export const CENTRAL_INTERNALS = {
     'runtime/cli/settings',
     'runtime/cli/commands/up.ts',
     'runtime/cli/commands/backup.ts',
+    'runtime/cli/commands/journal.ts',
     'runtime/cli/commands/cluster-key.ts',
   ],
 } as const

@@ -20,7 +20,7 @@ export const journalErrors = errorTable({
     exit: 20,
     retryable: false,
     title: 'The journal is corrupt',
-    help: 'On a NATS cluster, first repair the damaged replica: stop that one server, move its storage directory away, and start it again. Otherwise stop central, copy its data directory, and run `konor journal verify`. Then restore a backup with `konor restore`. A restore starts a new journal timeline, so that agents can detect it.',
+    help: 'If a backup file is damaged, use another backup. If a data directory is damaged, stop central, copy the directory, and run `konor journal verify`. Then restore a backup with `konor restore`. For a high availability cluster, follow `docs/guides/operate/backup-and-restore.md` first.',
   },
   KONOR_JOURNAL_COMPACTED: {
     status: 410,

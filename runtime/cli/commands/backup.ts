@@ -1,7 +1,7 @@
-import { createReadStream, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { createReadStream, existsSync, rmSync, writeFileSync } from 'node:fs'
 import { mkdtemp, open } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import process from 'node:process'
 import { RING_FILE } from '../../server/central/keys/ring-file.ts'
 import { writeSecret } from '../../server/central/keys/secret-file.ts'
@@ -10,17 +10,22 @@ import {
   decodeBackupStream,
   encodeBackupStream,
   isBackupStream,
-  parseKeys,
 } from '../../server/central/operations/backup-stream.ts'
+import {
+  backupKeysFile,
+  NO_CLUSTER_KEY,
+  readBackupKeys,
+  readKeys,
+} from '../../server/central/operations/backup-keys.ts'
 import { recordBackup } from '../../server/central/operations/last-backup.ts'
 import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
-import { journalPaths } from '../../journal/journal-paths.ts'
+import { backupPaths, journalPaths } from '../../journal/journal-paths.ts'
 import type { JournalReport } from '../../journal/verify-journal.ts'
+import { closeAfter } from '../../lib/io/close-after.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../lib/ports/node/node-random.ts'
 import type { Session } from '../session.ts'
-import { unreadableFile } from '../../../actors/domain/errors/unreadable-file.ts'
-import { dataDirOf, journalChecks, printReport } from './journal.ts'
+import { checkKeys, dataDirOf, journalChecks, printReport } from './journal.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { usageError } from '../arguments.ts'
 
@@ -100,10 +105,21 @@ function declareRestore(program: CliCommand): void {
 }
 
 async function backUpToFile(session: Session, dataDir: string, file: string): Promise<void> {
+  if (!existsSync(dirname(file)))
+    throw usageError(`cannot find the directory ${dirname(file)}`, {
+      help: 'Create it, or choose another path for the backup.',
+    })
   const keys = keysToBackUp(dataDir, backupKeysFile(file))
-  await printReport(session, await copyJournal(session.io, dataDir, file))
+  const report = await copyJournal(session.io, dataDir, file)
+  const keyCount = keys.write()
+  // Wrong keys fail the command, but the verified journal is still worth keeping.
+  const saved = readBackupKeys(file)
+  const { SqliteJournal } = await import('../../journal/sqlite-journal.ts')
+  await closeAfter(await SqliteJournal.inspect(backupPaths(file)), journal => checkKeys(journal, saved))
+  await printReport(session, report)
   session.io.note(`backed up ${dataDir}`)
-  if (keys.write() > 0)
+  if (!('cluster.key' in saved)) session.io.note(NO_CLUSTER_KEY)
+  if (keyCount > 0)
     session.io.note(
       `the keys are in ${backupKeysFile(file)}: store that file as a secret. To restore sealed values, also back up values.keys`,
     )
@@ -128,6 +144,7 @@ async function backUpToOutput({ io }: Session, dataDir: string): Promise<void> {
     const [included, absent] = [Object.keys(keys), STREAM_KEY_FILES.filter(name => !(name in keys))]
     if (included.length > 0) io.note(`the backup contains ${included.join(', ')}: store it as a secret`)
     if (absent.length > 0) io.note(`not in ${dataDir}, so not in the backup: ${absent.join(', ')}`)
+    if (!('cluster.key' in keys)) io.note(NO_CLUSTER_KEY)
   } finally {
     await backup.close()
   }
@@ -154,7 +171,7 @@ async function copyJournal(io: Session['io'], dataDir: string, file: string): Pr
     if (!isKonorError(cause, 'KONOR_JOURNAL_MISSING')) throw cause
     throw new KonorError(cause.code, cause.message, {
       cause,
-      help: 'Specify the data directory with `--data DIR`. If the journal is on NATS, run `konor journal copy nats://HOST:PORT DIR` first, then back up DIR.',
+      help: 'Specify the data directory with `--data DIR`. If the journal is on NATS, run `konor journal copy nats://HOST:PORT COPY-DIR` first, then back up COPY-DIR.',
     })
   }
 }
@@ -200,6 +217,7 @@ async function restoreFile(session: Session, file: string, keys: BackupKeys, dat
     clock: nodeClock,
     random: nodeRandom,
     ...(await journalChecks(session)),
+    checkIntact: journal => checkKeys(journal, keys),
   })
   for (const name of STREAM_KEY_FILES) {
     const encoded = keys[name]
@@ -226,11 +244,6 @@ async function restoreFile(session: Session, file: string, keys: BackupKeys, dat
 const KEY_FILES = ['cluster.key', 'admin.key'] as const
 /** A stream is the only way to get a backup out of a container, so it also contains the keys for sealed values. */
 const STREAM_KEY_FILES = [...KEY_FILES, RING_FILE]
-
-/** Returns the path of a backup's key file. */
-function backupKeysFile(backup: string): string {
-  return `${backup}.keys`
-}
 
 /** The keys of one data directory, ready to be written to a backup. */
 export interface KeysToBackUp {
@@ -264,22 +277,4 @@ export function keysToBackUp(dataDir: string, file: string): KeysToBackUp {
 function keysIn(dataDir: string, names: readonly string[]): BackupKeys {
   const found = names.filter(name => existsSync(join(dataDir, name)))
   return Object.fromEntries(found.map(name => [name, readKeys(join(dataDir, name)).toString('base64')]))
-}
-
-/** Returns the keys in a backup's key file, or none if that file is missing. */
-function readBackupKeys(backup: string): BackupKeys {
-  const file = backupKeysFile(backup)
-  const keys = existsSync(file) ? parseKeys(readKeys(file)) : {}
-  if (keys !== undefined) return keys
-  throw new KonorError('KONOR_CLI_FILE_UNREADABLE', `${file} does not contain central's keys`, {
-    help: '`konor backup` writes this file next to each backup. Copy the original file again.',
-  })
-}
-
-function readKeys(file: string): Buffer {
-  try {
-    return readFileSync(file)
-  } catch (cause) {
-    throw unreadableFile(`cannot read ${file}`, cause)
-  }
 }

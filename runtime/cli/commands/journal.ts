@@ -1,4 +1,9 @@
+import { stat } from 'node:fs/promises'
 import process from 'node:process'
+import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
+import type { Journal } from '../../journal/journal.ts'
+import { keysOfBackup, NO_CLUSTER_KEY } from '../../server/central/operations/backup-keys.ts'
+import type { BackupKeys } from '../../server/central/operations/backup-stream.ts'
 import type { CopySource } from '../../journal/copy-journal.ts'
 import type { JournalReport } from '../../journal/verify-journal.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'
@@ -42,15 +47,40 @@ function declareVerify(journal: CliCommand): void {
     .example('konor journal verify monday.backup', 'Verify a backup')
     .next('konor restore FILE --data DIR, if the journal is damaged.')
     .run(async (session, backup: string | undefined, options: DataOptions) => {
-      const { verifyBackup, verifyDataDirectory } = await import('../../journal/verify-journal.ts')
+      const { verifyDataDirectory } = await import('../../journal/verify-journal.ts')
       const checks = await journalChecks(session)
       const report =
         backup === undefined
           ? await verifyDataDirectory(dataDirOf(options), checks)
-          : await verifyBackup(backup, checks)
+          : await verifyWithKeys(session, backup, checks)
       await printReport(session, report)
       if (report.problemCount > 0 || report.isUnfinishedCopy === true) throw new ExitWith(1)
     })
+}
+
+/** Reports keys that a restore would reject as a problem of the backup. */
+async function verifyWithKeys({ io }: Session, backup: string, checks: CheckOptions): Promise<JournalReport> {
+  const { verifyBackup } = await import('../../journal/verify-journal.ts')
+  let message: string | undefined
+  const checkIntact = async (journal: Journal): Promise<void> => {
+    try {
+      const keys = await keysOfBackup(backup)
+      await checkKeys(journal, keys)
+      if (!('cluster.key' in keys)) io.note(NO_CLUSTER_KEY)
+    } catch (thrown) {
+      if (!isKonorError(thrown)) throw thrown
+      message = thrown.message
+    }
+  }
+  const report = await verifyBackup(backup, { ...checks, checkIntact })
+  return message === undefined ? report : { ...report, problemCount: 1, problems: [{ message }] }
+}
+
+/** Loads `checkBackupKeys` on demand, and throws like it. */
+export async function checkKeys(journal: Journal, keys: BackupKeys): Promise<void> {
+  const { REGISTRY } = await import('../../modules.ts')
+  const { checkBackupKeys } = await import('../../server/central/operations/check-backup-keys.ts')
+  await checkBackupKeys(REGISTRY, journal, keys)
 }
 
 function declareExport(journal: CliCommand): void {
@@ -101,6 +131,8 @@ function declareCopy(journal: CliCommand): void {
     )
     .run(async (session, from: string, to: string, options: CopyOptions) => {
       const { copyJournal } = await import('../../journal/copy-journal.ts')
+      const { isNatsUrl } = await import('../../journal/jetstream/nats-address.ts')
+      const { rethrowWithReplicaAdvice } = await import('../../journal/stream/corrupt-stream.ts')
       const source = await openToCopy(from, options, false)
       try {
         const target = await openToCopy(to, options, true)
@@ -109,7 +141,7 @@ function declareCopy(journal: CliCommand): void {
             source,
             target.journal,
             await journalChecks(session),
-          )
+          ).catch(isNatsUrl(from) ? rethrowWithReplicaAdvice : undefined)
           await session.print({
             data: { records, blobs, toSeq: head.seq, headHash: head.hash },
             names: [`journal/${head.seq}`],
@@ -132,7 +164,12 @@ async function openToCopy(location: string, options: CopyOptions, create: boolea
   const { isNatsUrl, natsAddressOf } = await import('../../journal/jetstream/nats-address.ts')
   if (!isNatsUrl(location)) {
     const { openSqliteToCopy } = await import('../../journal/sqlite-to-copy.ts')
-    return openSqliteToCopy(location.replace(/^sqlite:/, ''), create)
+    const dataDir = location.replace(/^sqlite:/, '')
+    if (!create && (await stat(dataDir).catch(() => undefined))?.isFile())
+      throw new KonorError('KONOR_JOURNAL_MISSING', `${dataDir} is a file, not a data directory`, {
+        help: 'To copy a backup, run `konor restore FILE --data DIR` first, then copy DIR.',
+      })
+    return openSqliteToCopy(dataDir, create)
   }
   const { openStreamToCopy, openStreamToFill } = await import('../../journal/jetstream/open-to-copy.ts')
   const access = natsAccessOf(name => options[camelCase(name)])

@@ -1,6 +1,6 @@
-import { mkdir, rename, writeFile } from 'node:fs/promises'
+import { mkdir, rename, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { COPIED_FILE, type JournalPaths } from '../journal-paths.ts'
+import { ABANDONED_FILE, COPIED_FILE, type JournalPaths } from '../journal-paths.ts'
 import { syncDirectory } from '../sync-directory.ts'
 import { withCodedErrors } from './journal-error.ts'
 import { pathExists } from './open-database.ts'
@@ -34,6 +34,7 @@ export function setCopyMark(paths: JournalPaths, isCopying: boolean): Promise<vo
     await (isCopying
       ? writeFile(file, TEXT, { mode: 0o600 })
       : rename(file, join(dirname(file), COPIED_FILE)))
+    if (!isCopying) await rm(join(dirname(file), ABANDONED_FILE), { force: true })
     await syncDirectory(dirname(file))
   })
 }

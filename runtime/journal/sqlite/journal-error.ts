@@ -3,6 +3,8 @@ import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-er
 import { hasErrorCode } from '../../lib/io/system-error.ts'
 
 const STATEMENT_CHARS_SHOWN = 80
+const WRONG_PATH_HELP =
+  'Check the path, and create any missing parent directory. A backup is a file. To get a data directory from it, run `konor restore FILE --data DIR`.'
 
 const codes: Readonly<Record<string, readonly [ErrorCode, string]>> = {
   SQLITE_BUSY: ['KONOR_JOURNAL_LOCKED', 'another process has locked the journal: stop it first'],
@@ -41,6 +43,7 @@ export async function withCodedErrors<T>(doing: string, work: () => Promise<T>):
   } catch (cause) {
     if (isKonorError(cause) || !(cause instanceof Error) || !('syscall' in cause)) throw cause
     const code = isOutOfSpace(cause) ? 'KONOR_JOURNAL_FULL' : 'KONOR_JOURNAL_IO'
-    throw new KonorError(code, `cannot ${doing}: ${cause.message}`, { cause })
+    const advice = hasErrorCode(cause, 'ENOENT', 'ENOTDIR', 'EISDIR') ? { help: WRONG_PATH_HELP } : {}
+    throw new KonorError(code, `cannot ${doing}: ${cause.message}`, { cause, ...advice })
   }
 }

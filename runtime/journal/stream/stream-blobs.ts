@@ -5,7 +5,7 @@ import { encodeCanonical } from '../../../actors/domain/canonical/encode-canonic
 import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { unpack } from '../delta/pack.ts'
 import { applyEncodedDelta, type PositionedBlob, chainPositionOf } from '../delta/skip-delta.ts'
-import { corruptJournal, damagedBlob } from '../journal-errors.ts'
+import { corruptStream } from './corrupt-stream.ts'
 import { BLOB_BYTES_MAX } from '../journal.ts'
 import { arrayOf } from '../record-rows.ts'
 import { chainKey, isRetired } from './chain-mark.ts'
@@ -80,17 +80,17 @@ export async function loadLine(
 ): Promise<readonly PositionedBlob[]> {
   if (value === undefined) return []
   const content = contentOf(value)
-  if (content === undefined) throw damagedBlob(digest)
+  if (content === undefined) throw corruptStream(`blob ${digest} is damaged`, { digest })
   if (content.kind === 'chain') {
     const found = await loadChain(values, content.pointer, digest)
     // The last member would rebuild its bytes again.
     if (found !== undefined)
       return [...found.members.slice(0, -1), { place: found.members.at(-1)?.place ?? 0, bytes: found.bytes }]
     if (await isRetired(service, content.pointer.chainId)) return []
-    throw corruptJournal(`blob ${digest} is damaged: a part of its delta chain is missing`, { digest })
+    throw corruptStream(`blob ${digest} is damaged: a part of its delta chain is missing`, { digest })
   }
   const bytes = content.kind === 'bytes' ? content.bytes : await values.loadTree(PART_PREFIX, content.tree)
-  if (digestOfBytes(bytes) !== digest) throw damagedBlob(digest)
+  if (digestOfBytes(bytes) !== digest) throw corruptStream(`blob ${digest} is damaged`, { digest })
   return [{ place: 0, bytes }]
 }
 
@@ -126,9 +126,9 @@ export async function loadChain(
     const bytes = members.at(-1)?.bytes
     if (bytes !== undefined && digestOfBytes(bytes) === digest) return { bytes, members }
   } catch (cause) {
-    throw corruptJournal(`blob ${digest} is damaged: a delta does not fit its base`, { digest }, cause)
+    throw corruptStream(`blob ${digest} is damaged: a delta does not fit its base`, { digest }, cause)
   }
-  throw damagedBlob(digest)
+  throw corruptStream(`blob ${digest} is damaged`, { digest })
 }
 
 /** Retains only the delta, so that a chain needs little more memory than its first blob. */

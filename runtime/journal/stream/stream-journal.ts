@@ -7,7 +7,8 @@ import { type Logger, silentLogger } from '../../lib/ports/logger.ts'
 import type { Random } from '../../lib/ports/random.ts'
 import { checkAppend, checkCheckpoint, conflict } from '../check-append.ts'
 import { type CopyableJournal, unfinishedCopy } from '../copy-journal.ts'
-import { closedJournal, damagedJournal } from '../journal-errors.ts'
+import { closedJournal } from '../journal-errors.ts'
+import { corruptStream } from './corrupt-stream.ts'
 import type { AppendRequest, Checkpoint, JournalHead, JournalRecord } from '../journal.ts'
 import { type ChainEnd, chainRecords, GENESIS } from '../record-hash.ts'
 import { rowsOf } from '../record-rows.ts'
@@ -191,7 +192,7 @@ export class StreamJournal implements SharedJournal, CopyableJournal {
       const { seq } = await this.head()
       if (seq >= checkpointSeq && this.#writer.tail.end.messageSeq >= messageSeq) return
       if (!(await retryBudget.pause()))
-        throw damagedJournal(`NATS has lost the records after ${seq}`, { seq })
+        throw corruptStream(`the journal is damaged: NATS has lost the records after ${seq}`, { seq })
     }
   }
 

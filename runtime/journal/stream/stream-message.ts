@@ -3,7 +3,7 @@ import { decodeCanonical } from '../../../actors/domain/canonical/decode-cbor.ts
 import { isDigest } from '../../../actors/domain/canonical/digest.ts'
 import { encodeCanonical } from '../../../actors/domain/canonical/encode-canonical.ts'
 import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
-import { corruptJournal } from '../journal-errors.ts'
+import { corruptStream } from './corrupt-stream.ts'
 import type { JournalRecord } from '../journal.ts'
 import { type ChainEnd, linkProblem } from '../record-hash.ts'
 import { arrayOf, recordInRow } from '../record-rows.ts'
@@ -115,11 +115,7 @@ export function recordsOf({ seq: messageSeq, base, count }: StreamMessage, rows:
 }
 
 export function damagedMessage(seq: number, problem: string, cause?: unknown): KonorError {
-  return corruptJournal(
-    `message ${seq} of the journal stream is damaged: ${problem}`,
-    { message: seq },
-    cause,
-  )
+  return corruptStream(`message ${seq} of the journal stream is damaged: ${problem}`, { message: seq }, cause)
 }
 
 function baseOf([seq, hash, timeline, epoch, timeMs]: readonly CborValue[]): ChainEnd | undefined {

@@ -1,7 +1,7 @@
 import { concatBytes } from '../../../actors/domain/canonical/byte-delta.ts'
 import { type Digest, digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
 import type { KonorError } from '../../../actors/domain/errors/konor-error.ts'
-import { corruptJournal } from '../journal-errors.ts'
+import { corruptStream } from './corrupt-stream.ts'
 import { ENVELOPE_BYTES_MAX, type LogService, type LogValue } from './log-service.ts'
 import type { RetryBudget, RetryDelays } from './retry-budget.ts'
 import { full, retryWhileUnreachable, unlessUnreachable, unreachable } from './service-error.ts'
@@ -210,7 +210,7 @@ export class StreamValues {
 }
 
 function damagedValue(key: string, digest: Digest): KonorError {
-  return corruptJournal(`the value ${key} is damaged`, { digest })
+  return corruptStream(`the value ${key} is damaged`, { digest })
 }
 
 function digestsIn(level: Uint8Array): Digest[] {

@@ -9,7 +9,7 @@ import { retryWhileUnreachable, full, unreachable } from './service-error.ts'
 import { endAfter, STREAM_START, type StreamEnd, verifyMessage, type VerifiedMessage } from './stream-end.ts'
 import { encodeMessage, damagedMessage } from './stream-message.ts'
 import type { StreamValues } from './stream-values.ts'
-import { corruptJournal } from '../journal-errors.ts'
+import { corruptStream } from './corrupt-stream.ts'
 
 /** Number of messages that are verified, and whose records are indexed, when a journal opens. */
 export const OPENING_MESSAGES = 1_024
@@ -299,7 +299,7 @@ function retriesExhausted(
   if (unanswered > 0)
     return new KonorError('KONOR_JOURNAL_AMBIGUOUS', 'NATS did not confirm whether the append succeeded')
   if (behind > 0)
-    return corruptJournal(
+    return corruptStream(
       `the journal stream lost messages: it ends at message ${lastSeq}, but NATS acknowledged ${expectedSeq}`,
       { message: expectedSeq },
     )

@@ -178,17 +178,18 @@ async function open(
 
 async function openJournal(options: CentralOptions, closers: Closers) {
   const { dataDir, faults, logger } = options
-  await mkdir(dataDir, { recursive: true, mode: 0o700 })
   const known = new KnownCluster(options, 'sqlite')
   const { database } = journalPaths(dataDir)
-  if (known.hadJournal) {
+  if (known.needsJournal) {
     const file = await withCodedErrors(`open the journal in ${dataDir}`, () => unlessMissing(stat(database)))
     if (file === undefined || file.size === 0) throw known.lost(`${database} is missing or empty`)
   }
+  await mkdir(dataDir, { recursive: true, mode: 0o700 })
   const journal = await SqliteJournal.open(dataDir, { faults })
   closers.push(() => journal.close(), watchJournalFile(journal, options))
   closers.push(await openBackupSocket(journal, dataDir, logger))
   const isNew = (await journal.head()).seq === 0
+  if (isNew && known.isTakeover) throw known.lost('the journal is empty')
   if (isNew) await known.begin()
   return { journal, known, isNew }
 }

@@ -19,6 +19,7 @@ import { type ClusterKeys, givenClusterKeys } from './keys/cluster-keys.ts'
 import { closeAll, type Closers } from './compose-options.ts'
 import { checkBackends } from './open-checks.ts'
 import type { Replica, ReplicaRole } from './compose-replica.ts'
+import { rethrowWithReplicaAdvice } from '../../journal/stream/corrupt-stream.ts'
 import { KnownCluster } from './history/known-cluster.ts'
 import { readStartMode } from './history/start-mode.ts'
 import { startMaintenance } from './operations/journal-maintenance.ts'
@@ -74,7 +75,7 @@ export async function startSharedCentral(options: SharedCentralOptions): Promise
     await mkdir(options.dataDir, { recursive: true, mode: 0o700 })
     const keys = givenClusterKeys(options.clusterKeyFile)
     const known = new KnownCluster(options, 'nats')
-    const missing = known.hadJournal ? (what: string) => known.lost(what) : undefined
+    const missing = known.needsJournal ? (what: string) => known.lost(what) : undefined
     const service = await awaitJetStream(
       options.log,
       `konor ${options.http}`,
@@ -93,7 +94,9 @@ export async function startSharedCentral(options: SharedCentralOptions): Promise
       reloads: options.reloads,
       isBootstrapped,
     })
-    return await new SharedCentral(options, { keys, known, ring, service, journal, closers }).start(close)
+    return await new SharedCentral(options, { keys, known, ring, service, journal, closers })
+      .start(close)
+      .catch(rethrowWithReplicaAdvice)
   } catch (thrown) {
     await close()
     throw thrown

@@ -84,7 +84,7 @@ function encodeKeys({ keyPair, tokenSecret }: ClusterKeys): Uint8Array {
 }
 
 /** Accepts both a central's own binary form and the shared text form. */
-function decodeKeys(file: string, stored: Uint8Array): ClusterKeys {
+export function decodeKeys(file: string, stored: Uint8Array): ClusterKeys {
   const text = Buffer.from(stored).toString('latin1').trim()
   const isText = text.startsWith(TEXT_PREFIX)
   const encoded = isText ? Buffer.from(text.slice(TEXT_PREFIX.length), 'base64url') : stored

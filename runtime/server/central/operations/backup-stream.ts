@@ -22,12 +22,12 @@ export async function* encodeBackupStream(backup: FileHandle, keys: BackupKeys):
 }
 
 /**
- * Writes the backup in a stream to a new file and returns the keys. Throws `KONOR_JOURNAL_CORRUPT` if the stream is
- * not a backup, is truncated or fails its checksum.
+ * Writes the backup in a stream to a new file, if given, and returns the keys with their `sha256`. Throws
+ * `KONOR_JOURNAL_CORRUPT` if the stream is not a backup, is truncated or fails its checksum.
  */
-export async function decodeBackupStream(stream: AsyncIterable<Buffer>, file: string): Promise<BackupKeys> {
+export async function decodeBackupStream(stream: AsyncIterable<Buffer>, file?: string): Promise<BackupKeys> {
   const hash = createHash('sha256')
-  const backup = await open(file, 'wx', 0o600)
+  const backup = file === undefined ? undefined : await open(file, 'wx', 0o600)
   // Holds the start of the stream until the header is complete, and later the keys.
   let rest: Buffer = Buffer.alloc(0)
   let missingBytes: number | undefined
@@ -39,22 +39,22 @@ export async function decodeBackupStream(stream: AsyncIterable<Buffer>, file: st
       if (missingBytes === undefined) throw notABackup()
       const part = rest.subarray(0, missingBytes)
       hash.update(part)
-      await backup.writeFile(part)
+      await backup?.writeFile(part)
       missingBytes -= part.length
       rest = rest.subarray(part.length)
       if (rest.length > KEYS_BYTES_MAX) throw damaged('other data follows the backup')
     }
   } finally {
-    await backup.close()
+    await backup?.close()
   }
   if (missingBytes === undefined) throw rest.length === 0 ? damaged('the input is empty') : notABackup()
   if (missingBytes > 0) throw damaged(`the backup is truncated: at least ${missingBytes} bytes are missing`)
   if (rest.length === 0) throw damaged('the backup ends before its keys')
   const { sha256, ...keys } = parseKeys(rest) ?? fail('the keys after the journal are truncated or damaged')
   // A `FILE.keys` file has no checksum.
-  if (sha256 !== undefined && sha256 !== checksumOf(hash, keys))
-    throw damaged('the backup fails its checksum')
-  return keys
+  if (sha256 === undefined) return keys
+  if (sha256 !== checksumOf(hash, keys)) throw damaged('the backup fails its checksum')
+  return { ...keys, sha256 }
 }
 
 /** Whether a file holds a saved stream. No SQLite page starts with a brace. */
@@ -102,7 +102,7 @@ function fail(why: string): never {
 }
 
 function damaged(why: string): KonorError {
-  return new KonorError('KONOR_JOURNAL_CORRUPT', `nothing was restored: ${why}`, {
+  return new KonorError('KONOR_JOURNAL_CORRUPT', `cannot restore: ${why}`, {
     help: 'Pass the complete output of `konor backup -`, or `cat FILE FILE.keys` for a backup in two files. With kubectl exec, use -i and not -t.',
   })
 }

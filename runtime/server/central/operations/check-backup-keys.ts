@@ -1,0 +1,40 @@
+import { CLUSTER } from '../../../../actors/domain/addresses.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
+import { apiKeyDigest } from '../../../core/contract/access-views.ts'
+import { contextAt, contextOf } from '../../../core/kernel/actor-record.ts'
+import type { Registry } from '../../../core/leader/module.ts'
+import { openKernel } from '../../../core/leader/open-kernel.ts'
+import type { Journal } from '../../../journal/journal.ts'
+import { decodeKeys } from '../keys/cluster-keys.ts'
+import { apiKeyOf } from '../writes/token-mint.ts'
+import type { BackupKeys } from './backup-stream.ts'
+
+/**
+ * Throws if a backup's cluster key is malformed, or if its keys belong to another journal. A journal does not record
+ * its cluster key, which an admin may replace, so only `admin.key` can show a mismatch.
+ */
+export async function checkBackupKeys(registry: Registry, journal: Journal, keys: BackupKeys): Promise<void> {
+  const { 'cluster.key': clusterKey, 'admin.key': adminKey, sha256 } = keys
+  const secret =
+    clusterKey === undefined
+      ? undefined
+      : decodeKeys("the backup's cluster.key", Buffer.from(clusterKey, 'base64')).tokenSecret
+  // A stream's checksum already ties its keys to its journal.
+  if (adminKey === undefined || sha256 !== undefined) return
+  const { state } = (await openKernel(registry, journal)).kernel
+  const cluster = contextAt(state, CLUSTER)
+  if (cluster === undefined) return
+  // Central derives a rotated root key from the cluster key, and then replaces an outdated admin.key.
+  const rotated = cluster.keys.flatMap(({ serial }) => (secret && serial ? [apiKeyOf(secret, serial)] : []))
+  const candidates = [Buffer.from(adminKey, 'base64').toString('utf8').trim(), ...rotated]
+  // An expired or revoked key also identifies its cluster.
+  const known = [...cluster.keys, ...Array.from(state.list('key'), record => contextOf(record))]
+  if (candidates.map(apiKeyDigest).some(digest => known.some(key => key.digest === digest))) return
+  throw new KonorError(
+    'KONOR_JOURNAL_OTHER_CLUSTER',
+    `the backup's keys do not belong to its journal: admin.key is not a key of cluster ${cluster.id}`,
+    {
+      help: 'Use the `.keys` file that was written with this backup. If you are sure that its `cluster.key` is correct, remove the `admin.key` entry from that file.',
+    },
+  )
+}
