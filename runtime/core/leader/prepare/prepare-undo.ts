@@ -64,7 +64,7 @@ export function prepareUndo(
   const relayered = job.relayered.length > createdGroups(view, job).length
   const remaining = remainingParts(job, createdGroups(view, job))
   if (patches.length === 0 && !relayered && job.specs === undefined) throw cannotUndo(job, remaining)
-  const undo = wholeUndo(preparation, patches)
+  const undo = wholeUndo(preparation, patches, split => refuseLaterJob(view, job, split.job))
   refuseLaterChange(preparation, request, job.id, undo)
   const groups = restoredGroups(preparation, job, jobs)
   const specs = restoredSpecs(preparation, request, job, groups)
@@ -88,6 +88,12 @@ export function prepareUndo(
   ]
   const earlier = isEmpty ? undoOf(view, job.id)?.id : undefined
   return { ...prepareRestorations(preparation, request, undo, specs.documents), warnings, earlier }
+}
+
+/** Later changes of other keys stay, so an undo cannot remove a later job that repeats one of its values. */
+function refuseLaterJob(view: StateView, job: JobContext, other: string): void {
+  if ((contextAt(view, jobAddress(other))?.createdSeq ?? 0) > job.createdSeq)
+    throw conflict(job.id, other, 'one of its keys', {})
 }
 
 function createdGroups(view: StateView, job: JobContext): readonly string[] {
