@@ -30,6 +30,7 @@ import type { DeclareBody } from '../commands/declare-body.ts'
 import type { Preparation } from '../preparation.ts'
 import { bundleFor, type Layered } from '../../../../actors/domain/layering.ts'
 import type { Caller } from '../../contract/caller.ts'
+import { NOT_CHECKED } from './gate-condition.ts'
 import { checkGate, gatedField, type GateRefusal } from './gate.ts'
 import { joinedOrder, ordered, upstreamAfter } from './group-order.ts'
 import { type Delivery, PartialPins } from './partial-pins.ts'
@@ -127,7 +128,7 @@ export function* compileJobSliced(preparation: Preparation, request: CompileRequ
   }))
   return {
     compiled,
-    refusals,
+    refusals: refusals.filter(({ cause }) => cause !== NOT_CHECKED),
     joins: [...(pins?.joins.values() ?? [])].map(one => ({
       job: one.job.id,
       order: joinedOrder(preparation, declared, one.group, one.job),

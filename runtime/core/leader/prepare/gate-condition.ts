@@ -30,6 +30,9 @@ export interface GatedJob {
   readonly caller: Caller | undefined
 }
 
+/** The result for a group past a condition's work limit. The job checks it again in a plan for that group alone. */
+export const NOT_CHECKED = 'its values have not been checked yet'
+
 /** Returns why a group must not receive its planned values, as a clause that contains no value. */
 export type GroupCheck = (values: GroupValues) => string | undefined
 

@@ -198,3 +198,22 @@ test('groups that differ only in keys that no schema sees share their evaluation
   })
   t.true(count > 0 && count < names.length / 2, `${count} evaluations`)
 })
+
+test('a group past the work limit of one plan is checked in its own plan', async t => {
+  const pipeline = await Pipeline.start(t)
+  await pipeline.core.apply(schema(`${NEEDS}, properties: { certificate: {} }`))
+  const names = Array.from({ length: 10 }, (_, index) => `edge${index}`)
+  await pipeline.core.apply(
+    manifests(
+      `ConfigSet /large { entries: { text: ${'x'.repeat(1024 * 1024)} } }`,
+      ...names.flatMap(name => [
+        `ConfigSet /${name} { entries: { name: ${name}${name === 'edge8' ? ', certificate: own.pem' : ''} } }`,
+        `Group ${name} { sets: [/base, /large, /prod, /${name}], policy: eventual, after: { groups: [staging] } }`,
+      ]),
+    ),
+  )
+  await pipeline.set('/base', { certificate: 'a.pem' })
+  await pipeline.set('/prod', { tls: 1 })
+  t.is((await pipeline.values('edge8'))['tls'], 1)
+  t.is((await pipeline.values('edge9'))['tls'], undefined)
+})

@@ -14,7 +14,7 @@ import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../../planner/observed.ts'
 import { entriesOfVersion, versionsAt } from '../job-scope.ts'
 import type { Preparation } from '../preparation.ts'
 import { groupNamed } from '../state-queries.ts'
-import type { GateCondition, GatedJob, GroupValues } from './gate-condition.ts'
+import { type GateCondition, type GatedJob, type GroupValues, NOT_CHECKED } from './gate-condition.ts'
 import { hasSchemas, memoized, SchemaCheck } from './schema-check.ts'
 
 export const schemaCondition: GateCondition = (preparation, job) =>
@@ -42,8 +42,8 @@ class PlanCheck {
     if (sets.every(path => this.#schemaOf(path) === undefined) || this.#isCoveredByWrite(values))
       return undefined
     const key = this.#keyOf(values)
-    const hasRoom = this.#causes.size < MERGES_VALIDATED_MAX && this.#sizeBytes < MERGED_BYTES_MAX
-    if (hasRoom && !this.#causes.has(key)) {
+    if (!this.#causes.has(key)) {
+      if (this.#causes.size >= MERGES_VALIDATED_MAX || this.#sizeBytes >= MERGED_BYTES_MAX) return NOT_CHECKED
       for (const one of entries.values()) this.#sizeBytes += canonicalBytes(one).length
       this.#causes.set(key, this.#validate(values))
     }
