@@ -44,7 +44,8 @@ import { versionText } from '../../../lib/text/version-text.ts'
  * Based on the head, version 3 would reintroduce the rejected a=2. If job 3 also fails, job 4 is rebased and rolls out
  * a=1 b=1 c=2.
  *
- * The baseline is therefore the committed entries plus the edits of jobs that may still commit.
+ * The baseline is therefore the committed entries plus the edits of jobs that may still commit. It needs no history:
+ * before a job that it has not received, a group runs its committed revision.
  */
 
 /** A group that committed a version of a path. */

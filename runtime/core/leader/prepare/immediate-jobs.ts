@@ -1,6 +1,6 @@
 // An undo is immediate, and an urgent change is explicit. This file decides which jobs are immediate, and their pace.
 
-import type { Pin } from '../../../../actors/domain/revision.ts'
+import type { VersionEntry } from '../../../../actors/configset/statechart.ts'
 import type { RestoredVersion } from '../../../../actors/job/context.ts'
 import { durationMs } from '../../../../actors/domain/duration.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
@@ -14,7 +14,6 @@ import type { StateView } from '../../kernel/kernel-state.ts'
 import { changedKeys } from '../../manifest/edit-entries.ts'
 import type { Entries } from '../../manifest/manifest-document.ts'
 import { authorizeCommand } from '../commands/authorize.ts'
-import { pinnedEntries } from '../committed-values.ts'
 import { inputOf } from '../input-of.ts'
 import { type Change, names, versionsAt } from '../job-scope.ts'
 import type { JobRequest, Preparation } from '../preparation.ts'
@@ -22,8 +21,8 @@ import type { NewJob, Replacement } from './replace-jobs.ts'
 import { groupNamed, groupsLayering } from '../state-queries.ts'
 import { stoppedJob } from './stopped-changes.ts'
 import { declaredSet } from './documents-to-changes.ts'
-import { agreeAt, withTakenOver } from './patches.ts'
-import { committedRevisions, entriesIn, layersBefore } from './ran-before.ts'
+import { agreeAt, type Patch, patchOf, withTakenOver } from './patches.ts'
+import { entriesIn, layersBefore, ranBefore } from './ran-before.ts'
 import { deliveredPatches, restorationOf } from './restoration.ts'
 
 /** The time for a node to fetch restored content and report, beyond the time that its processes have. */
@@ -40,7 +39,7 @@ export function mayEndFreeze(preparation: Preparation, { caller }: JobRequest): 
 }
 
 /**
- * Returns whether restoring these keys of a version gives each group only values that it has committed together.
+ * Returns whether restoring these keys of a version gives each group only what it ran before a later job.
  * A group that is younger than the version follows the others.
  */
 export function isEarlierVersion(
@@ -50,16 +49,22 @@ export function isEarlierVersion(
   keys: ReadonlySet<string>,
 ): boolean {
   const agree = agreeAt(preparation, path)
-  const job = versionsAt(preparation.view, path).find(one => one.version === version)?.job
+  const versions = versionsAt(preparation.view, path)
+  const job = versions.find(one => one.version === version)?.job
+  const later = versions.filter(one => one.version > version).toReversed()
+  const patches: Patch[] = []
   const verdicts = groupsLayering(preparation.view, path).flatMap(group => {
-    const pins = committedRevisions(group).flatMap(one => one.pins[path] ?? [])
     const running = entriesIn(preparation, group.committed, path)
     if (running === undefined) return []
     const moving = [...keys].filter(key => !agree(key, running, entries))
-    const hasValues = (pin: Pin): boolean =>
-      moving.every(key => agree(key, pinnedEntries(preparation, pin), entries))
-    if (pins.findLast(hasValues) !== undefined) return 'ran'
-    const isYounger = group.revisions.every(one => (one.pins[path]?.version ?? Infinity) > version)
+    const before = (one: VersionEntry, index: number): Entries | undefined => {
+      const patch = (patches[index] ??= patchOf(preparation, path, one))
+      return entriesIn(preparation, ranBefore(preparation, group, patch).revision, path)
+    }
+    const hasValues = (ran: Entries | undefined): boolean =>
+      ran !== undefined && moving.every(key => agree(key, ran, entries))
+    if (moving.length === 0 || later.some((one, index) => hasValues(before(one, index)))) return 'ran'
+    const isYounger = later[0] !== undefined && before(later[0], 0) === undefined
     return isYounger && stoppedJob(preparation.view, job, group.name) === undefined ? 'younger' : 'new'
   })
   return !verdicts.includes('new') && (verdicts.length === 0 || verdicts.includes('ran'))
