@@ -1,4 +1,5 @@
 import type { ComponentChild } from 'preact'
+import { versionText } from '../../lib/text/version-text.ts'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { DeploymentView, EnginePlanView } from '../../core/contract/deployment-views.ts'
 import { hasLostNodes } from '../../core/contract/cause.ts'
@@ -107,7 +108,9 @@ async function readGroup(
   const revision = candidate?.revision ?? committed?.revision
   const reached = plural(rollout?.wave?.nodes ?? counts.live, 'node')
   const versions = held.map(one => `${one.path} version ${one.head}`).join(', ')
-  const running = held.flatMap(({ path, pinned }) => (pinned === null ? [] : `${path} version ${pinned}`))
+  const running = held.flatMap(({ path, pinned, plus }) =>
+    pinned === null ? [] : `${path} ${versionText(pinned, plus)}`,
+  )
   const sentence = {
     promote: `The rollout of revision ${revision} advances to its next step. It has reached up to ${reached}.`,
     resume: resumeText(revision, rollout, reached),

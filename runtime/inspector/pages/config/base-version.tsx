@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks'
 import type { RunningView } from '../../../core/contract/views.ts'
+import { versionText } from '../../../lib/text/version-text.ts'
 import { useResource } from '../../data/resource.ts'
 import { namesText } from '../../parts/format-text.ts'
 import type { SetPage } from './set-page.ts'
@@ -65,11 +66,15 @@ interface BaseVersionChoiceProps {
 export function BaseVersionChoice({ start, declared }: BaseVersionChoiceProps) {
   const { choices, version, isAmbiguous, choose } = start
   if (choices.length === 0) return null
+  const groupLabel = (group: string, base: number): string => {
+    const { plus } = start.set.running?.find(one => one.version === base && one.groups.includes(group)) ?? {}
+    return plus === undefined ? group : `${group} (runs ${versionText(base, plus)})`
+  }
   const versionLabel = ({ version: one, groups }: RunningView): string =>
     [
       `version ${one}`,
       one === declared ? ' (latest)' : '',
-      groups.length > 0 ? `: ${namesText(groups)}` : '',
+      groups.length > 0 ? `: ${namesText(groups.map(group => groupLabel(group, one)))}` : '',
     ].join('')
   const versions = choices.map(one => [one.version, versionLabel(one)] as const)
   return (

@@ -1,3 +1,4 @@
+import { versionText } from '../../../lib/text/version-text.ts'
 import { useAll } from '../../app/list.ts'
 import { useRoute } from '../../app/route.ts'
 import { useStoredDraftNames } from '../../data/stored-drafts.ts'
@@ -69,10 +70,11 @@ export function ConfigPage({ path }: { readonly path: string }) {
             <p>
               Version {found.version} by {found.by}, <Time at={found.updatedAt} />.
             </p>
-            {found.running?.map(({ version, groups }) => (
-              <p class="note warn" key={version}>
-                <LinkList names={groups} hrefOf={groupHref} /> {groups.length === 1 ? 'runs' : 'run'} version{' '}
-                {version}, which is not the latest version.
+            {found.running?.map(({ version, plus, groups }) => (
+              <p class="note warn" key={groups[0]}>
+                <LinkList names={groups} hrefOf={groupHref} /> {groups.length === 1 ? 'runs' : 'run'}{' '}
+                {versionText(version, plus)}, which {plus === undefined ? 'is not' : 'differs from'} the
+                latest version.
               </p>
             ))}
             {Object.entries(found.warnings ?? {}).map(([key, warning]) => (

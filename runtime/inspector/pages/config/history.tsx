@@ -1,4 +1,5 @@
-import type { GroupView, HistoryView } from '../../../core/contract/views.ts'
+import type { GroupView, HistoryView, RunningView } from '../../../core/contract/views.ts'
+import { versionText } from '../../../lib/text/version-text.ts'
 import { useList } from '../../app/list.ts'
 import { navigate } from '../../app/route.ts'
 import { useResource } from '../../data/resource.ts'
@@ -57,7 +58,7 @@ export function KeyHistory({ path, name, running = [] }: KeyHistoryProps) {
     <div class="key-history">
       <Panel title={`History of ${name}`} aside={<a href={pathHref(path)}>Close</a>}>
         {running
-          .flatMap(({ version, groups }) => groups.map(group => ({ version, group })))
+          .flatMap(({ groups, ...pin }) => groups.map(group => ({ ...pin, group })))
           .slice(0, KEY_VERSIONS_MAX)
           .map(one => (
             <OlderVersionNotice key={one.group} {...one} />
@@ -83,12 +84,17 @@ export function KeyHistory({ path, name, running = [] }: KeyHistoryProps) {
 }
 
 /** A group's undo creates no version, so it does not appear in the list of versions. */
-function OlderVersionNotice({ group, version }: { readonly group: string; readonly version: number }) {
+function OlderVersionNotice({
+  group,
+  version,
+  plus,
+}: Omit<RunningView, 'groups'> & { readonly group: string }) {
   const href = groupHref(group)
   const { committed, candidate } = useResource<GroupView>(href).data ?? {}
   return (
     <p class="note warn">
-      <a href={href}>{group}</a> runs version {version}. The newer versions below{' '}
+      <a href={href}>{group}</a> runs {versionText(version, plus)}.{' '}
+      {plus === undefined ? 'The newer versions below' : 'Some changes of this ConfigSet'}{' '}
       {candidate ? 'are not committed' : 'do not run'} in this group.{' '}
       {committed?.job && !candidate && (
         <>

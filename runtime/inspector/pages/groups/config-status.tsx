@@ -1,5 +1,6 @@
 import type { GroupView, RevisionView } from '../../../core/contract/views.ts'
 import { countedNodes } from '../../../core/kinds/group/revision-progress.ts'
+import { versionText } from '../../../lib/text/version-text.ts'
 import { Time } from '../../parts/time.tsx'
 import { pathHref, plural } from '../../parts/format-text.ts'
 
@@ -63,11 +64,17 @@ function Revision({ one: { revision, at, by, job } }: { readonly one: RevisionVi
 export function HeldPaths({ held }: Pick<GroupView, 'held'>) {
   return (
     <>
-      {held.map(({ path, pinned, head, job }) => (
+      {held.map(({ path, pinned, head, job, plus, missingJob }) => (
         <p key={path}>
           Version {head} of <a href={pathHref(path)}>{path}</a>{' '}
-          {job === undefined ? 'was rolled back' : 'is pending'}.{' '}
-          {pinned === null ? 'Nodes run without this ConfigSet.' : `Nodes run version ${pinned}.`}
+          {job !== undefined ? 'is pending' : plus === undefined ? 'was rolled back' : 'does not run in full'}
+          {job === undefined && missingJob !== undefined && (
+            <>
+              : the change of <a href={`/jobs/${missingJob}`}>a job</a> is missing
+            </>
+          )}
+          .{' '}
+          {pinned === null ? 'Nodes run without this ConfigSet.' : `Nodes run ${versionText(pinned, plus)}.`}
         </p>
       ))}
     </>
